@@ -33,6 +33,34 @@ WebOrigins web_origins_of(const Options& options) {
 // If the disk is nearly full, a history of at least this size is dropped.
 constexpr std::uint64_t kDroppedHistoryBytes = 1 << 20;
 
+// Logs what the server has found in its data directory.
+void log_recovery(const io::OpenedLogStore& opened, Log& log) {
+  const auto& recovered = opened.recovered;
+  Fields fields;
+  fields.add("boot", recovered.boot.value());
+  fields.add("term", recovered.hard_state.term.value());
+  fields.add("entries", recovered.entries.size());
+  if (!recovered.snapshots.empty()) {
+    fields.add("snapshot", recovered.snapshots.back().position.index.value());
+  }
+  log.info("member of a cluster", fields);
+  for (const codec::DamagedSnapshot& damaged : opened.damaged_snapshots) {
+    log.warn("a snapshot is damaged; using an older one: " + damaged.name + ": " + damaged.reason);
+  }
+  if (opened.failed_commit) {
+    log.warn(
+        "the last write to raft.db before this start failed: check the disk; no acknowledged "
+        "write is lost");
+  }
+  if (recovered.contradicted) {
+    log.error(
+        "not serving: before this start, a leader's log contradicted writes that this server has "
+        "committed. " +
+            std::string(raft::kContradictionAdvice),
+        Fields().add("event", log_event::kHistoryContradicts));
+  }
+}
+
 }  // namespace
 
 Server::Server(const Options& options, StartUp start_up, Log& log)
@@ -257,24 +285,7 @@ void Server::register_address() {
 void Server::become_member(io::OpenedLogStore opened) {
   // Never zero, which stands for an older version without start numbers.
   opened.recovered.start_number = fresh_seed() | 1;
-  if (options_.accept_older_copies) opened.recovered.member_records.clear();
-  const auto& recovered = opened.recovered;
-  Fields fields;
-  fields.add("boot", recovered.boot.value());
-  fields.add("term", recovered.hard_state.term.value());
-  fields.add("entries", recovered.entries.size());
-  if (!recovered.snapshots.empty()) {
-    fields.add("snapshot", recovered.snapshots.back().position.index.value());
-  }
-  log_.info("member of a cluster", fields);
-  for (const codec::DamagedSnapshot& damaged : opened.damaged_snapshots) {
-    log_.warn("a snapshot is damaged; using an older one: " + damaged.name + ": " + damaged.reason);
-  }
-  if (opened.failed_commit) {
-    log_.warn(
-        "the last write to raft.db before this start failed: check the disk; no acknowledged "
-        "write is lost");
-  }
+  log_recovery(opened, log_);
   const LogSizes log = log_sizes(options_.snapshot_bytes);
   if (log.snapshot_bytes < options_.snapshot_bytes) {
     log_.warn("--snapshot-bytes is too large for the log's file: using " +

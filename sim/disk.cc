@@ -73,6 +73,7 @@ codec::RecoveredMember Disk::boot() {
                              .member_records = codec::encode_member_records(
                                  image_.stable.cluster_id, image_.member_records),
                              .commit_index = image_.commit_index_bytes,
+                             .contradicted = image_.contradicted,
                              .records = {}};
   stored.records.reserve(image_.records.size());
   for (const DiskImage::Record& record : image_.records) {
@@ -115,6 +116,7 @@ void Disk::write(const raft::PersistBatch& batch) {
   }
   compact(batch.entries.size());
   if (batch.member_records) image_.member_records = *batch.member_records;
+  if (batch.contradicted) image_.contradicted = *batch.contradicted;
   if (batch.commit_index) {
     image_.commit_index = *batch.commit_index;
     image_.commit_index_bytes =

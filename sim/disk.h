@@ -29,6 +29,7 @@ struct DiskImage {
   // Set only if the server joined an existing cluster.
   std::optional<Bytes> membership;
   std::vector<raft::MemberRecord> member_records;
+  bool contradicted = false;
   // The second copy of the hard state, written after the transaction
   // (core/storage/hard_state_file.h).
   Bytes hard_state_file;

@@ -201,10 +201,11 @@ class Examination {
       if (!node.answers()) continue;
       if (contradicts(node)) {
         add(Tone::kBad,
-            node.id + " has committed writes that the majority lacks, and accepts no requests; " +
+            node.id +
+                " has committed writes that a leader's log contradicts, and accepts no requests; " +
                 consequence(found_.quorum),
-            "keep a copy of its directory, then replace it; see 'Restored and copied directories' "
-            "in docs/operating.md");
+            "keep a copy of its directory, then follow 'Restored and copied directories' in "
+            "docs/operating.md");
       } else if (!node.status->state_trusted) {
         distrusted.push_back(node.id);
       } else if (votes(cluster_, node)) {

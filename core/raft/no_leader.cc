@@ -109,6 +109,10 @@ bool waits_for_disk(const State& state, const Role& role) {
 NoLeader explain_no_leader(const Raft& raft) {
   const State& state = raft.state();
   if (state.removed) return {"this server was removed from the cluster", {}};
+  if (state.contradicted) {
+    return {"this server does not vote, because a leader's log contradicted its committed writes",
+            {}};
+  }
   if (!state.may_campaign()) {
     return {"this server is not a voter and hears no leader; the voters are " +
                 places_of(state.configuration(), state.configuration().voters),

@@ -417,6 +417,10 @@ Output Raft::finish_step() {
     batch.hard_state = state_.hard_state;
     anything = true;
   }
+  if (std::exchange(state_.contradicted_changed, false)) {
+    batch.contradicted = true;
+    anything = true;
+  }
   if (state_.add_commit_index(batch, take_unwritten_records(state_, batch) || anything)) {
     state_.writes_under_way.emplace_back(state_.next_write, state_.now);
     ++state_.next_write;

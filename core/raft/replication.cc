@@ -69,6 +69,7 @@ bool refuse_contradiction(State& state, const Follower& follower, LogPosition po
   if (!contradicts(state, follower, position)) return false;
   if (state.contradicted || position.index > state.commit_index) return true;
   state.contradicted = true;
+  state.contradicted_changed = true;
   state.output.events.push_back(HistoriesContradict{
       .term = state.term(),
       .leader = follower.leader->id,
@@ -78,7 +79,6 @@ bool refuse_contradiction(State& state, const Follower& follower, LogPosition po
 }
 
 void handle_append_entries(State& state, Follower& follower, const AppendEntries& request) {
-  if (!request.member_records.empty()) learn_member_records(state, request.member_records);
   state.last_leader = follower.leader;
   // Nothing more is appended: this log may be the only copy of acknowledged writes.
   if (state.contradicted || refuse_contradiction(state, follower, request.previous)) return;
@@ -99,6 +99,9 @@ void handle_append_entries(State& state, Follower& follower, const AppendEntries
   const Index last_new = request.previous.index + request.entries.size();
   follower.verified = std::max({follower.verified, last_new, state.commit_index});
   learn_commit_index(state, follower, std::min(request.commit_index, follower.verified));
+
+  // Until the logs agree, the leader's records may belong to a contradicting history.
+  if (!request.member_records.empty()) learn_member_records(state, request.member_records);
 
   if (prompt) {
     accept(state, follower, durable_match(state, follower), request.round);

@@ -31,7 +31,8 @@ State::State(Options given, std::uint64_t seed, Recovered recovered)
       snapshots(std::move(recovered.snapshots)),
       // The process may have stopped before it cut the log.
       compaction_due(!snapshots.empty()),
-      member_records(std::move(recovered.member_records)) {
+      member_records(std::move(recovered.member_records)),
+      contradicted(recovered.contradicted) {
   commit_index = stored_commit_index = std::max(snapshot_index(), recovered.commit_index);
   ANCHOR_ASSERT(options.heartbeat_interval * 3 < options.election_timeout);
   ANCHOR_ASSERT(options.max_clock_drift_ppm < 1'000'000);

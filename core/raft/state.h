@@ -85,8 +85,10 @@ struct State {
 
   // A committed configuration has removed this server for good. It does not campaign any more.
   bool removed = false;
-  // A leader's log contradicts entries that are committed here (HistoriesContradict).
+  // A leader's log contradicts entries that are committed here (HistoriesContradict). This is
+  // stored, because the contradiction cannot be found again once the leader has compacted its log.
   bool contradicted = false;
+  bool contradicted_changed = false;
   // The member that led when this process last led or followed; nullopt if it has done neither.
   std::optional<Peer> last_leader{};
   // This process has handed leadership over because a member refuses it as outdated. Once is

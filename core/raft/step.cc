@@ -76,9 +76,8 @@ struct Describe {
            event.leader.name() + " has an entry of term " +
            std::to_string(event.other_term.value()) +
            " there, so acknowledged writes are missing in one of the two histories. This happens "
-           "if a server was started with an older copy of its data directory. Keep a copy of this "
-           "server's directory; then remove the server from the cluster, empty the directory and "
-           "start it again with --peers";
+           "if a server was started with an older copy of its data directory. " +
+           std::string(kContradictionAdvice);
   }
   std::string operator()(const Removed& event) const {
     return "removed from the cluster by the configuration at index " +

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -27,6 +28,8 @@ struct PersistBatch {
   std::vector<Entry> entries{};
   // Replaces the stored records. They do not depend on the rest of the batch.
   std::optional<std::vector<MemberRecord>> member_records{};
+  // Replaces the stored value of Recovered::contradicted.
+  std::optional<bool> contradicted{};
 };
 
 // A message that must not be sent before the batch `after`, and so every earlier one, is durable.
@@ -140,6 +143,12 @@ struct HistoriesContradict {
   LogPosition own;
   Term other_term;  // of the leader's entry at that index
 };
+// What an operator should do after HistoriesContradict.
+inline constexpr std::string_view kContradictionAdvice =
+    "Keep a copy of this server's directory. If the cluster has a leader, remove this server from "
+    "the cluster, empty the directory and start it again with --peers. If the cluster has no "
+    "leader, see 'Restored and copied directories' in docs/operating.md";
+
 using Event =
     std::variant<CampaignStarted, BecameLeader, LostLeadership, FollowsLeader, LeaderLost,
                  ConfigurationAppended, TransferStarted, TransferFailed, Removed, SnapshotSent,
@@ -187,6 +196,8 @@ struct Recovered {
   // The stored commit index: the state machine applies the log up to here without a leader. Zero if
   // none was stored. Requires: it is not after the last entry.
   Index commit_index{};
+  // An earlier process found that a leader's log contradicts this one (HistoriesContradict).
+  bool contradicted = false;
 };
 
 }  // namespace anchor::raft

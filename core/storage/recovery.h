@@ -30,6 +30,7 @@ struct StoredMember {
   // From the database. Nullopt if an older release wrote the directory, or nothing was committed
   // yet.
   std::optional<Bytes> commit_index{};
+  bool contradicted = false;          // raft::Recovered::contradicted
   std::vector<StoredRecord> records;  // in the database's order
 };
 

@@ -32,6 +32,8 @@ constexpr std::string_view kMembershipKey = "membership";
 // The member records (core/raft/member_records.h).
 constexpr std::string_view kMemberRecordsKey = "memberRecords";
 constexpr std::string_view kCommitIndexKey = "commitIndex";
+// Exists, with an empty value, after a leader's log has contradicted this one.
+constexpr std::string_view kContradictedKey = "contradicted";
 
 // Big-endian, so that the bytes sort like the numbers.
 using NumberBytes = std::array<std::byte, 8>;
@@ -50,6 +52,15 @@ std::uint64_t from_big_endian(ByteView bytes) {
 Result<void> put_stable_state(const LmdbTransaction& transaction, const codec::StableState& state) {
   return transaction.bucket(kStable).put(as_bytes(kStateKey),
                                          codec::encode_stable_state(state).view());
+}
+
+Result<void> put_contradicted(const LmdbTransaction& transaction, const raft::PersistBatch& batch) {
+  if (!batch.contradicted) return {};
+  LmdbBucket stable = transaction.bucket(kStable);
+  if (*batch.contradicted) return stable.put(as_bytes(kContradictedKey), as_bytes(""));
+  const Result<bool> erased = stable.erase(as_bytes(kContradictedKey));
+  if (!erased) return std::unexpected(erased.error());
+  return {};
 }
 
 Result<void> append_entry(LmdbBucket& logs, raft::ClusterId cluster_id, const raft::Entry& entry) {
@@ -105,14 +116,17 @@ Result<codec::StoredMember> read_member(const DataDirectory& directory, const Lm
   const Result<void> viewed = database.view([&](const LmdbTransaction& transaction) {
     Result<void> read = check_format_version(transaction);
     if (!read) return read;
+    std::optional<Bytes> contradicted;
     for (const auto& [key, value] :
          {std::pair(kStateKey, &stored.stable_state), std::pair(kMembershipKey, &stored.membership),
           std::pair(kCommitIndexKey, &stored.commit_index),
+          std::pair(kContradictedKey, &contradicted),
           std::pair(kMemberRecordsKey, &stored.member_records)}) {
       const Result<std::optional<ByteView>> found = transaction.bucket(kStable).get(as_bytes(key));
       if (!found) return Result<void>(std::unexpected(found.error()));
       if (*found) *value = Bytes::copy_of(**found);
     }
+    stored.contradicted = contradicted.has_value();
     return read_records(transaction.bucket(kLogs), stored.records);
   });
   if (!viewed) return std::unexpected(viewed.error());
@@ -296,6 +310,7 @@ Result<void> LogStore::write(std::span<const raft::PersistBatch> batches) {
         LmdbBucket logs = transaction.bucket(kLogs);
         for (const raft::PersistBatch& batch : batches) {
           if (Result<void> done = write_batch(logs, batch); !done) return done;
+          if (Result<void> done = put_contradicted(transaction, batch); !done) return done;
         }
         if (Result<void> done = write_member_records(transaction, batches); !done) return done;
         std::size_t appended = 0;

@@ -206,9 +206,8 @@ std::vector<HealthCheck> Node::health() const {
     checks[1].failure = "catching up with the leader";
   }
   if (raft().state().contradicted) {
-    checks[4].failure =
-        "the leader's log contradicts writes that this server has committed: copy this server's "
-        "directory before you start it again, then replace the server";
+    checks[4].failure = "a leader's log contradicts writes that this server has committed. " +
+                        std::string(raft::kContradictionAdvice);
   } else if (!replica_.serves()) {
     checks[4].failure =
         "this server's data differs from the majority's, or no majority has the same data";

@@ -146,11 +146,56 @@ TEST_F(CopiedDirectory, ContradictingDataIsNotServed) {
   EXPECT_TRUE(
       eventually([&] { return leader.output().contains("acknowledged writes are missing"); }));
 
-  // The server has stored its commit index, so it finds the contradiction again after a restart.
-  leader.terminate();
+  // The server remembers the contradiction without a leader. Otherwise a leader's snapshot could
+  // replace the only copy of the acknowledged writes.
+  for (const auto& node : cluster_.nodes()) node->terminate();
   leader.start();
   ASSERT_TRUE(eventually(distrusts_its_state)) << leader.output();
-  EXPECT_EQ(leader.get("/kv/late7")->status, 503);
+  EXPECT_EQ(leader.get("/kv/late7?consistency=stale")->status, 503);
+  EXPECT_TRUE(eventually([&] { return leader.output().contains("this server does not vote"); }));
+}
+
+// Two servers were restored together. The third has reached a higher term, so it wins an election
+// when it returns, and contradicts the majority. The test follows the steps of docs/operating.md.
+TEST_F(CopiedDirectory, ContradictedMajorityContinuesWhenOperatorAcceptsIt) {
+  Node& newest = cluster_[0];
+  const auto restored = cluster_.others(newest);
+  const auto stop_all = [&] {
+    for (const auto& node : cluster_.nodes()) {
+      if (node->runs()) node->terminate();
+    }
+  };
+  stop_all();
+  for (const Node* node : restored)
+    copy_directory(node->data_directory(), cluster_.path_of("copy-" + node->id()));
+  ASSERT_TRUE(cluster_.start());
+  ASSERT_TRUE(eventually([&] {
+    static_cast<void>(post_json(newest.client(), "/transfer", nlohmann::json::object()));
+    return newest.status()->at("term") > 30;
+  }));
+  write(newest, "lost", 3);
+  stop_all();
+  for (Node* node : restored) {
+    copy_directory(cluster_.path_of("copy-" + node->id()), node->data_directory());
+    node->start();
+  }
+  write(*restored[0], "kept", 3);
+  stop_all();
+
+  const std::vector<std::string> accept{"--accept-older-copies", "yes"};
+  newest.start(accept);
+  restored[0]->start();
+  ASSERT_TRUE(
+      eventually([&] { return restored[0]->output().contains("If the cluster has no leader"); }));
+  stop_all();
+
+  for (Node* node : restored) node->start(accept);
+  write(*restored[0], "after", 1);
+  EXPECT_EQ(post_json(restored[0]->client(), "/remove", {{"id", newest.id()}})->status, 200);
+  stop_all();
+  for (Node* node : restored) node->start();
+  ASSERT_TRUE(cluster_.wait_until_ready());
+  EXPECT_EQ(restored[0]->get("/kv/kept2")->body, "acknowledged");
 }
 
 TEST_F(CopiedDirectory, ServersReconnectWhenAllAddressesChange) {

@@ -304,5 +304,22 @@ TEST(ContradictingHistory, StopsServerFromServingAndCampaigning) {
   EXPECT_FALSE(server.raft().refuses(behind));
 }
 
+TEST(ContradictingHistory, LeadersRecordsAreIgnoredUntilLogsAgree) {
+  Server server({.self = 1, .log_terms = {1, 1, 1}});
+  const MemberRecord record{
+      .peer = peer_of(3), .boot = Boot(4), .start_number = 5, .term = Term(2), .index = Index(9)};
+  const auto learns_record_after = [&](LogPosition previous) {
+    server.hear(2, Term(2),
+                AppendEntries{.previous = previous,
+                              .commit_index = {},
+                              .round = {},
+                              .entries = {},
+                              .member_records = {record}});
+    return server.raft().state().member_records.find(peer_of(3)) != nullptr;
+  };
+  EXPECT_FALSE(learns_record_after(position(9, 2)));
+  EXPECT_TRUE(learns_record_after(position(3, 1)));
+}
+
 }  // namespace
 }  // namespace anchor::raft::member_records_test
