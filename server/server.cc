@@ -61,6 +61,23 @@ void log_recovery(const io::OpenedLogStore& opened, Log& log) {
   }
 }
 
+// Returns the sizes that follow from --snapshot-bytes, reduced to fit the volume and the log's
+// file.
+LogSizes fitting_log_sizes(const Options& options, Log& log) {
+  const auto volume = io::volume_of(options.dir);
+  const bool small = volume && volume->total > 0 && volume->total / 8 < options.snapshot_bytes;
+  const std::uint64_t wanted = small ? volume->total / 8 : options.snapshot_bytes;
+  const LogSizes sizes = log_sizes(wanted);
+  if (sizes.snapshot_bytes < wanted) {
+    log.warn("--snapshot-bytes is too large for the log's file: using " +
+             std::to_string(sizes.snapshot_bytes >> 20) + " MiB");
+  } else if (small) {
+    log.warn("--snapshot-bytes is too large for the volume: using " + std::to_string(wanted >> 10) +
+             " KiB");
+  }
+  return sizes;
+}
+
 }  // namespace
 
 Server::Server(const Options& options, StartUp start_up, Log& log)
@@ -286,11 +303,7 @@ void Server::become_member(io::OpenedLogStore opened) {
   // Never zero, which stands for an older version without start numbers.
   opened.recovered.start_number = fresh_seed() | 1;
   log_recovery(opened, log_);
-  const LogSizes log = log_sizes(options_.snapshot_bytes);
-  if (log.snapshot_bytes < options_.snapshot_bytes) {
-    log_.warn("--snapshot-bytes is too large for the log's file: using " +
-              std::to_string(log.snapshot_bytes >> 20) + " MiB");
-  }
+  const LogSizes log = fitting_log_sizes(options_, log_);
   const Node::Options options{
       .replica = {.raft = {.election_timeout = options_.election_timeout,
                            .heartbeat_interval = options_.heartbeat_interval,

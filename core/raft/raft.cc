@@ -421,6 +421,10 @@ Output Raft::finish_step() {
     batch.contradicted = true;
     anything = true;
   }
+  if (std::exchange(state_.shrink_due, false) || (state_.short_of_disk && batch.compact_to)) {
+    batch.shrink = true;
+    anything = true;
+  }
   if (state_.add_commit_index(batch, take_unwritten_records(state_, batch) || anything)) {
     state_.writes_under_way.emplace_back(state_.next_write, state_.now);
     ++state_.next_write;

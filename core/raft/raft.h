@@ -97,7 +97,7 @@ class Raft {
   // Sets whether no majority of members has the same state. If so, no snapshots are sent.
   void set_no_majority(bool none) { state_.no_majority = none; }
   // Sets whether this server's disk is nearly full.
-  void set_short_of_disk(bool now) { state_.short_of_disk = now; }
+  void set_short_of_disk(bool now) { state_.short_of_disk = state_.shrink_due = now; }
   // Returns whether this server leads and too few voters for a quorum have free disk space. Writes
   // that need space must wait then.
   bool quorum_short_of_disk() const {

@@ -69,6 +69,8 @@ struct State {
   bool no_majority = false;
   // This server's disk is nearly full.
   bool short_of_disk = false;
+  // The disk has become nearly full in this step.
+  bool shrink_due = false;
   // The snapshot that the leader is sending to this server.
   std::optional<SnapshotFile> receiving;
 

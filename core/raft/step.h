@@ -30,6 +30,8 @@ struct PersistBatch {
   std::optional<std::vector<MemberRecord>> member_records{};
   // Replaces the stored value of Recovered::contradicted.
   std::optional<bool> contradicted{};
+  // The disk is nearly full: the log's file should return its unused space to the file system.
+  bool shrink = false;
 };
 
 // A message that must not be sent before the batch `after`, and so every earlier one, is durable.

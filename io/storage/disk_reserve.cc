@@ -1,7 +1,6 @@
 #include "io/storage/disk_reserve.h"
 
 #include <fcntl.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -28,25 +27,9 @@ std::uint64_t plenty(std::uint64_t reserve_bytes) {
 
 constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
 
-struct VolumeBytes {
-  std::uint64_t total = 0;
-  std::uint64_t free = 0;
-};
-
-Result<VolumeBytes> volume_of(const std::string& directory) {
-  struct statvfs room{};
-  if (::statvfs(directory.c_str(), &room) != 0) {
-    return std::unexpected(
-        system_error("cannot tell how full the disk of " + directory + " is", errno));
-  }
-  return VolumeBytes{.total = std::uint64_t{room.f_blocks} * room.f_frsize,
-                     .free = std::uint64_t{room.f_bavail} * room.f_frsize};
-}
-
 // Returns `bytes`, or a quarter of a small volume, so that room for data is left.
 std::uint64_t fitting_reserve(const std::string& directory, std::uint64_t bytes) {
   const Result<VolumeBytes> volume = volume_of(directory);
-  // Some file systems do not report their size.
   return volume && volume->total > 0 ? std::min(bytes, volume->total / 4) : bytes;
 }
 

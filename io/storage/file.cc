@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <sys/statvfs.h>
 #include <cerrno>
 #include <system_error>
 #include <utility>
@@ -107,6 +108,16 @@ Result<void> sync_directory(const std::string& path) {
   if (!directory) return std::unexpected(directory.error());
   if (::fsync(directory->descriptor()) == 0) return {};
   return std::unexpected(system_error("cannot sync " + path, errno));
+}
+
+Result<VolumeBytes> volume_of(const std::string& directory) {
+  struct statvfs room{};
+  if (::statvfs(directory.c_str(), &room) != 0) {
+    return std::unexpected(
+        system_error("cannot tell how full the disk of " + directory + " is", errno));
+  }
+  return VolumeBytes{.total = std::uint64_t{room.f_blocks} * room.f_frsize,
+                     .free = std::uint64_t{room.f_bavail} * room.f_frsize};
 }
 
 }  // namespace anchor::io

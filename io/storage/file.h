@@ -61,4 +61,11 @@ void occupy_standard_streams();
 // Makes the creation, renaming and removal of files in a directory durable.
 Result<void> sync_directory(const std::string& path);
 
+struct VolumeBytes {
+  std::uint64_t total = 0;  // zero if the file system does not report its size
+  std::uint64_t free = 0;
+};
+// Returns the size and the free space of the file system that holds `directory`.
+Result<VolumeBytes> volume_of(const std::string& directory);
+
 }  // namespace anchor::io

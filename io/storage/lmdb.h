@@ -108,6 +108,9 @@ class Lmdb {
   // view and some updates do this too. Do not call during an update or a view.
   void release_pages() const;
 
+  // Closes the file. Afterwards this object may only be assigned to or destroyed.
+  void close() { environment_.reset(); }
+
  private:
   friend class LmdbTransaction;
   struct Close {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <filesystem>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,8 @@
 
 namespace anchor::io {
 namespace {
+
+namespace fs = std::filesystem;
 
 constexpr std::string_view kDatabaseFile = "raft.db";
 constexpr std::string_view kNewDatabaseFile = "raft.db.new";
@@ -133,18 +136,78 @@ Result<codec::StoredMember> read_member(const DataDirectory& directory, const Lm
   return stored;
 }
 
-Result<Lmdb> open_database(const DataDirectory& directory, std::string_view name, Lmdb::Mode mode) {
-  return Lmdb::open(directory.path_of(name), mode, {std::string(kLogs), std::string(kStable)});
+Result<Lmdb> open_database(const fs::path& directory, std::string_view name, Lmdb::Mode mode) {
+  return Lmdb::open(directory / name, mode, {std::string(kLogs), std::string(kStable)});
+}
+
+// Removes a database that was not completed.
+Result<void> remove_new_database(const fs::path& directory) {
+  for (const std::string_view name : {kNewDatabaseFile, kNewDatabaseLockFile}) {
+    std::error_code error;
+    fs::remove(directory / name, error);
+    if (error)
+      return std::unexpected(
+          system_error("cannot remove " + (directory / name).string(), error.value()));
+  }
+  return {};
+}
+
+// Appends the items of `from` to `to`, beginning at the key `first`.
+Result<void> copy_bucket(const LmdbBucket& from, ByteView first, LmdbBucket to) {
+  Result<LmdbCursor> cursor = from.cursor();
+  if (!cursor) return std::unexpected(cursor.error());
+  Result<std::optional<LmdbItem>> item = first.empty() ? cursor->first() : cursor->seek(first);
+  for (; item && *item; item = cursor->next()) {
+    if (Result<void> done = to.append((*item)->key, (*item)->value); !done) return done;
+  }
+  if (!item) return std::unexpected(item.error());
+  return {};
+}
+
+// Returns whether the records from `first` on can be read and have at most `bytes` in total.
+bool records_fit(const LmdbBucket& logs, raft::Index first, std::uint64_t bytes) {
+  Result<LmdbCursor> cursor = logs.cursor();
+  if (!cursor) return false;
+  Result<std::optional<LmdbItem>> item = cursor->seek(to_big_endian(first.value()));
+  for (; item && *item; item = cursor->next()) {
+    if ((*item)->value.size() > bytes) return false;
+    bytes -= (*item)->value.size();
+  }
+  return item.has_value();
+}
+
+// Copies the database to a temporary name, without the records before `first`. Returns false if
+// the copy would save little space, would take long, or has failed.
+bool write_smaller_copy(const fs::path& directory, const Lmdb& database, raft::Index first) {
+  constexpr std::uint64_t kSmallestFileBytes = 1 << 20;
+  // Later batches wait for the copy.
+  constexpr std::uint64_t kLargestCopyBytes = 256 << 20;
+  std::error_code error;
+  const std::uint64_t file_bytes = fs::file_size(directory / kDatabaseFile, error);
+  const Result<VolumeBytes> volume = volume_of(directory);
+  if (error || !volume || file_bytes < kSmallestFileBytes) return false;
+  // A record takes up to twice its size in the file.
+  const std::uint64_t limit = std::min({file_bytes / 3, volume->free / 3, kLargestCopyBytes});
+  const Result<void> copied = database.view([&](const LmdbTransaction& from) -> Result<void> {
+    if (!records_fit(from.bucket(kLogs), first, limit)) return failure("the log is too large");
+    Result<Lmdb> copy = open_database(directory, kNewDatabaseFile, Lmdb::Mode::kCreate);
+    if (!copy) return std::unexpected(copy.error());
+    return copy->update([&](const LmdbTransaction& to) {
+      Result<void> done = copy_bucket(from.bucket(kStable), {}, to.bucket(kStable));
+      if (done)
+        done = copy_bucket(from.bucket(kLogs), to_big_endian(first.value()), to.bucket(kLogs));
+      return done;
+    });
+  });
+  return copied.has_value();
 }
 
 // Writes a complete database under a temporary name. `fill` adds the member's initial state.
 template <typename Fill>
 Result<void> write_new_database(const DataDirectory& directory, const codec::StableState& initial,
                                 const Fill& fill) {
-  for (const std::string_view leftover : {kNewDatabaseFile, kNewDatabaseLockFile}) {
-    if (Result<void> removed = directory.remove_file(leftover); !removed) return removed;
-  }
-  Result<Lmdb> database = open_database(directory, kNewDatabaseFile, Lmdb::Mode::kCreate);
+  if (Result<void> removed = remove_new_database(directory.path()); !removed) return removed;
+  Result<Lmdb> database = open_database(directory.path(), kNewDatabaseFile, Lmdb::Mode::kCreate);
   if (!database) return std::unexpected(database.error());
   return database->update([&](const LmdbTransaction& transaction) {
     Result<void> done = transaction.bucket(kStable).put(as_bytes(kFormatVersionKey),
@@ -203,8 +266,10 @@ Result<void> HardStateCopy::write(const codec::StableState& state) {
   return {};
 }
 
-LogStore::LogStore(Lmdb database, HardStateCopy copy, const raft::Recovered& recovered)
-    : database_(std::move(database)),
+LogStore::LogStore(std::string directory, Lmdb database, HardStateCopy copy,
+                   const raft::Recovered& recovered)
+    : directory_(std::move(directory)),
+      database_(std::move(database)),
       copy_(std::move(copy)),
       stable_(codec::stable_state_of(recovered)),
       last_index_(recovered.base.index + recovered.entries.size()) {}
@@ -235,7 +300,7 @@ Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& direct
 }
 
 Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
-  Result<Lmdb> database = open_database(directory, kDatabaseFile, Lmdb::Mode::kOpen);
+  Result<Lmdb> database = open_database(directory.path(), kDatabaseFile, Lmdb::Mode::kOpen);
   if (!database) return std::unexpected(database.error());
   const Result<codec::StoredMember> stored = read_member(directory, *database);
   if (!stored) return std::unexpected(stored.error());
@@ -243,6 +308,10 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
   if (!snapshots) return std::unexpected(snapshots.error());
   Result<codec::RecoveredMember> member = codec::recover(*stored, *snapshots);
   if (!member) return std::unexpected(member.error());
+
+  // The previous process may have stopped in shrink().
+  if (auto removed = remove_new_database(directory.path()); !removed)
+    return std::unexpected(removed.error());
 
   // Counts this start in both copies before other servers learn of it.
   const codec::StableState stable = codec::stable_state_of(member->raft);
@@ -258,7 +327,7 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
   if (!copy) return std::unexpected(copy.error());
 
   std::unique_ptr<LogStore> store(
-      new LogStore(*std::move(database), *std::move(copy), member->raft));
+      new LogStore(directory.path(), *std::move(database), *std::move(copy), member->raft));
   return OpenedLogStore{std::move(store), std::move(member->raft), std::move(member->store),
                         *std::move(snapshots), std::move(member->damaged_snapshots)};
 }
@@ -293,7 +362,8 @@ Result<OpenedLogStore> LogStore::create_joiner(const DataDirectory& directory,
 
 Result<void> LogStore::commit(std::span<const raft::PersistBatch> batches) {
   if (broken_) return std::unexpected(*broken_);
-  const Result<void> written = write(batches);
+  Result<void> written = write(batches);
+  if (written && std::ranges::any_of(batches, &raft::PersistBatch::shrink)) written = shrink();
   if (!written) broken_ = written.error();
   return written;
 }
@@ -388,6 +458,25 @@ Result<void> LogStore::compact(LmdbBucket& logs, std::size_t appended) {
     if (Result<void> erased = cursor->erase(); !erased) return erased;
   }
   return {};
+}
+
+// Replaces the database by a copy without unused pages, because LMDB never shortens its file. Both
+// files hold all committed batches, so a crash may leave either one.
+Result<void> LogStore::shrink() {
+  const fs::path directory = directory_;
+  if (write_smaller_copy(directory, database_, compact_to_.next())) {
+    database_.close();
+    std::error_code error;
+    fs::rename(directory / kNewDatabaseFile, directory / kDatabaseFile, error);
+    if (error)
+      return std::unexpected(
+          system_error("cannot replace raft.db in " + directory_, error.value()));
+    if (Result<void> synced = sync_directory(directory_); !synced) return synced;
+    Result<Lmdb> reopened = open_database(directory, kDatabaseFile, Lmdb::Mode::kOpen);
+    if (!reopened) return std::unexpected(reopened.error());
+    database_ = *std::move(reopened);
+  }
+  return remove_new_database(directory);
 }
 
 }  // namespace anchor::io

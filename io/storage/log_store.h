@@ -66,7 +66,8 @@ class LogStore {
   Result<void> commit(std::span<const raft::PersistBatch> batches);
 
  private:
-  LogStore(Lmdb database, HardStateCopy copy, const raft::Recovered& recovered);
+  LogStore(std::string directory, Lmdb database, HardStateCopy copy,
+           const raft::Recovered& recovered);
 
   static Result<OpenedLogStore> open_member(const DataDirectory& directory);
   Result<void> write(std::span<const raft::PersistBatch> batches);
@@ -76,7 +77,9 @@ class LogStore {
   Result<void> compact(LmdbBucket& logs, std::size_t appended);
   Result<void> put_commit_index(const LmdbTransaction& transaction,
                                 std::span<const raft::PersistBatch> batches) const;
+  Result<void> shrink();
 
+  std::string directory_;
   Lmdb database_;
   HardStateCopy copy_;
   codec::StableState stable_;  // as stored in both copies

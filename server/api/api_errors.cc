@@ -210,7 +210,8 @@ ApiError quorum_short_of_disk() {
           .code = "no_space",
           .message =
               "too few servers have free disk space; the write was not applied. Deletes "
-              "still work; free some disk space, and writes continue by themselves",
+              "still work; free some disk space or reduce --disk-reserve, and writes continue by "
+              "themselves",
           .retry_after_ms = kRetryAfterMs};
 }
 

@@ -106,6 +106,38 @@ TEST(SmallVolume, AcceptsWrites) {
   cluster[0].kill();
 }
 
+// Writes 200 MiB to one key. The server may refuse writes while it frees space.
+void expect_overwrites_to_continue(Node& node) {
+  const std::string value(256 << 10, 'v');
+  for (int i = 0; i < 800; ++i) {
+    ASSERT_TRUE(eventually([&] {
+      const auto answer = node.put("/kv/key", value);
+      return answer && answer->status == 200;
+    })) << node.output();
+  }
+}
+
+TEST(SmallVolume, AcceptsMoreOverwritesThanItsSize) {
+  Cluster cluster(1);
+  io::SmallDisk disk(cluster[0].data_directory(), "100m");
+  if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
+  cluster[0].start({"--disk-reserve", "256MiB"});
+  expect_overwrites_to_continue(cluster[0]);
+  cluster[0].kill();
+}
+
+// The log's limits fit the volume at the start. Then most of the space is taken away.
+TEST(SmallVolume, GetsSpaceBackFromLog) {
+  Cluster cluster(1);
+  io::SmallDisk disk(cluster[0].data_directory(), "1g");
+  if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
+  cluster[0].start({"--disk-reserve", "32MiB", "--history-bytes", "0"});
+  ASSERT_TRUE(cluster.wait_until_ready());
+  ASSERT_TRUE(disk.resize("100m"));
+  expect_overwrites_to_continue(cluster[0]);
+  cluster[0].kill();
+}
+
 // Three servers, each with a small file system. They fill up together. The tests are skipped where
 // file systems cannot be mounted. Without a history, deleting keys frees their space.
 class FullDisks : public testing::Test {

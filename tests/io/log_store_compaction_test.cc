@@ -1,6 +1,8 @@
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -42,6 +44,7 @@ class Member {
   }
 
   const raft::Recovered& recovered() const { return opened_->recovered; }
+  std::string path_of(std::string_view name) const { return directory_.path_of(name); }
 
   bool commit(raft::PersistBatch batch) {
     batch.id = raft::WriteId(++last_id_);
@@ -177,6 +180,30 @@ TEST(LogStoreCompaction, MatchesModelAfterRandomBatchesAndRestarts) {
                            recovered.entries.begin() + static_cast<std::ptrdiff_t>(more)));
     }
   }));
+}
+
+TEST(LogStoreCompaction, ShrinksFileAndKeepsItsContents) {
+  Member member;
+  const auto file_bytes = [&] { return std::filesystem::file_size(member.path_of("raft.db")); };
+  ASSERT_TRUE(member.commit({.id = {},
+                             .hard_state = term_of(5),
+                             .commit_index = raft::Index(29'950),
+                             .entries = entries_of(1, 30'000, 5),
+                             .contradicted = true,
+                             .shrink = true}));
+  const auto before = file_bytes();
+  member.save_snapshot(position(29'900, 5));
+  ASSERT_TRUE(member.commit({.id = {}, .compact_to = raft::Index(29'900), .shrink = true}));
+  EXPECT_LT(file_bytes(), before / 10);
+  ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(30'001, 30'010, 5)}));
+
+  std::ofstream(member.path_of("raft.db.new")) << "a copy that a crash has interrupted";
+  member.restart();
+  EXPECT_FALSE(std::filesystem::exists(member.path_of("raft.db.new")));
+  EXPECT_EQ(member.recovered().entries, entries_of(29'901, 30'010, 5));
+  EXPECT_EQ(member.recovered().hard_state, term_of(5));
+  EXPECT_EQ(member.recovered().commit_index, raft::Index(29'950));
+  EXPECT_TRUE(member.recovered().contradicted);
 }
 
 }  // namespace
