@@ -192,7 +192,7 @@ bool HttpConnection::is_too_many(const HttpParsed& parsed) const {
 }
 
 void HttpConnection::take(Instant now, const HttpRequest& request) {
-  const bool keep_alive = request.keep_alive && !draining_since_ && !surplus_;
+  const bool keep_alive = request.keep_alive && !draining_since_ && !surplus_ && !one_request_;
   slots_.push_back(
       {.framing = {.head = request.method == HttpMethod::kHead,
                    .version_1_0 = request.version_1_0,

@@ -81,6 +81,8 @@ class HttpConnection {
   // Accepts one more request if one is arriving or no answer is due, and ends the connection with
   // its answer. Otherwise ends the connection with the answers that are due.
   void drain(Instant now);
+  // Ends the connection with the answer to its next request. The usual timeouts apply.
+  void limit_to_one_request() { one_request_ = true; }
   // Call when the connection is gone. Tells the handler about each unanswered request.
   void abandon();
 
@@ -172,6 +174,7 @@ class HttpConnection {
   bool broken_ = false;
   bool accepts_ = true;
   bool surplus_ = false;
+  bool one_request_ = false;
 
   // When the arriving request began, or when its client was last able to continue; between
   // requests, when the last one ended.

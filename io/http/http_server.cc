@@ -102,7 +102,8 @@ void HttpServer::accept(const TcpAccept& into) {
   if (served > options_.connection_count) take_as_surplus(connection);
   // The last places are for one request each, so that clients take turns.
   const bool scarce = served > options_.connection_count - options_.connection_count / 64;
-  if (draining_ || scarce) connection.http.drain(now());
+  if (scarce) connection.http.limit_to_one_request();
+  if (draining_) connection.http.drain(now());
   after_progress(connection);
 }
 

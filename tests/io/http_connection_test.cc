@@ -299,6 +299,18 @@ TEST_F(HttpConnectionTest, DrainingAcceptsOneMoreRequestOnIdleConnection) {
   EXPECT_TRUE(connection_.finished());
 }
 
+TEST_F(HttpConnectionTest, LimitOfOneRequestDoesNotShortenTimeouts) {
+  connection_.limit_to_one_request();
+  now_ += limits_.drain_timeout;
+  receive(get("/1").substr(0, 5));
+  EXPECT_FALSE(connection_.expire(now_));
+  receive(get("/1").substr(5) + get("/2"));
+  ASSERT_EQ(asked_.requests.size(), 1U);
+  answer(0, "one");
+  EXPECT_EQ(written(), last("one"));
+  EXPECT_TRUE(connection_.finished());
+}
+
 TEST_F(HttpConnectionTest, DrainingLimitsWaitForPartlyReceivedRequest) {
   receive(get("/1").substr(0, 5));
   connection_.drain(now_);
