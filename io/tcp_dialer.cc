@@ -1,6 +1,7 @@
 #include "io/tcp_dialer.h"
 
 #include <cstring>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -10,6 +11,8 @@
 
 namespace anchor::io {
 namespace {
+
+constexpr Duration kAttemptDelay = 250ms;
 
 kj::Exception failed(const std::string& what) {
   return kj::Exception(kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__,
@@ -24,9 +27,18 @@ struct FreeAddresses {
 class Dialer {
  public:
   Dialer(kj::PromiseFulfiller<kj::Own<KjStream>>& fulfiller, KjEventPort& port,
-         HandleCount& open_handles, const std::string& address)
-      : fulfiller_(fulfiller), port_(port), open_handles_(open_handles), address_(address) {
-    look_up();
+         HandleCount& open_handles, const std::string& address,
+         const std::vector<sockaddr_storage>& targets)
+      : fulfiller_(fulfiller),
+        port_(port),
+        open_handles_(open_handles),
+        address_(address),
+        targets_(targets) {
+    if (targets_.empty()) {
+      look_up();
+    } else {
+      connect();
+    }
   }
   ~Dialer() {
     // A lookup that runs in another thread already cannot be cancelled, so its answer is ignored.
@@ -35,7 +47,7 @@ class Dialer {
       lookup_->dialer = nullptr;
       uv_cancel(reinterpret_cast<uv_req_t*>(&lookup_->request));
     }
-    if (socket_) socket_->on_connect = nullptr;
+    cancel_attempts();
   }
   Dialer(const Dialer&) = delete;
   Dialer& operator=(const Dialer&) = delete;
@@ -56,7 +68,7 @@ class Dialer {
     if (!parts) return fail(parts.error().message);
     if (const auto numeric = numeric_address(*parts)) {
       targets_.push_back(*numeric);
-      return try_next(UV_EADDRNOTAVAIL);
+      return connect();
     }
     auto lookup = std::make_unique<Lookup>(this, open_handles_);
     addrinfo hints{};
@@ -85,27 +97,55 @@ class Dialer {
     for (const addrinfo* each = addresses.get(); each != nullptr; each = each->ai_next) {
       std::memcpy(&targets_.emplace_back(), each->ai_addr, each->ai_addrlen);
     }
+    connect();
+  }
+
+  void connect() {
     try_next(UV_EADDRNOTAVAIL);
+    later_attempts_ = try_others_later().eagerlyEvaluate(nullptr);
+  }
+
+  // An address that drops packets fails only after minutes, so the next attempt does not wait for
+  // it (RFC 8305, section 5).
+  kj::Promise<void> try_others_later() {
+    if (next_ == targets_.size()) return kj::READY_NOW;
+    return port_.timer().afterDelay(to_kj(kAttemptDelay)).then([this] {
+      if (next_ < targets_.size()) try_next(UV_ETIMEDOUT);
+      return try_others_later();
+    });
   }
 
   // Each attempt has a socket of its own, since a failed one cannot be used again.
   void try_next(int last_error) {
     while (next_ < targets_.size()) {
-      const auto* target = reinterpret_cast<const sockaddr*>(&targets_[next_++]);
-      socket_.reset(new UvSocket(port_.loop(), open_handles_));
-      socket_->on_connect = [this](int status) {
-        if (status != 0) return try_next(status);
-        fulfiller_.fulfill(kj::heap<KjStream>(port_, std::move(socket_)));
-      };
-      last_error = uv_tcp_connect(&socket_->connect_request, &socket_->tcp, target,
+      const std::size_t attempt = next_++;
+      UvSocketPointer socket(new UvSocket(port_.loop(), open_handles_));
+      socket->on_connect = [this, attempt](int status) { attempt_ended(attempt, status); };
+      last_error = uv_tcp_connect(&socket->connect_request, &socket->tcp,
+                                  reinterpret_cast<const sockaddr*>(&targets_[attempt]),
                                   [](uv_connect_t* request, int status) {
-                                    auto& socket = *static_cast<UvSocket*>(request->data);
-                                    const auto report = std::exchange(socket.on_connect, nullptr);
+                                    auto& ended = *static_cast<UvSocket*>(request->data);
+                                    const auto report = std::exchange(ended.on_connect, nullptr);
                                     if (report) report(status);
                                   });
-      if (last_error == 0) return;
+      if (last_error != 0) continue;
+      attempts_.emplace(attempt, std::move(socket));
+      return;
     }
-    fail(describe_uv_error("cannot connect to " + address_, last_error));
+    if (attempts_.empty()) fail(describe_uv_error("cannot connect to " + address_, last_error));
+  }
+
+  void attempt_ended(std::size_t attempt, int status) {
+    UvSocketPointer socket = std::move(attempts_.extract(attempt).mapped());
+    if (status != 0) return try_next(status);
+    cancel_attempts();
+    fulfiller_.fulfill(kj::heap<KjStream>(port_, std::move(socket)));
+  }
+
+  void cancel_attempts() {
+    next_ = targets_.size();
+    for (const auto& [attempt, socket] : attempts_) socket->on_connect = nullptr;
+    attempts_.clear();
   }
 
   void fail(const std::string& what) { fulfiller_.reject(failed(what)); }
@@ -117,14 +157,16 @@ class Dialer {
   Lookup* lookup_ = nullptr;  // null unless a lookup runs
   std::vector<sockaddr_storage> targets_;
   std::size_t next_ = 0;
-  UvSocketPointer socket_;
+  std::map<std::size_t, UvSocketPointer> attempts_;  // by position in targets_
+  kj::Promise<void> later_attempts_ = nullptr;
 };
 
 }  // namespace
 
 kj::Promise<kj::Own<KjStream>> dial_tcp(KjEventPort& port, HandleCount& open_handles,
-                                        const std::string& address) {
-  return kj::newAdaptedPromise<kj::Own<KjStream>, Dialer>(port, open_handles, address);
+                                        const std::string& address,
+                                        const std::vector<sockaddr_storage>& resolved) {
+  return kj::newAdaptedPromise<kj::Own<KjStream>, Dialer>(port, open_handles, address, resolved);
 }
 
 }  // namespace anchor::io

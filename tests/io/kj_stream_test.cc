@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <unistd.h>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "io/socket_address.h"
 #include "io/tcp_dialer.h"
 #include "io/tcp_listener.h"
 #include "tests/io/kj_loop.h"
@@ -233,6 +235,28 @@ TEST_F(KjStreamTest, DiallingCanBeCancelledAtAnyTime) {
     auto dialled = dial_tcp(*port_, open_handles_, address).eagerlyEvaluate(nullptr);
     for (int i = 0; i < turns; ++i) uv_run(&loop_, UV_RUN_NOWAIT);
   }
+}
+
+TEST_F(KjStreamTest, DiallingReachesSecondAddressIfFirstDropsPackets) {
+  // A listener whose queue is full drops further connection requests.
+  sockaddr_storage silent = *numeric_address({"127.0.0.1", 0});
+  const auto* address = reinterpret_cast<const sockaddr*>(&silent);
+  const int full = ::socket(AF_INET, SOCK_STREAM, 0);
+  const int queued = ::socket(AF_INET, SOCK_STREAM, 0);
+  ASSERT_EQ(::bind(full, address, size_of(silent)), 0);
+  ASSERT_EQ(::listen(full, 0), 0);
+  set_port(silent, local_port(full));
+  ASSERT_EQ(::connect(queued, address, size_of(silent)), 0);
+
+  client_ = nullptr;
+  server_ = nullptr;
+  auto dialled = dial_tcp(*port_, open_handles_, "peer:1",
+                          {silent, *numeric_address({"127.0.0.1", listener_->port()})})
+                     .then([this](kj::Own<KjStream>&& stream) { client_ = kj::mv(stream); })
+                     .eagerlyEvaluate(nullptr);
+  EXPECT_TRUE(run_until([&] { return client_.get() != nullptr && server_.get() != nullptr; }));
+  ::close(queued);
+  ::close(full);
 }
 
 }  // namespace
