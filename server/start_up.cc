@@ -49,7 +49,6 @@ std::expected<Beginning, Exit> resume_founding(const Options& options, const std
         wrong_id(options, " belongs to a server that was creating a cluster without " + options.id +
                               "; start it with its previous id"));
   }
-  found.options.self = *self;
   found.accepted = std::move(*proposal);
   return found;
 }

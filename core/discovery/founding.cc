@@ -54,7 +54,7 @@ Founding::Output Founding::step(Instant now) {
   if (accepted_) {
     for (const Founder& founder : accepted_->founders) {
       if (founder.id == options_.self.id) continue;
-      output.calls.push_back({founder.address, OutcomeQuery{accepted_->cluster_id}});
+      output.calls.push_back({address_of(founder), OutcomeQuery{accepted_->cluster_id}});
     }
   }
   if (coordination_) {
@@ -65,6 +65,15 @@ Founding::Output Founding::step(Instant now) {
   }
   propose_if_complete(output);
   return output;
+}
+
+// Returns where to ask a founder for the outcome. A server with the founder's id at another address
+// counts as that founder only while the proposal's address is silent: the id may be a duplicate.
+const std::string& Founding::address_of(const Founder& founder) const {
+  const auto seen = seen_.find(founder.id);
+  const bool moved =
+      seen != seen_.end() && seen->second.there_since + kForgetAfter * options_.interval < now_;
+  return moved ? seen->second.hello.founder.address : founder.address;
 }
 
 FoundingHello Founding::hello() const {
@@ -180,7 +189,14 @@ void Founding::take_hello(const FoundingHello& from, Output& output) {
     }
     return;
   }
-  seen_[id] = {from, now_};
+  const auto before = seen_.find(id);
+  const bool stayed = before != seen_.end() && before->second.hello.founder == from.founder;
+  seen_[id] = {from, now_, stayed ? before->second.there_since : now_};
+  // A founder that has moved cannot accept the proposal, which has its old address.
+  if (coordination_ && coordination_->accepted.contains(id) &&
+      std::ranges::count(coordination_->proposal.founders, from.founder) == 0) {
+    coordination_.reset();
+  }
   propose_if_complete(output);
 }
 

@@ -128,6 +128,7 @@ class Founding {
   struct Seen {
     FoundingHello hello;
     Instant heard;
+    Instant there_since;  // since when all hellos with this id have had the same addresses
   };
   // The subject of a note.
   enum class Subject : std::uint8_t { kView, kSameId, kProposal, kRefusal };
@@ -137,6 +138,7 @@ class Founding {
     std::map<raft::ServerId, bool> accepted;
   };
 
+  const std::string& address_of(const Founder& founder) const;
   FoundingHello hello() const;
   std::vector<raft::ServerId> seen_ids() const;
   void take_hello(const FoundingHello& from, Output& output);

@@ -32,6 +32,13 @@ class Founders {
   }
 
   void restart(const std::string& address) { start(servers_.at(address)); }
+  // Restarts a server at another address.
+  void move(const std::string& from, const std::string& to) {
+    auto node = servers_.extract(from);
+    node.key() = node.mapped().options.self.address = to;
+    std::erase_if(calls_, [&](const InFlight& call) { return call.from == from; });
+    start(servers_.insert(std::move(node)).position->second);
+  }
   void restart_any() {
     auto server = servers_.begin();
     std::advance(server, static_cast<std::ptrdiff_t>(random_.below(servers_.size())));
@@ -257,6 +264,23 @@ TEST(Founding, CreatesOneClusterDespiteLossAndRestarts) {
     }
     founders.expect_one_cluster_each();
     if (HasFailure()) return;
+  }
+}
+
+TEST(Founding, CompletesIfServersMoveAtAnyMoment) {
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    SCOPED_TRACE(seed);
+    Founders founders(seed);
+    Random random(seed);
+    for (const char* id : {"a", "b", "c"})
+      founders.add(id, 3, {"a:1", "b:1", "c:1", "a:2", "b:2", "c:2"});
+    founders.run(static_cast<int>(1 + random.below(16)), 3);
+    for (const std::string id : {"a", "b", "c"}) {
+      if (!random.one_in(3)) founders.move(id + ":1", id + ":2");
+    }
+    founders.run(200);
+    ASSERT_EQ(founders.member_count(), 3);
+    founders.expect_one_cluster_each();
   }
 }
 
