@@ -34,7 +34,9 @@ std::optional<std::string> lone_server_warning(const Options& options,
   }
   if (others.empty()) return std::nullopt;
   return "this server is alone in its cluster, without its --peers " + others +
-         "; to join theirs, " + how_to_change_cluster(options, "");
+         ". If that is intended, remove --peers from its options. If it should instead give up its "
+         "keys and join their cluster, " +
+         how_to_change_cluster(options, "");
 }
 
 }  // namespace anchor::server

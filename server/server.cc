@@ -384,6 +384,8 @@ void Server::turn() {
   if (founded_) finish_founding();
   if (joined_) finish_joining();
   if (node_) node_->turn();
+  // A removed member cannot register its address.
+  if (joiner_ && node_ && node_->removed()) joiner_->close();
   clients_->turn(loop_now());
   port_->drain();
   report_cut_offs();
