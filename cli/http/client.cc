@@ -125,9 +125,15 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
     HttpTimeouts timeouts =
         share_of(waits ? std::min(left, options_.timeout) : left, to_ask.size() - i);
     // A request that must not be sent twice gets all the time, because no other attempt follows it.
-    timeouts.whole = request.repeatable() ? request.wait + timeouts.whole : left;
-    if (waits) timeouts.worth_waiting = liveness_check(endpoint);
-    Verdict verdict = judge(endpoint, request, exchange(sender_, endpoint, request, timeouts));
+    if (!request.repeatable()) timeouts.whole = left;
+    HttpRequestOut attempt = request;
+    if (const auto wait = std::chrono::ceil<std::chrono::milliseconds>(left - options_.timeout);
+        waits && wait > 0ms) {
+      attempt.target += "&wait=" + std::to_string(wait.count()) + "ms";
+      timeouts.whole += wait;
+      timeouts.worth_waiting = liveness_check(endpoint);
+    }
+    Verdict verdict = judge(endpoint, request, exchange(sender_, endpoint, attempt, timeouts));
     if (auto* reply = std::get_if<HttpReplyIn>(&verdict)) {
       move_to_front(endpoint);
       return std::move(*reply);
@@ -177,8 +183,7 @@ void Client::note(const std::string& cause, const char* consequence) {
   console_.error << "note: " << printable(cause) << consequence << "\n";
 }
 
-// --- Writes that take effect exactly once
-// ---------------------------------------------------------
+// --- Writes that take effect exactly once --------------------------------------------------------
 
 Reply Client::write(HttpRequestOut request) {
   const auto deadline = Clock::now() + options_.timeout;

@@ -1,15 +1,35 @@
 #include "cli/http/endpoint.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <functional>
 
+#include "cli/http/http_exchange.h"
 #include "cli/process/child_process.h"
 #include "io/host_port.h"
+#include "io/socket_address.h"
 
 namespace anchor::cli {
+namespace {
+
+bool accepts_connections(const std::string& endpoint) {
+  const auto address = io::parse_host_port(endpoint);
+  const auto place = address ? io::numeric_address(*address) : std::nullopt;
+  if (!place) return false;
+  const Descriptor connection(::socket(place->ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  return ::connect(connection.number(), reinterpret_cast<const sockaddr*>(&*place),
+                   io::size_of(*place)) == 0;
+}
+
+// Silence proves nothing: if a slow server were skipped, a write could go to another cluster.
+bool is_another_program(const std::string& endpoint) {
+  const auto reply = HttpSender().exchange(
+      endpoint, {.target = "/status", .headers = {"Accept: application/json"}}, {1s, 1s});
+  return reply && reply->status != 503 && !reply->body.contains("\"node_id\"");
+}
+
+}  // namespace
 
 Result<std::vector<std::string>> parse_endpoints(std::string_view list) {
   const auto addresses = io::parse_written_addresses(list);
@@ -24,19 +44,10 @@ Result<std::vector<std::string>> parse_endpoints(std::string_view list) {
 }
 
 std::vector<std::string> first_that_listens(const std::vector<std::string>& endpoints) {
-  for (const std::string& endpoint : endpoints) {
-    const auto address = io::parse_host_port(endpoint);
-    sockaddr_in place{};
-    place.sin_family = AF_INET;
-    place.sin_port = htons(address ? address->port : 0);
-    const bool known = address && ::inet_pton(AF_INET, address->host.c_str(), &place.sin_addr) == 1;
-    const Descriptor connection(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    if (known && ::connect(connection.number(), reinterpret_cast<const sockaddr*>(&place),
-                           sizeof(place)) == 0) {
-      return {endpoint};
-    }
-  }
-  return endpoints;
+  std::vector<std::string> listening = endpoints;
+  std::erase_if(listening, std::not_fn(accepts_connections));
+  if (listening.empty()) return endpoints;
+  return {*std::find_if_not(listening.begin(), listening.end() - 1, is_another_program)};
 }
 
 bool same_endpoint(std::string_view a, std::string_view b) {

@@ -51,7 +51,8 @@ struct HttpRequestOut {
   bool harmless_twice = false;
   // For writes: whether it does not matter if the write was applied, as for a read.
   bool leaves_nothing = false;
-  // How long the server was asked to wait before it replies.
+  // How long the server may wait before it replies. Client::send adds the time that is left to
+  // each attempt, as the parameter `wait`. Requires: the target has another parameter.
   Duration wait{};
   // Receives the body of a successful reply as it arrives; the stream may be endless. Returns false
   // to stop it.

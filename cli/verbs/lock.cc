@@ -32,12 +32,15 @@ namespace {
 // keep-alive was sent, by this machine's clock.
 class LeaseKeeper {
  public:
-  // Tries to renew the lease once before it returns. The console must outlive this object.
+  // The console must outlive this object.
   LeaseKeeper(std::uint64_t lease, Duration ttl, const Context& context);
   ~LeaseKeeper();
   LeaseKeeper(const LeaseKeeper&) = delete;
   LeaseKeeper& operator=(const LeaseKeeper&) = delete;
 
+  // Renews the lease for the first time, and tries that for up to one TTL. Returns the number of a
+  // signal that has asked this process to end meanwhile.
+  std::optional<int> renew_first(const SignalQueue& signals);
   // Starts a thread that renews the lease until it expires or this object is destroyed.
   void start();
 
@@ -78,7 +81,15 @@ LeaseKeeper::LeaseKeeper(std::uint64_t lease, Duration ttl, const Context& conte
   // An attempt that gets no reply must leave time for another one.
   options_.timeout = std::min(options_.timeout, ttl_ / 3);
   client_.learn_endpoints(options_.timeout);
-  renew();
+}
+
+std::optional<int> LeaseKeeper::renew_first(const SignalQueue& signals) {
+  const auto give_up = BootClock::now() + ttl_;
+  while (!renew() && !ended_early() && BootClock::now() < give_up) {
+    if (const auto signal = signals.ending_signal()) return signal;
+    std::this_thread::sleep_for(std::min<Duration>(ttl_ / 30, 200ms));
+  }
+  return signals.ending_signal();
 }
 
 LeaseKeeper::~LeaseKeeper() {
@@ -128,8 +139,8 @@ bool LeaseKeeper::renew() {
   return reply.has_value();
 }
 
-Failure lost(const LeaseKeeper& keeper) {
-  return {ExitCode::kFailed, "the lock was lost, and the command was ended",
+Failure lost(const LeaseKeeper& keeper, const std::string& consequence) {
+  return {ExitCode::kFailed, "the lock was lost, and " + consequence,
           keeper.ended_early() ? "its key was deleted, or its lease revoked"
                                : "a longer --ttl survives longer interruptions"};
 }
@@ -156,8 +167,9 @@ void forward_signal(const signalfd_siginfo& signal, const GuardedCommand& comman
 // Runs a command, and ends it if the lock is lost. Returns the command's exit code.
 std::expected<int, Failure> run_while_locked(const ChildOptions& options, LeaseKeeper& keeper,
                                              const SignalQueue& signals, Duration grace) {
-  if (keeper.lasts_until() <= BootClock::now()) return std::unexpected(lost(keeper));
-  if (const auto signal = signals.ending_signal()) return 128 + *signal;
+  if (const auto signal = keeper.renew_first(signals)) return 128 + *signal;
+  if (keeper.lasts_until() <= BootClock::now())
+    return std::unexpected(lost(keeper, "the command was not started"));
   const auto command = GuardedCommand::start(options, grace);
   if (!command) {
     return std::unexpected(Failure{ExitCode::kLocalFile, command.error().message,
@@ -174,7 +186,7 @@ std::expected<int, Failure> run_while_locked(const ChildOptions& options, LeaseK
     if (events[2].revents != 0) command->run_until(keeper.next_change());
   }
   const auto code = command->wait();
-  if (command->ran_out_of_time()) return std::unexpected(lost(keeper));
+  if (command->ran_out_of_time()) return std::unexpected(lost(keeper, "the command was ended"));
   if (!code) return std::unexpected(unguarded());
   return *code;
 }
@@ -274,7 +286,6 @@ std::expected<Json, Failure> LockVerb::acquire(const Context& context) const {
   const auto ask = [&](Duration wait) {
     Target target("/lock/" + io::percent_encoded(name_));
     target.add("ttl", in_one_unit(ttl_));
-    if (wait > 0ms) target.add("wait", in_one_unit(wait));
     return ask_json(context.client, {.method = io::HttpMethod::kPost,
                                      .target = target.text(),
                                      .harmless_twice = true,

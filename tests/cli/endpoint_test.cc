@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "io/reserved_port.h"
+#include "tests/cli/fake_node.h"
 
 namespace anchor::cli::endpoint_test {
 namespace {
@@ -46,6 +47,14 @@ TEST(FirstThatListens, SkipsEndpointsWithoutListener) {
   };
   EXPECT_EQ(first_that_listens({at(unused), at(first), at(second)}), Endpoints{at(first)});
   EXPECT_EQ(first_that_listens({at(unused)}), Endpoints{at(unused)});
+}
+
+TEST(FirstThatListens, SkipsAnotherProgram) {
+  const FakeNode other(
+      FakeNode::Server{[](const io::HttpRequest&) { return response(200, "<html>"); }});
+  const FakeNode node(response(200, ""));
+  EXPECT_EQ(first_that_listens({other.endpoint(), node.endpoint()}), Endpoints{node.endpoint()});
+  EXPECT_EQ(first_that_listens({node.endpoint(), other.endpoint()}), Endpoints{node.endpoint()});
 }
 
 TEST(SameEndpoint, TreatsLocalhostAndItsAddressAsOne) {

@@ -55,6 +55,29 @@ TEST(Lock, HintsAtDeletedKeyIfLockIsLost) {
       << result.error;
 }
 
+TEST(Lock, RepeatsFirstRenewalIfItFails) {
+  FakeNode node([renewals = 0](const io::HttpRequest& request) mutable {
+    const bool fails = request.target.ends_with("/keepalive") && ++renewals == 1;
+    return fails ? error_response(429, "overloaded") : response(200, R"({"token":5,"lease":6})");
+  });
+  // The command does not exist, so the exit code shows whether anchorctl tried to start it.
+  const CliResult result =
+      run_cli({"lock", "job", "--endpoints", node.endpoint(), "--", "./missing"}, "");
+  EXPECT_EQ(result.code, ExitCode::kLocalFile) << result.error;
+  EXPECT_EQ(node.requests().back(), "DELETE /lock/job?token=5");
+}
+
+TEST(Lock, RepeatedRequestAsksOnlyForRemainingWait) {
+  FakeNode node([waits = 0](const io::HttpRequest& request) mutable {
+    const bool fails = request.target.contains("&wait=") && ++waits == 1;
+    return fails ? error_response(503, "no_leader") : error_response(409, "lock_held");
+  });
+  run_cli({"lock", "job", "--wait", "60s", "--endpoints", node.endpoint(), "--", "true"}, "");
+  const std::string last = node.requests().back();
+  ASSERT_TRUE(last.ends_with("ms")) << last;
+  EXPECT_LT(std::stoi(last.substr(last.rfind('=') + 1)), 60'000);
+}
+
 // Returns the keys of two locks: "a/b", for which two clients wait, and "c". The key without a
 // lease and "lock/note" have no place in a waiting line.
 io::HttpResponse answer(const io::HttpRequest& request) {
