@@ -217,9 +217,9 @@ TEST(Verdict, NamesServerWhoseHistoryContradictsMajority) {
   cluster[1].more["history_contradicts"] = true;
   const Texts told = advice(cluster.model(2));
   EXPECT_TRUE(told[0].starts_with(
-      "DEGRADED: n2 has committed writes that the majority lacks, and accepts no requests"))
+      "DEGRADED: n2 has committed writes that a leader's log contradicts, and accepts no requests"))
       << told[0];
-  EXPECT_TRUE(told[1].starts_with("keep a copy of its directory, then replace it")) << told[1];
+  EXPECT_TRUE(told[1].starts_with("keep a copy of its directory, then follow")) << told[1];
 }
 
 TEST(Verdict, StaysHealthyIfLearnerLags) {
