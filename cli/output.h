@@ -17,7 +17,7 @@ struct Failure {
   ExitCode code = ExitCode::kFailed;
   std::string cause{};
   std::string hint{};     // empty if there is nothing to suggest
-  bool overload = false;  // a server had too much to do, which ends by itself
+  bool overload = false;  // a server was temporarily overloaded
 };
 
 // Returns the failure for output that cannot be written, for example because the disk is full.

@@ -1672,7 +1672,7 @@ components:
       description: >-
         Nothing was applied. No leader is known (`no_leader`), too many requests are waiting
         (`overloaded`), the server is in no cluster or is shutting down (`not_ready`), its data
-        differs from the majority's (`state_distrusted`), or its disk has no room for the requested
+        differs from the majority's (`state_distrusted`), or it lacks disk space for the requested
         snapshot (`no_space`).
       headers: &retry
         Retry-After: {$ref: '#/components/headers/RetryAfter'}

@@ -37,7 +37,7 @@ struct LogRecord {
   entry @1 :Entry;
 }
 
-# The members that a server was told when it joined, in the database "stable". They apply until the
+# The members that a server received when it joined, in the database "stable". They apply until the
 # server's log has a configuration.
 struct Membership {
   clusterId @0 :UInt64;

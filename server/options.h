@@ -56,7 +56,7 @@ struct Options {
   // were restored from copies of their data directories.
   bool accept_older_copies = false;
 
-  // Initial values of the replicated settings, used if this server founds a cluster.
+  // Initial values of the replicated settings, used if this server bootstraps a cluster.
   std::vector<kv::SettingValue> first_settings;
 
   LogLevel log_level = LogLevel::kInfo;

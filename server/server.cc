@@ -186,7 +186,7 @@ void Server::finish_founding() {
 }
 
 void Server::become_joiner(JoinCluster beginning) {
-  log_.info("asks to join the cluster of its peers");
+  log_.info("asking to join the cluster of --peers");
   joiner_ = std::make_unique<Joiner>(
       &loop_, std::move(beginning.options), "joining", *transport_, log_,
       Joiner::Handlers{// Left to turn(), since the joiner is still running.
@@ -216,7 +216,7 @@ void Server::finish_joining() {
 void Server::register_address() {
   const raft::State& state = node_->raft().state();
   if (state.removed || state.registered_at(options_.advertise, options_.http_advertise)) return;
-  log_.info("registers its address " + options_.advertise + " (HTTP: " + options_.http_advertise +
+  log_.info("registering the address " + options_.advertise + " (HTTP: " + options_.http_advertise +
             ") with the cluster");
   Joining::Options moving{
       .request = {.cluster_id = state.cluster_id,

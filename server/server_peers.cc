@@ -12,7 +12,7 @@
 namespace anchor::server {
 namespace {
 
-// The index of the entry that founds a cluster.
+// The index of the entry with a cluster's first configuration.
 constexpr raft::Index kFounding{1};
 
 // After a crash, the connection of the previous process may seem open for up to this time.

@@ -26,7 +26,7 @@ inline constexpr int kExitMemory = 12;
 struct ResumeMember {
   io::OpenedLogStore opened;
 };
-// Founds a cluster together with other servers, or alone if none are expected.
+// Bootstraps a cluster together with other servers, or alone if none are expected.
 struct FoundCluster {
   Founding::Options options;
   // A proposal that an earlier start accepted without learning the outcome.
@@ -56,7 +56,7 @@ std::expected<JoinCluster, Exit> begin_joining(const Options& options,
 // Stores the proposal that this server has accepted, to survive a restart; nullopt removes it.
 Result<void> store_proposal(const io::DataDirectory& directory,
                             const std::optional<FoundingProposal>& accepted);
-// Makes the directory that of a founding member. Requires: the cluster exists.
+// Makes the directory that of an initial member. Requires: the cluster exists.
 Result<io::OpenedLogStore> store_founder(const io::DataDirectory& directory, const std::string& id,
                                          const FoundingProposal& proposal);
 // Makes the directory that of a member. Requires: the cluster has admitted this server.

@@ -35,7 +35,7 @@ void History::returned(OperationId id, const Outcome& outcome, Instant now) {
   const bool write = operation.command != 0;
   const auto* applied = std::get_if<WriteApplied>(&outcome);
   if (applied != nullptr && std::holds_alternative<AcquireLock>(operation.request)) {
-    // The lock's queue had no room for another entry.
+    // The lock's queue could not take another entry.
     check(std::holds_alternative<kv::OverQuota>(applied->result) ||
               std::holds_alternative<kv::LeasesFull>(applied->result),
           "answers-the-request", "the answer to a lock request is that of a write");

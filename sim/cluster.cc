@@ -29,7 +29,7 @@ raft::Configuration configuration_of(std::size_t nodes) {
   return raft::founding_configuration(std::move(founders));
 }
 
-// Returns a founding member's disk after bootstrap.
+// Returns an initial member's disk after bootstrap.
 Disk founded(raft::ClusterId cluster, std::size_t number,
              const raft::Configuration& configuration) {
   const codec::StableState stable{.cluster_id = cluster,
@@ -258,7 +258,7 @@ void Cluster::stop(Node& node) {
   node.wake.reset();
   node.deferred.clear();
   node.watches = Watches(Node::kChangesLookedAt);
-  ++node.life;
+  ++node.process_number;
   forsaken_.merge(std::set(node.lines.begin(), node.lines.end()));
   node.lines.clear();
   for (const auto& [id, operation] : std::exchange(node.requests, {})) {

@@ -80,7 +80,7 @@ struct Node {
   Instant stepped{};
   std::uint32_t idle_steps = 0;
   // Number of the current process. Disk completions for an earlier process are ignored.
-  std::uint64_t life = 0;
+  std::uint64_t process_number = 0;
   // Whether the disk is working on snapshots.
   bool snapshot_work = false;
   // Number of snapshots installed from leaders, over all processes of this node.
@@ -135,12 +135,12 @@ class Cluster {
   void administer(std::size_t number, raft::AdminRequest request, AdminCallback callback);
   // Opens a watch. Requires: the node is up and serves.
   WatchId watch(std::size_t number, WatchedKeys keys, kv::Revision from);
-  // Returns whether watches that were opened in this process (`life`) of the node still exist.
-  bool watches(std::size_t number, std::uint64_t life) const;
+  // Returns whether watches that were opened in this process of the node still exist.
+  bool watches(std::size_t number, std::uint64_t process_number) const;
   // Reads the next events of a watch. Requires: watches() returns true for its process.
   std::variant<Watches::Events, Watches::Resync> read_watch(std::size_t number, WatchId id,
                                                             std::size_t bytes_most);
-  void end_watch(std::size_t number, std::uint64_t life, WatchId id);
+  void end_watch(std::size_t number, std::uint64_t process_number, WatchId id);
   void on_answer(Answer answer) { answer_ = std::move(answer); }
 
   void crash(std::size_t number);
@@ -196,11 +196,11 @@ class Cluster {
   };
   struct DiskDone {
     std::size_t node;
-    std::uint64_t life;
+    std::uint64_t process_number;
   };
   struct SnapshotWork {
     std::size_t node;
-    std::uint64_t life;
+    std::uint64_t process_number;
   };
   // Identifies the process that an event is for: the node's number, or the number after the last
   // node for the process with a copied disk.

@@ -19,8 +19,8 @@ void Cluster::move(std::size_t number) {
 // Looks for members and registers the address from time to time, as long as the process runs.
 void Cluster::tend(Node& node) {
   const Duration pause = choices_.between(100ms, 500ms, Stream::kTurn, node.number);
-  after(pause, [this, &node, life = node.life] {
-    if (node.life != life || !node.up()) return;
+  after(pause, [this, &node, process_number = node.process_number] {
+    if (node.process_number != process_number || !node.up()) return;
     if (!node.paused) {
       look_for_members(node);
       register_address(node);

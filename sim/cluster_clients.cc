@@ -79,9 +79,9 @@ WatchId Cluster::watch(std::size_t number, WatchedKeys keys, kv::Revision from) 
   return node.watches.open(std::move(keys), from);
 }
 
-bool Cluster::watches(std::size_t number, std::uint64_t life) const {
+bool Cluster::watches(std::size_t number, std::uint64_t process_number) const {
   const Node& node = nodes_[number];
-  return node.up() && node.life == life && node.replica->serves();
+  return node.up() && node.process_number == process_number && node.replica->serves();
 }
 
 std::variant<Watches::Events, Watches::Resync> Cluster::read_watch(std::size_t number, WatchId id,
@@ -91,8 +91,8 @@ std::variant<Watches::Events, Watches::Resync> Cluster::read_watch(std::size_t n
   return node.watches.read(id, node.replica->store(), bytes_most);
 }
 
-void Cluster::end_watch(std::size_t number, std::uint64_t life, WatchId id) {
-  if (nodes_[number].life == life) nodes_[number].watches.close(id);
+void Cluster::end_watch(std::size_t number, std::uint64_t process_number, WatchId id) {
+  if (nodes_[number].process_number == process_number) nodes_[number].watches.close(id);
 }
 
 }  // namespace anchor::sim

@@ -15,7 +15,7 @@ void Cluster::start_disk(Node& node) {
   if (!node.disk->idle_with_work()) return;
   node.disk->begin();
   const Duration latency = disk_latency(node, Stream::kDiskLatency);
-  queue_.schedule(now_ + latency, DiskDone{slot_of(node), node.life});
+  queue_.schedule(now_ + latency, DiskDone{slot_of(node), node.process_number});
 }
 
 Duration Cluster::disk_latency(const Node& node, Stream stream) {
@@ -28,7 +28,7 @@ Duration Cluster::disk_latency(const Node& node, Stream stream) {
 
 void Cluster::happen(const DiskDone& done) {
   Node& node = at(done.node);
-  if (done.life != node.life) return;
+  if (done.process_number != node.process_number) return;
   ++events_;
   node.persisted = node.disk->complete([&](const raft::PersistBatch& batch) {
     if (!is_copy(node)) checker_.writing(node.number, batch);
@@ -59,12 +59,12 @@ void Cluster::go_on_with_snapshots(Node& node) {
   if (node.snapshot_work || !node.disk->snapshots().busy()) return;
   node.snapshot_work = true;
   const Duration latency = disk_latency(node, Stream::kSnapshotWork);
-  queue_.schedule(now_ + latency, SnapshotWork{slot_of(node), node.life});
+  queue_.schedule(now_ + latency, SnapshotWork{slot_of(node), node.process_number});
 }
 
 void Cluster::happen(const SnapshotWork& work) {
   Node& node = at(work.node);
-  if (work.life != node.life) return;
+  if (work.process_number != node.process_number) return;
   ++events_;
   node.snapshot_work = false;
   for (SnapshotDisk::Done& done : node.disk->step_snapshots()) {

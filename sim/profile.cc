@@ -45,7 +45,7 @@ void add_snapshots(Mix& mix, Choices& choices) {
   mix.snapshot_bytes = one_of({1 << 10, 10 << 10, 100 << 10}, choices);
   mix.raft.trailing_bytes = one_of({0, 1 << 10, 10 << 10}, choices);
   mix.raft.snapshot_chunk_bytes = one_of({100, 1000, 256 << 10}, choices);
-  // Many chunks in flight, but not so many that repeating them looks like an endless exchange.
+  // Many chunks in flight, but few enough that resending them does not look like an endless loop.
   const std::uint64_t wide = 200 * mix.raft.snapshot_chunk_bytes;
   mix.raft.snapshot_window_bytes = one_of<std::uint64_t>({1, 2000, wide}, choices);
   mix.raft.snapshot_bytes_per_second = one_of({20 << 10, 1 << 20, 128 << 20}, choices);
@@ -240,7 +240,7 @@ Mix draw_members(Choices& choices) {
   return with_sound_clocks(mix);
 }
 
-// Faults that a lease must outlive, with clocks that differ by as much as is allowed.
+// Faults that a lease must outlive, with clocks that differ by the maximum drift.
 Mix draw_leases(Choices& choices) {
   Mix mix = draw_cluster(choices);
   mix.nodes = one_of({3, 3, 5}, choices);

@@ -45,7 +45,7 @@ void Watchers::later(std::size_t number) {
 
 void Watchers::turn(std::size_t number) {
   Watcher& watcher = watchers_[number];
-  if (watcher.node && !cluster_.watches(*watcher.node, watcher.life)) leave(watcher);
+  if (watcher.node && !cluster_.watches(*watcher.node, watcher.process_number)) leave(watcher);
   const bool demanding = !demanded_of_.empty();
   if (watcher.node && !demanding && choices_.below(20, Stream::kWatcher, number) == 0) {
     leave(watcher);
@@ -81,13 +81,13 @@ void Watchers::connect(Watcher& watcher, std::size_t number) {
   const std::size_t node = demanding ? demanded_of_[choice] : choice;
   if (!cluster_.node(node).up() || !cluster_.node(node).replica->serves()) return;
   watcher.node = node;
-  watcher.life = cluster_.node(node).life;
+  watcher.process_number = cluster_.node(node).process_number;
   watcher.seen = 0;
   watcher.id = cluster_.watch(node, watcher.keys, watcher.next);
 }
 
 void Watchers::leave(Watcher& watcher) {
-  if (watcher.node) cluster_.end_watch(*watcher.node, watcher.life, watcher.id);
+  if (watcher.node) cluster_.end_watch(*watcher.node, watcher.process_number, watcher.id);
   watcher.node.reset();
 }
 

@@ -36,7 +36,7 @@ class Watchers {
     std::size_t seen = 0;
     // The node that it watches on; nullopt if it is not connected.
     std::optional<std::size_t> node{};
-    std::uint64_t life = 0;  // of the node (Node::life)
+    std::uint64_t process_number = 0;  // of the node (Node::process_number)
     WatchId id{};
   };
 

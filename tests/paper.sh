@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Whether docs/paper.md names only tests that exist, and how many statements have one.
+# Checks that docs/paper.md names only tests that exist, and counts its statements correctly.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -7,7 +7,7 @@ missing=0
 while IFS=. read -r suite name; do
   grep -rqE "^TEST(_F|_P)?\($suite, $name\)" tests --include='*_test.cc' && continue
   grep -rqzE "TEST(_F|_P)?\($suite,\s+$name\)" tests --include='*_test.cc' && continue
-  echo "docs/paper.md names $suite.$name, which is no test"
+  echo "docs/paper.md names $suite.$name, but that test does not exist"
   missing=1
 done < <(grep -oE '`[A-Z][A-Za-z]+\.[A-Z][A-Za-z0-9]+`' docs/paper.md | tr -d '`' | sort -u)
 
@@ -16,7 +16,7 @@ without=$(grep -c '| none:' docs/paper.md || true)
 counts="$rows statements, $((rows - without)) with a test, $without without"
 echo "$counts"
 if ! grep -qF "$counts" docs/paper.md; then
-  echo "docs/paper.md says otherwise"
+  echo "docs/paper.md has different counts; update them"
   missing=1
 fi
 exit "$missing"

@@ -26,7 +26,7 @@ std::vector<Quorum> quorums_of(const Cluster& cluster);
 // Returns the first set of quorums_of().
 Quorum quorum_of(const Cluster& cluster);
 
-// Returns whether the node is a voter, as far as is known.
+// Returns whether the node is a voter, according to the answers so far.
 bool votes(const Cluster& cluster, const Node& node);
 // Returns whether a server takes part in the cluster: the leader hears it or, without a leader, it
 // answers or grants its vote.

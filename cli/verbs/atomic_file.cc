@@ -153,7 +153,7 @@ Result<void> AtomicFile::copy_into_place() {
   const auto old_size = file->size_bytes();
   if (!old_size) return std::unexpected(old_size.error());
   // If there is not enough space for the new content, the old content is kept.
-  // Some network file systems cannot reserve space, which is no reason to fail.
+  // Some network file systems cannot reserve space, which is not an error.
   const bool reserved =
       size_bytes_ == 0 ||
       ::fallocate(file->descriptor(), 0, 0, static_cast<off_t>(size_bytes_)) == 0 ||

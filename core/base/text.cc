@@ -40,7 +40,7 @@ std::string quoted(std::string_view text) {
   return "'" + std::string(text) + "'";
 }
 
-// Returns `unit` times a number such as "90" or "1.5"; nullopt if that is no number, or too long.
+// Returns `unit` times a number such as "90" or "1.5"; nullopt if it is invalid or too long.
 std::optional<Duration> times(std::string_view number, Duration unit) {
   constexpr std::size_t kFractionDigits = 6;
   const std::size_t point = std::min(number.find('.'), number.size());

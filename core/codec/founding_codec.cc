@@ -82,7 +82,7 @@ Result<FoundingProposal> read_proposal(proto::FoundingProposal::Reader from) {
     if (!founder) return std::unexpected(founder.error());
     proposal.founders.push_back(std::move(*founder));
   }
-  if (!valid(proposal)) return failure("a founding proposal is inconsistent");
+  if (!valid(proposal)) return failure("a bootstrap proposal is inconsistent");
   return proposal;
 }
 
@@ -149,7 +149,7 @@ Result<FoundingReply> read_reply(proto::FoundingReply::Reader from) {
                            *outcome};
     }
   }
-  return failure("this version does not support this kind of founding reply");
+  return failure("this version does not support this kind of bootstrap reply");
 }
 
 Result<FoundingRequest> read_request(proto::FoundingRequest::Reader from) {
@@ -161,7 +161,7 @@ Result<FoundingRequest> read_request(proto::FoundingRequest::Reader from) {
     case proto::FoundingRequest::OUTCOME:
       return OutcomeQuery{raft::ClusterId(from.getOutcome())};
   }
-  return failure("this version does not support this kind of founding request");
+  return failure("this version does not support this kind of bootstrap request");
 }
 
 }  // namespace

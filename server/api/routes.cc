@@ -16,8 +16,8 @@
 #include "server/api/written_text.h"
 
 // To add a route, write its parser and its answer in server/api/NAME_routes.cc, and add it to the
-// table below. If it is no request for the replica, give it a type of its own in ParsedRequest, and
-// answer it in server/http_service.cc.
+// table below. If the request is not for the replica, give it a type of its own in ParsedRequest,
+// and answer it in server/http_service.cc.
 namespace anchor::server {
 namespace {
 

@@ -72,7 +72,7 @@ struct NodeStatus {
   std::map<std::string, std::uint64_t> replication_lag{};
   std::uint64_t revision = 0;
   std::uint64_t digest = 0;
-  // Whether the digest matches the majority's, as far as is known (Replica::serves).
+  // Whether the digest matches the majority's, as far as this server knows (Replica::serves).
   bool state_trusted = true;
   // Whether the leader's log contradicts what this server committed (raft::HistoriesContradict).
   bool history_contradicts = false;

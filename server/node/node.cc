@@ -339,7 +339,7 @@ void Node::follow_configuration(Instant now) {
   const bool changed = peers_.follow(raft(), now);
   if (changed) transport_.set_peers(peers_.addresses());
   // A removed member still gets answers for a while, from which it may learn of its removal. Then
-  // its connections are ended: it connects again, and is told.
+  // its connections are closed. When it reconnects, the refusal says that it was removed.
   const raft::Index committed = raft().log().configuration_at(raft().commit_index()).index;
   auto known = raft().leader();
   if (!changed && committed == ended_up_to_ && known == ended_under_) return;

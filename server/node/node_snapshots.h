@@ -17,7 +17,7 @@
 namespace anchor::server {
 
 // Carries out what a member's replica wants done with snapshots: saves, sends, receives and deletes
-// them. A snapshot for which the disk has no room, or that could not be saved, is tried again
+// them. A snapshot that does not fit on the disk, or that could not be saved, is tried again
 // later.
 class NodeSnapshots {
  public:
@@ -58,7 +58,7 @@ class NodeSnapshots {
   // A snapshot that the replica has requested, and that is not being saved yet.
   struct Postponed {
     Instant until;
-    bool failed;  // false: the disk had no room
+    bool failed;  // false: not enough disk space
   };
 
   io::SnapshotWorker::Handlers worker_handlers();

@@ -246,7 +246,7 @@ std::vector<std::string> Nemesis::members() {
   return leads ? ids : std::vector<std::string>();
 }
 
-void Nemesis::join_anew(Machine& machine) {
+void Nemesis::rejoin(Machine& machine) {
   machine.kill();
   machine.wipe();
   start(machine);
@@ -260,8 +260,8 @@ void Nemesis::replace() {
   const auto answer = asked->post("/remove", {{"id", machine.id()}});
   if (!answer || answer->status == 504) removal_settled_ = Clock::now() + kRemovalSettles;
   if (!answer || answer->status != 200) return count("removal, not done");
-  count("removed and joined anew");
-  join_anew(machine);
+  count("removed and joined again");
+  rejoin(machine);
 }
 
 // --- Mending ------------------------------------------------------------------------------------
@@ -275,8 +275,8 @@ void Nemesis::rejoin_those_who_were_removed() {
     // A server that is joining is not a member yet.
     const auto joined = joined_.find(machine.get());
     if (joined != joined_.end() && Clock::now() < joined->second + kJoinPatience) continue;
-    count("joined anew");
-    join_anew(*machine);
+    count("joined again");
+    rejoin(*machine);
   }
 }
 

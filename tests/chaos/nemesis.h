@@ -53,7 +53,7 @@ class Nemesis {
   void watch();
   void cut(std::size_t from, std::size_t to, int more);
   void start(Machine& machine);
-  void join_anew(Machine& machine);
+  void rejoin(Machine& machine);
   std::size_t any_victim();
   Machine& any_machine() { return *machines_[any_victim()]; }
   // Returns a server that runs and is not paused; null if there is none.

@@ -71,11 +71,10 @@ TEST(ExitCode, IsIdentityErrorForDirectoryOfAnotherServer) {
   ASSERT_TRUE(cluster.wait_until_ready());
   ASSERT_EQ(node.terminate(), Ended{.exit_code = 0});
   auto arguments = node.arguments();
-  arguments[1] = "somebody-else";
+  arguments[1] = "another-id";
   node.start_with(arguments);
   EXPECT_EQ(node.wait(), kIdentity);
-  EXPECT_TRUE(node.output().contains("is the directory of n1, not of somebody-else"))
-      << node.output();
+  EXPECT_TRUE(node.output().contains("is the directory of n1, not of another-id")) << node.output();
 }
 
 TEST(ExitCode, IsIdentityErrorForWipedMemberWithBootstrapOptions) {

@@ -51,8 +51,8 @@ TEST(ClusterBootstrap, UnreachablePeerIsLoggedOnce) {
   Cluster cluster;
   Node& node = cluster[0];
   node.start(cluster.founding_options());
-  const std::string& nobody = cluster[1].peer_address();
-  const std::string warning = "no answer from " + nobody + ": cannot connect";
+  const std::string& silent_address = cluster[1].peer_address();
+  const std::string warning = "no answer from " + silent_address + ": cannot connect";
   ASSERT_TRUE(eventually([&] { return node.output().contains(warning); }));
   // Start and stop the third server. Meanwhile the unreachable one is tried many times.
   cluster[2].start(cluster.founding_options());

@@ -50,8 +50,8 @@ TEST_F(JoiningCluster, FourthServerJoinsUnderLoad) {
 TEST_F(JoiningCluster, WaitingServerReportsReasonAndRetriesAfterRestart) {
   Node& joiner = cluster_[1];
   join(joiner);
-  const std::string nobody = "joining: no answer from " + cluster_[0].peer_address();
-  ASSERT_TRUE(eventually([&] { return joiner.output().contains(nobody); }));
+  const std::string no_answer = "joining: no answer from " + cluster_[0].peer_address();
+  ASSERT_TRUE(eventually([&] { return joiner.output().contains(no_answer); }));
   EXPECT_EQ(joiner.get("/livez")->status, 200);
   EXPECT_EQ(joiner.get("/readyz")->status, 503);
   EXPECT_TRUE(joiner.get("/readyz")->body.contains("[-]member waiting to join a cluster"));
@@ -63,7 +63,7 @@ TEST_F(JoiningCluster, WaitingServerReportsReasonAndRetriesAfterRestart) {
   EXPECT_TRUE(becomes_ready(joiner));
   EXPECT_TRUE(has_voters(cluster_[0], 2));
   // The peer was tried many times, but is reported only once per start.
-  EXPECT_LE(count_of(joiner.output(), nobody), 2U);
+  EXPECT_LE(count_of(joiner.output(), no_answer), 2U);
 }
 
 TEST_F(JoiningCluster, HttpPortInPeersIsReported) {
@@ -86,7 +86,7 @@ TEST_F(JoiningCluster, ServerCanBeKilledAtAnyTimeWhileJoining) {
   // Each time the server gets a little further. It may have got further than it has logged, so the
   // last line also ends the wait.
   constexpr auto kLast = "follows leader";
-  for (const auto* line : {"started", "asks to join", "joined a cluster", kLast}) {
+  for (const auto* line : {"started", "asking to join", "joined a cluster", kLast}) {
     join(joiner);
     ASSERT_TRUE(eventually([&] {
       const std::string output = joiner.output();

@@ -84,23 +84,23 @@ class OpenApi : public testing::Test {
     return outside_[1];
   }
 
-  // kInTurn sends each request after the answer to the previous one. kAtOnce sends all requests
+  // kInTurn sends each request after the answer to the previous one. kConcurrent sends all requests
   // before it reads the first answer.
-  enum class Pace { kInTurn, kAtOnce };
+  enum class Pace { kInTurn, kConcurrent };
   void walk(const Node& node, const Exchanges& exchanges, Pace pace = Pace::kInTurn) {
     // Requests that run at the same time need separate connections.
     std::deque<HttpClient> clients;
     const auto send = [&](HttpMethod method, const Exchange& exchange) {
       const std::string target =
           std::regex_replace(exchange.target, std::regex("\\{token\\}"), token_);
-      if (clients.empty() || pace == Pace::kAtOnce) clients.push_back(node.client());
+      if (clients.empty() || pace == Pace::kConcurrent) clients.push_back(node.client());
       ASSERT_TRUE(clients.back().send(method, target, extra_of(method, exchange)));
     };
-    if (pace == Pace::kAtOnce) for_each(exchanges, send);
+    if (pace == Pace::kConcurrent) for_each(exchanges, send);
     std::size_t answered = 0;
     for_each(exchanges, [&](HttpMethod method, const Exchange& exchange) {
       if (pace == Pace::kInTurn) send(method, exchange);
-      HttpClient& client = clients[pace == Pace::kAtOnce ? answered++ : 0];
+      HttpClient& client = clients[pace == Pace::kConcurrent ? answered++ : 0];
       const std::string& until = exchange.until;
       const auto answer = until.empty() ? client.receive() : client.receive_until(until);
       ASSERT_TRUE(answer) << exchange.target << ": " << answer.error().message;
@@ -155,7 +155,7 @@ class OpenApi : public testing::Test {
     const Node& follower = cluster_.follower();
     Node& leader = cluster_.leader();
     leader.pause();
-    walk(follower, kWithoutLeader, Pace::kAtOnce);
+    walk(follower, kWithoutLeader, Pace::kConcurrent);
     leader.resume();
     ASSERT_TRUE(cluster_.wait_until_ready());
   }
@@ -166,7 +166,7 @@ class OpenApi : public testing::Test {
     for (Node* other : cluster_.others(leader)) other->disk().delay_syncs(std::chrono::hours(1));
     walk(leader, kWithSlowDisks);
     for (Node* other : cluster_.others(leader)) other->pause();
-    walk(leader, kWithoutQuorum, Pace::kAtOnce);
+    walk(leader, kWithoutQuorum, Pace::kConcurrent);
   }
 
   // Sends requests with incomplete headers. end_slow_requests() waits for the answers, which come

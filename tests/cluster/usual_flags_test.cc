@@ -39,7 +39,7 @@ TEST_F(UsualFlags, ReplacementJoinsWithBootstrapFlags) {
   replaced.start(cluster_.founding_options());
   EXPECT_TRUE(becomes_ready(replaced)) << replaced.output();
   EXPECT_TRUE(has_voters(replaced, 3));
-  // It also restarts with the same flags.
+  // The server also restarts with the same flags.
   EXPECT_EQ(replaced.terminate(), Ended{.exit_code = 0});
   replaced.start(cluster_.founding_options());
   EXPECT_TRUE(becomes_ready(replaced)) << replaced.output();
@@ -78,7 +78,7 @@ TEST_F(UsualFlags, ServerWithDataKeepsRunningWhenAnotherClusterListsIt) {
   EXPECT_TRUE(is_called_by_another_cluster(lost)) << lost.output();
   EXPECT_EQ(lost.get("/kv/mine")->body, "kept");
 
-  // It also keeps running if it is contacted during its start, before it has loaded its data.
+  // The server also keeps running if it is contacted before it has loaded its data.
   lost.kill();
   lost.start();
   EXPECT_TRUE(is_called_by_another_cluster(lost)) << lost.output();

@@ -29,7 +29,8 @@ class Asked : public HttpHandler {
   void handle(const HttpRequest& request, HttpTicket ticket) override {
     EXPECT_EQ(ticket.connection, 7U);
     requests.push_back({std::string(request.target), request.body, ticket.sequence});
-    if (answer_at_once != nullptr) answer_at_once->respond(ticket.sequence, {.body = "now"});
+    if (answer_immediately != nullptr)
+      answer_immediately->respond(ticket.sequence, {.body = "now"});
   }
   HttpResponse refuse(const HttpRefusal& refusal, const HttpRequest*) override {
     return {.status = refusal.status, .body = std::string(refusal.code)};
@@ -45,7 +46,7 @@ class Asked : public HttpHandler {
 
   std::vector<Request> requests;
   std::vector<std::uint64_t> gone;
-  HttpConnection* answer_at_once = nullptr;
+  HttpConnection* answer_immediately = nullptr;
   std::string lines;
 };
 

@@ -22,7 +22,7 @@ TEST_F(HttpConnectionTest, SendsAnswersInOrderOfRequests) {
 }
 
 TEST_F(HttpConnectionTest, HandlerMayAnswerImmediately) {
-  asked_.answer_at_once = &connection_;
+  asked_.answer_immediately = &connection_;
   receive(get("/1") + get("/2"));
   EXPECT_EQ(written(), ok("now") + ok("now"));
   EXPECT_TRUE(connection_.idle());

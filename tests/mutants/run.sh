@@ -24,7 +24,7 @@ while (($#)); do
     --only) only+=("${2:?--only needs an id}"); shift 2 ;;
     --chaos) chaos=${2:?--chaos needs a number of minutes}; shift 2 ;;
     --check) check=true; shift ;;
-    --budget) budget=${2:?--budget needs a duration, as 60s}; shift 2 ;;
+    --budget) budget=${2:?--budget needs a duration, such as 60s}; shift 2 ;;
     *)
       echo "usage: tests/mutants/run.sh [--only ID]... [--budget 60s | --chaos MINUTES]" >&2
       echo "       tests/mutants/run.sh --check" >&2
@@ -37,7 +37,7 @@ files=("$root"/tests/mutants/*.patch)
 files=("${files[@]##*/}")
 for file in "${files[@]}"; do
   [[ -f $root/tests/mutants/$file ]] && continue
-  echo "tests/mutants/run.sh: there is no $file" >&2
+  echo "tests/mutants/run.sh: $file not found" >&2
   exit 2
 done
 
@@ -48,7 +48,7 @@ if $check; then
   for file in "${files[@]}"; do
     patch --directory="$root" --strip=1 --silent --dry-run --fuzz=0 \
       <"$root/tests/mutants/$file" >/dev/null || {
-      echo "$file does not fit the sources any more"
+      echo "$file no longer applies to the sources"
       failed=1
     }
   done

@@ -83,8 +83,8 @@ bool measure_failover(const FailoverOptions& options) {
   const Sample closed_loop = outages(load, kills, true);
   Table table({"from kill -9 of the leader to the next acknowledged write", "kills", "min",
                "median", "p90", "worst"});
-  const auto add = [&](const char* of_whom, const Sample& sample) {
-    table.add({of_whom, std::to_string(sample.count()), in_ms(sample.min()), in_ms(sample.median()),
+  const auto add = [&](const char* label, const Sample& sample) {
+    table.add({label, std::to_string(sample.count()), in_ms(sample.min()), in_ms(sample.median()),
                in_ms(sample.percentile(90)), in_ms(sample.max())});
   };
   add("by any client; a write begins every 10 ms", any);

@@ -252,11 +252,11 @@ TEST(MessageCodec, RefusesNamesOfMoreThan255Bytes) {
 
 TEST(MessageCodec, RefusesAdministrativeRequestsWithoutServerName) {
   using raft::AdminRequest;
-  const raft::ServerId nobody;
+  const raft::ServerId empty_id;
   for (const AdminRequest& request :
-       {AdminRequest(raft::AddServer{.id = nobody, .address = {}, .http_address = {}}),
-        AdminRequest(raft::MoveServer{.member = {nobody, {}}, .address = {}, .http_address = {}}),
-        AdminRequest(raft::RemoveServer{nobody}), AdminRequest(raft::PromoteServer{nobody})}) {
+       {AdminRequest(raft::AddServer{.id = empty_id, .address = {}, .http_address = {}}),
+        AdminRequest(raft::MoveServer{.member = {empty_id, {}}, .address = {}, .http_address = {}}),
+        AdminRequest(raft::RemoveServer{empty_id}), AdminRequest(raft::PromoteServer{empty_id})}) {
     EXPECT_FALSE(decode(encode_message(kClusterId, message_of(forwarded(request)))));
   }
 }

@@ -147,7 +147,7 @@ TEST_F(JoiningTest, KeepsToFirstClusterThatAnswers) {
   EXPECT_EQ(notes(not_now("in none", {})).size(), 1u);
   EXPECT_EQ(request_.cluster_id, raft::ClusterId());
   EXPECT_EQ(notes(not_now("no leader")).size(), 1u);
-  // It ignores another cluster, even if that one has admitted it.
+  // The joiner ignores another cluster, even if that one has admitted it.
   EXPECT_EQ(notes(changed(member("n4", 3, kToken), raft::ClusterId(8))).size(), 1u);
   EXPECT_EQ(request_.cluster_id, kCluster);
   asks();

@@ -209,7 +209,7 @@ TEST_F(MemberRecordsInCluster, LeaderHandsOverWhenRefusedAsOutdated) {
   cluster_.settle();
   EXPECT_FALSE(cluster_[1].raft().is_leader());
   EXPECT_TRUE(cluster_[2].raft().is_leader() || cluster_[3].raft().is_leader());
-  // It does not do so again, or two refused members would pass leadership back and forth.
+  // The server hands over only once, or two refused members would pass leadership back and forth.
   cluster_.elect(1);
   cluster_[1].step([](Raft& raft) { raft.refused_as_outdated(); });
   cluster_.settle();
@@ -283,7 +283,7 @@ TEST(ContradictingHistory, StopsServerFromServingAndCampaigning) {
   EXPECT_EQ(server.log_terms(), (std::vector<std::uint64_t>{1, 1, 1}));
   server.wait_for_deadline();
   EXPECT_FALSE(server.campaigns());
-  // It keeps its log, also if the leader has compacted the entries that contradict it.
+  // The server keeps its log, even if the leader has compacted the entries that contradict it.
   const auto vote = [&](Term term) {
     server.hear(3, term,
                 RequestVote{.campaign_term = term,

@@ -9,7 +9,7 @@
 #include "core/replica/replica.h"
 #include "tests/core/replica/replicas.h"
 
-// While the servers with free disk space are no quorum, writes that need space are refused
+// While the servers with free disk space are not a quorum, writes that need space are refused
 // immediately. All other requests are accepted.
 namespace anchor::replica_disk_room_test {
 namespace {

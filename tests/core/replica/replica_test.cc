@@ -186,7 +186,7 @@ TEST(ReplicaWrites, AreForgottenAfterRefusal) {
 }
 
 // Gives all commands to the leader n1 in one step, and has n2 acknowledge them.
-void commit_at_once(Servers& servers, const std::vector<kv::Command>& commands) {
+void commit_together(Servers& servers, const std::vector<kv::Command>& commands) {
   std::vector<Input> requests;
   for (const kv::Command& command : commands) {
     requests.push_back(ClientRequest{
@@ -207,7 +207,7 @@ TEST(ReplicaWrites, AreAppliedInBatches) {
   Servers servers = with_leader(options);
   const kv::Put put{"a", Bytes::copy_of(std::string(100, 'v')), kv::Always{}};
   const std::vector<kv::Command> commands(10, kv::Command(put));
-  commit_at_once(servers, commands);
+  commit_together(servers, commands);
   const Replica& leader = servers[1].replica();
   for (std::uint64_t applied = 1; applied <= 10; ++applied) {
     EXPECT_EQ(version_of(servers[1], "a"), applied);
@@ -227,7 +227,7 @@ TEST(ReplicaWrites, ThatReadMuchAreAppliedInSmallerBatches) {
   servers.settle();
   const kv::Transaction reads{{}, {kv::GetOperation{.range = kv::KeyRange()}}, {}};
   const std::vector<kv::Command> commands(3, kv::Command(reads));
-  commit_at_once(servers, commands);
+  commit_together(servers, commands);
   const Replica& leader = servers[1].replica();
   const raft::Index last = leader.raft().commit_index();
   EXPECT_EQ(last - leader.applied_index(), 2u);

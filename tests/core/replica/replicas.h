@@ -29,7 +29,7 @@ inline raft::ServerId id_of(int number) {
 // One replica with its disk, its clients and its clock.
 class Server {
  public:
-  // Creates a founding member.
+  // Creates an initial member.
   Server(int number, int servers, const Replica::Options& options) : self_{id_of(number), {}} {
     std::vector<raft::Member> members;
     for (int other = 1; other <= servers; ++other) {

@@ -141,7 +141,7 @@ TEST_F(ReceivedSnapshot, IsIgnoredIfOlderThanState) {
 }  // namespace
 }  // namespace anchor::replica_snapshots_test
 
-// While the servers with free disk space are no quorum, a large history is dropped.
+// While the servers with free disk space are not a quorum, a large history is dropped.
 namespace anchor::replica_history_room_test {
 namespace {
 
