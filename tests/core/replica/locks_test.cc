@@ -6,293 +6,293 @@
 #include <string>
 
 #include "core/replica/replica.h"
-#include "tests/core/replica/lock_desk.h"
+#include "tests/core/replica/lock_node.h"
 #include "tests/core/replica/replicas.h"
 
 namespace anchor::locks_test {
 namespace {
 
 TEST(Locks, FreeLockIsGrantedImmediately) {
-  LockDesk desk;
-  const RequestId lock = desk.acquire("a");
-  ASSERT_NE(desk.token(lock), kv::Revision());
-  EXPECT_EQ(desk.token(lock), desk.store().revision());
-  EXPECT_EQ(desk.store().leases().find(desk.lease(lock))->ttl, 10s);
-  EXPECT_EQ(desk.kept_alive(), 0U) << "a new lease needs no renewal";
-  EXPECT_EQ(desk.waiting(), 0U);
+  LockNode node;
+  const RequestId lock = node.acquire("a");
+  ASSERT_NE(node.token(lock), kv::Revision());
+  EXPECT_EQ(node.token(lock), node.store().revision());
+  EXPECT_EQ(node.store().leases().find(node.lease(lock))->ttl, 10s);
+  EXPECT_EQ(node.kept_alive(), 0U) << "a new lease needs no renewal";
+  EXPECT_EQ(node.waiting(), 0U);
 }
 
 TEST(Locks, ClientThatDoesNotWaitLeavesQueue) {
-  LockDesk desk;
-  desk.acquire("a");
-  const RequestId late = desk.acquire("a");
-  EXPECT_NE(desk.lock_answer<LockHeld>(late), nullptr);
-  EXPECT_EQ(desk.store().leases().size(), 1U);
-  EXPECT_EQ(desk.store().tree().size(), 1U);
+  LockNode node;
+  node.acquire("a");
+  const RequestId late = node.acquire("a");
+  EXPECT_NE(node.lock_answer<LockHeld>(late), nullptr);
+  EXPECT_EQ(node.store().leases().size(), 1U);
+  EXPECT_EQ(node.store().tree().size(), 1U);
 }
 
 TEST(Locks, LocksWithDifferentNamesAreIndependent) {
-  LockDesk desk;
-  EXPECT_NE(desk.token(desk.acquire("a")), kv::Revision());
-  EXPECT_NE(desk.token(desk.acquire("b")), kv::Revision());
-  EXPECT_NE(desk.token(desk.acquire("a/b")), kv::Revision());
-  EXPECT_NE(desk.token(desk.acquire(std::string("a\0", 2))), kv::Revision());
+  LockNode node;
+  EXPECT_NE(node.token(node.acquire("a")), kv::Revision());
+  EXPECT_NE(node.token(node.acquire("b")), kv::Revision());
+  EXPECT_NE(node.token(node.acquire("a/b")), kv::Revision());
+  EXPECT_NE(node.token(node.acquire(std::string("a\0", 2))), kv::Revision());
 }
 
 TEST(Locks, QueueIsServedInOrderWithIncreasingTokens) {
-  LockDesk desk;
-  const RequestId first = desk.acquire("a");
-  const RequestId second = desk.acquire("a", 60s);
-  const RequestId third = desk.acquire("a", 60s);
-  desk.release("a", desk.token(first));
-  EXPECT_GT(desk.token(second), desk.token(first));
-  EXPECT_FALSE(desk.answered(third));
-  desk.release("a", desk.token(second));
-  EXPECT_GT(desk.token(third), desk.token(second));
+  LockNode node;
+  const RequestId first = node.acquire("a");
+  const RequestId second = node.acquire("a", 60s);
+  const RequestId third = node.acquire("a", 60s);
+  node.release("a", node.token(first));
+  EXPECT_GT(node.token(second), node.token(first));
+  EXPECT_FALSE(node.answered(third));
+  node.release("a", node.token(second));
+  EXPECT_GT(node.token(third), node.token(second));
 }
 
 TEST(Locks, NextWaiterGetsLockAfterLeaseExpires) {
-  LockDesk desk;
-  const RequestId holder = desk.acquire("a");
-  const RequestId next = desk.acquire("a", 60s);
-  desk.apply(kv::ExpireLeases{.term = 1, .leases = {desk.lease(holder)}});
-  EXPECT_NE(desk.token(next), kv::Revision());
+  LockNode node;
+  const RequestId holder = node.acquire("a");
+  const RequestId next = node.acquire("a", 60s);
+  node.apply(kv::ExpireLeases{.term = 1, .leases = {node.lease(holder)}});
+  EXPECT_NE(node.token(next), kv::Revision());
 }
 
 TEST(Locks, LeaseOfWaiterIsRenewed) {
-  LockDesk desk;
-  desk.acquire("a");
-  const RequestId waits = desk.acquire("a", 60s, 9s);
-  desk.wait(10s);
-  EXPECT_EQ(desk.kept_alive(), 3U);
-  EXPECT_FALSE(desk.answered(waits));
+  LockNode node;
+  node.acquire("a");
+  const RequestId waits = node.acquire("a", 60s, 9s);
+  node.wait(10s);
+  EXPECT_EQ(node.kept_alive(), 3U);
+  EXPECT_FALSE(node.answered(waits));
 }
 
 TEST(Locks, NextWaiterGetsLockAfterLeaseRenewal) {
-  LockDesk desk;
-  const RequestId holder = desk.acquire("a");
-  const RequestId next = desk.acquire("a", 60s, 9s);
-  desk.wait(2s);
-  EXPECT_EQ(desk.kept_alive(), 0U);
-  desk.hold();
-  desk.apply(kv::RevokeLease{desk.lease(holder)});
-  EXPECT_FALSE(desk.answered(next));
-  desk.let_go();
-  EXPECT_EQ(desk.kept_alive(), 1U);
-  EXPECT_NE(desk.token(next), kv::Revision());
+  LockNode node;
+  const RequestId holder = node.acquire("a");
+  const RequestId next = node.acquire("a", 60s, 9s);
+  node.wait(2s);
+  EXPECT_EQ(node.kept_alive(), 0U);
+  node.hold();
+  node.apply(kv::RevokeLease{node.lease(holder)});
+  EXPECT_FALSE(node.answered(next));
+  node.let_go();
+  EXPECT_EQ(node.kept_alive(), 1U);
+  EXPECT_NE(node.token(next), kv::Revision());
 }
 
 TEST(Locks, RenewalIsRetriedWithoutLeader) {
-  LockDesk desk;
-  const RequestId holder = desk.acquire("a");
-  const RequestId next = desk.acquire("a", 60s, 10s);
-  desk.wait(2s);
-  desk.release("a", desk.token(holder));
-  ASSERT_NE(desk.token(next), kv::Revision());
-  const RequestId last = desk.acquire("a", 60s, 10s);
-  desk.hold();
-  desk.wait(5s);
-  desk.answer(NotApplied{Refusal::kNoLeader});
-  EXPECT_FALSE(desk.answered(last));
-  desk.let_go();
-  desk.wait(2s);
-  desk.release("a", desk.token(next));
-  EXPECT_NE(desk.token(last), kv::Revision());
+  LockNode node;
+  const RequestId holder = node.acquire("a");
+  const RequestId next = node.acquire("a", 60s, 10s);
+  node.wait(2s);
+  node.release("a", node.token(holder));
+  ASSERT_NE(node.token(next), kv::Revision());
+  const RequestId last = node.acquire("a", 60s, 10s);
+  node.hold();
+  node.wait(5s);
+  node.answer(NotApplied{Refusal::kNoLeader});
+  EXPECT_FALSE(node.answered(last));
+  node.let_go();
+  node.wait(2s);
+  node.release("a", node.token(next));
+  EXPECT_NE(node.token(last), kv::Revision());
 }
 
 TEST(Locks, WaiterWhosePlaceIsDeletedIsRefused) {
-  LockDesk desk;
-  desk.acquire("a");
-  const RequestId waits = desk.acquire("a", 60s);
-  desk.apply(kv::DeleteRange{kv::KeyRange::of_prefix("lock/")});
-  EXPECT_NE(desk.lock_answer<LockHeld>(waits), nullptr);
-  EXPECT_EQ(desk.waiting(), 0U);
+  LockNode node;
+  node.acquire("a");
+  const RequestId waits = node.acquire("a", 60s);
+  node.apply(kv::DeleteRange{kv::KeyRange::of_prefix("lock/")});
+  EXPECT_NE(node.lock_answer<LockHeld>(waits), nullptr);
+  EXPECT_EQ(node.waiting(), 0U);
 }
 
 TEST(Locks, LaggingServerNoticesDeletedPlaceThroughLeader) {
-  LockDesk desk;
-  desk.acquire("a");
-  const RequestId waits = desk.acquire("a", 60s);
-  desk.lag();
-  desk.apply(kv::DeleteRange{kv::KeyRange::of_prefix("lock/")});
-  EXPECT_FALSE(desk.answered(waits));
-  desk.wait(4s);
-  EXPECT_NE(desk.lock_answer<LockHeld>(waits), nullptr);
+  LockNode node;
+  node.acquire("a");
+  const RequestId waits = node.acquire("a", 60s);
+  node.lag();
+  node.apply(kv::DeleteRange{kv::KeyRange::of_prefix("lock/")});
+  EXPECT_FALSE(node.answered(waits));
+  node.wait(4s);
+  EXPECT_NE(node.lock_answer<LockHeld>(waits), nullptr);
 }
 
 TEST(Locks, WaitTimesOut) {
-  LockDesk desk;
-  desk.acquire("a");
-  const RequestId waits = desk.acquire("a", 5s);
-  desk.wait(4999ms);
-  EXPECT_FALSE(desk.answered(waits));
-  desk.wait(1ms);
-  EXPECT_NE(desk.lock_answer<LockHeld>(waits), nullptr);
-  EXPECT_EQ(desk.store().tree().size(), 1U);
+  LockNode node;
+  node.acquire("a");
+  const RequestId waits = node.acquire("a", 5s);
+  node.wait(4999ms);
+  EXPECT_FALSE(node.answered(waits));
+  node.wait(1ms);
+  EXPECT_NE(node.lock_answer<LockHeld>(waits), nullptr);
+  EXPECT_EQ(node.store().tree().size(), 1U);
 }
 
 TEST(Locks, OutcomeIsUnknownIfPlaceCannotBeDeleted) {
-  LockDesk desk;
-  desk.acquire("a");
-  const RequestId waits = desk.acquire("a", 5s);
-  desk.hold();
-  desk.wait(5s);
-  desk.answer(OutcomeUnknown{});
-  desk.wait(3s);
-  EXPECT_FALSE(desk.answered(waits)) << "the deletion is retried";
-  desk.wait(1s);
-  EXPECT_NE(desk.answer<OutcomeUnknown>(waits), nullptr);
+  LockNode node;
+  node.acquire("a");
+  const RequestId waits = node.acquire("a", 5s);
+  node.hold();
+  node.wait(5s);
+  node.answer(OutcomeUnknown{});
+  node.wait(3s);
+  EXPECT_FALSE(node.answered(waits)) << "the deletion is retried";
+  node.wait(1s);
+  EXPECT_NE(node.answer<OutcomeUnknown>(waits), nullptr);
 }
 
 // Otherwise the next client would wait for this place although the lock is free.
 TEST(Locks, AbandonedPlaceIsDeletedBeforeItsLeaseExpires) {
-  LockDesk desk;
-  const RequestId holder = desk.acquire("a");
-  const RequestId waits = desk.acquire("a", 2s, 60s);
-  desk.hold();
-  desk.wait(2s);
-  desk.answer(OutcomeUnknown{});
-  desk.let_go();
-  desk.wait(100ms);
-  EXPECT_NE(desk.lock_answer<LockHeld>(waits), nullptr);
-  desk.release("a", desk.token(holder));
-  EXPECT_NE(desk.token(desk.acquire("a")), kv::Revision());
+  LockNode node;
+  const RequestId holder = node.acquire("a");
+  const RequestId waits = node.acquire("a", 2s, 60s);
+  node.hold();
+  node.wait(2s);
+  node.answer(OutcomeUnknown{});
+  node.let_go();
+  node.wait(100ms);
+  EXPECT_NE(node.lock_answer<LockHeld>(waits), nullptr);
+  node.release("a", node.token(holder));
+  EXPECT_NE(node.token(node.acquire("a")), kv::Revision());
 }
 
 TEST(Locks, AbandonedPlaceIsDeletedEvenAfterClientWasAnswered) {
-  LockDesk desk;
-  desk.acquire("a");
-  const RequestId waits = desk.acquire("a", 2s, 60s);
-  desk.hold();
+  LockNode node;
+  node.acquire("a");
+  const RequestId waits = node.acquire("a", 2s, 60s);
+  node.hold();
   for (int second = 0; second < 10; ++second) {
-    desk.wait(1s);
-    desk.answer(NotApplied{Refusal::kNoLeader});
+    node.wait(1s);
+    node.answer(NotApplied{Refusal::kNoLeader});
   }
-  EXPECT_NE(desk.answer<OutcomeUnknown>(waits), nullptr);
-  EXPECT_EQ(desk.store().tree().size(), 2U);
-  desk.let_go();
-  desk.wait(1s);
-  EXPECT_EQ(desk.store().tree().size(), 1U);
-  EXPECT_EQ(desk.waiting(), 0U);
+  EXPECT_NE(node.answer<OutcomeUnknown>(waits), nullptr);
+  EXPECT_EQ(node.store().tree().size(), 2U);
+  node.let_go();
+  node.wait(1s);
+  EXPECT_EQ(node.store().tree().size(), 1U);
+  EXPECT_EQ(node.waiting(), 0U);
 }
 
 TEST(Locks, PlaceOfRequestWithUnknownOutcomeIsDeleted) {
-  LockDesk desk;
-  desk.hold();
-  const RequestId lock = desk.acquire("a", 0s, 60s);
-  desk.apply_held();
-  desk.answer(OutcomeUnknown{});
-  EXPECT_NE(desk.answer<OutcomeUnknown>(lock), nullptr);
-  EXPECT_EQ(desk.store().tree().size(), 1U);
-  desk.let_go();
-  EXPECT_EQ(desk.store().tree().size(), 0U);
+  LockNode node;
+  node.hold();
+  const RequestId lock = node.acquire("a", 0s, 60s);
+  node.apply_held();
+  node.answer(OutcomeUnknown{});
+  EXPECT_NE(node.answer<OutcomeUnknown>(lock), nullptr);
+  EXPECT_EQ(node.store().tree().size(), 1U);
+  node.let_go();
+  EXPECT_EQ(node.store().tree().size(), 0U);
 }
 
 TEST(Locks, DisconnectedWaiterIsSkipped) {
-  LockDesk desk;
-  const RequestId holder = desk.acquire("a");
-  const RequestId gone = desk.acquire("a", 60s);
-  const RequestId next = desk.acquire("a", 60s);
-  desk.abandon(gone);
-  EXPECT_NE(desk.lock_answer<LockHeld>(gone), nullptr);
-  desk.release("a", desk.token(holder));
-  EXPECT_NE(desk.token(next), kv::Revision());
+  LockNode node;
+  const RequestId holder = node.acquire("a");
+  const RequestId gone = node.acquire("a", 60s);
+  const RequestId next = node.acquire("a", 60s);
+  node.abandon(gone);
+  EXPECT_NE(node.lock_answer<LockHeld>(gone), nullptr);
+  node.release("a", node.token(holder));
+  EXPECT_NE(node.token(next), kv::Revision());
 }
 
 TEST(Locks, ClientThatDisconnectsBeforeItIsQueuedGetsNoLock) {
-  LockDesk desk;
-  desk.hold();
-  const RequestId gone = desk.acquire("a", 60s);
-  desk.abandon(gone);
-  desk.let_go();
-  EXPECT_NE(desk.lock_answer<LockHeld>(gone), nullptr);
-  EXPECT_EQ(desk.store().tree().size(), 0U);
+  LockNode node;
+  node.hold();
+  const RequestId gone = node.acquire("a", 60s);
+  node.abandon(gone);
+  node.let_go();
+  EXPECT_NE(node.lock_answer<LockHeld>(gone), nullptr);
+  EXPECT_EQ(node.store().tree().size(), 0U);
 }
 
 TEST(Locks, LaggingServerGrantsNoLock) {
-  LockDesk desk;
-  const RequestId holder = desk.acquire("a");
-  desk.lag();
-  const RequestId waits = desk.acquire("a", 60s);
-  desk.release("a", desk.token(holder));
-  EXPECT_FALSE(desk.answered(waits));
-  desk.catch_up();
-  EXPECT_NE(desk.token(waits), kv::Revision());
+  LockNode node;
+  const RequestId holder = node.acquire("a");
+  node.lag();
+  const RequestId waits = node.acquire("a", 60s);
+  node.release("a", node.token(holder));
+  EXPECT_FALSE(node.answered(waits));
+  node.catch_up();
+  EXPECT_NE(node.token(waits), kv::Revision());
 }
 
 TEST(Locks, QueueAdvancesEvenIfChangesWereCompacted) {
-  LockDesk desk;
-  const RequestId holder = desk.acquire("a");
-  const RequestId waits = desk.acquire("a", 60s);
-  desk.lag();
-  desk.release("a", desk.token(holder));
-  desk.apply(kv::ChangeSettings{{{"history_revisions", 0}}});
-  EXPECT_FALSE(desk.answered(waits));
-  desk.catch_up();
-  EXPECT_NE(desk.token(waits), kv::Revision());
+  LockNode node;
+  const RequestId holder = node.acquire("a");
+  const RequestId waits = node.acquire("a", 60s);
+  node.lag();
+  node.release("a", node.token(holder));
+  node.apply(kv::ChangeSettings{{{"history_revisions", 0}}});
+  EXPECT_FALSE(node.answered(waits));
+  node.catch_up();
+  EXPECT_NE(node.token(waits), kv::Revision());
 }
 
 TEST(Locks, AreReleasedOnlyWithTheirToken) {
-  LockDesk desk;
-  const RequestId holder = desk.acquire("a");
-  const kv::Revision token = desk.token(holder);
-  EXPECT_NE(desk.lock_answer<LockNotHeld>(desk.release("a", token.next())), nullptr);
-  EXPECT_NE(desk.lock_answer<LockNotHeld>(desk.release("b", token)), nullptr);
-  EXPECT_NE(desk.lock_answer<LockReleased>(desk.release("a", token)), nullptr);
-  EXPECT_NE(desk.lock_answer<LockNotHeld>(desk.release("a", token)), nullptr);
-  EXPECT_EQ(desk.store().leases().size(), 0U);
+  LockNode node;
+  const RequestId holder = node.acquire("a");
+  const kv::Revision token = node.token(holder);
+  EXPECT_NE(node.lock_answer<LockNotHeld>(node.release("a", token.next())), nullptr);
+  EXPECT_NE(node.lock_answer<LockNotHeld>(node.release("b", token)), nullptr);
+  EXPECT_NE(node.lock_answer<LockReleased>(node.release("a", token)), nullptr);
+  EXPECT_NE(node.lock_answer<LockNotHeld>(node.release("a", token)), nullptr);
+  EXPECT_EQ(node.store().leases().size(), 0U);
 }
 
 TEST(Locks, UnknownOutcomeOfQueueEntryIsReported) {
-  LockDesk desk;
-  desk.hold();
-  const RequestId lock = desk.acquire("a");
-  desk.answer(OutcomeUnknown{});
-  EXPECT_NE(desk.answer<OutcomeUnknown>(lock), nullptr);
+  LockNode node;
+  node.hold();
+  const RequestId lock = node.acquire("a");
+  node.answer(OutcomeUnknown{});
+  EXPECT_NE(node.answer<OutcomeUnknown>(lock), nullptr);
 }
 
 // The request that creates the place is delayed on its way to the leader, and overtaken by the one
 // that deletes it.
 TEST(Locks, PlaceThatIsCreatedLateIsDeleted) {
-  LockDesk desk;
-  desk.hold();
-  desk.acquire("a");
-  const auto late = std::get<kv::Command>(desk.held().front().body);
-  desk.answer(OutcomeUnknown{});
-  desk.let_go();
-  desk.apply(late);
-  EXPECT_EQ(desk.store().tree().size(), 1U);
-  desk.wait(2s);
-  EXPECT_EQ(desk.store().tree().size(), 0U);
+  LockNode node;
+  node.hold();
+  node.acquire("a");
+  const auto late = std::get<kv::Command>(node.held().front().body);
+  node.answer(OutcomeUnknown{});
+  node.let_go();
+  node.apply(late);
+  EXPECT_EQ(node.store().tree().size(), 1U);
+  node.wait(2s);
+  EXPECT_EQ(node.store().tree().size(), 0U);
 }
 
 TEST(Locks, ReportsThatLeaseLimitIsReached) {
-  LockDesk desk;
-  desk.apply(kv::ChangeSettings{{{"lease_count", 1}}});
-  desk.acquire("a");
-  const RequestId late = desk.acquire("b");
-  const auto* applied = desk.answer<WriteApplied>(late);
+  LockNode node;
+  node.apply(kv::ChangeSettings{{{"lease_count", 1}}});
+  node.acquire("a");
+  const RequestId late = node.acquire("b");
+  const auto* applied = node.answer<WriteApplied>(late);
   ASSERT_NE(applied, nullptr);
   EXPECT_TRUE(std::holds_alternative<kv::LeasesFull>(applied->result));
 }
 
 TEST(Locks, ServerWithUntrustedStateGrantsNone) {
-  LockDesk desk;
-  desk.acquire("a");
-  const RequestId waits = desk.acquire("a", 60s);
-  desk.distrust();
-  EXPECT_NE(desk.answer<OutcomeUnknown>(waits), nullptr);
-  EXPECT_EQ(desk.waiting(), 0U);
+  LockNode node;
+  node.acquire("a");
+  const RequestId waits = node.acquire("a", 60s);
+  node.distrust();
+  EXPECT_NE(node.answer<OutcomeUnknown>(waits), nullptr);
+  EXPECT_EQ(node.waiting(), 0U);
 }
 
 TEST(Locks, IgnoresKeysThatAreNotInQueue) {
-  LockDesk desk;
-  desk.apply(kv::Put{"lock/a/", Bytes(), kv::Always{}});
-  desk.apply(kv::Put{"lock/a/short", Bytes(), kv::Always{}});
-  desk.apply(kv::Put{"lock/a/0123456789abcdef0", Bytes(), kv::Always{}});
+  LockNode node;
+  node.apply(kv::Put{"lock/a/", Bytes(), kv::Always{}});
+  node.apply(kv::Put{"lock/a/short", Bytes(), kv::Always{}});
+  node.apply(kv::Put{"lock/a/0123456789abcdef0", Bytes(), kv::Always{}});
   // This key has the form of a place in the queue, but without a lease it would never expire.
-  desk.apply(kv::Put{"lock/a/0123456789abcdef", Bytes(), kv::Always{}});
-  EXPECT_NE(desk.token(desk.acquire("a")), kv::Revision());
+  node.apply(kv::Put{"lock/a/0123456789abcdef", Bytes(), kv::Always{}});
+  EXPECT_NE(node.token(node.acquire("a")), kv::Revision());
 }
 
 TEST(Locks, LockNameIsReadFromKey) {

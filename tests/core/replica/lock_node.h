@@ -17,7 +17,7 @@ namespace anchor {
 
 // Clients that take locks through one node. The cluster answers the node's requests immediately,
 // except between hold() and let_go().
-class LockDesk {
+class LockNode {
  public:
   RequestId acquire(std::string name, Duration wait = 0s, Duration ttl = 10s) {
     const RequestId id(++last_request_);
