@@ -33,16 +33,16 @@ struct MoveServer {
   Peer member;
   std::string address;
   std::string http_address;
-  // Identifies the process that has moved (ServerStart in member_records.h). The leader must have
-  // accepted its connection, so that a copy of its directory cannot take its place. Zero if an
-  // operator asks.
+  // Identifies the process that has moved (ServerStart in member_records.h). The leader refuses the
+  // request while another process of this member is connected and responding, so a copy of the data
+  // directory cannot displace the original. Zero if an operator asks.
   std::uint64_t start_number = 0;
 
   friend bool operator==(const MoveServer&, const MoveServer&) = default;
 };
 
-// Removes a voter or a learner. Refused, unless `force` is set, if the voters that answer would not
-// be a quorum of the remaining ones.
+// Removes a voter or a learner. Unless `force` is set, the request is refused if fewer than a
+// majority of the remaining voters are responding.
 struct RemoveServer {
   ServerId id;
   bool force = false;
@@ -59,7 +59,7 @@ struct PromoteServer {
 
 // Transfers leadership to another voter (dissertation 3.10).
 struct TransferLeadership {
-  // Nullopt: the leader chooses the voter that is best prepared.
+  // If nullopt, the leader chooses the responsive voter with the highest match index.
   std::optional<ServerId> target;
 
   friend bool operator==(const TransferLeadership&, const TransferLeadership&) = default;

@@ -14,9 +14,9 @@ struct Member {
   // host:port, for peers and for HTTP clients.
   std::string address;
   std::string http_address;
-  // A random number from the server that joined as this member. It identifies that server when it
-  // repeats its request; another server of the same name has another token, and so has this one
-  // after it lost its disk. Zero for founders, and until a server has joined as this member.
+  // A random number from the server that joined as this member. The token lets the leader recognize
+  // a repeated join request. Another server with the same id, or the same server after losing its
+  // disk, has a different token. Zero for founders, and until a server has joined as this member.
   std::uint64_t join_token = 0;
   // The member is a learner, and becomes a voter when it has caught up.
   bool awaits_promotion = false;
@@ -29,8 +29,8 @@ struct Member {
 // configuration (dissertation 4.3): every decision needs a majority of `voters` and a majority of
 // `outgoing_voters`.
 // Invariants (checked by `valid`): members ascend by id without repeats; voters, outgoing_voters
-// and learners are disjoint, except for voters that are in both halves; each names a member, and
-// each member is named; there is at least one voter.
+// and learners are disjoint, except for voters that are in both halves; every id in these lists is
+// a member, and every member is in a list; there is at least one voter.
 struct Configuration {
   std::vector<Member> members{};
   std::vector<ServerId> voters{};           // ascending

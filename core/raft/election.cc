@@ -5,7 +5,8 @@
 namespace anchor::raft {
 
 bool leader_alive(const State& state, const Role& role, const Peer& candidate) {
-  // A leader that asks for votes itself has stopped leading: it restarted, or stepped down.
+  // A promise does not block the leader that received it: if that server asks for votes, it has
+  // restarted or stepped down.
   return std::holds_alternative<Leader>(role) || promised_to_another(state, candidate);
 }
 

@@ -19,9 +19,9 @@ bool would_grant(const State& state, const Peer& candidate, const RequestVote& r
 // Returns whether a quorum has granted its vote or pre-vote.
 bool elected(const Configuration& configuration, const Candidate& candidate);
 
-// Returns whether this follower lets others campaign first because its disk stalls: it could not
-// even vote for itself, and would lead badly. If no leader appears for long, it campaigns all the
-// same.
+// Returns whether this follower postpones its campaign because its disk is stalled, so that it
+// could not persist its own vote. After eight election timeouts without a leader, it campaigns
+// anyway.
 bool disk_delays_campaign(const State& state, const Follower& follower);
 
 // Asks all other voters for their vote or pre-vote.

@@ -8,8 +8,7 @@ namespace anchor::raft {
 // Used in simulations and debug builds (after LogCabin's RaftConsensusInvariants).
 void check_invariants(const Raft& raft);
 
-// Compares the state before and after a step, and checks that the step did nothing that it must not
-// do.
+// Checks the invariants that relate the state before a step to the state after it.
 class StepInvariants {
  public:
   explicit StepInvariants(const Raft& before);

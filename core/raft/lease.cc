@@ -16,7 +16,7 @@ Duration on_any_clock(Duration promise, const Options& options) {
   return promise * (kMillion - drift) / (kMillion + drift);
 }
 
-// Returns when `round` began; nullopt if that was too long ago. Requires: the leader has asked it.
+// Returns when `round` began; nullopt if that was too long ago. Requires: `round` has begun.
 std::optional<Instant> began_at(const Leader& leader, Round round) {
   const std::uint64_t ago = leader.round.value() - round.value();
   if (ago >= leader.rounds_began.size()) return std::nullopt;
@@ -51,7 +51,7 @@ bool promised_to_another(const State& state, const Peer& candidate) {
 void begin_round(State& state, Leader& leader) {
   ++leader.round;
   leader.rounds_began.push_back(state.now);
-  // Older rounds are not needed: their answers are too late for a lease or to date the data.
+  // Answers to older rounds are too late to extend the lease or give a useful freshness bound.
   while (leader.rounds_began.front() + 2 * state.options.election_timeout < state.now) {
     leader.rounds_began.pop_front();
   }

@@ -13,22 +13,22 @@ struct Leader;
 struct Progress;
 
 // Leases (dissertation 6.4.1). A server that receives a leader's round promises to vote for no
-// other candidate for some time. So the leader knows until when no other leader can be elected,
-// without asking again. Votes that the leader itself has asked for by TimeoutNow are exempt, and
-// end its lease.
+// other candidate for some time. While a quorum's promises last, the leader knows without asking
+// that no other leader can be elected. An election started by TimeoutNow overrides the promises, so
+// the leader gives up its lease when it sends that message.
 
 // --- The voter ------------------------------------------------------------------------------
 
 // No candidate except `leader` gets a vote or pre-vote before `until`.
 struct Promise {
-  // Nullopt if the promise was made in an earlier boot; to which leader is then unknown.
+  // Nullopt after a restart, because the leader's identity is not stored.
   std::optional<Peer> leader{};
   Instant until{};
 };
 
 // Renews the promise. Call when a message from the leader has arrived.
 void promise_to(State& state, const Peer& leader);
-// Returns how long a promise made now lasts, and has that time stored if it is the longest so far.
+// Returns the promise duration to report to the leader. Persists it if it is the longest so far.
 Duration spoken_promise(State& state);
 // Call after a restart: earlier promises still hold, and may be as long as the longest one.
 void renew_promise(State& state);
@@ -44,7 +44,7 @@ void begin_round(State& state, Leader& leader);
 void hear_round(const State& state, const Leader& leader, Progress& progress, Round round,
                 Duration promise, Instant sent);
 
-// Returns whether certainly no other leader has been elected and the commit index is up to date.
+// Returns whether the lease guarantees that no newer leader exists and the commit index is current.
 // Valid while clocks stay within Options::max_clock_drift_ppm. The lease is the shortest promise of
 // a quorum, counted from when the leader sent the round.
 bool holds_lease(const State& state, const Leader& leader);

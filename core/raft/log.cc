@@ -109,7 +109,7 @@ void Log::compact(Index index) {
 
 void Log::restart_after(LogPosition position, Configured configuration) {
   ANCHOR_ASSERT(position.index > base_.index);
-  // Batches that are not durable yet are cut there too.
+  // The truncation also applies to entries in batches that are still being written.
   unwritten_truncation_ =
       std::min(unwritten_truncation_.value_or(position.index.next()), position.index.next());
   unwritten_compaction_ = position.index;

@@ -11,8 +11,8 @@
 
 namespace anchor::raft {
 
-// The log after the last snapshot. It holds all entries in memory, and knows which of them are
-// durable and which hold configurations.
+// The log after its base, the last compacted entry. It holds all entries in memory, and knows which
+// of them are durable and which hold configurations.
 // Invariants: entries are contiguous from base().index + 1; their terms do not fall; base().index
 // <= durable_index() <= last().index.
 class Log {
@@ -39,10 +39,10 @@ class Log {
   // Requires: base().index < from <= last().index.
   std::vector<Entry> from(Index from, std::uint64_t max_bytes) const;
 
-  // Returns the latest position at which this log could match another log that ends at `position`
-  // or differs after it: the last position here that is not later in index or in term. Skips whole
-  // terms at a time (dissertation 3.5). Entries before the base are not known: then the result is a
-  // position there.
+  // Returns the last position in this log whose index and term are both at most those of
+  // `position`. Below a mismatch at `position`, this is the last place where two logs can match.
+  // Skips whole terms at a time (dissertation 3.5). If the search passes the base, returns a
+  // position before the base, with the term of `position`.
   LogPosition possible_agreement(LogPosition position) const;
 
   // The newest configuration in the log, committed or not (dissertation 4.1), or else the base's.
@@ -55,7 +55,7 @@ class Log {
   Index founding_index() const {
     return configurations_.front().configuration == nullptr ? base_.index.next() : Index();
   }
-  // Returns the newest configuration up to `index`. Requires what configurations_from requires.
+  // Returns the newest configuration up to `index`. Same precondition as configurations_from().
   const Configured& configuration_at(Index index) const;
   // Returns the newest configuration up to `index` and all later ones in the log, ascending.
   // Requires: `index` is not before the base, nor before the snapshot that the log was recovered
@@ -77,7 +77,7 @@ class Log {
   // The size of all entries.
   std::uint64_t bytes() const { return bytes_; }
 
-  // Moves all changes that were not handed to the disk yet into `batch`, whose id is set. Returns
+  // Adds all changes not yet handed to the disk to `batch`, whose id must already be set. Returns
   // whether there were any.
   bool take_unwritten(PersistBatch& batch);
   // Records that the batch `id` and all before it are durable.

@@ -16,13 +16,13 @@ std::uint64_t start_number_of(const State& state, const Peer& peer, Boot boot) {
   return connected != nullptr && connected->boot == boot ? connected->number : 0;
 }
 
-// Has the leader store its changed records and send them to the members.
+// Marks the leader's records to be stored and sent to the members.
 void records_changed(State& state) {
   ++state.member_records_revision;
   state.member_records_changed = true;
 }
 
-// Returns how far a follower has come in this term; nullopt if it has not been heard.
+// Returns a record of the follower's progress in this term; nullopt if it has not answered yet.
 std::optional<MemberRecord> seen_in_term(const State& state, const Progress& progress) {
   if (progress.boot == Boot()) return std::nullopt;
   return MemberRecord{.peer = progress.peer,
@@ -84,11 +84,11 @@ std::optional<std::string> outdated(const MemberRecord& record, const ServerStar
            " is known";
   };
   if (start.boot < record.boot) return less("its boot number is", start.boot, record.boot);
-  // A version without start numbers reports nothing else about itself.
+  // Versions of anchor without start numbers do not report their term and last index either.
   if (start.number == 0) return std::nullopt;
   if (start.boot == record.boot) {
-    // The process of the record may have come further since it started, so only the number is
-    // compared.
+    // The record may include progress made since this process started, so compare only the start
+    // numbers.
     if (record.start_number == 0 || record.start_number == start.number) return std::nullopt;
     return "boot " + std::to_string(start.boot.value()) + " was started twice";
   }

@@ -16,9 +16,10 @@ namespace anchor::raft {
 // its original. Such a server may have forgotten votes and acknowledged entries, so it must neither
 // vote nor acknowledge anything.
 //
-// The leader records for each member how far it has certainly come, and sends these records to all
-// members, which store them. A server that connects reports the state that it started from. A
-// member whose records are further ahead refuses it.
+// The leader records the boot, term and committed index that each member has reached, and sends
+// these records to all members, which store them. A server that connects reports the state that it
+// started from. A member refuses the connection if that state is older than its record of the
+// server.
 
 // What a server reports about itself when it connects. It does not change while the process runs.
 struct ServerStart {
@@ -34,7 +35,7 @@ struct ServerStart {
   friend bool operator==(const ServerStart&, const ServerStart&) = default;
 };
 
-// How far a member has certainly come.
+// The highest boot, term and committed index that a member is known to have reached.
 struct MemberRecord {
   Peer peer;
   Boot boot;
@@ -71,7 +72,8 @@ class MemberRecords {
   // Returns null if there is no record of the member.
   const MemberRecord* find(const Peer& peer) const;
 
-  // Raises the member's record to what was seen; lowers nothing. Returns whether anything changed.
+  // Merges `seen` into the member's record, keeping the highest boot, term and index. Returns
+  // whether anything changed.
   bool raise(const MemberRecord& seen);
   // Removes the records of servers that are not in the configuration. Returns whether anything
   // changed.
@@ -81,7 +83,7 @@ class MemberRecords {
   std::vector<MemberRecord> records_;
 };
 
-// Returns why a process with this start cannot have the member's newest data; nullopt if it can.
+// Returns why `start` is outdated compared with `record`; nullopt if it is not.
 std::optional<std::string> outdated(const MemberRecord& record, const ServerStart& start);
 
 // Returns why this server must refuse the process; nullopt if it may accept it.

@@ -23,7 +23,7 @@ bool can_help(const State& state, const Leader& leader, const ServerId& id) {
       !progress->heard_within(state.options.election_timeout, state.now)) {
     return false;
   }
-  // A follower that needs compacted entries and can be sent no snapshot never catches up.
+  // A follower that needs a snapshot cannot catch up while the leader distrusts its own state.
   const bool lacks = progress->next.previous() < state.log.base().index;
   return !lacks || state.trusts_state();
 }
@@ -70,7 +70,7 @@ LogPosition append(State& state, Leader& leader, Configuration configuration,
   return position;
 }
 
-// Answers a request that changes nothing. The change that made it so may not be committed yet.
+// Answers a request that changes nothing. An earlier, equal change may still be uncommitted.
 Answer unchanged(const State& state) {
   const Index index = state.log.configuration_index();
   if (configuration_committed(state) && !state.configuration().joint()) return Position();
@@ -104,8 +104,8 @@ Answer add_member(State& state, Leader& leader, const AddServer& request) {
                             "adds " + request.id.name() + " at " + request.address);
 }
 
-// Handles a repeated request, a new address, or a server for which an operator has added the
-// member.
+// Handles AddServer for an existing member: a retry, a new address, or the first join request of a
+// server that an operator added in advance.
 Answer add_known_member(State& state, Leader& leader, Member member, const AddServer& request) {
   const bool unclaimed = member.incarnation != Incarnation() && member.join_token == 0;
   const bool known = request.join_token == 0 || request.join_token == member.join_token;
@@ -202,9 +202,9 @@ struct Change {
     return Position();
   }
 
-  // Returns false if another process of the member is connected and answers. A member may need its
-  // new address registered before it can connect: it does not know a leader that joined while it
-  // was down.
+  // Returns false if another process of the member is connected and answers. The requesting process
+  // need not be connected: it cannot connect to a leader that joined while it was down, and that
+  // leader needs the new address to reach it.
   bool speaks_for(const Peer& member, std::uint64_t start_number) const {
     if (member == state.self) return start_number == state.start.number;
     const ServerStart* connected = connected_process(state, member);

@@ -14,8 +14,9 @@ namespace anchor::raft {
 // the changes of two leaders could be in force without either knowing the other's (Ongaro, "bug in
 // single-server membership changes", raft-dev, 2015-07-10).
 
-// Appends the configuration that the request leads to. Returns the position that must be committed
-// for the change to be done, once no configuration is joint; nullopt if it is done already.
+// Appends the configuration that the request leads to. Returns its position, or nullopt if the
+// change is already complete. A change is complete when a non-joint configuration at or after that
+// position is committed.
 // Requires: the request is not a TransferLeadership.
 std::expected<std::optional<LogPosition>, AdminRefused> change_members(State& state, Leader& leader,
                                                                        const AdminRequest& request);

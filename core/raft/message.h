@@ -22,8 +22,8 @@ namespace anchor::raft {
 struct RequestVote {
   Term campaign_term;
   bool pre_vote = false;
-  // The leader asked the candidate to campaign, so voters do not wait until the leader is silent
-  // (dissertation 3.10).
+  // The leader asked the candidate to campaign, so voters may grant the vote even though they have
+  // heard from that leader recently (dissertation 3.10).
   bool transfer = false;
   LogPosition last;
 
@@ -38,10 +38,10 @@ struct VoteReply {
   friend bool operator==(const VoteReply&, const VoteReply&) = default;
 };
 
-// Bounds the age of the commit index in an AppendEntries. The leader certainly led at `age` before
-// it sent the message, and it sent the message after the follower had sent one of its own at
-// `echo`, by the follower's clock in `boot`. So the commit index includes all that was committed
-// until `age` before `echo`.
+// Bounds the age of the commit index in an AppendEntries. `echo` is the send time of the follower's
+// latest reply, on the follower's clock in `boot`, so the AppendEntries was sent after `echo`.
+// `age` is the time since the start of the last round that a quorum confirmed. The commit index
+// therefore covers everything committed before `echo - age`.
 struct Dating {
   Boot boot;
   Instant echo;
@@ -59,15 +59,15 @@ struct AppendEntries {
   std::vector<Entry> entries;
   // Nullopt if the leader cannot tell the age.
   std::optional<Dating> dating{};
-  // How far each member has come; empty if the follower was already told.
+  // The leader's member records (member_records.h); empty if unchanged since they were last sent.
   std::vector<MemberRecord> member_records{};
 
   friend bool operator==(const AppendEntries&, const AppendEntries&) = default;
 };
 
 // The follower's log is durable and matches the leader's up to `match_index`. The follower sent
-// this at `sent`, by its own clock. It votes for no other candidate for the time `promise`, counted
-// from when it received `round` (lease.h).
+// this at `sent`, by its own clock. After receiving `round`, it votes for no other candidate for
+// the duration `promise` (lease.h).
 struct AppendAccepted {
   Index match_index;
   Round round;
@@ -118,7 +118,7 @@ struct ReadIndexReply {
 };
 
 // A part of a snapshot, for a follower that needs entries which were compacted (dissertation 5.3).
-// The shell fills in the chunk.
+// The caller of Replica::step reads `chunk` from the snapshot file.
 struct InstallSnapshot {
   SnapshotFile file;
   std::uint64_t offset = 0;
@@ -146,8 +146,8 @@ struct MembershipQuery {
   friend bool operator==(const MembershipQuery&, const MembershipQuery&) = default;
 };
 
-// Answers any message from a server that the committed configuration at this index has removed. A
-// server that was admitted before that index is removed for good.
+// Answers any message from a server that the committed configuration at this index has removed. If
+// the receiver was admitted before that index, its removal is permanent.
 struct NotMember {
   Index configuration_index;
 
@@ -170,8 +170,8 @@ using Proposal = std::variant<Command, Query, AdminRequest>;
 std::size_t command_bytes(const Proposal& proposal);
 
 // A proposal that a server forwards to the leader. A `sequence` is never used twice in a boot of
-// the sender. The request is for one boot and one term of the leader: any other process or term
-// drops it, or refuses it if it certainly never accepted it.
+// the sender. The request is valid for one boot and term of the leader. A deposed leader refuses it
+// if it knows that it never accepted it, and otherwise drops it.
 struct ForwardRequest {
   std::uint64_t sequence = 0;
   Boot leader_boot;

@@ -34,8 +34,8 @@ struct MissingVotes {
 };
 
 MissingVotes missing_votes(const State& state, const std::vector<ServerId>& voters) {
-  // A server that campaigns asks every voter again within two election timeouts. It may have waited
-  // for another candidate for as long in between.
+  // A server that campaigns asks every voter again within two election timeouts. Voting for another
+  // candidate in between can add two more.
   const Duration recent = 4 * state.options.election_timeout;
   MissingVotes votes;
   for (const ServerId& id : voters) {

@@ -18,8 +18,9 @@ struct Probe {
   bool waiting = false;
 };
 
-// The follower's log matches the leader's up to `next` - 1. The leader sends AppendEntries without
-// waiting for answers (pipelining, dissertation 10.2.1), within a window.
+// The leader has found where the logs match, and assumes that entries before `next` will arrive.
+// The leader sends AppendEntries without waiting for answers (pipelining, dissertation 10.2.1),
+// within a window.
 struct Replicate {
   struct InFlight {
     Index last;
@@ -53,8 +54,9 @@ struct SendSnapshot {
   Instant resent{};
 };
 
-// The leader keeps the log after a snapshot until the follower has caught up with that snapshot's
-// successor, or has been silent for a long time.
+// The leader retains the entries after `after` for a lagging follower, until the follower reaches
+// the index of the newest snapshot or stops responding. Unless `sent_snapshot` is set, the leader
+// also releases them when the log exceeds a quarter of Options::log_bytes.
 struct KeptLog {
   Index after;
   // A snapshot was sent to the follower. If the log were cut now, the follower would need another
@@ -85,9 +87,9 @@ struct Progress {
   Round round_asked{};
   Round round{};
   Instant last_heard{};
-  // When the newest round began that the follower has answered: at that time this server still led.
+  // The start time of the newest round that the follower has answered.
   Instant led_at{};
-  // Until then, by the leader's clock, the follower votes for no other candidate.
+  // When the follower's promise not to vote for another candidate ends, on the leader's clock.
   Instant promised_until{};
   // When the follower sent its newest answer, by the follower's own clock.
   Instant echo{};
@@ -100,11 +102,11 @@ struct Progress {
   // If not zero, the follower needs a snapshot of this entry or a later one, whatever its log
   // holds.
   Index snapshot_wanted{};
-  // Whether the follower's disk is nearly full. Until the follower has answered, the leader assumes
-  // the state of its own disk, since disks of one size fill at the same time.
+  // Whether the follower's disk is nearly full. Until the follower answers, this copies the
+  // leader's own flag, since disks of equal size fill up together.
   bool short_of_disk = false;
-  // When a snapshot chunk was last sent to the follower. Followers that receive snapshots take
-  // turns by this time, also after a transfer was restarted.
+  // When a snapshot chunk was last sent to the follower. The follower that has waited longest gets
+  // the next chunk. Restarting a transfer does not reset this time.
   Instant chunk_sent{};
   // When the follower last acknowledged more of the log or of a snapshot.
   Instant progressed{};

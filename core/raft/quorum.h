@@ -9,7 +9,7 @@
 
 namespace anchor::raft {
 
-// Returns the smallest number of voters at which any two such groups overlap.
+// Returns the size of the smallest majority of `voters`.
 constexpr std::size_t majority(std::size_t voters) {
   return voters / 2 + 1;
 }
@@ -28,8 +28,8 @@ auto majority_value(const std::vector<ServerId>& voters, const ValueOf& value_of
 }
 
 // Returns the greatest value that a quorum has reached: in a joint configuration, both halves
-// (4.3). For match indexes that is the last entry on a quorum of servers; for the times when
-// servers were last heard, it is the time since which a quorum was heard.
+// (4.3). For match indexes, the result is the last entry stored on a quorum. For last-contact
+// times, it is the time of the last contact with a quorum.
 template <typename ValueOf>
 auto quorum_value(const Configuration& configuration, const ValueOf& value_of) {
   const auto incoming = majority_value(configuration.voters, value_of);

@@ -66,7 +66,8 @@ void Raft::receive(const Message& message) {
     return;
   }
   if (answer_outsider(message) || !accepts(message)) return;
-  // A member gets no answer. Nor does its query show that this server's messages reach it.
+  // Only removed servers get an answer (above). The query does not count as contact with a
+  // follower, because it does not show that this server's messages reach the sender.
   if (std::holds_alternative<MembershipQuery>(message.body)) return;
   // This comes before the term rule: a candidate must not depose a leader that is alive
   // (dissertation 4.2.3), and a pre-vote changes no server's state (9.6).
@@ -163,7 +164,7 @@ Follower* Raft::follower_of(const Message& message) {
 void Raft::on_read_index_reply(const Message& message, const ReadIndexReply& reply) {
   if (reply.requester_boot != state_.boot) return;
   state_.confirmed_reads.push_back({reply.context, reply.read_index, reply.by_lease});
-  // Commits what the log has of this index, so that the reads need not wait for another message.
+  // The read index is also a commit index. Using it now saves the reads a wait for AppendEntries.
   const auto* follower = std::get_if<Follower>(&role_);
   if (follower != nullptr && follower->leader == message.from) {
     learn_commit_index(state_, *follower, reply.read_index);
@@ -185,7 +186,8 @@ void Raft::be_removed(Index configuration_index) {
 
 void Raft::on_stale(const Message& message) {
   // A deposed leader learns from the term of the answer that it no longer leads; others need no
-  // answer. The hint is valid all the same: that server may lead again when the answer arrives.
+  // answer. The hint must still be correct, because the sender may have been re-elected by the time
+  // the answer arrives.
   const auto* request = std::get_if<AppendEntries>(&message.body);
   if (request == nullptr) return;
   state_.send(message.from, AppendRejected{.previous_index = request->previous.index,

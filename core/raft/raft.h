@@ -77,8 +77,9 @@ class Raft {
   // Appends a command to the log of this leader and returns its position. The command is committed
   // once an entry with this index and this term is committed.
   std::expected<LogPosition, ProposalRefused> propose(Bytes command);
-  // Changes the members. Returns the position that must be committed for the change to be done,
-  // once the configuration is not joint; nullopt if it is done. Requires: this server leads.
+  // Changes the members. Returns the position of the configuration entry, or nullopt if the change
+  // is already complete. A change is complete when a non-joint configuration at or after that
+  // position is committed. Requires: this server leads.
   std::expected<std::optional<LogPosition>, AdminRefused> change_members(
       const AdminRequest& request);
   // Starts a leadership transfer and returns its target. Requires: this server leads.
@@ -94,12 +95,12 @@ class Raft {
   // Records that the state machine's state at `index` differs from the majority's. The state
   // machine can then continue only from another server's snapshot.
   void distrust_state(Index index) { state_.distrust_state(index); }
-  // Sets whether no majority of members has the same state. If so, no snapshots are sent.
+  // Records whether the digest comparison found no majority. While set, no snapshots are sent.
   void set_no_majority(bool none) { state_.no_majority = none; }
   // Sets whether this server's disk is nearly full.
   void set_short_of_disk(bool now) { state_.short_of_disk = now; }
-  // Returns whether this server leads and too few voters for a quorum have free disk space. Writes
-  // that need space must wait then.
+  // Returns whether this server leads and no quorum of voters has free disk space. Writes that need
+  // space are then refused.
   bool quorum_short_of_disk() const {
     const auto* leader = std::get_if<Leader>(&role_);
     return leader != nullptr && leader->short_of_disk;

@@ -14,7 +14,8 @@ struct Options {
   // T: a follower campaigns after it has heard no leader for a random time from [T, 2T).
   Duration election_timeout = 300ms;
   Duration heartbeat_interval = 50ms;
-  // Maximum deviation of a server's clock from real time. Only lease reads depend on it.
+  // Maximum deviation of a server's clock from real time. Lease reads and the expiry of clients'
+  // leases and sessions depend on it.
   std::uint32_t max_clock_drift_ppm = 10'000;
 
   // Maximum bytes of entries in one AppendEntries, which always holds at least one entry.
@@ -27,12 +28,12 @@ struct Options {
   std::uint64_t snapshot_chunk_bytes = 256 << 10;
   std::uint64_t snapshot_window_bytes = 2 << 20;
   std::uint64_t snapshot_bytes_per_second = 128 << 20;
-  // Bytes of the log that are kept after a snapshot, for followers that are nearly up to date.
+  // Maximum bytes of entries retained although a snapshot covers them, for slightly slow followers.
   std::uint64_t trailing_bytes = 8 << 20;
   // Maximum size of the leader's log. The log grows while a snapshot is not finished, or while it
   // is kept for a follower that was sent a snapshot and has yet to catch up. The leader delays
-  // writes above half of this size, and refuses them above all of it. Up to a quarter is kept for
-  // any follower that answers and lacks entries.
+  // writes above half of this limit, and refuses them above the limit. While the log is within a
+  // quarter of the limit, the leader retains the entries that any responsive follower lacks.
   std::uint64_t log_bytes = 512 << 20;
   // Maximum bytes of uncommitted entries; above it the leader refuses proposals.
   std::uint64_t uncommitted_bytes = 64 << 20;

@@ -33,7 +33,8 @@ using WriteId = Strong<WriteIdTag>;
 // The number of a round of heartbeats, in which the leader asks all followers whether it still
 // leads; from 1 within a term.
 using Round = Strong<RoundTag>;
-// How often a data directory was started, from 1. Stored before the server sends any message.
+// The number of times a server has started on this data directory, from 1. Stored before the server
+// sends any message.
 using Boot = Strong<BootTag>;
 // Distinguishes the data directories that have used the same server id: the index of the entry that
 // admitted the server, or zero for a founder (a member since the cluster's bootstrap).
@@ -129,9 +130,9 @@ struct HardState {
   std::optional<Peer> vote;
   // The longest time for which this server has promised a leader not to vote for another (lease.h).
   Duration longest_promise{};
-  // The state machine's own state is known to be wrong up to this entry: it continues only from
-  // another server's snapshot, of this entry or a later one. Zero if the state is not known to be
-  // wrong.
+  // The index at which this server's applied state was found to be wrong. Applying resumes only
+  // after it installs another server's snapshot at this index or later. Zero if the state was never
+  // found wrong; installing the snapshot does not reset it.
   Index distrusted{};
 
   friend bool operator==(const HardState&, const HardState&) = default;

@@ -55,16 +55,16 @@ struct Reads {
   std::deque<Asked> asked;
 };
 
-// Adds a request, and drops an earlier one of the same requester: requesters repeat their requests,
-// and any answer serves all of them.
+// Adds a request, or merges it with a waiting one that has the same requester and `lease` flag. The
+// higher context is kept: its answer is also valid for the earlier request.
 void add_read_request(Reads& reads, ReadRequest request);
 
 // Answers the waiting requests that accept a lease, if the leader holds one.
 void answer_by_lease(State& state, Leader& leader);
 
 // Starts a round for the waiting requests. Waits until an entry of this term is committed, because
-// the commit index may lag behind the previous leader's until then. Also waits while another round
-// is open, so that rounds grow under load and do not multiply; `retry` starts one nevertheless.
+// the commit index may lag behind the previous leader's until then. Unless `retry` is set, also
+// waits while another round is open, so that load produces larger batches instead of more rounds.
 void ask_for_reads(State& state, Leader& leader, bool retry);
 
 // Answers the requests whose round a quorum has confirmed.

@@ -10,9 +10,8 @@
 namespace anchor::raft {
 namespace {
 
-// Returns whether the request has a new round. Each round is answered once and immediately, so that
-// the disk delays neither reads nor the leader's knowledge that it leads. That answer covers only
-// durable entries.
+// Returns whether the request has a new round. Each round is answered once, immediately, so that a
+// slow disk delays neither reads nor the quorum check. That answer covers only durable entries.
 bool answer_at_once(Follower& follower, const AppendEntries& request) {
   return request.round > std::exchange(follower.round, std::max(follower.round, request.round));
 }
@@ -105,7 +104,7 @@ void handle_append_entries(State& state, Follower& follower, const AppendEntries
   }
   if (!request.entries.empty()) {
     const WriteId write = state.log.write_of(last_new, state.next_write);
-    if (prompt && write <= state.durable_write) return;  // the answer above has said it
+    if (prompt && write <= state.durable_write) return;  // already acknowledged above
     accept(state, follower, last_new, request.round, write);
   }
 }
@@ -147,8 +146,8 @@ void handle_append_rejected(const State& state, Progress& progress, const Append
   progress.probe_from(state.log.possible_agreement(reply.hint).index.next());
 }
 
-// A follower that is away or receives a snapshot acknowledges no entries. If the others can commit
-// without it, only the free disk space of the others counts.
+// A follower that is unreachable or is receiving a snapshot acknowledges no entries. If the others
+// can commit without it, only the free disk space of the others counts.
 void notice_room_on_disks(State& state, Leader& leader) {
   const auto has_room = [&](const ServerId& id) {
     const Progress* progress = leader.follower(id);

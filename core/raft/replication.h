@@ -40,12 +40,11 @@ void advance_commit_index(State& state, Leader& leader);
 // Updates whether the voters with free disk space are a quorum, and reports a change.
 void notice_room_on_disks(State& state, Leader& leader);
 
-// Sends each follower the entries that it lacks, within its window. If there are none to send,
-// sends a heartbeat if the newest round, or a commit index that is due, was not sent to the
-// follower yet.
+// Sends each follower the entries that it lacks, within its window. A follower that gets no entries
+// gets a heartbeat if a new round has begun or a commit index update is due.
 void replicate(State& state, Leader& leader);
 
-// Returns the time since which the leader has heard from a quorum, itself included.
+// Returns the time of the leader's last contact with a quorum, counting itself.
 Instant quorum_heard(const State& state, const Leader& leader);
 // Returns when the leader must act next if no message arrives.
 Instant leader_deadline(const State& state, const Leader& leader);

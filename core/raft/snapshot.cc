@@ -19,7 +19,7 @@ Duration time_to_send(const State& state, std::uint64_t bytes) {
   return Duration(static_cast<Duration::rep>(microseconds));
 }
 
-// Returns how long one chunk for each follower that receives a snapshot takes at the maximum rate.
+// Returns the time needed, at the maximum rate, to send one chunk of every snapshot in transfer.
 Duration round_of_chunks(const State& state, const Leader& leader) {
   Duration round{};
   for (const auto& [id, progress] : leader.followers) {
@@ -31,9 +31,10 @@ Duration round_of_chunks(const State& state, const Leader& leader) {
   return round;
 }
 
-// Returns whether to stop keeping the log for a follower: it has been silent for long (for less
-// time if the log is above half of its maximum size), or it was sent a snapshot and acknowledges
-// nothing more, although its turn has come twice, since a chunk may have been lost.
+// Returns whether to stop retaining entries for a follower, because it is silent or stuck. Silent
+// means no answer for ten election timeouts, or for one if the log is over half full. Stuck means
+// that it was sent a snapshot and has made no progress for ten election timeouts. A transfer in
+// progress gets time for two more chunks, since one may have been lost.
 bool seems_lost(const State& state, const Leader& leader, const Progress& progress) {
   const Duration timeout = state.options.election_timeout;
   const bool ample = room_of_log(state) == LogRoom::kAmple;
@@ -93,7 +94,7 @@ void add_snapshot(State& state, const SnapshotFile& file) {
   state.compaction_due = true;
 }
 
-// Returns the last entry that the newest snapshot covers, except for a trailing part of the log.
+// Returns the compaction point: up to Options::trailing_bytes before the newest snapshot's index.
 Index covered(const State& state) {
   if (state.log.bytes() <= state.options.trailing_bytes) return state.log.base().index;
   Index index = state.snapshots.back().position.index;
@@ -114,9 +115,9 @@ bool is_sent(const Role& role, const SnapshotFile& file) {
          });
 }
 
-// Decides whether to keep the log for this follower, before the log is cut. A log that is far from
-// the size at which writes are delayed is kept for each follower that answers, lacks what would be
-// cut, and can still be sent it.
+// Decides whether to keep the log for this follower, before the log is cut. While the log is at
+// most a quarter full, the leader retains entries for each responsive follower that is behind the
+// newest snapshot and can still catch up from the log.
 void keep_log(const State& state, Progress& progress) {
   const bool ample = state.log.bytes() <= state.options.log_bytes / 4;
   if (auto& kept = progress.kept_log) {
@@ -198,8 +199,8 @@ void let_log_go(State& state, Progress& progress) {
     kept.reset();
     state.compaction_due = true;
   } else if (room_of_log(state) != LogRoom::kAmple) {
-    // While writes are delayed, the next snapshot may not come soon. So the log is also cut
-    // whenever the follower has taken an eighth of it.
+    // While writes are delayed, the next snapshot may not come soon. So compact whenever the
+    // follower has acknowledged another eighth of the log.
     const std::uint64_t entries = state.log.last().index - state.log.base().index;
     const bool much = progress.match > kept->after && 8 * (progress.match - kept->after) >= entries;
     state.compaction_due = state.compaction_due || much;
@@ -221,8 +222,8 @@ void handle_snapshot_accepted(State& state, Progress& progress, const SnapshotAc
   if (received == sending->acknowledged_bytes) return;
   if (received < sending->acknowledged_bytes && received != 0) return;
   if (received == 0) {
-    // The follower found the file damaged and starts again, or this is an outdated answer, of which
-    // there may be many. So it counts only if no other answer comes until resending is due.
+    // Either the follower found the file damaged and is starting over, or this reply is stale.
+    // Restart from zero only if no progress is reported before the resend timeout.
     if (std::exchange(sending->has_nothing, true)) return;
     const bool whole = sending->acknowledged_bytes == sending->file.size_bytes;
     // The first time, the file may have been damaged in transit; the second time, probably on this
@@ -262,11 +263,11 @@ bool admit_write(State& state, Leader& leader, std::uint64_t bytes) {
       if (progress.kept_log) event.kept_for.push_back(id);
     }
     state.output.events.push_back(std::move(event));
-    state.compaction_due = true;  // followers that were sent no snapshot are given up
+    state.compaction_due = true;  // retain entries only for followers sent a snapshot
   }
   if (room != LogRoom::kScarce) return room == LogRoom::kAmple;
-  // Each write delays the next so that the room would last for kRoomLasts; the rate falls with the
-  // room. Writes of kAtOnce may come together, to make up for late steps.
+  // Limit the write rate to the remaining space divided by kRoomLasts. Allow a burst of kAtOnce's
+  // worth of writes, to make up for steps that run late.
   constexpr Duration kRoomLasts = 10s;
   constexpr Duration kLongestWait = 1s;
   constexpr Duration kAtOnce = 10ms;
@@ -327,7 +328,7 @@ bool install_snapshot(State& state, Role& role, const SnapshotFile& file,
   state.commit_index = std::max(state.commit_index, position.index);
   state.output.events.push_back(SnapshotInstalled{state.term(), position});
   if (auto* candidate = std::get_if<Candidate>(&role)) {
-    // Servers that are not members by the snapshot's configuration may have voted.
+    // Discard votes from servers that are not in the snapshot's configuration.
     std::erase_if(candidate->granted, [&](const ServerId& id) {
       return id != state.self.id && state.configuration().find(id) == nullptr;
     });
@@ -346,7 +347,7 @@ bool install_snapshot(State& state, Role& role, const SnapshotFile& file,
 // --- Every server -------------------------------------------------------------------------------
 
 void snapshot_saved(State& state, Role& role, const SnapshotFile& file) {
-  // A follower that is being sent a damaged snapshot starts again, even with one of the same state.
+  // Restart transfers of a damaged snapshot, even if the new snapshot has the same position.
   if (auto* leader = std::get_if<Leader>(&role)) {
     for (auto& [id, progress] : leader->followers) {
       const auto* sending = std::get_if<SendSnapshot>(&progress.state);

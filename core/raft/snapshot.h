@@ -19,9 +19,9 @@ void begin_snapshot(State& state, Progress& progress);
 void send_snapshot(State& state, Leader& leader, Progress& progress);
 // Continues with log entries after the follower's last one. Requires: it was being sent a snapshot.
 void end_snapshot(State& state, Progress& progress);
-// Stops keeping the log for the follower if that has acknowledged enough of it.
+// Releases the entries retained for the follower once it has acknowledged enough of them.
 void let_log_go(State& state, Progress& progress);
-// Stops keeping the log for the follower if it seems to be lost.
+// Releases the retained entries and aborts any snapshot transfer if the follower is unresponsive.
 void give_up(State& state, const Leader& leader, Progress& progress);
 void handle_snapshot_accepted(State& state, Progress& progress, const SnapshotAccepted& reply);
 // Returns when to send the next chunk; nullopt if no snapshot is being sent.
@@ -51,8 +51,8 @@ std::optional<Instant> writes_wait(const State& state, const Role& role);
 
 // Call when a snapshot of this server's own state is durable.
 void snapshot_saved(State& state, Role& role, const SnapshotFile& file);
-// Returns the last entry that may be removed. The trailing part of the log stays, and so do entries
-// that are kept for followers that are to catch up.
+// Returns the last entry that may be removed. Options::trailing_bytes of entries stay, and so do
+// entries retained for lagging followers.
 Index compactable(const State& state, const Role& role);
 // Removes entries and snapshots that are not needed, if `compaction_due` is set.
 void compact(State& state, Role& role);

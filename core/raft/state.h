@@ -72,22 +72,22 @@ struct State {
   // The snapshot that the leader is sending to this server.
   std::optional<SnapshotFile> receiving;
 
-  // How far each member has certainly come, as far as this server knows.
+  // The highest boot, term and committed index that each member is known to have reached.
   MemberRecords member_records;
   // Counts changes of the records while this server leads, to send each change to a follower once.
   std::uint64_t member_records_revision = 1;
   bool member_records_changed = false;
-  // The process of each member whose connection was accepted last, until that connection ends.
+  // For each connected member, the process whose connection was accepted last.
   std::map<Peer, ServerStart> connected{};
 
-  // The newest promise to a leader. After a restart this server promises its longest promise again.
+  // The newest promise to a leader. After a restart, it lasts for HardState::longest_promise.
   Promise promise{};
 
   // A committed configuration has removed this server for good. It does not campaign any more.
   bool removed = false;
   // A leader's log contradicts entries that are committed here (HistoriesContradict).
   bool contradicted = false;
-  // The member that led when this process last led or followed; nullopt if it has done neither.
+  // The last leader known to this process, possibly itself; nullopt if there has been none.
   std::optional<Peer> last_leader{};
   // This process has handed leadership over because a member refuses it as outdated. Once is
   // enough: if the next leader is refused too, it would only hand leadership back.
@@ -105,8 +105,8 @@ struct State {
 
   Term term() const { return hard_state.term; }
   const Configuration& configuration() const { return *log.configuration(); }
-  // Returns whether the state machine's state is known to be wrong, until another server's snapshot
-  // is installed. This server still votes and replicates, because its log is right.
+  // Returns whether the applied state is known to be wrong and must be replaced by another server's
+  // snapshot. This server still votes and replicates, because its log is right.
   bool needs_snapshot() const;
   // Returns the last entry that the newest snapshot covers; zero without a snapshot.
   Index snapshot_index() const {
@@ -118,7 +118,7 @@ struct State {
   // Records that the state is wrong at `index`. Requires: `index` is after the newest snapshot.
   void distrust_state(Index index);
 
-  // These two follow the newest configuration in the log, committed or not.
+  // Both functions use the newest configuration in the log, committed or not.
   bool is_member() const { return configuration().has(self); }
   bool is_voter() const { return is_member() && configuration().is_voter(self.id); }
 
@@ -127,8 +127,8 @@ struct State {
   // is committed, since it may be the only one that can lead. Its own vote does not count then
   // (dissertation 4.2.2).
   bool may_campaign() const;
-  // Returns the index of the committed configuration if it has removed the peer, which is for good;
-  // nullopt if the peer is a member, or may have been admitted later.
+  // Returns the index of the committed configuration if the peer has been removed (removal is
+  // permanent); nullopt if the peer is a member or may have been admitted later.
   std::optional<Index> left_out_at(const Peer& peer) const;
   // Returns whether the other members certainly know this server's addresses: every configuration
   // that may be in force lists them. Otherwise the members may connect to its old address. False
@@ -147,8 +147,8 @@ struct State {
   void send(const Peer& to, MessageBody body, WriteId after = {});
   // Commits up to `index`. Has no effect if that is committed already.
   void commit(Index index);
-  // Adds the commit index to `batch` if the disk has an older one and the batch `is_written` anyway
-  // or the commit index has waited long enough. Returns whether the batch is to be written.
+  // Adds an unsaved commit index to `batch` if the batch will be written anyway (`is_written`), or
+  // if `commit_index_due` has passed. Returns whether the batch is to be written.
   bool add_commit_index(PersistBatch& batch, bool is_written);
 
   // Returns a random time from [T, 2T) (dissertation 3.4).
@@ -165,8 +165,8 @@ struct Follower {
   Boot leader_boot{};
   // When a leader was last heard; before that, when this server became a follower.
   Instant heard{};
-  // When this server sent the newest message that the leader has certainly received; before that,
-  // when it became a follower.
+  // The send time of this server's latest reply that the leader has echoed (Dating). Initially, the
+  // time at which this server became a follower.
   Instant reached{};
   // Nullopt only until the first step, which sets the time.
   std::optional<Instant> election_deadline{};
@@ -176,14 +176,14 @@ struct Follower {
   Index verified{};
   // The newest round of this leader that was answered.
   Round round{};
-  // The newest freshness that this leader's messages have given.
+  // The latest bound on the age of the commit index, from this leader's AppendEntries.
   std::optional<Freshness> fresh{};
 };
 
 // Wants to lead: asks for pre-votes first (dissertation 9.6), then for votes.
 struct Candidate {
   bool pre_vote = true;
-  // The leader asked it to campaign.
+  // This campaign was started by the leader's TimeoutNow.
   bool transfer = false;
   std::set<ServerId> granted{};
   // Nullopt until its own vote is durable. The requests for votes wait for that too.
@@ -213,7 +213,7 @@ struct Leader {
   // All members of the configuration except this server.
   std::map<ServerId, Progress> followers{};
   Instant heartbeat_due{};
-  // When to send followers a commit index that no other message has told them.
+  // When to send the commit index in a heartbeat, unless another AppendEntries carries it first.
   std::optional<Instant> commit_notice_due{};
   // The no-op entry of this term. Reads wait until it is committed.
   Index first_index{};
@@ -229,7 +229,7 @@ struct Leader {
   std::uint64_t uncommitted_bytes = 0;
   Reads reads{};
   std::optional<Transfer> transfer{};
-  // The room in the log at the last write; and, while room is scarce, when the next write may come.
+  // The log space at the last proposal, and the earliest time for the next one while it is scarce.
   LogRoom log_room{};
   Instant write_due{};
   // When the next snapshot chunk may be sent.

@@ -12,11 +12,11 @@
 namespace anchor::raft {
 
 // One atomic batch for the disk. Batches are written in the order of their ids. First the log is
-// cut from `truncate_from` on. Entries up to `compact_to` are then not needed any more, and may be
-// removed later, bit by bit; but if `begins_anew` is set, all stored entries belong to another log
-// or end before `compact_to`, and are removed with this batch. Then `entries` are appended: they
-// are contiguous and follow the end of the log. All entries up to `commit_index` are committed, and
-// are in the log or in a snapshot once the batch is written.
+// cut from `truncate_from` on. Entries up to `compact_to` are obsolete and may be deleted lazily.
+// If `begins_anew` is set, a snapshot has replaced the log, and this batch must delete all stored
+// entries. Then `entries` are appended: they are contiguous and follow the end of the log. All
+// entries up to `commit_index` are committed, and are in the log or in a snapshot once the batch is
+// written.
 struct PersistBatch {
   WriteId id;
   std::optional<HardState> hard_state{};
@@ -35,7 +35,7 @@ struct DeferredMessage {
   Message message;
 };
 
-// A message whose chunk, of at most `max_bytes`, the shell reads from the snapshot's file.
+// A message to send after the caller has read its chunk, at most `max_bytes`, from the snapshot.
 struct SnapshotChunk {
   Message message;  // an InstallSnapshot
   std::uint64_t max_bytes = 0;
@@ -105,17 +105,17 @@ struct LogCompacted {
   Term term;
   Index base;
 };
-// Room in the leader's log: scarce above half of Options::log_bytes, none above all of it.
+// Space left in the log: kScarce above half of Options::log_bytes, kNone above that limit.
 enum class LogRoom : std::uint8_t { kAmple, kScarce, kNone };
-// This leader delays or refuses writes because its log is long, or accepts them at any rate again.
+// This leader has started or stopped delaying or refusing writes because of the size of its log.
 struct LogRoomChanged {
   Term term;
   LogRoom room{};
   std::uint64_t bytes = 0;
   std::vector<ServerId> kept_for{};  // followers that have yet to catch up
 };
-// This leader refuses writes that need space, because the voters with free disk space are not a
-// quorum; or accepts them again.
+// This leader has started or stopped refusing writes that need space. It refuses them while no
+// quorum of voters has free disk space.
 struct DiskRoomChanged {
   Term term;
   bool enough = true;
@@ -173,7 +173,7 @@ struct Recovered {
   HardState hard_state;
   // The position before the first of `entries`, which a snapshot covers; zero without a snapshot.
   LogPosition base;
-  // The configuration in force at `base`, and the index of its entry. Without a snapshot it is
+  // The newest snapshot's configuration, and the index of its entry. Without a snapshot it is
   // null, or the members that a joining server was told.
   SharedConfiguration base_configuration;
   Index base_configuration_index{};

@@ -49,8 +49,8 @@ void LeaseExpiry::deleted(kv::LeaseId id) {
   expiring_.erase(id);
 }
 
-// A lease that was granted for one key ends with that key, without a call to deleted(). Two checks
-// for each new lease ensure that no more leftovers remain than there are leases.
+// A lease that was granted for one key ends with that key, without a call to deleted(). Checking
+// two entries per new lease keeps stale entries from outnumbering live ones.
 void LeaseExpiry::forget_deleted(const kv::Leases& leases) {
   expiries_.sweep(2, [&](kv::LeaseId id) { return !leases.find(id); });
 }
@@ -62,8 +62,8 @@ Duration LeaseExpiry::remaining(const kv::Lease& lease, Instant now) const {
 
 kv::ExpireLeases LeaseExpiry::take_expired(const kv::Leases& leases, Instant now,
                                            std::uint64_t term) {
-  // Maximum keys deleted by one entry, which delays all others while it is applied. A lease with
-  // more keys expires alone.
+  // Maximum keys deleted by one entry, since applying it blocks later entries. A lease with more
+  // keys expires alone.
   constexpr std::size_t kKeysAtOnce = 10'000;
   kv::ExpireLeases expire{.term = term, .leases = {}};
   std::size_t keys = 0;
@@ -180,7 +180,7 @@ kv::LeaseAnswer ClientLeases::answer_to(const kv::LeaseQuery& query, const Repli
 
 // --- Deletion of expired leases -----------------------------------------------------------------
 
-// Proposes one entry at a time, so that others can come in between.
+// Only one expiry entry is in flight at a time, so that clients' writes can run in between.
 std::optional<Instant> ClientLeases::expiry_due(const ReplicaState& replica) const {
   if (!replica.accepts_writes() || expiry_.any_expiring()) return std::nullopt;
   return expiry_.next_expiry();

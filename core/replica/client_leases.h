@@ -22,10 +22,10 @@ namespace anchor {
 
 // Tracks when leases expire, on the leader.
 //
-// The replicated state has no clock, so the leader measures each lease's TTL by its own, extended
-// by the maximum clock drift: a lease never expires early on its client's clock. A new leader
-// restarts the full TTL of every lease, except those whose expiry its predecessor had already put
-// in the log.
+// The replicated state has no clock, so the leader measures each lease's TTL on its own clock and
+// adds the maximum drift: a lease never expires early on its client's clock. A new leader restarts
+// the full TTL of every lease, except those whose expiry its predecessor had already put in the
+// log.
 //
 // There may be millions of leases. A step loads or removes only some of them, so that heartbeats
 // are not delayed. Until a lease is loaded it cannot expire.
@@ -54,7 +54,7 @@ class LeaseExpiry {
   // Returns whether the lease's expiry is proposed. Such a lease cannot be renewed.
   bool expiring(kv::LeaseId id) const { return expiring_.contains(id); }
   bool any_expiring() const { return !expiring_.empty(); }
-  // Returns the time that the lease lasts at least, by any client's clock, if it is not renewed.
+  // Returns a lower bound on the lease's remaining time, valid on any client's clock.
   // Requires: this server is the leader.
   Duration remaining(const kv::Lease& lease, Instant now) const;
 
@@ -131,7 +131,8 @@ class ClientLeases {
   kv::LeaseAnswer answer_to(const kv::LeaseQuery& query, const ReplicaState& replica);
 
   LeaseExpiry expiry_;
-  // Queries of this server's clients and of other servers. They are numbered apart from requests.
+  // Queries of this server's clients and of other servers. The keys come from `last_query_` and are
+  // unrelated to the ids of client requests.
   std::map<RequestId, Query> queries_;
   std::uint64_t last_query_ = 0;
   PendingReads unconfirmed_;

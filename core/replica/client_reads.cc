@@ -143,7 +143,8 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
     }
     Outcome outcome = result_of(replica, read);
     // Until a leader has reported its commit index, the state may lack writes that this server
-    // acknowledged before it restarted. A read with a revision asks for no more than the state has.
+    // acknowledged before it restarted. So "not found" is unreliable, unless the read names a
+    // revision, which was checked above.
     if (!age && newest_wanted(read) == kv::Revision() && finds_nothing(outcome)) {
       if (replica.leader) {
         linearizable_.add(id);

@@ -22,10 +22,10 @@ class PendingReads {
   void add(RequestId read) { unasked_.push_back(read); }
 
   // Requests a read index from the leader if that is due, and returns whether it did. Only one
-  // request is open at a time, so that batches grow under load and do not multiply. If there is no
-  // answer for a while, or the term changes, the request is repeated. The answer to any attempt is
-  // valid for the whole batch, because all its reads arrived before the first attempt. `by_lease`:
-  // the leader may answer from its lease.
+  // request is open at a time, so that load produces larger batches instead of more requests. If
+  // there is no answer for a while, or the term changes, the request is repeated. The answer to any
+  // attempt is valid for the whole batch, because all its reads arrived before the first attempt.
+  // `by_lease`: the leader may answer from its lease.
   bool ask_leader(ReplicaState& replica, bool by_lease);
   // Returns the reads of the open request. Requires: there is one.
   const std::vector<RequestId>& asked() const { return asked_->reads; }
@@ -75,8 +75,9 @@ class DataAge {
     as_of_ = std::max(as_of_, awaited_->as_of);
     awaited_.reset();
   }
-  // Records how new the state after an entry is. Of the entries that are not applied yet only the
-  // first is kept: if newer ones replaced it, a replica that lags might never reach any of them.
+  // Records how new the state after an entry is. If the entry is not applied yet, the bound is
+  // saved for later, unless one is already pending: a lagging replica might never reach a target
+  // that keeps moving.
   void learn(const raft::Freshness& fresh) {
     if (fresh.index <= applied_) {
       as_of_ = std::max(as_of_, fresh.as_of);

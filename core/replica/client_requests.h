@@ -30,7 +30,7 @@ class ClientRequests {
     Instant deadline{};
     // When the request is given up and answered; never after `deadline`.
     Instant expires{};
-    // Whether the proposal may be in a log. If so, only the log can tell that it is not applied.
+    // Whether the proposal may be in a log. If so, a timeout is reported as OutcomeUnknown.
     bool handed_over = false;
 
     std::size_t command_bytes() const {
@@ -55,13 +55,13 @@ class ClientRequests {
   // Answers the request, unless it was answered already.
   void answer(RequestId id, Outcome outcome, Instant now);
 
-  // Returns the next proposal for the leader, which may then be in a log; nullopt if none may be
-  // sent now. Writes come last, because only they wait while the leader delays writes. The others
-  // may be administrators' requests that end the delay.
+  // Returns the next proposal for the leader and marks it `handed_over`; nullopt if none may be
+  // sent now. Other requests go before writes, because throttling applies only to writes, and an
+  // administrator's request may remove its cause.
   std::optional<Unsent> take_unsent(const ReplicaState& replica);
   // Call when the proposal was certainly not applied: it waits for the next leader.
   void await_leader(const ReplicaState& replica, RequestId id);
-  // Gives the request up at `expires`, or at an earlier time that was already set.
+  // Makes the request time out at `expires`, unless it already times out earlier.
   void expire_by(RequestId id, Instant expires);
   // Lets the request wait until its deadline, because the leader was asked.
   void expire_at_deadline(RequestId id);
@@ -84,9 +84,9 @@ class ClientRequests {
   std::size_t waiting() const { return requests_.size() - lock_requests_ + locks_.waiting(); }
   // Returns when a request expires, or may continue, without an input.
   std::optional<Instant> deadline(const ReplicaState& replica) const;
-  // Removes answered requests from a list in which they have waited, once more than half of the
-  // list is answered. This bounds the list by the number of requests, at a constant cost for each.
-  // `erase` is called with a predicate that tells whether the request with an id is answered.
+  // Removes answered requests from `list` once it is over twice as long as the number of unanswered
+  // requests. This bounds its size at an amortized constant cost per request. `erase` is called
+  // with a predicate that tells whether the request with an id is answered.
   template <typename List, typename Erase>
   void forget_answered(const List& list, Erase erase) const {
     constexpr std::size_t kFew = 64;

@@ -80,15 +80,15 @@ constexpr Duration share(Duration time, std::int64_t parts, std::int64_t of) {
   return time / of * parts + time % of * parts / of;
 }
 
-// Returns a duration L such that the slowest clock allowed measures at least `time` while the
-// fastest one measures L.
+// Returns `time` extended for clock drift: when the result has passed on the fastest allowed clock,
+// at least `time` has passed on the slowest.
 constexpr Duration lengthened(Duration time, std::int64_t max_clock_drift_ppm) {
   constexpr std::int64_t kMillion = 1'000'000;
   return time + share(time, 2 * max_clock_drift_ppm, kMillion - max_clock_drift_ppm) + 1ms;
 }
 
-// The inverse of lengthened(): returns the least that the slowest clock allowed measures while the
-// fastest one measures `time`.
+// The inverse of lengthened(): when `time` has passed on the fastest allowed clock, at least the
+// result has passed on the slowest.
 constexpr Duration shortened(Duration time, std::int64_t max_clock_drift_ppm) {
   constexpr std::int64_t kMillion = 1'000'000;
   time -= 1ms;

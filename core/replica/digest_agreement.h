@@ -20,8 +20,8 @@ namespace anchor {
 // compares its own digest with this one when it applies that entry.
 class DigestAgreement {
  public:
-  // `interval` is the time between two checkpoints. `patience` is how long the leader waits for
-  // more reports after those of voters differ, before it publishes that there is no majority.
+  // `interval` is the time between two checkpoints. If voters report different digests, the leader
+  // waits up to `patience` for more reports before it declares that there is no majority.
   DigestAgreement(Duration interval, Duration patience)
       : interval_(interval), patience_(patience) {}
 
@@ -42,7 +42,7 @@ class DigestAgreement {
   // Returns when to call propose() even if no input arrives.
   std::optional<Instant> deadline(const ReplicaState& replica) const;
 
-  // The decisions of the leader follow.
+  // The functions below are used on the leader only.
 
   // Call when the state has changed, so that there is something to compare.
   void state_changed();

@@ -42,7 +42,7 @@ bool must_wait(const ReplicaState& replica, const raft::Proposal& proposal) {
 bool LeaderContact::update(ReplicaState& replica, ClientRequests& requests) {
   const std::optional<raft::KnownLeader> leader = replica.raft.leader();
   const Instant given_up = replica.now + replica.options.leader_wait;
-  // A leader that is heard again was not lost.
+  // A message received after the connection was lost shows that the leader is reachable again.
   const auto* follower = std::get_if<raft::Follower>(&replica.raft.role());
   const bool heard = follower != nullptr && lost_leader_ && follower->heard > lost_leader_->at;
   if (heard && leader == lost_leader_->leader) lost_leader_.reset();
@@ -70,10 +70,9 @@ bool LeaderContact::leader_answers(const ReplicaState& replica) const {
   return replica.leader && !leader_unreachable(replica);
 }
 
-// Requests wait if the leader was deposed, since it never leads again in the same term; during a
-// leadership transfer; while the leader may have failed, since their outcome would stay unknown;
-// and while this server's messages wait for its disk, since a request that was not sent can still
-// be taken back.
+// Requests wait during a leadership transfer, and after the leader has refused one in this term.
+// They also wait while the leader seems unreachable or this server's hard state is not durable: on
+// a timeout, an unsent request is known not to be applied, but a sent one has an unknown outcome.
 bool LeaderContact::takes_requests(const ReplicaState& replica) const {
   return replica.leader && term_ > refused_term_ && !replica.raft.transferring() &&
          !leader_unreachable(replica) &&
@@ -195,9 +194,8 @@ std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
   const ForwardedFrom origin{message.from, message.from_boot, request.sequence};
   if (!state.configuration().has(message.from) && !taken_.knows(message.from)) {
     // Servers that are not members are not remembered, since there may be any number of them. If
-    // this leader may still admit the server, it does not answer, because it might then accept a
-    // copy of the request. A server that is admitted later has the index of a later entry as its
-    // incarnation.
+    // the sender may still be admitted, do not answer "not applied": this leader could later accept
+    // a duplicate of the request. Such a sender has an incarnation beyond the end of the log.
     const bool may_be_admitted = message.from.incarnation.value() > state.log.last().index.value();
     if (!leads || !may_be_admitted) reply_to_forward(replica, origin, std::nullopt);
     return std::nullopt;

@@ -142,9 +142,9 @@ class ReceivedForwards {
   // Removes and returns the next held request that may be proposed now; nullopt if there is none.
   // Answers those that have waited too long, and all if this server no longer leads.
   std::optional<Received> take_next(ReplicaState& replica);
-  // Returns all held requests to their servers. Call just before another server takes over
-  // leadership: replies in this leader's term need not wait until its disk has the next term. That
-  // disk may be slow, which may be the reason for the transfer.
+  // Answers all held requests as not applied, so that their servers retry with the next leader.
+  // Call just before stepping down in a transfer: afterwards, replies would wait for the new term
+  // to reach the disk. That disk may be slow, which may be the reason for the transfer.
   void return_all(ReplicaState& replica);
 
   // Returns when to call take_next(); nullopt if nothing is held.

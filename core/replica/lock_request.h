@@ -22,8 +22,9 @@ struct ReleaseLock {
   kv::Revision token;
 };
 
-// The client holds the lock until it releases it or its lease ends. No earlier holder has as high a
-// token (a fencing token), so a protected resource can reject requests of a holder that is late.
+// The client holds the lock until it releases it or its lease ends. `token` is a fencing token: it
+// is higher than every earlier holder's, so a protected resource can reject requests from former
+// holders.
 struct LockAcquired {
   kv::Revision token;
   kv::LeaseId lease;

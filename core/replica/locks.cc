@@ -23,7 +23,7 @@ Duration keep_alive_interval(const AcquireLock& request) {
 // key. Neither depends on the lease's TTL, because other clients may be waiting.
 constexpr Duration kRetryInterval = 100ms;
 constexpr Duration kLeavingTime = 4s;
-// How long after a request to create a key the key may appear, if the request was delayed.
+// How long to allow for a delayed put to create its key.
 constexpr Duration kLateTime = 8s;
 
 // Calls `visit` with the keys in the lock's queue. A key without a lease is skipped: a client has

@@ -20,10 +20,10 @@ namespace anchor {
 
 // Locks, built from keys and leases alone. Each client that wants a lock has a key with a lease in
 // the lock's queue. It holds the lock when no key in the queue was created before its own; the
-// revision that created the key is the fencing token. A holder can therefore be late, but never
-// wrong about its turn. When a lease ends the queue moves on, even if the client and this node have
-// failed. (The recipe is ZooKeeper's: Hunt et al., "ZooKeeper: Wait-free coordination for
-// Internet-scale systems", 2010, section 2.4.)
+// revision that created the key is the fencing token. A client may therefore learn late that it
+// holds or has lost the lock, but never gets it out of turn. When a lease ends the queue moves on,
+// even if the client and this node have failed. (The recipe is ZooKeeper's: Hunt et al.,
+// "ZooKeeper: Wait-free coordination for Internet-scale systems", 2010, section 2.4.)
 //
 // This class serves the clients of this node. It is itself a client of the replica, with requests
 // of its own.
@@ -62,8 +62,8 @@ class Locks {
 
   // Returns when to call advance() even if no request was answered.
   std::optional<Instant> due() const { return timers_.next(); }
-  // waiting() counts the unanswered requests. size() also counts places in a queue that are still
-  // to be given up.
+  // waiting() counts the unanswered requests. size() also counts answered requests whose keys have
+  // yet to be deleted.
   std::size_t waiting() const;
   std::size_t size() const { return waiters_.size() + releases_.size(); }
 
@@ -80,7 +80,7 @@ class Locks {
     kv::LeaseId lease{};
     // The lease was last granted or renewed at this time or later.
     Instant kept{};
-    // When to renew the lease; or, while the request leaves the queue, when to try that again.
+    // When to renew the lease or, if `leaving`, when to retry deleting the key.
     Instant next{};
     // The request to the replica that has no answer yet. Answers to earlier ones are ignored.
     std::optional<RequestId> asked{};

@@ -28,7 +28,7 @@ std::vector<Settled> Proposals::applied(const ReplicaState& replica, const raft:
     auto proposal = proposers_.extract(proposers_.begin());
     std::optional<Outcome> outcome;
     if (proposal.key() == std::pair{entry.index, entry.term} && result) {
-      // A result of a state that may be wrong is not returned.
+      // Withhold the result if it was computed from a state that may be wrong.
       outcome = replica.serves() ? Outcome(WriteApplied{*std::move(result)}) : OutcomeUnknown{};
     }
     settled.push_back({std::move(proposal.mapped()), std::move(outcome)});

@@ -33,9 +33,9 @@ class Proposals {
   // leadership.
   std::optional<Outcome> append(ReplicaState& replica, SessionExpiry& sessions,
                                 const Proposer& proposer, const Bytes& command);
-  // Call when the entry is applied. Returns the proposals that this settles: a proposal of another
-  // term for the same index can never be committed. `result` is nullopt if the entry is not a
-  // command.
+  // Call when the entry is applied. Returns the outcomes of all proposals up to its index. A
+  // proposal with the same index but another term was overwritten, and is reported as not applied.
+  // `result` is nullopt if the entry is not a command.
   std::vector<Settled> applied(const ReplicaState& replica, const raft::Entry& entry,
                                std::optional<kv::CommandResult> result);
   // Call when a snapshot has replaced all entries up to `index`. Whether it includes the proposals

@@ -232,7 +232,7 @@ void Replica::apply_committed() {
 kv::CommandResult Replica::apply(const Bytes& payload, raft::Term term) {
   const auto command = kv::decode_command(payload);
   if (!command) return kv::InvalidCommand{};
-  // Expiry that the leader of another term has measured does not count.
+  // An expiry is valid only if it was appended in the term in which the leader measured it.
   const auto* expire = std::get_if<kv::ExpireLeases>(&command->body);
   if (expire != nullptr && expire->term != term.value()) return kv::InvalidCommand{};
   kv::CommandResult result = state_.store.apply(*command);

@@ -25,8 +25,8 @@ namespace anchor {
 // One replica: consensus, the store to which it applies the log, and unanswered requests. It is
 // deterministic: it reads no clock, does no I/O, and takes its random numbers from `seed`.
 //
-// This class has the order of a step. Each subject is a class of its own, which gets what all of
-// them share (ReplicaState) as an argument.
+// This class defines the order of work within a step. Separate classes handle reads, leases,
+// forwarding and so on; each takes the shared ReplicaState as an argument.
 class Replica {
  public:
   using Options = ReplicaOptions;
@@ -45,8 +45,8 @@ class Replica {
   const raft::Raft& raft() const { return state_.raft; }
   const kv::Store& store() const { return state_.store; }
   raft::Index applied_index() const { return state_.applied_index; }
-  // Returns the maximum age of the data at the last step: the state has everything that was
-  // committed on any server before then. Returns nullopt if the age is unknown.
+  // Returns the maximum age of the data at the last step: the state includes everything committed
+  // longer ago than this age. Returns nullopt if the age is unknown.
   std::optional<Duration> data_age() const { return reads_.data_age(state_.now); }
   // Returns the number of clients' requests that were accepted and not answered yet.
   std::size_t waiting_requests() const { return requests_.waiting(); }

@@ -87,8 +87,8 @@ struct PeerDisconnected {
 // A member refuses this process because the member knows that this server had newer data.
 struct RefusedAsOutdated {};
 
-// The free space on the disk has become short, or sufficient again. While it is short, it is
-// reserved for operations that free space. At the start it counts as sufficient.
+// The disk has become nearly full, or has enough free space again. On a nearly full disk, the
+// remaining space is reserved for operations that free space. A new replica assumes enough space.
 struct DiskRoom {
   bool short_of_disk = false;
 };
@@ -163,7 +163,7 @@ struct RevisionInFuture {
 enum class Refusal : std::uint8_t {
   kNoLeader,
   kOverloaded,
-  kShortOfDisk,      // too few disks for a quorum have free space; the write may need some
+  kShortOfDisk,      // the write may need space, and no quorum has free disk space
   kStateDistrusted,  // this replica's state may be wrong (Replica::serves)
   kAgeUnknown,       // a stale read found nothing, perhaps because the data is old
 };
@@ -208,7 +208,7 @@ struct SnapshotSave {
 //  - `snapshot_chunks`: read and send.
 //  - `snapshot_parts`: write each after the part before it, then pass in SnapshotWritten; after the
 //    last part verify the file and pass in SnapshotReceived. If the file is damaged, delete it and
-//    pass in SnapshotWritten with zero bytes. A part of another file starts that file.
+//    pass in SnapshotWritten with zero bytes. A part of another file starts a new transfer.
 //  - `snapshots_kept`: delete all other snapshots.
 //  - `events`: report to the operator.
 struct Output : raft::Output {

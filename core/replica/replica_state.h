@@ -31,8 +31,8 @@ struct ReplicaOptions {
   std::size_t leases_at_once = 1000;
   // A snapshot is taken after this many bytes of entries.
   std::uint64_t snapshot_bytes = 64 << 20;
-  // While disks are nearly full, the leader drops the history if it has at least this size and at
-  // least a quarter of the size of the keys. By default it never does.
+  // Minimum size of the history for the leader to drop it when disks are nearly full. The history
+  // must also be at least a quarter of the size of the live data. The default disables dropping.
   std::uint64_t dropped_history_bytes = UINT64_MAX;
   // How often replicas compare the digests of their states, provided that the states have
   // changed.
@@ -54,8 +54,8 @@ struct ReplicaState {
 
   // Returns whether `store` is right, as far as is known (Replica::serves).
   bool serves() const { return raft.state().trusts_state(); }
-  // Returns whether clients' writes are accepted if this server leads. Otherwise their sessions and
-  // leases must not expire, since they cannot renew them.
+  // Returns whether this server, as leader, would accept writes. While it would not, sessions and
+  // leases must not expire, because clients cannot renew them.
   bool accepts_writes() const { return !raft.transferring() && serves(); }
   // Proposes a command of the leader itself. Returns whether it is in the log now.
   bool propose(const kv::Command& command) {
@@ -74,7 +74,7 @@ struct ReplicaState {
   kv::Store store;
   // The newest entry that `store` includes.
   raft::Index applied_index;
-  // The leader when the replica last checked for a change.
+  // The leader as of the last LeaderContact::update().
   std::optional<raft::KnownLeader> leader;
   // The context of the newest request for a read index.
   std::uint64_t last_read_context = 0;

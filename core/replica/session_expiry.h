@@ -11,11 +11,11 @@
 
 namespace anchor {
 
-// Tracks when open sessions expire, on the leader: after their time-out without a write. (A retried
-// write restarts the time-out too, but this is not guaranteed: it leaves no trace in the state,
-// which decides when the expiry is applied.) The replicated state has no clock, so the leader
-// measures by its own. A new leader restarts the full time-out of every session, except those whose
-// expiry its predecessor had already put in the log.
+// Tracks when open sessions expire, on the leader: after their time-out without a write. A retried
+// write also restarts the time-out. Unlike a new write, it cannot cancel an expiry that is already
+// proposed, because it does not change the session's last sequence number. The replicated state has
+// no clock, so the leader uses its own clock. A new leader restarts the full time-out of every
+// session, except those whose expiry its predecessor had already put in the log.
 class SessionExpiry {
  public:
   // Time-outs are extended by the maximum clock drift, so that none is too short by a client's

@@ -46,9 +46,8 @@ class SnapshotSchedule {
 
 // Drops the history of the keys when disks are nearly full.
 //
-// Deleted values stay in the history, and therefore in every snapshot. If too few disks for a
-// quorum have free space, the leader sets the limit of the history (a replicated setting) to zero
-// and back.
+// Deleted values stay in the history, and therefore in every snapshot. If no quorum has free disk
+// space, the leader sets the history limit (a replicated setting) to zero, and then restores it.
 class HistoryCompaction {
  public:
   // Proposes the change of the limit if it is due. Call once for each step.
