@@ -125,7 +125,7 @@ class HostilePeers {
       request.entries.push_back(any_entry(last.index, last.term));
     }
     if (decisions_.below(4) == 0) {
-      request.dating = raft::Dating{
+      request.stamp = raft::FreshnessStamp{
           .boot = any<raft::Boot>(1), .echo = Instant(any_duration()), .age = any_duration()};
     }
     return request;

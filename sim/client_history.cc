@@ -64,7 +64,7 @@ void History::returned(OperationId id, const Outcome& outcome, Instant now) {
     ANCHOR_ASSERT(!write);
     ++reads_;
     check_future(operation, *future);
-  } else if (const auto* told = std::get_if<LeaseTold>(&outcome)) {
+  } else if (const auto* told = std::get_if<LeaseQueryDone>(&outcome)) {
     ANCHOR_ASSERT(!write);
     ++reads_;
     check_lease(operation, *told, now);
@@ -97,7 +97,7 @@ void History::check_write(const Operation& operation, const kv::CommandResult& r
 }
 
 // Clients ask only about leases that were granted before.
-void History::check_lease(const Operation& operation, const LeaseTold& told, Instant now) {
+void History::check_lease(const Operation& operation, const LeaseQueryDone& told, Instant now) {
   const auto& query = std::get<kv::LeaseQuery>(operation.request);
   const bool exists = cluster_.model().has_lease(query.id);
   cluster_.lease_told(query, told.answer, exists, operation.called, now);
@@ -107,7 +107,7 @@ void History::check_lease(const Operation& operation, const LeaseTold& told, Ins
 void History::check_lock(const Operation& operation, const LockAnswer& answer, Instant now) {
   const auto* acquire = std::get_if<AcquireLock>(&operation.request);
   const bool acquires =
-      std::holds_alternative<LockAcquired>(answer) || std::holds_alternative<LockHeld>(answer);
+      std::holds_alternative<LockAcquired>(answer) || std::holds_alternative<LockBusy>(answer);
   ANCHOR_ASSERT(acquires == (acquire != nullptr));
   const auto* lock = std::get_if<LockAcquired>(&answer);
   if (lock == nullptr) return;

@@ -54,7 +54,7 @@ class History {
   };
 
   void check_write(const Operation& operation, const kv::CommandResult& result);
-  void check_lease(const Operation& operation, const LeaseTold& told, Instant now);
+  void check_lease(const Operation& operation, const LeaseQueryDone& told, Instant now);
   void check_lock(const Operation& operation, const LockAnswer& answer, Instant now);
   void check_session(const kv::SessionWrite& write, const kv::CommandResult& result);
   // What each answer to a read reports, whatever was read.

@@ -105,7 +105,7 @@ void Disk::write(const raft::PersistBatch& batch) {
         *batch.truncate_from > image_.base ? *batch.truncate_from - image_.base - 1 : 0);
   }
   if (batch.compact_to) compact_to_ = std::max(compact_to_, *batch.compact_to);
-  if (batch.begins_anew) {
+  if (batch.resets_log) {
     image_.records.clear();
     image_.base = compact_to_;
   }

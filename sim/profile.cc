@@ -319,7 +319,7 @@ Replica::Options draw_replica_options(const Mix& mix, Choices& choices, std::siz
           .waiting_bytes = mix.waiting_bytes,
           .apply_bytes = mix.apply_bytes,
           // There are few leases. With this limit they are still loaded in several steps.
-          .leases_at_once = 2,
+          .leases_per_step = 2,
           .snapshot_bytes = mix.snapshot_bytes,
           .dropped_history_bytes = 1000,
           .digest_interval = mix.digest_interval,

@@ -166,7 +166,7 @@ void Workload::learn(Client& client, const Outcome& outcome) {
   if (const auto seen = seen_revision(outcome)) client.seen[client.key] = *seen;
   client.newest = std::max(client.newest, store_revision(outcome));
   if (const auto* applied = std::get_if<WriteApplied>(&outcome)) learn(client, applied->result);
-  if (const auto* told = std::get_if<LeaseTold>(&outcome); told && !told->answer) {
+  if (const auto* told = std::get_if<LeaseQueryDone>(&outcome); told && !told->answer) {
     client.lease = {};
     client.locked = {};
   }

@@ -67,10 +67,10 @@ struct Writer {
     to.setPreviousTerm(request.previous.term.value());
     to.setCommitIndex(request.commit_index.value());
     to.setRound(request.round.value());
-    if (request.dating) {
-      to.setDatingBoot(request.dating->boot.value());
-      to.setDatingEchoUs(to_us(request.dating->echo));
-      to.setDatingAgeUs(to_us(request.dating->age));
+    if (request.stamp) {
+      to.setDatingBoot(request.stamp->boot.value());
+      to.setDatingEchoUs(to_us(request.stamp->echo));
+      to.setDatingAgeUs(to_us(request.stamp->age));
     }
     auto entries = to.initEntries(static_cast<unsigned>(request.entries.size()));
     for (unsigned i = 0; i < entries.size(); ++i) write_entry(entries[i], request.entries[i]);
@@ -190,9 +190,9 @@ Result<raft::MessageBody> read_append_entries(Body::AppendEntries::Reader from,
                               .round = raft::Round(from.getRound()),
                               .entries = {}};
   if (from.getDatingEchoUs() != 0) {
-    request.dating = raft::Dating{.boot = raft::Boot(from.getDatingBoot()),
-                                  .echo = Instant(duration_of(from.getDatingEchoUs())),
-                                  .age = duration_of(from.getDatingAgeUs())};
+    request.stamp = raft::FreshnessStamp{.boot = raft::Boot(from.getDatingBoot()),
+                                         .echo = Instant(duration_of(from.getDatingEchoUs())),
+                                         .age = duration_of(from.getDatingAgeUs())};
   }
   request.entries.reserve(from.getEntries().size());
   for (const proto::Entry::Reader reader : from.getEntries()) {

@@ -22,7 +22,7 @@ std::map<raft::ServerId, std::string> listed(const raft::Raft& raft) {
 
 bool PeerBook::reach(const raft::Raft& raft, const raft::Peer& peer, const std::string* said,
                      Instant now) {
-  if (said == nullptr || raft.state().left_out_at(peer)) {
+  if (said == nullptr || raft.state().removal_index(peer)) {
     if (elsewhere_.erase(peer.id) > 0) newest_ = nullptr;  // the listed address applies again
     return false;
   }

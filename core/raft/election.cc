@@ -11,7 +11,7 @@ bool leader_alive(const State& state, const Role& role, const Peer& candidate) {
 }
 
 bool would_grant(const State& state, const Peer& candidate, const RequestVote& request) {
-  // It accepts no entries, and so cannot tell whose log has what the majority has committed.
+  // A contradicted server accepts no entries, so its log cannot be compared with a candidate's.
   if (state.contradicted) return false;
   const bool up_to_date = at_least_as_up_to_date(request.last, state.log.last());
   if (request.pre_vote) return up_to_date && request.campaign_term > state.term();

@@ -10,7 +10,7 @@ namespace {
 
 // Returns how long the leader can rely on a promise if the follower's clock is the fastest that is
 // allowed, and the leader's the slowest.
-Duration on_any_clock(Duration promise, const Options& options) {
+Duration shorten_for_drift(Duration promise, const Options& options) {
   constexpr std::int64_t kMillion = 1'000'000;
   const std::int64_t drift = options.max_clock_drift_ppm;
   return promise * (kMillion - drift) / (kMillion + drift);
@@ -31,16 +31,16 @@ void promise_to(State& state, const Peer& leader) {
   state.promise = Promise{leader, std::max(state.promise.until, until)};
 }
 
-Duration spoken_promise(State& state) {
+Duration record_promise(State& state) {
   const Duration length = state.options.election_timeout;
   if (state.hard_state.longest_promise < length) {
     state.hard_state.longest_promise = length;
-    state.hard_state_to_write();
+    state.mark_hard_state_changed();
   }
   return length;
 }
 
-void renew_promise(State& state) {
+void restore_promise(State& state) {
   state.promise = Promise{std::nullopt, state.now + state.hard_state.longest_promise};
 }
 
@@ -68,7 +68,7 @@ void hear_round(const State& state, const Leader& leader, Progress& progress, Ro
   // A leader that hears no quorum for an election timeout steps down: longer promises are useless.
   const Duration useful = std::clamp(promise, Duration(), state.options.election_timeout);
   progress.promised_until =
-      std::max(progress.promised_until, *began + on_any_clock(useful, state.options));
+      std::max(progress.promised_until, *began + shorten_for_drift(useful, state.options));
 }
 
 bool holds_lease(const State& state, const Leader& leader) {

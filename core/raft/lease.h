@@ -29,9 +29,9 @@ struct Promise {
 // Renews the promise. Call when a message from the leader has arrived.
 void promise_to(State& state, const Peer& leader);
 // Returns the promise duration to report to the leader. Persists it if it is the longest so far.
-Duration spoken_promise(State& state);
+Duration record_promise(State& state);
 // Call after a restart: earlier promises still hold, and may be as long as the longest one.
-void renew_promise(State& state);
+void restore_promise(State& state);
 // Returns whether a promise to another leader forbids a vote for `candidate`.
 bool promised_to_another(const State& state, const Peer& candidate);
 

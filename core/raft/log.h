@@ -108,10 +108,10 @@ class Log {
   Index unwritten_from_;
   // Where the disk's log must be cut before these entries are appended.
   std::optional<Index> unwritten_truncation_;
-  // The disk may remove its entries up to here. With `unwritten_beginning_` its log restarts after
+  // The disk may remove its entries up to here. With `unwritten_reset_` its log restarts after
   // this entry.
   std::optional<Index> unwritten_compaction_;
-  bool unwritten_beginning_ = false;
+  bool unwritten_reset_ = false;
 };
 
 }  // namespace anchor::raft

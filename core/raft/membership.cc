@@ -45,7 +45,7 @@ std::optional<std::string> quorum_risk(const State& state, const Leader& leader,
 }
 
 // Returns why no change can begin now; nullopt if one can.
-std::optional<AdminRefused> not_now(const State& state, const Leader& leader) {
+std::optional<AdminRefused> change_blocker(const State& state, const Leader& leader) {
   if (state.commit_index < leader.first_index) {
     return AdminRefused{AdminRefusal::kNotReady,
                         "the leader was elected just now and has committed nothing yet"};
@@ -80,7 +80,7 @@ Answer unchanged(const State& state) {
 
 Answer append_if_possible(State& state, Leader& leader, Configuration configuration,
                           const std::string& change) {
-  if (auto refusal = not_now(state, leader)) return std::unexpected(std::move(*refusal));
+  if (auto refusal = change_blocker(state, leader)) return std::unexpected(std::move(*refusal));
   return Position(append(state, leader, std::move(configuration), change));
 }
 
@@ -124,7 +124,7 @@ Answer add_known_member(State& state, Leader& leader, Member member, const AddSe
 }
 
 Answer promote(State& state, Leader& leader, const ServerId& id) {
-  if (auto refusal = not_now(state, leader)) return std::unexpected(std::move(*refusal));
+  if (auto refusal = change_blocker(state, leader)) return std::unexpected(std::move(*refusal));
   std::vector<ServerId> voters = state.configuration().voters;
   voters.push_back(id);
   std::ranges::sort(voters);
@@ -153,7 +153,7 @@ struct Change {
 
   Answer operator()(const MoveServer& request) const {
     if (!state.configuration().has(request.member)) return unknown(request.member.id);
-    if (request.start_number != 0 && !speaks_for(request.member, request.start_number)) {
+    if (request.start_number != 0 && !may_change_address(request.member, request.start_number)) {
       return refused(AdminRefusal::kNotReady, "another process of " + request.member.id.name() +
                                                   " is connected to the leader");
     }
@@ -171,7 +171,7 @@ struct Change {
       return append_if_possible(state, leader, without_learner(now, request.id), change);
     }
     if (now.find(request.id) == nullptr) return unknown(request.id);
-    if (auto refusal = not_now(state, leader)) return std::unexpected(std::move(*refusal));
+    if (auto refusal = change_blocker(state, leader)) return std::unexpected(std::move(*refusal));
     std::vector<ServerId> voters = now.voters;
     std::erase(voters, request.id);
     if (voters.empty()) {
@@ -205,7 +205,7 @@ struct Change {
   // Returns false if another process of the member is connected and answers. The requesting process
   // need not be connected: it cannot connect to a leader that joined while it was down, and that
   // leader needs the new address to reach it.
-  bool speaks_for(const Peer& member, std::uint64_t start_number) const {
+  bool may_change_address(const Peer& member, std::uint64_t start_number) const {
     if (member == state.self) return start_number == state.start.number;
     const ServerStart* connected = connected_process(state, member);
     return connected == nullptr || connected->number == start_number ||

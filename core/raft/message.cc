@@ -42,9 +42,9 @@ bool sound(const ForwardRequest& request) {
 }
 
 // Returns false for times that no correct server sends.
-bool sound(const Dating& dating) {
-  return dating.age >= Duration() && dating.age < std::chrono::years(100) &&
-         dating.echo > Instant() && dating.echo < Instant(std::chrono::years(1000));
+bool sound(const FreshnessStamp& stamp) {
+  return stamp.age >= Duration() && stamp.age < std::chrono::years(100) && stamp.echo > Instant() &&
+         stamp.echo < Instant(std::chrono::years(1000));
 }
 
 bool sound(const MemberRecord& record) {
@@ -65,7 +65,7 @@ bool well_formed(const Message& message, Term own) {
   }
   const auto* append = std::get_if<AppendEntries>(&message.body);
   if (append == nullptr) return true;
-  if (append->dating && !sound(*append->dating)) return false;
+  if (append->stamp && !sound(*append->stamp)) return false;
   if (!sound(append->previous.index)) return false;
   const auto sound_record = [](const MemberRecord& record) { return sound(record); };
   if (!std::ranges::all_of(append->member_records, sound_record)) return false;

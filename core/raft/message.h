@@ -42,12 +42,12 @@ struct VoteReply {
 // latest reply, on the follower's clock in `boot`, so the AppendEntries was sent after `echo`.
 // `age` is the time since the start of the last round that a quorum confirmed. The commit index
 // therefore covers everything committed before `echo - age`.
-struct Dating {
+struct FreshnessStamp {
   Boot boot;
   Instant echo;
   Duration age{};
 
-  friend bool operator==(const Dating&, const Dating&) = default;
+  friend bool operator==(const FreshnessStamp&, const FreshnessStamp&) = default;
 };
 
 // Entries that follow `previous` (dissertation 3.5); a heartbeat if there are none. The follower
@@ -58,7 +58,7 @@ struct AppendEntries {
   Round round;
   std::vector<Entry> entries;
   // Nullopt if the leader cannot tell the age.
-  std::optional<Dating> dating{};
+  std::optional<FreshnessStamp> stamp{};
   // The leader's member records (member_records.h); empty if unchanged since they were last sent.
   std::vector<MemberRecord> member_records{};
 

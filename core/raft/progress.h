@@ -19,7 +19,7 @@ struct Probe {
 };
 
 // The leader has found where the logs match, and assumes that entries before `next` will arrive.
-// The leader sends AppendEntries without waiting for answers (pipelining, dissertation 10.2.1),
+// The leader sends AppendEntries without waiting for answers (pipelining, dissertation 10.2),
 // within a window.
 struct Replicate {
   struct InFlight {

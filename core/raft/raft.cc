@@ -33,7 +33,7 @@ void Raft::begin_step(Instant now) {
   // A sole voter need not wait for a leader that cannot exist.
   const auto self = [&](const ServerId& id) { return id == state_.self.id; };
   const bool alone = is_quorum(state_.configuration(), self);
-  renew_promise(state_);
+  restore_promise(state_);
   follower->heard = follower->reached = now;
   follower->election_deadline =
       state_.election_deadline(alone ? Duration() : state_.random_election_timeout());
@@ -49,7 +49,7 @@ bool Raft::accepts(const Message& message) const {
 // Returns whether to ignore the message because its sender was removed, and tells the sender so. A
 // removed leader is still followed while it transfers its leadership.
 bool Raft::answer_outsider(const Message& message) {
-  const std::optional<Index> left_out = state_.left_out_at(message.from);
+  const std::optional<Index> left_out = state_.removal_index(message.from);
   if (!left_out) return false;
   const auto* follower = std::get_if<Follower>(&role_);
   if (follower != nullptr && follower->leader == message.from) return false;
@@ -388,7 +388,7 @@ void Raft::advance() {
     ask_for_reads(state_, *leader, false);
     answer_confirmed_reads(state_, *leader);  // a sole voter confirms its own round
   }
-  if (const auto left_out = state_.left_out_at(state_.self)) be_removed(*left_out);
+  if (const auto left_out = state_.removal_index(state_.self)) be_removed(*left_out);
 }
 
 void Raft::advance_leader(Leader& leader) {

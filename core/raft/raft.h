@@ -67,7 +67,7 @@ class Raft {
   // contradicting histories are found only under a leader whose messages every member accepts.
   void refused_as_outdated() {
     auto* leading = std::get_if<Leader>(&role_);
-    if (leading != nullptr) leading->refused_as_outdated = !state_.gave_way;
+    if (leading != nullptr) leading->refused_as_outdated = !state_.transferred_after_refusal;
   }
   // Call when a connection from that process was accepted.
   void connected(const ServerStart& start) { process_connected(state_, is_leader(), start); }

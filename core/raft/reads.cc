@@ -72,8 +72,8 @@ std::optional<Freshness> freshness(const State& state, const Leader& leader) {
 }
 
 std::optional<Freshness> freshness(const State& state, const AppendEntries& request) {
-  if (!request.dating || request.dating->boot != state.boot) return std::nullopt;
-  return Freshness{request.commit_index, request.dating->echo - request.dating->age};
+  if (!request.stamp || request.stamp->boot != state.boot) return std::nullopt;
+  return Freshness{request.commit_index, request.stamp->echo - request.stamp->age};
 }
 
 }  // namespace anchor::raft

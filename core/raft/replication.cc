@@ -12,7 +12,7 @@ namespace {
 
 // Returns whether the request has a new round. Each round is answered once, immediately, so that a
 // slow disk delays neither reads nor the quorum check. That answer covers only durable entries.
-bool answer_at_once(Follower& follower, const AppendEntries& request) {
+bool take_new_round(Follower& follower, const AppendEntries& request) {
   return request.round > std::exchange(follower.round, std::max(follower.round, request.round));
 }
 
@@ -21,7 +21,7 @@ Index durable_match(const State& state, const Follower& follower) {
 }
 
 void accept(State& state, const Follower& follower, Index match, Round round, WriteId after = {}) {
-  const Duration promise = spoken_promise(state);
+  const Duration promise = record_promise(state);
   const Index wanted = state.needs_snapshot() ? state.hard_state.distrusted : Index();
   state.send(*follower.leader,
              AppendAccepted{.match_index = match,
@@ -34,7 +34,7 @@ void accept(State& state, const Follower& follower, Index match, Round round, Wr
 }
 
 void reject(State& state, const Follower& follower, const AppendEntries& request) {
-  const Duration promise = spoken_promise(state);
+  const Duration promise = record_promise(state);
   state.send(*follower.leader,
              AppendRejected{.previous_index = request.previous.index,
                             .hint = state.log.possible_agreement(request.previous),
@@ -86,9 +86,9 @@ void handle_append_entries(State& state, Follower& follower, const AppendEntries
   }
   if (auto fresh = freshness(state, request)) {
     follower.fresh = fresh;
-    follower.reached = std::max(follower.reached, request.dating->echo);
+    follower.reached = std::max(follower.reached, request.stamp->echo);
   }
-  const bool prompt = answer_at_once(follower, request);
+  const bool prompt = take_new_round(follower, request);
   // Compacted entries are committed, so they match the log of every later leader.
   const bool agrees =
       request.previous.index < state.log.base().index || state.log.contains(request.previous);
@@ -137,7 +137,7 @@ void handle_append_accepted(State& state, Progress& progress, const AppendAccept
   } else if (progress.match >= state.log.base().index && reply.snapshot_wanted == Index()) {
     end_snapshot(state, progress);
   }
-  let_log_go(state, progress);
+  release_acknowledged_log(state, progress);
 }
 
 void handle_append_rejected(const State& state, Progress& progress, const AppendRejected& reply) {
@@ -197,10 +197,11 @@ void advance_commit_index(State& state, Leader& leader) {
 
 namespace {
 
-std::optional<Dating> dating(const State& state, const Leader& leader, const Progress& progress) {
+std::optional<FreshnessStamp> stamp(const State& state, const Leader& leader,
+                                    const Progress& progress) {
   const auto fresh = freshness(state, leader);
   if (!fresh || progress.echo == Instant()) return std::nullopt;
-  return Dating{progress.boot, progress.echo, state.now - fresh->as_of};
+  return FreshnessStamp{progress.boot, progress.echo, state.now - fresh->as_of};
 }
 
 void send_append(State& state, Leader& leader, Progress& progress, std::vector<Entry> entries) {
@@ -218,7 +219,7 @@ void send_append(State& state, Leader& leader, Progress& progress, std::vector<E
                                           .commit_index = state.commit_index,
                                           .round = leader.round,
                                           .entries = std::move(entries),
-                                          .dating = dating(state, leader, progress),
+                                          .stamp = stamp(state, leader, progress),
                                           .member_records = std::move(records)});
 }
 
@@ -227,7 +228,7 @@ void send_append(State& state, Leader& leader, Progress& progress, std::vector<E
 bool send_entries(State& state, Leader& leader, Progress& progress) {
   const Index last = state.log.last().index;
   bool sent = false;
-  give_up(state, leader, progress);
+  release_log_if_unresponsive(state, leader, progress);
   if (std::holds_alternative<SendSnapshot>(progress.state)) {
     if (state.trusts_state()) send_snapshot(state, leader, progress);
     return false;

@@ -95,7 +95,7 @@ void add_snapshot(State& state, const SnapshotFile& file) {
 }
 
 // Returns the compaction point: up to Options::trailing_bytes before the newest snapshot's index.
-Index covered(const State& state) {
+Index compaction_point(const State& state) {
   if (state.log.bytes() <= state.options.trailing_bytes) return state.log.base().index;
   Index index = state.snapshots.back().position.index;
   std::uint64_t bytes = 0;
@@ -134,7 +134,7 @@ void keep_log(const State& state, Progress& progress) {
 }
 
 // Returns whether this server needs a snapshot at `position`.
-bool is_news(const State& state, Index position) {
+bool is_snapshot_needed(const State& state, Index position) {
   if (position > state.commit_index) return true;
   return state.needs_snapshot() && position >= state.hard_state.distrusted;
 }
@@ -192,7 +192,7 @@ void end_snapshot(State& state, Progress& progress) {
   progress.state = Replicate{};
 }
 
-void let_log_go(State& state, Progress& progress) {
+void release_acknowledged_log(State& state, Progress& progress) {
   auto& kept = progress.kept_log;
   if (!kept || std::holds_alternative<SendSnapshot>(progress.state)) return;
   if (progress.match >= state.snapshots.back().position.index) {
@@ -208,7 +208,7 @@ void let_log_go(State& state, Progress& progress) {
 }
 
 // If the follower returns while the snapshot is still the newest, it keeps the part that it has.
-void give_up(State& state, const Leader& leader, Progress& progress) {
+void release_log_if_unresponsive(State& state, const Leader& leader, Progress& progress) {
   if (!progress.kept_log || !seems_lost(state, leader, progress)) return;
   progress.kept_log.reset();
   state.compaction_due = true;
@@ -266,17 +266,17 @@ bool admit_write(State& state, Leader& leader, std::uint64_t bytes) {
     state.compaction_due = true;  // retain entries only for followers sent a snapshot
   }
   if (room != LogRoom::kScarce) return room == LogRoom::kAmple;
-  // Limit the write rate to the remaining space divided by kRoomLasts. Allow a burst of kAtOnce's
+  // Limit the write rate to the remaining space divided by kRoomLasts. Allow a burst of kBurst's
   // worth of writes, to make up for steps that run late.
   constexpr Duration kRoomLasts = 10s;
   constexpr Duration kLongestWait = 1s;
-  constexpr Duration kAtOnce = 10ms;
+  constexpr Duration kBurst = 10ms;
   const std::uint64_t left =
       std::max<std::uint64_t>(1, state.options.log_bytes - state.log.bytes());
   const std::uint64_t grows = bytes + entry_bytes(Entry{});
   const auto ticks = static_cast<std::uint64_t>(kRoomLasts.count()) * grows / left;
   const Duration wait = std::min(kLongestWait, Duration(static_cast<Duration::rep>(ticks)));
-  leader.write_due = std::max(leader.write_due, state.now - kAtOnce) + wait;
+  leader.write_due = std::max(leader.write_due, state.now - kBurst) + wait;
   return true;
 }
 
@@ -292,7 +292,7 @@ std::optional<Instant> writes_wait(const State& state, const Role& role) {
 void handle_install_snapshot(State& state, const Follower& follower,
                              const InstallSnapshot& request) {
   if (state.contradicted || refuse_contradiction(state, follower, request.file.position)) return;
-  if (!is_news(state, request.file.position.index)) {
+  if (!is_snapshot_needed(state, request.file.position.index)) {
     // The snapshot has nothing new for this server, and may be older than its state.
     const Index durable = std::min(state.commit_index, state.log.durable_index());
     return state.send(
@@ -316,7 +316,8 @@ bool install_snapshot(State& state, Role& role, const SnapshotFile& file,
   if (state.receiving == file) state.receiving.reset();
   const LogPosition position = file.position;
   // A leader has all committed entries, though it may not know yet that they are committed.
-  if (!is_news(state, position.index) || std::holds_alternative<Leader>(role)) return false;
+  if (!is_snapshot_needed(state, position.index) || std::holds_alternative<Leader>(role))
+    return false;
   if (state.contradicted) return false;
   auto* follower = std::get_if<Follower>(&role);
   // A candidate follows no leader, but the snapshot must not contradict its committed entries.
@@ -361,7 +362,7 @@ void snapshot_saved(State& state, Role& role, const SnapshotFile& file) {
 
 Index compactable(const State& state, const Role& role) {
   if (state.snapshots.empty()) return state.log.base().index;
-  Index to = covered(state);
+  Index to = compaction_point(state);
   const auto* leader = std::get_if<Leader>(&role);
   if (leader == nullptr) return to;
   for (const auto& [id, progress] : leader->followers) {

@@ -20,9 +20,9 @@ void send_snapshot(State& state, Leader& leader, Progress& progress);
 // Continues with log entries after the follower's last one. Requires: it was being sent a snapshot.
 void end_snapshot(State& state, Progress& progress);
 // Releases the entries retained for the follower once it has acknowledged enough of them.
-void let_log_go(State& state, Progress& progress);
+void release_acknowledged_log(State& state, Progress& progress);
 // Releases the retained entries and aborts any snapshot transfer if the follower is unresponsive.
-void give_up(State& state, const Leader& leader, Progress& progress);
+void release_log_if_unresponsive(State& state, const Leader& leader, Progress& progress);
 void handle_snapshot_accepted(State& state, Progress& progress, const SnapshotAccepted& reply);
 // Returns when to send the next chunk; nullopt if no snapshot is being sent.
 std::optional<Instant> snapshot_deadline(const State& state, const Leader& leader);

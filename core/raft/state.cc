@@ -49,7 +49,7 @@ bool State::needs_snapshot() const {
 void State::distrust_state(Index index) {
   if (index <= hard_state.distrusted) return;
   hard_state.distrusted = index;
-  hard_state_to_write();
+  mark_hard_state_changed();
 }
 
 bool State::may_campaign() const {
@@ -60,7 +60,7 @@ bool State::may_campaign() const {
          });
 }
 
-std::optional<Index> State::left_out_at(const Peer& peer) const {
+std::optional<Index> State::removal_index(const Peer& peer) const {
   const Log::Configured& committed = log.configuration_at(commit_index);
   const bool admitted_later = peer.incarnation.value() >= committed.index.value();
   if (admitted_later || committed.configuration->has(peer)) return std::nullopt;
@@ -80,17 +80,17 @@ void State::enter_term(Term entered) {
   ANCHOR_ASSERT(entered > term());
   hard_state.term = entered;
   hard_state.vote.reset();
-  hard_state_to_write();
+  mark_hard_state_changed();
 }
 
 void State::vote_for(const Peer& candidate) {
   if (hard_state.vote == candidate) return;
   ANCHOR_ASSERT(!hard_state.vote);
   hard_state.vote = candidate;
-  hard_state_to_write();
+  mark_hard_state_changed();
 }
 
-void State::hard_state_to_write() {
+void State::mark_hard_state_changed() {
   hard_state_write = next_write;
   hard_state_changed = true;
 }

@@ -85,7 +85,7 @@ struct State {
   // The newest promise to a leader. After a restart, it lasts for HardState::longest_promise.
   Promise promise{};
 
-  // A committed configuration has removed this server for good. It does not campaign any more.
+  // A committed configuration has removed this server permanently, so it does not campaign.
   bool removed = false;
   // A leader's log contradicts entries that are committed here (HistoriesContradict). This is
   // stored, because the contradiction cannot be found again once the leader has compacted its log.
@@ -95,7 +95,7 @@ struct State {
   std::optional<Peer> last_leader{};
   // This process has handed leadership over because a member refuses it as outdated. Once is
   // enough: if the next leader is refused too, it would only hand leadership back.
-  bool gave_way = false;
+  bool transferred_after_refusal = false;
 
   // The latest answer of each server to a request for its vote or pre-vote (no_leader.h).
   struct VoteAnswer {
@@ -133,7 +133,7 @@ struct State {
   bool may_campaign() const;
   // Returns the index of the committed configuration if the peer has been removed (removal is
   // permanent); nullopt if the peer is a member or may have been admitted later.
-  std::optional<Index> left_out_at(const Peer& peer) const;
+  std::optional<Index> removal_index(const Peer& peer) const;
   // Returns whether the other members certainly know this server's addresses: every configuration
   // that may be in force lists them. Otherwise the members may connect to its old address. False
   // also on a server that lacks the entry that admitted it.
@@ -144,7 +144,7 @@ struct State {
   // Requires: this server has not voted for another candidate in this term.
   void vote_for(const Peer& candidate);
   // Call after each change of `hard_state`, to have it written.
-  void hard_state_to_write();
+  void mark_hard_state_changed();
   bool hard_state_durable() const { return hard_state_write <= durable_write; }
 
   // Sends the message as soon as the hard state and the batch `after` are durable.
@@ -169,8 +169,8 @@ struct Follower {
   Boot leader_boot{};
   // When a leader was last heard; before that, when this server became a follower.
   Instant heard{};
-  // The send time of this server's latest reply that the leader has echoed (Dating). Initially, the
-  // time at which this server became a follower.
+  // The send time of this server's latest reply that the leader has echoed (FreshnessStamp).
+  // Initially, the time at which this server became a follower.
   Instant reached{};
   // Nullopt only until the first step, which sets the time.
   std::optional<Instant> election_deadline{};
@@ -241,7 +241,7 @@ struct Leader {
   // A member refuses this process as outdated, and so ignores its messages.
   bool refused_as_outdated = false;
   // When an unfit leader may next try to transfer its leadership.
-  Instant flight_due{};
+  Instant next_transfer_attempt{};
   // When to update the member records next.
   Instant member_records_due{};
 };

@@ -14,7 +14,7 @@ namespace anchor::raft {
 
 // One atomic batch for the disk. Batches are written in the order of their ids. First the log is
 // cut from `truncate_from` on. Entries up to `compact_to` are obsolete and may be deleted lazily.
-// If `begins_anew` is set, a snapshot has replaced the log, and this batch must delete all stored
+// If `resets_log` is set, a snapshot has replaced the log, and this batch must delete all stored
 // entries. Then `entries` are appended: they are contiguous and follow the end of the log. All
 // entries up to `commit_index` are committed, and are in the log or in a snapshot once the batch is
 // written.
@@ -23,7 +23,7 @@ struct PersistBatch {
   std::optional<HardState> hard_state{};
   std::optional<Index> truncate_from{};
   std::optional<Index> compact_to{};
-  bool begins_anew = false;
+  bool resets_log = false;
   std::optional<Index> commit_index{};
   std::vector<Entry> entries{};
   // Replaces the stored records. They do not depend on the rest of the batch.

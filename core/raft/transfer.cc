@@ -18,7 +18,7 @@ bool prepared(const State& state, const Progress& progress) {
           state.now - replicating->in_flight.front().sent < patience / 2);
 }
 
-bool is_candidate(const State& state, const ServerId& id) {
+bool is_incoming_voter(const State& state, const ServerId& id) {
   return std::ranges::binary_search(state.configuration().voters, id);
 }
 
@@ -26,7 +26,7 @@ bool is_candidate(const State& state, const ServerId& id) {
 const Progress* best_prepared(const State& state, const Leader& leader) {
   const Progress* best = nullptr;
   for (const auto& [id, progress] : leader.followers) {
-    if (!is_candidate(state, id) || !prepared(state, progress)) continue;
+    if (!is_incoming_voter(state, id) || !prepared(state, progress)) continue;
     if (best == nullptr || progress.match > best->match) best = &progress;
   }
   return best;
@@ -64,7 +64,7 @@ std::expected<ServerId, AdminRefused> begin_transfer(State& state, Leader& leade
     if (to == nullptr) {
       return refused(AdminRefusal::kNotFound, "there is no member " + target->name());
     }
-    if (!is_candidate(state, *target)) {
+    if (!is_incoming_voter(state, *target)) {
       return refused(AdminRefusal::kNotReady, target->name() + " is not a voter");
     }
     if (to->snapshot_wanted > Index()) {
@@ -98,20 +98,20 @@ void advance_transfer(State& state, Leader& leader) {
   state.send(target->peer, TimeoutNow{});
 }
 
-bool takes_leadership(const State& state, const Role& role, const Message& message) {
+bool is_transfer_vote_request(const State& state, const Role& role, const Message& message) {
   const auto* request = std::get_if<RequestVote>(&message.body);
   return std::holds_alternative<Leader>(role) && request != nullptr && request->transfer &&
-         message.term > state.term() && !state.left_out_at(message.from);
+         message.term > state.term() && !state.removal_index(message.from);
 }
 
 void hand_over_if_unfit(State& state, Leader& leader) {
-  if (leader.transfer || state.now < leader.flight_due) return;
+  if (leader.transfer || state.now < leader.next_transfer_attempt) return;
   const auto reason = unfit(state, leader);
   if (!reason) return;
-  leader.flight_due = state.now + 4 * state.options.election_timeout;
+  leader.next_transfer_attempt = state.now + 4 * state.options.election_timeout;
   // Fails if no other voter is prepared.
   if (!begin_transfer(state, leader, std::nullopt, *reason)) return;
-  state.gave_way |= std::exchange(leader.refused_as_outdated, false);
+  state.transferred_after_refusal |= std::exchange(leader.refused_as_outdated, false);
 }
 
 }  // namespace anchor::raft

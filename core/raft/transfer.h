@@ -23,7 +23,7 @@ void advance_transfer(State& state, Leader& leader);
 
 // Returns whether this server leads and `message` will depose it as part of a leadership transfer:
 // a RequestVote with `transfer` set and a higher term.
-bool takes_leadership(const State& state, const Role& role, const Message& message);
+bool is_transfer_vote_request(const State& state, const Role& role, const Message& message);
 
 // Starts a transfer if this leader is unfit and another voter is prepared. The leader is unfit if
 // its oldest write has taken an election timeout, if its state machine's state is known to be

@@ -64,7 +64,7 @@ kv::ExpireLeases LeaseExpiry::take_expired(const kv::Leases& leases, Instant now
                                            std::uint64_t term) {
   // Maximum keys deleted by one entry, since applying it blocks later entries. A lease with more
   // keys expires alone.
-  constexpr std::size_t kKeysAtOnce = 10'000;
+  constexpr std::size_t kKeysPerEntry = 10'000;
   kv::ExpireLeases expire{.term = term, .leases = {}};
   std::size_t keys = 0;
   for (std::size_t looked_at = 0; looked_at < batch_; ++looked_at) {
@@ -80,7 +80,7 @@ kv::ExpireLeases LeaseExpiry::take_expired(const kv::Leases& leases, Instant now
       continue;
     }
     keys += leases.key_count(id);
-    if (keys > kKeysAtOnce && !expire.leases.empty()) break;
+    if (keys > kKeysPerEntry && !expire.leases.empty()) break;
     expiries_.erase(id);
     expiring_.insert(id);
     expire.leases.push_back(id);
@@ -157,7 +157,7 @@ std::vector<Settled> ClientLeases::take_answers(const ReplicaState& replica,
     }
     auto query = queries_.extract(id);
     Outcome outcome = OutcomeUnknown{};
-    if (replica.serves()) outcome = LeaseTold{answer_to(query.mapped().query, replica)};
+    if (replica.serves()) outcome = LeaseQueryDone{answer_to(query.mapped().query, replica)};
     answers.push_back({std::move(query.mapped().proposer), std::move(outcome)});
   }
   return answers;

@@ -91,7 +91,7 @@ class LeaseExpiry {
 class ClientLeases {
  public:
   explicit ClientLeases(const ReplicaOptions& options)
-      : expiry_(options.raft.max_clock_drift_ppm, options.leases_at_once) {}
+      : expiry_(options.raft.max_clock_drift_ppm, options.leases_per_step) {}
 
   // Call when this server becomes the leader, or when its state is trusted again. Restarts the full
   // TTL of every lease.

@@ -31,10 +31,12 @@ raft::Proposal proposal_for(const RequestBody& body) {
 // an overload, such as membership changes and deletes, and for those that renew leases.
 bool ClientRequests::has_room_for(const ReplicaOptions& options, const RequestBody& body) const {
   const auto* command = std::get_if<kv::Command>(&body);
-  const bool mends = std::holds_alternative<raft::AdminRequest>(body) ||
-                     std::holds_alternative<kv::LeaseQuery>(body) ||
-                     (command != nullptr && !kv::may_grow(command->body));
-  const auto at_most = [&](std::size_t bound) { return mends ? bound + bound / 8 + 1 : bound; };
+  const bool may_use_reserve = std::holds_alternative<raft::AdminRequest>(body) ||
+                               std::holds_alternative<kv::LeaseQuery>(body) ||
+                               (command != nullptr && !kv::may_grow(command->body));
+  const auto at_most = [&](std::size_t bound) {
+    return may_use_reserve ? bound + bound / 8 + 1 : bound;
+  };
   if (requests_.size() - lock_requests_ >= at_most(options.waiting_requests) ||
       waiting_bytes_ >= at_most(options.waiting_bytes)) {
     return false;
@@ -64,7 +66,7 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
     if (release != nullptr) locks_.take(input.id, *release, input.deadline);
     return false;
   }
-  const bool for_lock = Locks::asked(input.id);
+  const bool for_lock = Locks::is_internal_request(input.id);
   if (!for_lock && !has_room_for(replica.options, input.body)) return refuse(Refusal::kOverloaded);
 
   Request request{.deadline = input.deadline};
@@ -128,9 +130,9 @@ void ClientRequests::reply(RequestId id, Outcome outcome, Instant now) {
     expiries_.erase({found->second.expires, id});
     waiting_bytes_ -= found->second.command_bytes();
     requests_.erase(found);
-    lock_requests_ -= Locks::asked(id) ? 1 : 0;
+    lock_requests_ -= Locks::is_internal_request(id) ? 1 : 0;
   }
-  if (Locks::asked(id)) return locks_.answered(id, outcome, now);
+  if (Locks::is_internal_request(id)) return locks_.answered(id, outcome, now);
   replies_.push_back({id, std::move(outcome)});
 }
 

@@ -22,7 +22,7 @@ Outcome outcome_in(const raft::ForwardReply& reply, const raft::Proposal& propos
   const Bytes& encoded = std::get<Bytes>(reply.result);
   if (std::holds_alternative<raft::Query>(proposal)) {
     auto told = kv::decode_lease_answer(encoded);
-    return told ? Outcome(LeaseTold{*std::move(told)}) : OutcomeUnknown{};
+    return told ? Outcome(LeaseQueryDone{*std::move(told)}) : OutcomeUnknown{};
   }
   auto result = kv::decode_result(encoded);
   return result ? Outcome(WriteApplied{*std::move(result)}) : OutcomeUnknown{};
@@ -141,7 +141,7 @@ void reply_to_forward(ReplicaState& replica, const ForwardedFrom& origin,
     reply.outcome = raft::ForwardOutcome::kNotApplied;
   } else if (const auto* applied = std::get_if<WriteApplied>(&*outcome)) {
     reply.result = kv::encode_result(applied->result);
-  } else if (const auto* told = std::get_if<LeaseTold>(&*outcome)) {
+  } else if (const auto* told = std::get_if<LeaseQueryDone>(&*outcome)) {
     reply.result = kv::encode_lease_answer(told->answer);
   } else if (const auto* done = std::get_if<AdminDone>(&*outcome)) {
     reply.result = done->answer;

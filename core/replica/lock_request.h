@@ -31,11 +31,11 @@ struct LockAcquired {
 };
 // Other clients held the lock for the whole wait, or the request lost its place in the queue. The
 // client does not hold the lock and has no place in the queue.
-struct LockHeld {};
+struct LockBusy {};
 struct LockReleased {};
 // The token is not, or is no longer, in the lock's queue.
 struct LockNotHeld {};
 
-using LockAnswer = std::variant<LockAcquired, LockHeld, LockReleased, LockNotHeld>;
+using LockAnswer = std::variant<LockAcquired, LockBusy, LockReleased, LockNotHeld>;
 
 }  // namespace anchor

@@ -91,7 +91,7 @@ RequestId Locks::ask(RequestId client, RequestBody body, Instant deadline) {
 // The key's name is random, so that no other request uses it except by chance.
 void Locks::enter(RequestId id, Waiter& waiter, Instant now) {
   waiter.key = line_of(waiter.request.name) + hex16(random_.next());
-  waiter.kept = now;
+  waiter.renewed_at = now;
   kv::Put put{.key = waiter.key, .value = {}, .condition = kv::IfAbsent{}};
   put.ttl = waiter.request.ttl;
   waiter.asked = ask(id, kv::Command(std::move(put)), waiter.deadline - waiter.request.wait);
@@ -129,7 +129,7 @@ void Locks::answered(RequestId own, const Outcome& outcome, Instant now) {
   } else if (waiter.token == kv::Revision()) {
     entered(id, waiter, outcome, now);
   } else {
-    kept(id, waiter, outcome, now);
+    on_renewal_reply(id, waiter, outcome, now);
   }
 }
 
@@ -142,18 +142,18 @@ void Locks::entered(RequestId id, Waiter& waiter, const Outcome& outcome, Instan
   if (done == nullptr) return finish(id, outcome);
   waiter.token = done->revision;
   waiter.lease = done->lease;
-  waiter.next = waiter.kept + keep_alive_interval(waiter.request);
+  waiter.next = waiter.renewed_at + keep_alive_interval(waiter.request);
   lines_[waiter.request.name].emplace(waiter.token, id);
   moved_.insert(waiter.request.name);
   consider(id, waiter, now);
 }
 
 // A request whose lease has ended has lost its place in the queue.
-void Locks::kept(RequestId id, Waiter& waiter, const Outcome& outcome, Instant now) {
-  const auto* told = std::get_if<LeaseTold>(&outcome);
-  if (told != nullptr && !told->answer) return finish(id, LockAnswer(LockHeld{}));
+void Locks::on_renewal_reply(RequestId id, Waiter& waiter, const Outcome& outcome, Instant now) {
+  const auto* told = std::get_if<LeaseQueryDone>(&outcome);
+  if (told != nullptr && !told->answer) return finish(id, LockAnswer(LockBusy{}));
   if (told != nullptr) {
-    waiter.kept = waiter.asked_at;
+    waiter.renewed_at = waiter.asked_at;
     waiter.next = waiter.asked_at + keep_alive_interval(waiter.request);
   } else {
     waiter.next = now + kRetryInterval;
@@ -166,8 +166,8 @@ void Locks::left(RequestId id, Waiter& waiter, const Outcome& outcome, Instant n
   const auto* done = applied == nullptr ? nullptr : std::get_if<kv::DeleteDone>(&applied->result);
   // A request whose outcome is unknown may still arrive at the leader, and create the key.
   const bool may_come = waiter.token == kv::Revision() && done != nullptr && !done->deleted &&
-                        now - waiter.kept < kLateTime;
-  if (applied != nullptr && !may_come) return finish(id, LockAnswer(LockHeld{}));
+                        now - waiter.renewed_at < kLateTime;
+  if (applied != nullptr && !may_come) return finish(id, LockAnswer(LockBusy{}));
   waiter.next = now + (may_come ? kLateTime / 8 : kRetryInterval);
   consider(id, waiter, now);
 }
@@ -238,7 +238,7 @@ void Locks::judge(const Line& line, const std::vector<kv::Revision>& tokens, kv:
     Waiter& waiter = waiters_.at(id);
     if (!std::ranges::binary_search(tokens, token)) {
       // The lease has ended, or a client has deleted the key.
-      finish(id, LockAnswer(LockHeld{}));
+      finish(id, LockAnswer(LockBusy{}));
       continue;
     }
     const bool turn = token == tokens.front() && !waiter.first;
@@ -254,7 +254,7 @@ void Locks::judge(const Line& line, const std::vector<kv::Revision>& tokens, kv:
 void Locks::consider(RequestId id, Waiter& waiter, Instant now) {
   if (now >= waiter.deadline && !waiter.answered) return give_up(id, waiter, now);
   if (waiter.token != kv::Revision() && !waiter.leaving) {
-    const bool fresh = now - waiter.kept <= recent(waiter.request);
+    const bool fresh = now - waiter.renewed_at <= recent(waiter.request);
     if (waiter.first && fresh && !waiter.abandoned) {
       return finish(id, LockAnswer(LockAcquired{waiter.token, waiter.lease}));
     }

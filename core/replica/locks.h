@@ -47,7 +47,7 @@ class Locks {
   void abandon(RequestId id, Instant now);
 
   // Returns whether this class made the request.
-  static bool asked(RequestId id) { return (id.value() & kOwn) != 0; }
+  static bool is_internal_request(RequestId id) { return (id.value() & kOwn) != 0; }
   void answered(RequestId own, const Outcome& outcome, Instant now);
   // Call when the store or the time has advanced.
   void advance(const kv::Store& store, Instant now);
@@ -79,7 +79,7 @@ class Locks {
     kv::Revision token{};
     kv::LeaseId lease{};
     // The lease was last granted or renewed at this time or later.
-    Instant kept{};
+    Instant renewed_at{};
     // When to renew the lease or, if `leaving`, when to retry deleting the key.
     Instant next{};
     // The request to the replica that has no answer yet. Answers to earlier ones are ignored.
@@ -109,7 +109,7 @@ class Locks {
   void leave(RequestId id, Waiter& waiter, Instant now);
   void give_up(RequestId id, Waiter& waiter, Instant now);
   void entered(RequestId id, Waiter& waiter, const Outcome& outcome, Instant now);
-  void kept(RequestId id, Waiter& waiter, const Outcome& outcome, Instant now);
+  void on_renewal_reply(RequestId id, Waiter& waiter, const Outcome& outcome, Instant now);
   void left(RequestId id, Waiter& waiter, const Outcome& outcome, Instant now);
   void answered(RequestId id, Release& release, const Outcome& outcome);
   void notice(const kv::Store& store);

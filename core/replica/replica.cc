@@ -114,7 +114,8 @@ void Replica::take(const PeerMessage& input) {
   } else if (const auto* report = std::get_if<raft::DigestReport>(&message.body)) {
     if (raft.accepts(message)) digests_.receive(state_, message, *report);
   } else {
-    if (raft::takes_leadership(raft.state(), raft.role(), message) && raft.accepts(message)) {
+    if (raft::is_transfer_vote_request(raft.state(), raft.role(), message) &&
+        raft.accepts(message)) {
       received_forwards_.return_all(state_);
     }
     const bool served = serves();

@@ -175,7 +175,7 @@ struct NotApplied {
 struct OutcomeUnknown {};
 // The answer to a lease query. The leader has confirmed that it still led after the query arrived.
 // If the query renewed the lease, the lease's full TTL has started again since then.
-struct LeaseTold {
+struct LeaseQueryDone {
   kv::LeaseAnswer answer;
 };
 // The answer to an administrator's request.
@@ -184,7 +184,7 @@ struct AdminDone {
 };
 using Outcome =
     std::variant<WriteApplied, ReadDone, RangeRead, LeasesRead, RevisionCompacted, RevisionInFuture,
-                 LeaseTold, LockAnswer, NotApplied, OutcomeUnknown, AdminDone>;
+                 LeaseQueryDone, LockAnswer, NotApplied, OutcomeUnknown, AdminDone>;
 
 struct Reply {
   RequestId id;

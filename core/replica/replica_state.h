@@ -28,7 +28,7 @@ struct ReplicaOptions {
   // continues, so that a long log does not delay heartbeats.
   std::uint64_t apply_bytes = 1 << 20;
   // Maximum leases that a new leader loads per step, and that one log entry expires.
-  std::size_t leases_at_once = 1000;
+  std::size_t leases_per_step = 1000;
   // A snapshot is taken after this many bytes of entries.
   std::uint64_t snapshot_bytes = 64 << 20;
   // Minimum size of the history for the leader to drop it when disks are nearly full. The history

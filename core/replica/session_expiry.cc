@@ -42,9 +42,10 @@ void SessionExpiry::postpone(const kv::ExpireSessions& taken, Instant until) {
 }
 
 kv::ExpireSessions SessionExpiry::take_expired(const kv::Sessions& sessions, Instant now) {
-  constexpr std::size_t kAtOnce = 1000;
+  constexpr std::size_t kSessionsPerEntry = 1000;
   kv::ExpireSessions expire;
-  while (expiries_.next() && *expiries_.next() <= now && expire.sessions.size() < kAtOnce) {
+  while (expiries_.next() && *expiries_.next() <= now &&
+         expire.sessions.size() < kSessionsPerEntry) {
     const SessionId id = expiries_.first();
     const auto session = sessions.find(id);
     if (!session) {  // the session was closed

@@ -123,7 +123,7 @@ void Watches::read_on(Watch& watch, const kv::History& history, std::size_t byte
   std::size_t looked_at = 0;
   for (std::size_t at = begin + watch.skipped; at < end || watch.held; ++at) {
     watch.skipped = at - begin;
-    read.more = bytes >= bytes_most || (at < end && looked_at++ == looked_at_at_once_);
+    read.more = bytes >= bytes_most || (at < end && looked_at++ == changes_per_read_);
     if (read.more) return;
     const bool revision_ends = at == end || history[at].revision != watch.next;
     if (revision_ends && watch.held) show(true);

@@ -55,8 +55,8 @@ class Watches {
     kv::Revision revision;
   };
 
-  // `looked_at_at_once` is the maximum number of changes in the history that a read examines.
-  explicit Watches(std::size_t looked_at_at_once = 1000) : looked_at_at_once_(looked_at_at_once) {}
+  // `changes_per_read` is the maximum number of changes in the history that a read examines.
+  explicit Watches(std::size_t changes_per_read = 1000) : changes_per_read_(changes_per_read) {}
 
   // Opens a watch for changes from revision `from` on, which may be a future one. Call read() to
   // find out whether there are events already.
@@ -98,7 +98,7 @@ class Watches {
   void note(std::string_view key, const Place& place, std::vector<WatchId>& due);
   void note(const Ids& ids, const Place& place, std::vector<WatchId>& due);
 
-  std::size_t looked_at_at_once_;
+  std::size_t changes_per_read_;
   WatchId last_id_;
   std::map<WatchId, Watch> watches_;
   // Watches by key and by prefix; and the number of watches for each length of a prefix.

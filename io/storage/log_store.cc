@@ -427,7 +427,7 @@ Result<void> LogStore::write_batch(LmdbBucket& logs, const raft::PersistBatch& b
     last_index_ = batch.truncate_from->previous();
   }
   if (batch.compact_to) compact_to_ = std::max(compact_to_, *batch.compact_to);
-  if (batch.begins_anew) {
+  if (batch.resets_log) {
     if (Result<void> cut = truncate(logs, raft::Index()); !cut) return cut;
     last_index_ = compact_to_;
   }

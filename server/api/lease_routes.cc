@@ -152,7 +152,7 @@ io::HttpResponse render(const kv::LeaseRevoked& revoked, const AnswerOptions& /*
   return keys_deleted_answer(revoked.revision, revoked.deleted);
 }
 
-io::HttpResponse render(const LeaseTold& told, const AnswerOptions& options) {
+io::HttpResponse render(const LeaseQueryDone& told, const AnswerOptions& options) {
   if (!told.answer) return render_error(lease_not_found(), options.error_style);
   if (options.writes) return render(kv::LeaseGranted{options.lease, told.answer->ttl}, options);
   return render_lease(options.lease, *told.answer);

@@ -33,7 +33,7 @@ std::optional<kv::LeaseId> parse_lease_id(std::string_view text);
 io::HttpResponse render(const kv::LeaseGranted& granted, const AnswerOptions& options);
 io::HttpResponse render(const kv::LeaseRevoked& revoked, const AnswerOptions& options);
 // Renders the answer to a request that shows or renews one lease.
-io::HttpResponse render(const LeaseTold& told, const AnswerOptions& options);
+io::HttpResponse render(const LeaseQueryDone& told, const AnswerOptions& options);
 // Renders the list of all leases, which is produced as the client takes it.
 io::HttpResponse render(const LeasesRead& read, const AnswerOptions& options);
 

@@ -65,7 +65,7 @@ struct LockRenderer {
   io::HttpResponse operator()(const LockReleased&) const {
     return json_answer({{"released", true}});
   }
-  io::HttpResponse operator()(const LockHeld&) const { return render_error(lock_held(), style); }
+  io::HttpResponse operator()(const LockBusy&) const { return render_error(lock_held(), style); }
   io::HttpResponse operator()(const LockNotHeld&) const {
     return render_error(lock_not_held(), style);
   }

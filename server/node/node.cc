@@ -206,7 +206,7 @@ void Node::take_removal(const io::PeerHello& peer, raft::Index configuration_ind
 std::optional<io::PeerRefusal> Node::refuse(const io::PeerHello& hello) const {
   const std::string& id = hello.peer.id.name();
   if (was_removed(hello)) {
-    const raft::Index index = *raft().state().left_out_at(hello.peer);
+    const raft::Index index = *raft().state().removal_index(hello.peer);
     return io::PeerRefusal{id + " was removed from the cluster", index};
   }
   const raft::Member* known = raft().configuration().find(hello.peer.id);
@@ -231,7 +231,7 @@ void Node::take_found(const raft::ServerId& member, const std::string& address) 
 // Returns whether the sender was removed. A removed leader is still heard, since it hands over.
 bool Node::was_removed(const io::PeerHello& hello) const {
   const auto known = raft().leader();
-  return !(known && known->peer == hello.peer) && raft().state().left_out_at(hello.peer);
+  return !(known && known->peer == hello.peer) && raft().state().removal_index(hello.peer);
 }
 
 // --- Steps --------------------------------------------------------------------------------------
@@ -304,7 +304,7 @@ void Node::answer(Waiting waiting, const Outcome& outcome,
                   const std::optional<LeaderInfo>& known_leader) {
   if (waiting.locks) locking_.erase(waiting.ticket);
   const auto* lock = std::get_if<LockAnswer>(&outcome);
-  const bool held = lock != nullptr && std::holds_alternative<LockHeld>(*lock);
+  const bool held = lock != nullptr && std::holds_alternative<LockBusy>(*lock);
   const auto* acquired = lock == nullptr ? nullptr : std::get_if<LockAcquired>(lock);
   if (acquired != nullptr && !http_.reaches(waiting.ticket)) {
     end_lease(acquired->lease);

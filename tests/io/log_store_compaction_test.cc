@@ -101,7 +101,7 @@ TEST(LogStoreCompaction, RemovesWholeOldLogWhenSnapshotReplacesIt) {
                              .hard_state = term_of(6),
                              .truncate_from = raft::Index(2001),
                              .compact_to = raft::Index(2000),
-                             .begins_anew = true}));
+                             .resets_log = true}));
   ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(2001, 2010, 6)}));
   member.restart();
   EXPECT_EQ(member.recovered().base, position(2000, 6));
@@ -154,7 +154,7 @@ raft::PersistBatch any_batch(Member& member, Model& model) {
     model.entries.clear();
     batch.truncate_from = model.base.index.next();
     batch.compact_to = model.base.index;
-    batch.begins_anew = true;
+    batch.resets_log = true;
     member.save_snapshot(model.base);
   }
   const auto more = *rc::gen::element<std::uint64_t>(0, 1, 10, 700);

@@ -101,28 +101,28 @@ TEST(LeaseAnswers, GrantReturnsIdAndTtl) {
 
 TEST(LeaseAnswers, KeepAliveReturnsIdAndTtl) {
   const kv::LeaseStatus status{.ttl = 30s, .remaining = 30s, .keys = {"a"}};
-  const HttpResponse kept = answer(kPost, "/lease/7/keepalive", LeaseTold{status});
+  const HttpResponse kept = answer(kPost, "/lease/7/keepalive", LeaseQueryDone{status});
   EXPECT_EQ(kept.status, 200);
   EXPECT_EQ(body_of(kept), "{\"id\":7,\"ttl_ms\":30000}\n");
 }
 
 TEST(LeaseAnswers, GetReturnsRemainingTimeAndKeys) {
   kv::LeaseStatus status{.ttl = 30s, .remaining = 12345ms};
-  EXPECT_EQ(body_of(answer(kGet, "/lease/7", LeaseTold{status})),
+  EXPECT_EQ(body_of(answer(kGet, "/lease/7", LeaseQueryDone{status})),
             "{\"id\":7,\"ttl_ms\":30000,\"remaining_ms\":12345,\"keys\":[],\"more\":false}\n");
   status.keys = {"a", "b/c"};
-  EXPECT_EQ(body_of(answer(kGet, "/lease/7", LeaseTold{status})),
+  EXPECT_EQ(body_of(answer(kGet, "/lease/7", LeaseQueryDone{status})),
             "{\"id\":7,\"ttl_ms\":30000,\"remaining_ms\":12345,\"keys\":[\"a\",\"b/c\"],"
             "\"more\":false}\n");
   status.more_keys = true;
-  EXPECT_TRUE(body_of(answer(kGet, "/lease/7", LeaseTold{status}))
+  EXPECT_TRUE(body_of(answer(kGet, "/lease/7", LeaseQueryDone{status}))
                   .ends_with("\"keys\":[\"a\",\"b/c\"],\"more\":true}\n"));
 }
 
 TEST(LeaseAnswers, GetEscapesOrEncodesSpecialKeys) {
   const std::string zero(1, '\0');
   const kv::LeaseStatus status{.ttl = 1s, .keys = {zero + "\"\\", "\xc3\xa4", "\xff\xfe"}};
-  const HttpResponse looked_at = answer(kGet, "/lease/7", LeaseTold{status});
+  const HttpResponse looked_at = answer(kGet, "/lease/7", LeaseQueryDone{status});
   const json keys = json::parse(body_of(looked_at)).at("keys");
   EXPECT_EQ(keys.at(0), zero + "\"\\");
   EXPECT_EQ(keys.at(1), "\xc3\xa4");
@@ -133,7 +133,7 @@ TEST(LeaseAnswers, GetEscapesOrEncodesSpecialKeys) {
 TEST(LeaseAnswers, UnknownLeaseIsNotFound) {
   for (const auto& [method, target] :
        {std::pair(kGet, "/lease/7"), std::pair(kPost, "/lease/7/keepalive")}) {
-    expect_error(answer(method, target, LeaseTold{}), 404, "not_found");
+    expect_error(answer(method, target, LeaseQueryDone{}), 404, "not_found");
   }
   expect_error(answer(kDelete, "/lease/7", WriteApplied{kv::LeaseUnknown{}}), 404, "not_found");
   const HttpResponse put = answer(kPut, "/kv/a?lease=7", WriteApplied{kv::LeaseUnknown{}});

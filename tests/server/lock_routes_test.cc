@@ -61,7 +61,7 @@ TEST(LockAnswers, AcquiredLockHasTokenAndLease) {
 }
 
 TEST(LockAnswers, LockOfAnotherClientIsConflict) {
-  expect_error(answer(kPost, "/lock/a?ttl=3s&wait=1s", LockAnswer(LockHeld{})), 409, "lock_held");
+  expect_error(answer(kPost, "/lock/a?ttl=3s&wait=1s", LockAnswer(LockBusy{})), 409, "lock_held");
 }
 
 TEST(LockAnswers, ReleaseReportsWhetherLockWasHeld) {

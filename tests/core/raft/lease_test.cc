@@ -286,16 +286,17 @@ TEST(Freshness, IsSentWithEchoOfFollowersLastTimestamp) {
   server.wait_for_deadline();
   const auto requests = server.take<AppendEntries>(2);
   ASSERT_EQ(requests.size(), 1U);
-  EXPECT_EQ(requests[0].dating,
-            (Dating{.boot = Boot(1), .echo = Instant(1s), .age = kDefaults.heartbeat_interval}));
+  EXPECT_EQ(
+      requests[0].stamp,
+      (FreshnessStamp{.boot = Boot(1), .echo = Instant(1s), .age = kDefaults.heartbeat_interval}));
   // Server 3 has not sent a timestamp yet that the leader could return.
-  EXPECT_EQ(server.take<AppendEntries>(3).back().dating, std::nullopt);
+  EXPECT_EQ(server.take<AppendEntries>(3).back().stamp, std::nullopt);
 }
 
 TEST(Freshness, OfFollowerIsEchoedTimestampMinusAge) {
   Server server = make_follower();
   AppendEntries request = heartbeat(2);
-  request.dating = Dating{.boot = Boot(1), .echo = Instant(50s), .age = 20ms};
+  request.stamp = FreshnessStamp{.boot = Boot(1), .echo = Instant(50s), .age = 20ms};
   server.hear(2, Term(1), request);
   const auto fresh = server.raft().freshness();
   ASSERT_TRUE(fresh);
@@ -306,19 +307,20 @@ TEST(Freshness, OfFollowerIsEchoedTimestampMinusAge) {
 TEST(Freshness, IgnoresTimestampsOfOtherBoot) {
   Server server = make_follower();
   AppendEntries request = heartbeat(2);
-  request.dating = Dating{.boot = Boot(2), .echo = Instant(50s), .age = 20ms};
+  request.stamp = FreshnessStamp{.boot = Boot(2), .echo = Instant(50s), .age = 20ms};
   server.hear(2, Term(1), request);
   EXPECT_FALSE(server.raft().freshness());
 }
 
 TEST(Freshness, IgnoresImpossibleTimestamps) {
-  for (const Dating& dating : {Dating{.boot = Boot(1), .echo = Instant::max(), .age = 1ms},
-                               Dating{.boot = Boot(1), .echo = Instant(1s), .age = Duration::max()},
-                               Dating{.boot = Boot(1), .echo = Instant(1s), .age = Duration(-1)},
-                               Dating{.boot = Boot(1), .echo = Instant(), .age = 1ms}}) {
+  for (const FreshnessStamp& stamp :
+       {FreshnessStamp{.boot = Boot(1), .echo = Instant::max(), .age = 1ms},
+        FreshnessStamp{.boot = Boot(1), .echo = Instant(1s), .age = Duration::max()},
+        FreshnessStamp{.boot = Boot(1), .echo = Instant(1s), .age = Duration(-1)},
+        FreshnessStamp{.boot = Boot(1), .echo = Instant(), .age = 1ms}}) {
     Server server = make_follower();
     AppendEntries request = heartbeat(2);
-    request.dating = dating;
+    request.stamp = stamp;
     server.hear(2, Term(1), request);
     EXPECT_FALSE(server.raft().freshness());
   }

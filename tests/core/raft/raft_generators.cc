@@ -154,11 +154,11 @@ Gen<anchor::raft::VoteReply> Arbitrary<anchor::raft::VoteReply>::arbitrary() {
                                   anchor::field(&VoteReply::granted));
 }
 
-Gen<anchor::raft::Dating> Arbitrary<anchor::raft::Dating>::arbitrary() {
-  using anchor::raft::Dating;
-  return anchor::build<Dating>(anchor::field(&Dating::boot),
-                               anchor::field(&Dating::echo, anchor::any_instant()),
-                               anchor::field(&Dating::age, anchor::any_duration()));
+Gen<anchor::raft::FreshnessStamp> Arbitrary<anchor::raft::FreshnessStamp>::arbitrary() {
+  using anchor::raft::FreshnessStamp;
+  return anchor::build<FreshnessStamp>(anchor::field(&FreshnessStamp::boot),
+                                       anchor::field(&FreshnessStamp::echo, anchor::any_instant()),
+                                       anchor::field(&FreshnessStamp::age, anchor::any_duration()));
 }
 
 Gen<anchor::raft::AppendEntries> Arbitrary<anchor::raft::AppendEntries>::arbitrary() {
@@ -166,7 +166,7 @@ Gen<anchor::raft::AppendEntries> Arbitrary<anchor::raft::AppendEntries>::arbitra
   return anchor::build<AppendEntries>(
       anchor::field(&AppendEntries::previous), anchor::field(&AppendEntries::commit_index),
       anchor::field(&AppendEntries::round), anchor::field(&AppendEntries::entries),
-      anchor::field(&AppendEntries::dating, anchor::any_optional<anchor::raft::Dating>()));
+      anchor::field(&AppendEntries::stamp, anchor::any_optional<anchor::raft::FreshnessStamp>()));
 }
 
 Gen<anchor::raft::AppendAccepted> Arbitrary<anchor::raft::AppendAccepted>::arbitrary() {

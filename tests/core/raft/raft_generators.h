@@ -124,8 +124,8 @@ struct Arbitrary<anchor::raft::VoteReply> {
 };
 
 template <>
-struct Arbitrary<anchor::raft::Dating> {
-  static Gen<anchor::raft::Dating> arbitrary();
+struct Arbitrary<anchor::raft::FreshnessStamp> {
+  static Gen<anchor::raft::FreshnessStamp> arbitrary();
 };
 
 template <>

@@ -260,7 +260,7 @@ TEST(ReplicaLeases, KeepAliveWorksThroughEveryServer) {
     const RequestId kept = keep_alive(servers, server, lease);
     servers.settle();
     servers.heartbeat(1);
-    const auto* told = servers[server].answer<LeaseTold>(kept);
+    const auto* told = servers[server].answer<LeaseQueryDone>(kept);
     ASSERT_TRUE(told && told->answer) << server;
     EXPECT_EQ(told->answer->ttl, 1s);
   }
@@ -281,7 +281,7 @@ TEST(ReplicaLeases, KeepAliveIsAnsweredOnlyByConfirmedLeader) {
   servers.settle();
   servers.heartbeat(2);
   servers.settle();
-  ASSERT_TRUE(servers[1].answer<LeaseTold>(kept)) << "the next leader has answered it";
+  ASSERT_TRUE(servers[1].answer<LeaseQueryDone>(kept)) << "the next leader has answered it";
   EXPECT_EQ(servers[1].store().revision(), servers[2].store().revision());
 }
 
@@ -309,8 +309,8 @@ TEST(ReplicaLeases, DisconnectedLeaderExpiresNone) {
   servers.reconnect(1);
   servers.heartbeat(2);
   servers.settle();
-  ASSERT_TRUE(servers[2].answer<LeaseTold>(kept));
-  EXPECT_TRUE(servers[2].answer<LeaseTold>(kept)->answer);
+  ASSERT_TRUE(servers[2].answer<LeaseQueryDone>(kept));
+  EXPECT_TRUE(servers[2].answer<LeaseQueryDone>(kept)->answer);
   EXPECT_TRUE(has_lease(servers, 1, lease));
   EXPECT_TRUE(has_lease(servers, 2, lease));
 }
@@ -335,8 +335,8 @@ TEST(ReplicaLeases, LeaseIsReportedAsGoneOnlyAfterExpiryIsCommitted) {
   EXPECT_FALSE(servers[1].answered(kept));
   servers.heartbeat(1);
   servers.heartbeat(1);
-  ASSERT_TRUE(servers[1].answer<LeaseTold>(kept));
-  EXPECT_FALSE(servers[1].answer<LeaseTold>(kept)->answer);
+  ASSERT_TRUE(servers[1].answer<LeaseQueryDone>(kept));
+  EXPECT_FALSE(servers[1].answer<LeaseQueryDone>(kept)->answer);
   EXPECT_FALSE(has_lease(servers, 1, lease));
 }
 
@@ -370,7 +370,7 @@ TEST(ReplicaLeases, QueryReturnsKeysAndRemainingTime) {
   put_with(servers, "a", lease);
   const RequestId asked = servers[3].ask(kv::LeaseQuery{.id = lease}, 10s);
   servers.settle();
-  const auto* told = servers[3].answer<LeaseTold>(asked);
+  const auto* told = servers[3].answer<LeaseQueryDone>(asked);
   ASSERT_TRUE(told && told->answer);
   EXPECT_EQ(told->answer->keys, (std::vector<std::string>{"a", "b"}));
   EXPECT_GT(told->answer->remaining, 59s);
@@ -382,7 +382,7 @@ TEST(ReplicaLeases, KeepAliveReportsUnknownLease) {
   Servers servers = with_leader();
   const RequestId asked = keep_alive(servers, 2, kv::LeaseId(77));
   servers.settle();
-  const auto* told = servers[2].answer<LeaseTold>(asked);
+  const auto* told = servers[2].answer<LeaseQueryDone>(asked);
   ASSERT_TRUE(told);
   EXPECT_FALSE(told->answer);
 }

@@ -131,7 +131,8 @@ class LockNode {
     if (const auto* query = std::get_if<kv::LeaseQuery>(&body)) {
       ++kept_alive_;
       const auto lease = store_.leases().find(query->id);
-      return LeaseTold{lease ? kv::LeaseAnswer(kv::LeaseStatus{.ttl = lease->ttl}) : std::nullopt};
+      return LeaseQueryDone{lease ? kv::LeaseAnswer(kv::LeaseStatus{.ttl = lease->ttl})
+                                  : std::nullopt};
     }
     const auto& range = std::get<kv::KeyRange>(std::get<Read>(body).of);
     return RangeRead{store_.view(range), store_.revision(), raft::Index(1)};

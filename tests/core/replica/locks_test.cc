@@ -26,7 +26,7 @@ TEST(Locks, ClientThatDoesNotWaitLeavesQueue) {
   LockNode node;
   node.acquire("a");
   const RequestId late = node.acquire("a");
-  EXPECT_NE(node.lock_answer<LockHeld>(late), nullptr);
+  EXPECT_NE(node.lock_answer<LockBusy>(late), nullptr);
   EXPECT_EQ(node.store().leases().size(), 1U);
   EXPECT_EQ(node.store().tree().size(), 1U);
 }
@@ -105,7 +105,7 @@ TEST(Locks, WaiterWhosePlaceIsDeletedIsRefused) {
   node.acquire("a");
   const RequestId waits = node.acquire("a", 60s);
   node.apply(kv::DeleteRange{kv::KeyRange::of_prefix("lock/")});
-  EXPECT_NE(node.lock_answer<LockHeld>(waits), nullptr);
+  EXPECT_NE(node.lock_answer<LockBusy>(waits), nullptr);
   EXPECT_EQ(node.waiting(), 0U);
 }
 
@@ -117,7 +117,7 @@ TEST(Locks, LaggingServerNoticesDeletedPlaceThroughLeader) {
   node.apply(kv::DeleteRange{kv::KeyRange::of_prefix("lock/")});
   EXPECT_FALSE(node.answered(waits));
   node.wait(4s);
-  EXPECT_NE(node.lock_answer<LockHeld>(waits), nullptr);
+  EXPECT_NE(node.lock_answer<LockBusy>(waits), nullptr);
 }
 
 TEST(Locks, WaitTimesOut) {
@@ -127,7 +127,7 @@ TEST(Locks, WaitTimesOut) {
   node.wait(4999ms);
   EXPECT_FALSE(node.answered(waits));
   node.wait(1ms);
-  EXPECT_NE(node.lock_answer<LockHeld>(waits), nullptr);
+  EXPECT_NE(node.lock_answer<LockBusy>(waits), nullptr);
   EXPECT_EQ(node.store().tree().size(), 1U);
 }
 
@@ -154,7 +154,7 @@ TEST(Locks, AbandonedPlaceIsDeletedBeforeItsLeaseExpires) {
   node.answer(OutcomeUnknown{});
   node.let_go();
   node.wait(100ms);
-  EXPECT_NE(node.lock_answer<LockHeld>(waits), nullptr);
+  EXPECT_NE(node.lock_answer<LockBusy>(waits), nullptr);
   node.release("a", node.token(holder));
   EXPECT_NE(node.token(node.acquire("a")), kv::Revision());
 }
@@ -194,7 +194,7 @@ TEST(Locks, DisconnectedWaiterIsSkipped) {
   const RequestId gone = node.acquire("a", 60s);
   const RequestId next = node.acquire("a", 60s);
   node.abandon(gone);
-  EXPECT_NE(node.lock_answer<LockHeld>(gone), nullptr);
+  EXPECT_NE(node.lock_answer<LockBusy>(gone), nullptr);
   node.release("a", node.token(holder));
   EXPECT_NE(node.token(next), kv::Revision());
 }
@@ -205,7 +205,7 @@ TEST(Locks, ClientThatDisconnectsBeforeItIsQueuedGetsNoLock) {
   const RequestId gone = node.acquire("a", 60s);
   node.abandon(gone);
   node.let_go();
-  EXPECT_NE(node.lock_answer<LockHeld>(gone), nullptr);
+  EXPECT_NE(node.lock_answer<LockBusy>(gone), nullptr);
   EXPECT_EQ(node.store().tree().size(), 0U);
 }
 
@@ -331,7 +331,7 @@ TEST(ReplicaLocks, PassBetweenClientsOfDifferentServers) {
   servers.heartbeat(1);
   servers.settle();
   ASSERT_TRUE(servers[3].answer<LockAnswer>(third));
-  EXPECT_TRUE(std::holds_alternative<LockHeld>(*servers[3].answer<LockAnswer>(third)));
+  EXPECT_TRUE(std::holds_alternative<LockBusy>(*servers[3].answer<LockAnswer>(third)));
   EXPECT_FALSE(servers[2].answered(second));
   const RequestId released =
       servers[3].ask(ReleaseLock{"lock", acquired(servers, 1, first)->token}, 10s);
