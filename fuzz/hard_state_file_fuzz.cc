@@ -20,7 +20,7 @@ Bytes empty_file() {
                                .self = {raft::ServerId("n1"), raft::Incarnation(0)},
                                .boot = raft::Boot(1),
                                .hard_state = {}};
-  return codec::new_hard_state_file(any);
+  return storage::new_hard_state_file(any);
 }
 
 void store(std::span<std::byte> target, std::uint64_t value, std::size_t size) {
@@ -46,18 +46,18 @@ Bytes overwritten(const Bytes& file, std::uint64_t offset, ByteView with) {
 }
 
 void check(const Bytes& file) {
-  const auto read = codec::read_hard_state_file(file);
+  const auto read = storage::read_hard_state_file(file);
   if (!read) return;
   codec::StableState next = read->state;
   if (next.hard_state.term == raft::Term(UINT64_MAX)) return;
   next.hard_state = {.term = next.hard_state.term.next(), .vote = {}};
 
-  const codec::HardStateWrite write = codec::write_hard_state_slot(read->next, next);
+  const storage::HardStateWrite write = storage::write_hard_state_slot(read->next, next);
   const auto written =
-      codec::read_hard_state_file(overwritten(file, write.offset, write.bytes.view()));
+      storage::read_hard_state_file(overwritten(file, write.offset, write.bytes.view()));
   ANCHOR_ASSERT(written && written->state == next);
   const auto torn =
-      codec::read_hard_state_file(overwritten(file, write.offset, write.bytes.view().first(20)));
+      storage::read_hard_state_file(overwritten(file, write.offset, write.bytes.view().first(20)));
   ANCHOR_ASSERT(torn && (torn->state == read->state || torn->state == next));
 }
 

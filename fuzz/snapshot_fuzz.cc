@@ -15,8 +15,8 @@
 namespace anchor::fuzz {
 namespace {
 
-Result<codec::Snapshot> read(const Bytes& file, std::size_t piece_bytes) {
-  codec::SnapshotReader reader;
+Result<storage::Snapshot> read(const Bytes& file, std::size_t piece_bytes) {
+  storage::SnapshotReader reader;
   for (std::size_t offset = 0; offset < file.size(); offset += piece_bytes) {
     const std::size_t size = std::min(piece_bytes, file.size() - offset);
     if (const auto taken = reader.take(file.view().subspan(offset, size)); !taken) {
@@ -26,14 +26,14 @@ Result<codec::Snapshot> read(const Bytes& file, std::size_t piece_bytes) {
   return reader.finish();
 }
 
-Bytes written(const codec::Snapshot& snapshot) {
+Bytes written(const storage::Snapshot& snapshot) {
   std::string file;
-  codec::SnapshotWriter writer(snapshot.meta, snapshot.store);
+  storage::SnapshotWriter writer(snapshot.meta, snapshot.store);
   while (const std::optional<Bytes> frame = writer.next()) file += frame->text();
   return Bytes::copy_of(file);
 }
 
-bool same(const codec::Snapshot& a, const codec::Snapshot& b) {
+bool same(const storage::Snapshot& a, const storage::Snapshot& b) {
   return a.meta.cluster_id == b.meta.cluster_id && a.meta.position == b.meta.position &&
          a.meta.configuration_index == b.meta.configuration_index &&
          *a.meta.configuration == *b.meta.configuration && a.store.digest() == b.store.digest();
@@ -58,10 +58,11 @@ void check(const Bytes& file) {
 }
 
 void check_frame(const Bytes& frame) {
-  const auto same_bytes = [](const codec::SnapshotFrame& a, const codec::SnapshotFrame& b) {
-    return codec::encode_snapshot_frame(a) == codec::encode_snapshot_frame(b);
+  const auto same_bytes = [](const storage::SnapshotFrame& a, const storage::SnapshotFrame& b) {
+    return storage::encode_snapshot_frame(a) == storage::encode_snapshot_frame(b);
   };
-  check_round_trip(frame, codec::decode_snapshot_frame, codec::encode_snapshot_frame, same_bytes);
+  check_round_trip(frame, storage::decode_snapshot_frame, storage::encode_snapshot_frame,
+                   same_bytes);
 }
 
 // Corrects the checksum of each frame, and checks each frame by itself. A frame that states more

@@ -44,7 +44,7 @@ void log_recovery(const io::OpenedLogStore& opened, Log& log) {
     fields.add("snapshot", recovered.snapshots.back().position.index.value());
   }
   log.info("member of a cluster", fields);
-  for (const codec::DamagedSnapshot& damaged : opened.damaged_snapshots) {
+  for (const storage::DamagedSnapshot& damaged : opened.damaged_snapshots) {
     log.warn("a snapshot is damaged; using an older one: " + damaged.name + ": " + damaged.reason);
   }
   if (opened.failed_commit) {

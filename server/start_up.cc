@@ -153,7 +153,7 @@ std::expected<StartUp, Exit> start_up(const Options& options) {
     std::string id = id_of(options, *beginning);
     return StartUp{std::move(*directory), std::move(*beginning), std::move(id)};
   }
-  if (auto known = codec::check_members_known((*opened)->recovered); !known) {
+  if (auto known = storage::check_members_known((*opened)->recovered); !known) {
     return std::unexpected(refused(kExitStorage, known.error().message));
   }
   std::string id = (*opened)->recovered.self.id.name();

@@ -274,7 +274,7 @@ void Cluster::restart(std::size_t number) {
 void Cluster::start(Node& node) {
   if (node.up() || !node.disk) return;
   const codec::StableState stored = node.disk->image().stable;
-  codec::RecoveredMember recovered = node.disk->boot();
+  storage::RecoveredMember recovered = node.disk->boot();
   trace(node, "starts, boot " + std::to_string(recovered.raft.boot.value()));
   start_damaged(node, recovered.store);
   recovered.raft.start_number = ++starts_;

@@ -18,8 +18,8 @@ Disk::Disk(codec::StableState stable, const std::vector<raft::Entry>& entries)
   image_.stable = std::move(stable);
   write({.id = {}, .entries = entries});
   store_stable();
-  image_.hard_state_file = codec::new_hard_state_file(image_.stable);
-  image_.next_slot = codec::kSecondHardStateSlot;
+  image_.hard_state_file = storage::new_hard_state_file(image_.stable);
+  image_.next_slot = storage::kSecondHardStateSlot;
 }
 
 Disk::Disk(codec::StableState stable, const raft::Configuration& members)
@@ -65,23 +65,23 @@ void Disk::crash(Surviving surviving, bool power_lost, const VirtualFiles::Choos
   snapshots_.crash(power_lost, choose);
 }
 
-codec::RecoveredMember Disk::boot() {
+storage::RecoveredMember Disk::boot() {
   ANCHOR_ASSERT(!busy() && waiting_.empty());
-  codec::StoredMember stored{.stable_state = image_.stable_bytes,
-                             .hard_state_file = image_.hard_state_file,
-                             .membership = image_.membership,
-                             .member_records = codec::encode_member_records(
-                                 image_.stable.cluster_id, image_.member_records),
-                             .commit_index = image_.commit_index_bytes,
-                             .contradicted = image_.contradicted,
-                             .records = {}};
+  storage::StoredMember stored{.stable_state = image_.stable_bytes,
+                               .hard_state_file = image_.hard_state_file,
+                               .membership = image_.membership,
+                               .member_records = codec::encode_member_records(
+                                   image_.stable.cluster_id, image_.member_records),
+                               .commit_index = image_.commit_index_bytes,
+                               .contradicted = image_.contradicted,
+                               .records = {}};
   stored.records.reserve(image_.records.size());
   for (const DiskImage::Record& record : image_.records) {
     stored.records.push_back({image_.base + (stored.records.size() + 1), record.bytes});
   }
-  auto recovered = codec::recover(stored, snapshots_.files());
+  auto recovered = storage::recover(stored, snapshots_.files());
   ANCHOR_ASSERT(recovered.has_value(), recovered.error().message);
-  const auto file = codec::read_hard_state_file(image_.hard_state_file);
+  const auto file = storage::read_hard_state_file(image_.hard_state_file);
   ANCHOR_ASSERT(file.has_value());
   image_.next_slot = file->next;
   if (recovered->records_obsolete || image_.records.empty()) {
@@ -93,7 +93,7 @@ codec::RecoveredMember Disk::boot() {
     snapshots_.found(recovered->raft.snapshots.back().position);
     image_.snapshot = snapshots_.newest();
   }
-  image_.stable = codec::stable_state_of(recovered->raft);
+  image_.stable = storage::stable_state_of(recovered->raft);
   store_stable();
   store_second_copy();
   return std::move(*recovered);
@@ -120,7 +120,7 @@ void Disk::write(const raft::PersistBatch& batch) {
   if (batch.commit_index) {
     image_.commit_index = *batch.commit_index;
     image_.commit_index_bytes =
-        codec::encode_commit_index(image_.stable.cluster_id, image_.commit_index);
+        storage::encode_commit_index(image_.stable.cluster_id, image_.commit_index);
   }
   if (batch.hard_state) {
     image_.stable.hard_state = *batch.hard_state;
@@ -143,7 +143,8 @@ void Disk::store_stable() {
 }
 
 void Disk::store_second_copy() {
-  const codec::HardStateWrite write = codec::write_hard_state_slot(image_.next_slot, image_.stable);
+  const storage::HardStateWrite write =
+      storage::write_hard_state_slot(image_.next_slot, image_.stable);
   Buffer file(std::max(image_.hard_state_file.size(), write.offset + write.bytes.size()));
   std::ranges::copy(image_.hard_state_file.view(), file.data());
   std::ranges::copy(write.bytes.view(), file.data() + write.offset);

@@ -33,7 +33,7 @@ struct DiskImage {
   // The second copy of the hard state, written after the transaction
   // (core/storage/hard_state_file.h).
   Bytes hard_state_file;
-  codec::HardStateSlot next_slot;
+  storage::HardStateSlot next_slot;
   // The stored commit index, encoded and decoded.
   std::optional<Bytes> commit_index_bytes;
   raft::Index commit_index;
@@ -97,7 +97,7 @@ class Disk {
 
   // Recovers with the store's code and starts a new boot, which is durable on return. Asserts that
   // recovery succeeds, since nothing here damages the image.
-  codec::RecoveredMember boot();
+  storage::RecoveredMember boot();
 
  private:
   Disk(DiskImage image, SnapshotDisk snapshots)

@@ -27,17 +27,17 @@ void SnapshotDisk::begin_save(SnapshotSave request) {
   ANCHOR_ASSERT(!saving_);
   saving_.emplace(
       files_,
-      codec::SnapshotMeta{.cluster_id = cluster_id_,
-                          .position = request.position,
-                          .configuration_index = request.configuration.index,
-                          .configuration = std::move(request.configuration.configuration)},
+      storage::SnapshotMeta{.cluster_id = cluster_id_,
+                            .position = request.position,
+                            .configuration_index = request.configuration.index,
+                            .configuration = std::move(request.configuration.configuration)},
       std::move(request.store));
 }
 
 std::uint64_t SnapshotDisk::receive(const raft::InstallSnapshot& part) {
   if (!receiving_ || receiving_->file != part.file) {
     receiving_.reset();
-    receiving_.emplace(part.file, codec::SnapshotReceive(files_, cluster_id_, part.file));
+    receiving_.emplace(part.file, storage::SnapshotReceive(files_, cluster_id_, part.file));
   }
   certain(receiving_->receive.write(part.offset, part.chunk.view()));
   return receiving_->receive.received_bytes();
@@ -57,7 +57,7 @@ std::vector<SnapshotDisk::Done> SnapshotDisk::step() {
   if (!checked) return done;
   const raft::SnapshotFile file = receiving_->file;
   receiving_.reset();
-  if (auto* snapshot = std::get_if<codec::Snapshot>(&*checked)) {
+  if (auto* snapshot = std::get_if<storage::Snapshot>(&*checked)) {
     durable(file.position);
     done.emplace_back(SnapshotReceived{
         .file = file,
@@ -70,13 +70,13 @@ std::vector<SnapshotDisk::Done> SnapshotDisk::step() {
 }
 
 Bytes SnapshotDisk::read(const raft::InstallSnapshot& part, std::uint64_t max_bytes) {
-  auto piece = certain(codec::read_snapshot(files_, part.file.position, part.offset, max_bytes));
+  auto piece = certain(storage::read_snapshot(files_, part.file.position, part.offset, max_bytes));
   ANCHOR_ASSERT(piece.has_value(), "a snapshot that is being sent must be kept");
   return *std::move(piece);
 }
 
 void SnapshotDisk::prune(const std::vector<raft::LogPosition>& keep) {
-  const Result<void> pruned = codec::prune_snapshots(files_, keep);
+  const Result<void> pruned = storage::prune_snapshots(files_, keep);
   ANCHOR_ASSERT(pruned.has_value());
 }
 

@@ -18,7 +18,7 @@ class SnapshotDisk {
  public:
   explicit SnapshotDisk(raft::ClusterId cluster_id) : cluster_id_(cluster_id) {}
 
-  codec::SnapshotFiles& files() { return files_; }
+  storage::SnapshotFiles& files() { return files_; }
   // Returns the position of the newest durable snapshot.
   raft::LogPosition newest() const { return newest_; }
 
@@ -48,7 +48,7 @@ class SnapshotDisk {
  private:
   struct Receiving {
     raft::SnapshotFile file;
-    codec::SnapshotReceive receive;
+    storage::SnapshotReceive receive;
   };
 
   bool verifying() const { return receiving_ && receiving_->receive.complete(); }
@@ -56,7 +56,7 @@ class SnapshotDisk {
 
   raft::ClusterId cluster_id_;
   VirtualFiles files_;
-  std::optional<codec::SnapshotSave> saving_;
+  std::optional<storage::SnapshotSave> saving_;
   std::optional<Receiving> receiving_;
   raft::LogPosition newest_;
 };

@@ -19,7 +19,7 @@ namespace anchor::sim {
 // A node's snapshot files on a virtual disk that guarantees only what POSIX does. A sync of a file
 // makes its contents durable, a sync of the directory its names. Killing the process loses nothing.
 // A power failure may lose any part of the unsynced data.
-class VirtualFiles final : public codec::SnapshotFiles {
+class VirtualFiles final : public storage::SnapshotFiles {
  public:
   Result<std::vector<std::string>> list() override;
   Result<std::uint64_t> size_bytes(std::string_view name) override;

@@ -61,7 +61,7 @@ Json settings_json(const kv::Settings& settings) {
 }
 
 // Prints the summary of a saved snapshot. The JSON format equals the reply to POST /snapshot.
-void print_summary(const codec::SnapshotSummary& summary, const Context& context) {
+void print_summary(const storage::SnapshotSummary& summary, const Context& context) {
   Json json = summary_json(summary.file, summary.revision, summary.digest);
   if (context.options.format == OutputFormat::kJson) return print_json(json, context);
   json.erase("index");
@@ -70,7 +70,7 @@ void print_summary(const codec::SnapshotSummary& summary, const Context& context
 }
 
 // Prints a snapshot's contents without its keys. The JSON format has the summary's fields and more.
-void print_snapshot(const codec::Snapshot& snapshot, const Context& context) {
+void print_snapshot(const storage::Snapshot& snapshot, const Context& context) {
   const kv::Store& store = snapshot.store;
   Json json = summary_json(snapshot.file, store.revision(), store.digest());
   json["cluster_id"] = hex16(snapshot.meta.cluster_id.value());
@@ -189,21 +189,22 @@ class SaveVerb final : public Verb {
   ExitCode run(const Context& context) const override;
 
  private:
-  std::expected<codec::SnapshotSummary, Failure> save_from(const std::string& endpoint, Sink& sink,
-                                                           const Context& context) const;
+  std::expected<storage::SnapshotSummary, Failure> save_from(const std::string& endpoint,
+                                                             Sink& sink,
+                                                             const Context& context) const;
 
   std::string path_;
 };
 
-std::expected<codec::SnapshotSummary, Failure> SaveVerb::save_from(const std::string& endpoint,
-                                                                   Sink& sink,
-                                                                   const Context& context) const {
+std::expected<storage::SnapshotSummary, Failure> SaveVerb::save_from(const std::string& endpoint,
+                                                                     Sink& sink,
+                                                                     const Context& context) const {
   const Duration timeout = context.options.timeout;
   // Check that the server responds, because the timeout for the snapshot itself is long.
   const auto alive = context.client.ask(endpoint, {.target = "/livez"}, {timeout, timeout});
   if (!alive) return std::unexpected(unreachable(endpoint + ": " + alive.error().cause));
   ProgressBar bar(context);
-  codec::SnapshotScan scan;
+  storage::SnapshotScan scan;
   std::optional<Failure> failed;
   std::uint64_t done_bytes = 0;
   std::uint64_t all_bytes = 0;
@@ -287,11 +288,12 @@ class InspectVerb final : public Verb {
 
 // Reads a snapshot and verifies it. Builds the complete state, so it needs as much memory as a
 // server.
-std::expected<codec::Snapshot, Failure> read_snapshot(std::istream& from, const std::string& name,
-                                                      std::uint64_t size_bytes, ProgressBar& bar) {
+std::expected<storage::Snapshot, Failure> read_snapshot(std::istream& from, const std::string& name,
+                                                        std::uint64_t size_bytes,
+                                                        ProgressBar& bar) {
   constexpr std::size_t kPieceBytes = 1 << 20;
-  codec::SnapshotReader reader;
-  codec::FrameGatherer frames(codec::kSnapshotFrameBytes);
+  storage::SnapshotReader reader;
+  codec::FrameGatherer frames(storage::kSnapshotFrameBytes);
   std::uint64_t read_bytes = 0;
   std::uint64_t sound_bytes = 0;  // the total size of valid frames
   const auto damaged = [&](const std::string& reason) {

@@ -11,7 +11,7 @@
 #include "core/base/crc32c.h"
 #include "core/codec/format_versions.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 namespace {
 
 // Disks and file systems write in units of at most this size.
@@ -39,7 +39,7 @@ std::uint64_t load(ByteView source, std::size_t size) {
 }
 
 struct Slot {
-  StableState state;
+  codec::StableState state;
   HardStateSlot place;
 };
 
@@ -55,7 +55,8 @@ std::optional<Slot> read_slot(const Bytes& file, std::size_t number) {
   if (frame_bytes > kBlockBytes - kSlotHeaderBytes) return std::nullopt;
   const ByteView covered = bytes.subspan(4, kSlotHeaderBytes - 4 + frame_bytes);
   if (load(bytes, 4) != crc32c(covered)) return std::nullopt;
-  Result<StableState> state = decode_stable_state(block.slice(kSlotHeaderBytes, frame_bytes));
+  Result<codec::StableState> state =
+      codec::decode_stable_state(block.slice(kSlotHeaderBytes, frame_bytes));
   if (!state) return std::nullopt;
   return Slot{*std::move(state), {number, load(bytes.subspan(8), 8)}};
 }
@@ -74,17 +75,17 @@ Result<void> check_header(ByteView file) {
     return failure("its header is damaged");
   }
   const std::uint64_t version = load(file.subspan(kMagic.size()), 4);
-  if (version != kHardStateFormat) {
+  if (version != codec::kHardStateFormat) {
     return failure("unsupported format version " + std::to_string(version) +
-                   "; this version of anchor uses " + std::to_string(kHardStateFormat));
+                   "; this version of anchor uses " + std::to_string(codec::kHardStateFormat));
   }
   return {};
 }
 
 }  // namespace
 
-bool more_recent(const StableState& a, const StableState& b) {
-  const auto rank = [](const StableState& state) {
+bool more_recent(const codec::StableState& a, const codec::StableState& b) {
+  const auto rank = [](const codec::StableState& state) {
     const raft::HardState& hard_state = state.hard_state;
     return std::tuple(hard_state.term, hard_state.vote.has_value(), state.boot,
                       hard_state.longest_promise, hard_state.distrusted);
@@ -116,9 +117,9 @@ Result<HardStateFile> read_hard_state_file(const Bytes& file) {
   return HardStateFile{std::move(newest->state), next, damaged};
 }
 
-HardStateWrite write_hard_state_slot(HardStateSlot slot, const StableState& state) {
+HardStateWrite write_hard_state_slot(HardStateSlot slot, const codec::StableState& state) {
   ANCHOR_ASSERT(slot.number < kSlotCount);
-  const Bytes frame = encode_stable_state(state);
+  const Bytes frame = codec::encode_stable_state(state);
   ANCHOR_ASSERT(frame.size() <= kBlockBytes - kSlotHeaderBytes, "a server's id is too long");
   Buffer block(kBlockBytes);
   store(block.span().subspan(4), frame.size(), 4);
@@ -128,10 +129,10 @@ HardStateWrite write_hard_state_slot(HardStateSlot slot, const StableState& stat
   return {offset_of_slot(slot.number), std::move(block).freeze()};
 }
 
-Bytes new_hard_state_file(const StableState& state) {
+Bytes new_hard_state_file(const codec::StableState& state) {
   Buffer file(kFileBytes);
   std::ranges::copy(as_bytes(kMagic), file.data());
-  store(file.span().subspan(kMagic.size()), kHardStateFormat, 4);
+  store(file.span().subspan(kMagic.size()), codec::kHardStateFormat, 4);
   const std::size_t covered = kMagic.size() + 4;
   store(file.span().subspan(covered), crc32c(file.span().first(covered)), 4);
   const HardStateWrite first = write_hard_state_slot({0, 1}, state);
@@ -139,4 +140,4 @@ Bytes new_hard_state_file(const StableState& state) {
   return std::move(file).freeze();
 }
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

@@ -7,7 +7,7 @@
 #include "core/base/result.h"
 #include "core/codec/record_codec.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 
 // The file "hardstate" is a second copy of the value "stable" in the database. It has a header with
 // the format's version and two slots, each in its own disk block, that are written in turn. A torn
@@ -24,10 +24,10 @@ struct HardStateSlot {
 
 // Returns whether `a` is more recent: it has the higher term, or at equal terms a vote, then the
 // later boot, then the longer promise, then the higher distrusted index.
-bool more_recent(const StableState& a, const StableState& b);
+bool more_recent(const codec::StableState& a, const codec::StableState& b);
 
 struct HardStateFile {
-  StableState state;
+  codec::StableState state;
   HardStateSlot next;  // never the slot that holds `state`
   // The other slot was written and is damaged. Either a crash tore the write of a state that was
   // never acted on, or the slot held a newer state than this one.
@@ -38,13 +38,13 @@ struct HardStateFile {
 Result<HardStateFile> read_hard_state_file(const Bytes& file);
 
 // Returns a complete new file. The next write goes to kSecondHardStateSlot.
-Bytes new_hard_state_file(const StableState& state);
+Bytes new_hard_state_file(const codec::StableState& state);
 inline constexpr HardStateSlot kSecondHardStateSlot{1, 2};
 
 struct HardStateWrite {
   std::uint64_t offset;  // in the file
   Bytes bytes;
 };
-HardStateWrite write_hard_state_slot(HardStateSlot slot, const StableState& state);
+HardStateWrite write_hard_state_slot(HardStateSlot slot, const codec::StableState& state);
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

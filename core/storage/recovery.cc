@@ -9,29 +9,29 @@
 #include "core/storage/hard_state_file.h"
 #include "proto/record.capnp.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 namespace {
 
-std::string describe(const StableState& state) {
+std::string describe(const codec::StableState& state) {
   return "term " + std::to_string(state.hard_state.term.value()) + ", " +
          (state.hard_state.vote ? "voted for " + state.hard_state.vote->id.name() : "no vote") +
          ", boot " + std::to_string(state.boot.value());
 }
 
 // Returns whether the database is older than the file "hardstate", although it is written first.
-bool older(const StableState& database, const StableState& file) {
+bool older(const codec::StableState& database, const codec::StableState& file) {
   return more_recent(file, database) || file.boot > database.boot;
 }
 
 // Returns the newest state of the two copies, or an error if it may be lost or the copies
 // contradict each other.
-Result<StableState> newest_state(const StoredMember& stored) {
+Result<codec::StableState> newest_state(const StoredMember& stored) {
   const auto missing = [](const std::string& what) -> std::unexpected<Error> {
     return failure(what + " is missing");
   };
-  const Result<StableState> database = stored.stable_state
-                                           ? decode_stable_state(*stored.stable_state)
-                                           : Result<StableState>(missing("it"));
+  const Result<codec::StableState> database = stored.stable_state
+                                                  ? codec::decode_stable_state(*stored.stable_state)
+                                                  : Result<codec::StableState>(missing("it"));
   const Result<HardStateFile> file = stored.hard_state_file
                                          ? read_hard_state_file(*stored.hard_state_file)
                                          : Result<HardStateFile>(missing("it"));
@@ -67,7 +67,7 @@ Result<StableState> newest_state(const StoredMember& stored) {
 
 // Verifies each record, and that there is no gap between them.
 Result<std::vector<raft::Entry>> read_records(const StoredMember& stored,
-                                              const StableState& state) {
+                                              const codec::StableState& state) {
   std::vector<raft::Entry> entries;
   entries.reserve(stored.records.size());
   for (const StoredRecord& record : stored.records) {
@@ -76,7 +76,8 @@ Result<std::vector<raft::Entry>> read_records(const StoredMember& stored,
       return refusal("entry " + std::to_string(entries.back().index.next().value()) +
                      " of the log is missing: entry " + number + " is in its place");
     }
-    Result<raft::Entry> entry = decode_log_record(state.cluster_id, record.index, record.bytes);
+    Result<raft::Entry> entry =
+        codec::decode_log_record(state.cluster_id, record.index, record.bytes);
     if (!entry) {
       return refusal("entry " + number + " of the log is damaged: " + entry.error().message);
     }
@@ -133,7 +134,7 @@ Result<void> continue_snapshot(const Snapshot& snapshot, std::vector<raft::Entry
 }
 
 Result<RecoveredMember> recover_log(const StoredMember& stored, SnapshotFiles& snapshots) {
-  Result<StableState> state = newest_state(stored);
+  Result<codec::StableState> state = newest_state(stored);
   if (!state) return std::unexpected(state.error());
   Result<std::vector<raft::Entry>> entries = read_records(stored, *state);
   if (!entries) return std::unexpected(entries.error());
@@ -150,7 +151,7 @@ Result<RecoveredMember> recover_log(const StoredMember& stored, SnapshotFiles& s
   member.damaged_snapshots = std::move(found->damaged);
   // If the records are damaged, the leader's will replace them.
   if (stored.member_records) {
-    auto records = decode_member_records(state->cluster_id, *stored.member_records);
+    auto records = codec::decode_member_records(state->cluster_id, *stored.member_records);
     if (records) member.raft.member_records = *std::move(records);
   }
   if (found->newest) {
@@ -164,7 +165,7 @@ Result<RecoveredMember> recover_log(const StoredMember& stored, SnapshotFiles& s
                    ", and no undamaged snapshot contains the entries before it");
   }
   if (stored.membership) {
-    auto membership = decode_membership(state->cluster_id, *stored.membership);
+    auto membership = codec::decode_membership(state->cluster_id, *stored.membership);
     if (!membership) {
       return refusal("the list of members is damaged: " + membership.error().message);
     }
@@ -212,14 +213,14 @@ Result<void> check_members_known(const raft::Recovered& recovered) {
 }
 
 Bytes encode_commit_index(raft::ClusterId cluster_id, raft::Index index) {
-  return encode_frame<proto::CommitIndex>(kSmallBodyBytes, [&](auto builder) {
+  return codec::encode_frame<proto::CommitIndex>(codec::kSmallBodyBytes, [&](auto builder) {
     builder.setClusterId(cluster_id.value());
     builder.setIndex(index.value());
   });
 }
 
 Result<raft::Index> decode_commit_index(raft::ClusterId cluster_id, const Bytes& record) {
-  return decode_frame<proto::CommitIndex>(
+  return codec::decode_frame<proto::CommitIndex>(
       record, [&](proto::CommitIndex::Reader reader) -> Result<raft::Index> {
         if (reader.getClusterId() != cluster_id.value()) {
           return failure("the record belongs to another cluster");
@@ -228,11 +229,11 @@ Result<raft::Index> decode_commit_index(raft::ClusterId cluster_id, const Bytes&
       });
 }
 
-StableState stable_state_of(const raft::Recovered& recovered) {
+codec::StableState stable_state_of(const raft::Recovered& recovered) {
   return {.cluster_id = recovered.cluster_id,
           .self = recovered.self,
           .boot = recovered.boot,
           .hard_state = recovered.hard_state};
 }
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

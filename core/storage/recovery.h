@@ -13,7 +13,7 @@
 #include "core/storage/snapshot_directory.h"
 #include "core/storage/snapshot_files.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 
 struct StoredRecord {
   raft::Index index;
@@ -60,6 +60,6 @@ Result<raft::Index> decode_commit_index(raft::ClusterId cluster_id, const Bytes&
 std::unexpected<Error> refusal(const std::string& what);
 
 // Returns the state that both copies must hold before the member sends anything in its new boot.
-StableState stable_state_of(const raft::Recovered& recovered);
+codec::StableState stable_state_of(const raft::Recovered& recovered);
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

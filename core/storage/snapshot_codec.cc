@@ -9,12 +9,12 @@
 #include "core/base/random.h"
 #include "core/kv/item_codec.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 namespace {
 
 // Hashes the frame's header, which contains the frame's checksum and length.
 std::uint64_t hash_frame(const Bytes& frame, std::uint64_t hash) {
-  return hash_bytes(frame.view().first(kFrameHeaderBytes), hash);
+  return hash_bytes(frame.view().first(codec::kFrameHeaderBytes), hash);
 }
 
 std::uint64_t checksum_of(std::uint64_t frames_hash, std::uint64_t digest) {
@@ -306,4 +306,4 @@ Result<SnapshotFile> read_snapshot_footer(raft::ClusterId cluster_id, raft::LogP
   return SnapshotFile{.position = position, .size_bytes = size_bytes, .checksum = part->checksum};
 }
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

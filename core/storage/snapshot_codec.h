@@ -12,7 +12,7 @@
 #include "core/raft/raft_types.h"
 #include "core/storage/snapshot_frame.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 
 // Encoding and decoding of snapshot files.
 
@@ -98,7 +98,7 @@ class SnapshotReader {
   Result<void> take_content(SnapshotSessions& block);
   Result<void> take_part(const SnapshotFooter& footer);
 
-  FrameGatherer frames_{kSnapshotFrameBytes};
+  codec::FrameGatherer frames_{kSnapshotFrameBytes};
   std::optional<Begun> begun_;
   std::uint64_t size_bytes_ = 0;
   std::uint64_t block_count_ = 0;
@@ -133,7 +133,7 @@ class SnapshotScan {
   Result<void> take_part(const SnapshotBlock& block);
   Result<void> take_part(const SnapshotFooter& footer);
 
-  FrameGatherer frames_{kSnapshotFrameBytes};
+  codec::FrameGatherer frames_{kSnapshotFrameBytes};
   bool begun_ = false;
   bool ended_ = false;
   SnapshotSummary summary_;
@@ -147,4 +147,4 @@ class SnapshotScan {
 Result<SnapshotFile> read_snapshot_footer(raft::ClusterId cluster_id, raft::LogPosition position,
                                           std::uint64_t size_bytes, const Bytes& footer);
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

@@ -7,7 +7,7 @@
 
 #include "core/base/text.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 namespace {
 
 constexpr std::string_view kSuffix = ".snap";
@@ -178,4 +178,4 @@ Result<void> prune_snapshots(SnapshotFiles& files, std::span<const raft::LogPosi
   return files.sync_directory();
 }
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

@@ -15,7 +15,7 @@
 #include "core/storage/snapshot_codec.h"
 #include "core/storage/snapshot_files.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 
 // The files in {dir}/snapshots/:
 //   <index>-<term>.snap      a snapshot, complete and durable before it got this name
@@ -80,4 +80,4 @@ Result<void> prune_snapshots(SnapshotFiles& files, std::span<const raft::LogPosi
 Result<std::optional<Bytes>> read_snapshot(SnapshotFiles& files, raft::LogPosition position,
                                            std::uint64_t offset, std::size_t max_bytes);
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

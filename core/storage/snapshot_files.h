@@ -9,7 +9,7 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 
 // The operations on {dir}/snapshots/ that snapshots need. Appended data is durable after sync();
 // created, renamed and removed files are after sync_directory(). An error means that the disk
@@ -39,4 +39,4 @@ class SnapshotFiles {
   virtual Result<void> sync_directory() = 0;
 };
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

@@ -11,7 +11,7 @@
 #include "core/raft/configuration.h"
 #include "proto/snapshot.capnp.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 namespace {
 
 // --- To bytes -----------------------------------------------------------------------------------
@@ -47,9 +47,9 @@ struct PartWriter {
 
   void operator()(const SnapshotHeader& header) {
     auto builder = to.initHeader();
-    builder.setFormatVersion(kSnapshotFormat);
+    builder.setFormatVersion(codec::kSnapshotFormat);
     builder.setConfigurationIndex(header.configuration_index.value());
-    write_configuration(builder.initConfiguration(), *header.configuration);
+    codec::write_configuration(builder.initConfiguration(), *header.configuration);
     builder.setRevision(header.state.revision.value());
     builder.setCompactedRevision(header.state.compacted.value());
     builder.setNextLease(header.state.next_lease.value());
@@ -104,11 +104,11 @@ struct PartSize {
 // --- From bytes ---------------------------------------------------------------------------------
 
 Result<SnapshotPart> read_header(proto::SnapshotHeader::Reader from) {
-  if (from.getFormatVersion() != kSnapshotFormat) {
+  if (from.getFormatVersion() != codec::kSnapshotFormat) {
     return failure("unsupported format version " + std::to_string(from.getFormatVersion()) +
-                   "; this version of anchor uses " + std::to_string(kSnapshotFormat));
+                   "; this version of anchor uses " + std::to_string(codec::kSnapshotFormat));
   }
-  auto configuration = read_configuration(from.getConfiguration());
+  auto configuration = codec::read_configuration(from.getConfiguration());
   if (!configuration) return std::unexpected(configuration.error());
   const auto settings = kv::read_settings(from.getSettings());
   if (!settings) return std::unexpected(settings.error());
@@ -177,7 +177,7 @@ std::size_t snapshot_change_bytes(const kv::Change& change) {
 Bytes encode_snapshot_frame(const SnapshotFrame& frame) {
   constexpr std::size_t kFixed = 80;
   const std::size_t body_bytes = kFixed + std::visit(PartSize(), frame.part);
-  Bytes bytes = encode_frame<proto::SnapshotFrame>(body_bytes, [&](auto builder) {
+  Bytes bytes = codec::encode_frame<proto::SnapshotFrame>(body_bytes, [&](auto builder) {
     builder.setClusterId(frame.cluster_id.value());
     builder.setIndex(frame.position.index.value());
     builder.setTerm(frame.position.term.value());
@@ -190,7 +190,7 @@ Bytes encode_snapshot_frame(const SnapshotFrame& frame) {
 }
 
 Result<SnapshotFrame> decode_snapshot_frame(const Bytes& frame) {
-  auto message = open_frame(frame);
+  auto message = codec::open_frame(frame);
   if (!message) return std::unexpected(message.error());
   return wire::read_flat<proto::SnapshotFrame>(
       std::move(*message),
@@ -204,4 +204,4 @@ Result<SnapshotFrame> decode_snapshot_frame(const Bytes& frame) {
       });
 }
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

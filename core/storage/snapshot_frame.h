@@ -12,7 +12,7 @@
 #include "core/kv/store.h"
 #include "core/raft/raft_types.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 
 // A snapshot file is a sequence of frames (frame.h) of proto/snapshot.capnp: the header, then
 // blocks with the items in the order of their keys, the changes, the leases and the sessions, then
@@ -76,4 +76,4 @@ Bytes encode_snapshot_frame(const SnapshotFrame& frame);
 // Accepts untrusted input. Returns an error also for a header of another format version.
 Result<SnapshotFrame> decode_snapshot_frame(const Bytes& frame);
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 
 SnapshotReceive::SnapshotReceive(SnapshotFiles& files, raft::ClusterId cluster_id,
                                  const SnapshotFile& file)
@@ -78,4 +78,4 @@ Result<std::optional<CheckedSnapshot>> SnapshotReceive::check() {
   return checked;
 }
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

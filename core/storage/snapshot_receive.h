@@ -10,7 +10,7 @@
 #include "core/storage/snapshot_directory.h"
 #include "core/storage/snapshot_files.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 
 // Writes a snapshot from another server into this server's directory. After a crash the snapshot is
 // there completely or not at all.
@@ -49,4 +49,4 @@ class SnapshotReceive {
   std::optional<Snapshot> snapshot_;
 };
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

@@ -5,7 +5,7 @@
 #include "core/base/bytes.h"
 #include "core/storage/snapshot_directory.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 namespace {
 
 // The file is synced in small parts, since a large sync would delay the log's commits to the same
@@ -61,4 +61,4 @@ Result<void> SnapshotSave::write() {
   return files_.append(unfinished_name_, frame->view());
 }
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

@@ -9,7 +9,7 @@
 #include "core/storage/snapshot_codec.h"
 #include "core/storage/snapshot_files.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 
 // Writes a snapshot of this server's state into its directory. After a crash at any step the
 // snapshot is there completely or not at all, and older snapshots are unaffected.
@@ -35,4 +35,4 @@ class SnapshotSave {
   std::uint64_t unsynced_bytes_ = 0;
 };
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage

@@ -17,7 +17,7 @@
 namespace anchor::io {
 
 // The snapshot files of a server's directory. Errors name the path.
-class SnapshotFiles final : public codec::SnapshotFiles {
+class SnapshotFiles final : public storage::SnapshotFiles {
  public:
   // Opens `data_directory`/snapshots, and creates it durably if it is missing. Requires: the caller
   // holds the data directory.

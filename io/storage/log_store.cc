@@ -89,7 +89,7 @@ Result<void> check_format_version(const LmdbTransaction& transaction) {
       transaction.bucket(kStable).get(as_bytes(kFormatVersionKey));
   if (!version) return std::unexpected(version.error());
   if (!*version || (*version)->size() != sizeof(codec::kDirectoryFormat)) {
-    return codec::refusal("the format version is missing");
+    return storage::refusal("the format version is missing");
   }
   const std::uint64_t number = from_big_endian(**version);
   if (number == codec::kDirectoryFormat) return {};
@@ -97,13 +97,13 @@ Result<void> check_format_version(const LmdbTransaction& transaction) {
                  "; this server supports version " + std::to_string(codec::kDirectoryFormat));
 }
 
-Result<void> read_records(const LmdbBucket& logs, std::vector<codec::StoredRecord>& records) {
+Result<void> read_records(const LmdbBucket& logs, std::vector<storage::StoredRecord>& records) {
   Result<LmdbCursor> cursor = logs.cursor();
   if (!cursor) return std::unexpected(cursor.error());
   Result<std::optional<LmdbItem>> item = cursor->first();
   for (; item && *item; item = cursor->next()) {
     if ((*item)->key.size() != sizeof(NumberBytes)) {
-      return codec::refusal("a key of the log is not an index");
+      return storage::refusal("a key of the log is not an index");
     }
     records.push_back({raft::Index(from_big_endian((*item)->key)), Bytes::copy_of((*item)->value)});
   }
@@ -111,8 +111,8 @@ Result<void> read_records(const LmdbBucket& logs, std::vector<codec::StoredRecor
   return {};
 }
 
-Result<codec::StoredMember> read_member(const DataDirectory& directory, const Lmdb& database) {
-  codec::StoredMember stored;
+Result<storage::StoredMember> read_member(const DataDirectory& directory, const Lmdb& database) {
+  storage::StoredMember stored;
   Result<std::optional<Bytes>> file = directory.read_file(kHardStateFile);
   if (!file) return std::unexpected(file.error());
   stored.hard_state_file = *std::move(file);
@@ -225,7 +225,7 @@ Result<void> make_member(const DataDirectory& directory, const codec::StableStat
                          const Fill& fill) {
   ANCHOR_ASSERT(initial.boot == raft::Boot());
   Result<void> done =
-      directory.write_file_durably(kHardStateFile, codec::new_hard_state_file(initial).view());
+      directory.write_file_durably(kHardStateFile, storage::new_hard_state_file(initial).view());
   if (done) done = write_new_database(directory, initial, fill);
   if (done) done = directory.remove_file(kNewDatabaseLockFile);
   if (done) done = directory.rename_file(kNewDatabaseFile, kDatabaseFile);
@@ -238,16 +238,16 @@ Result<HardStateCopy> HardStateCopy::open(const DataDirectory& directory,
                                           const codec::StableState& state) {
   const Result<std::optional<Bytes>> bytes = directory.read_file(kHardStateFile);
   if (!bytes) return std::unexpected(bytes.error());
-  const Result<codec::HardStateFile> old =
-      *bytes ? codec::read_hard_state_file(**bytes) : failure("the file does not exist");
+  const Result<storage::HardStateFile> old =
+      *bytes ? storage::read_hard_state_file(**bytes) : failure("the file does not exist");
   if (!old) {
     const Result<void> written =
-        directory.write_file_durably(kHardStateFile, codec::new_hard_state_file(state).view());
+        directory.write_file_durably(kHardStateFile, storage::new_hard_state_file(state).view());
     if (!written) return std::unexpected(written.error());
   }
   Result<File> file = File::open(directory.path_of(kHardStateFile), O_RDWR);
   if (!file) return std::unexpected(file.error());
-  HardStateCopy copy(*std::move(file), old ? old->next : codec::kSecondHardStateSlot);
+  HardStateCopy copy(*std::move(file), old ? old->next : storage::kSecondHardStateSlot);
   if (old) {
     if (const Result<void> written = copy.write(state); !written) {
       return std::unexpected(written.error());
@@ -257,7 +257,7 @@ Result<HardStateCopy> HardStateCopy::open(const DataDirectory& directory,
 }
 
 Result<void> HardStateCopy::write(const codec::StableState& state) {
-  const codec::HardStateWrite slot = codec::write_hard_state_slot(next_, state);
+  const storage::HardStateWrite slot = storage::write_hard_state_slot(next_, state);
   if (Result<void> written = file_.write_at(slot.offset, slot.bytes.view()); !written) {
     return written;
   }
@@ -271,14 +271,14 @@ LogStore::LogStore(std::string directory, Lmdb database, HardStateCopy copy,
     : directory_(std::move(directory)),
       database_(std::move(database)),
       copy_(std::move(copy)),
-      stable_(codec::stable_state_of(recovered)),
+      stable_(storage::stable_state_of(recovered)),
       last_index_(recovered.base.index + recovered.entries.size()) {}
 
 Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& directory) {
   const auto database = check_lmdb_file(directory.path_of(kDatabaseFile));
   if (!database) {
     const auto* damage = std::get_if<LmdbDamage>(&database.error());
-    if (damage != nullptr) return codec::refusal(damage->message);
+    if (damage != nullptr) return storage::refusal(damage->message);
     // The file may be intact and readable later, so this is not reported as damage.
     return std::unexpected(std::get<Error>(database.error()));
   }
@@ -292,21 +292,21 @@ Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& direct
   if (!file) return std::unexpected(file.error());
   if (!*file) return std::nullopt;
   // The creation was interrupted, before this member sent anything.
-  const Result<codec::HardStateFile> state = codec::read_hard_state_file(**file);
+  const Result<storage::HardStateFile> state = storage::read_hard_state_file(**file);
   if (state && state->state.boot == raft::Boot()) return std::nullopt;
-  return codec::refusal(directory.path_of(kDatabaseFile) +
-                        " is missing or empty, but hardstate shows that this directory "
-                        "belongs to a member");
+  return storage::refusal(directory.path_of(kDatabaseFile) +
+                          " is missing or empty, but hardstate shows that this directory "
+                          "belongs to a member");
 }
 
 Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
   Result<Lmdb> database = open_database(directory.path(), kDatabaseFile, Lmdb::Mode::kOpen);
   if (!database) return std::unexpected(database.error());
-  const Result<codec::StoredMember> stored = read_member(directory, *database);
+  const Result<storage::StoredMember> stored = read_member(directory, *database);
   if (!stored) return std::unexpected(stored.error());
   Result<SnapshotFiles> snapshots = SnapshotFiles::open(directory.path());
   if (!snapshots) return std::unexpected(snapshots.error());
-  Result<codec::RecoveredMember> member = codec::recover(*stored, *snapshots);
+  Result<storage::RecoveredMember> member = storage::recover(*stored, *snapshots);
   if (!member) return std::unexpected(member.error());
 
   // The previous process may have stopped in shrink().
@@ -314,7 +314,7 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
     return std::unexpected(removed.error());
 
   // Counts this start in both copies before other servers learn of it.
-  const codec::StableState stable = codec::stable_state_of(member->raft);
+  const codec::StableState stable = storage::stable_state_of(member->raft);
   const Result<void> counted =
       database->update([&](const LmdbTransaction& transaction) -> Result<void> {
         if (member->records_obsolete) {
@@ -373,7 +373,7 @@ Result<void> LogStore::write(std::span<const raft::PersistBatch> batches) {
   for (const raft::PersistBatch& batch : batches) {
     if (batch.hard_state) stable.hard_state = *batch.hard_state;
   }
-  ANCHOR_ASSERT(!codec::more_recent(stable_, stable));
+  ANCHOR_ASSERT(!storage::more_recent(stable_, stable));
   const bool compacting = compact_to_ != raft::Index();
   const Result<void> committed =
       database_.update([&](const LmdbTransaction& transaction) -> Result<void> {
@@ -418,7 +418,7 @@ Result<void> LogStore::put_commit_index(const LmdbTransaction& transaction,
   if (!newest) return {};
   ANCHOR_ASSERT(*newest <= last_index_);
   return transaction.bucket(kStable).put(
-      as_bytes(kCommitIndexKey), codec::encode_commit_index(stable_.cluster_id, *newest).view());
+      as_bytes(kCommitIndexKey), storage::encode_commit_index(stable_.cluster_id, *newest).view());
 }
 
 Result<void> LogStore::write_batch(LmdbBucket& logs, const raft::PersistBatch& batch) {

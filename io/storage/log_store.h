@@ -33,10 +33,10 @@ class HardStateCopy {
   Result<void> write(const codec::StableState& state);
 
  private:
-  HardStateCopy(File file, codec::HardStateSlot next) : file_(std::move(file)), next_(next) {}
+  HardStateCopy(File file, storage::HardStateSlot next) : file_(std::move(file)), next_(next) {}
 
   File file_;
-  codec::HardStateSlot next_;
+  storage::HardStateSlot next_;
 };
 
 // A member's log and hard state on disk: the database raft.db, and the file "hardstate" with a
@@ -95,7 +95,7 @@ struct OpenedLogStore {
   // The state of the newest snapshot.
   kv::Store state;
   SnapshotFiles snapshots;
-  std::vector<codec::DamagedSnapshot> damaged_snapshots;
+  std::vector<storage::DamagedSnapshot> damaged_snapshots;
   // The last commit before this start failed (lmdb_check.h). No successful commit is lost.
   bool failed_commit = false;
 };

@@ -20,16 +20,16 @@ struct SnapshotBackups::Verification {
   std::function<void(Result<Opened>)> opened;
   std::optional<File> file{};
   std::uint64_t offset = 0;
-  codec::SnapshotScan scan{};
+  storage::SnapshotScan scan{};
   std::optional<Result<Opened>> outcome{};
 
   Opened damaged(Error error) const {
-    return codec::DamagedSnapshot{codec::snapshot_name(position), std::move(error.message)};
+    return storage::DamagedSnapshot{storage::snapshot_name(position), std::move(error.message)};
   }
   // Processes the next piece, on a thread.
   void step(const SnapshotFiles& files) {
     if (!file) {
-      auto found = files.find(codec::snapshot_name(position));
+      auto found = files.find(storage::snapshot_name(position));
       if (!found) {
         outcome = std::unexpected(found.error());
       } else if (!*found) {

@@ -21,7 +21,7 @@ namespace anchor::io {
 // A snapshot's file that was read to its end and is undamaged. It stays readable after its removal
 // from the directory.
 struct Backup {
-  codec::SnapshotSummary summary;
+  storage::SnapshotSummary summary;
   File file;
 };
 struct NoSuchSnapshot {};
@@ -32,7 +32,7 @@ struct NoSuchSnapshot {};
 class SnapshotBackups {
  public:
   using Opened =
-      std::variant<std::shared_ptr<const Backup>, NoSuchSnapshot, codec::DamagedSnapshot>;
+      std::variant<std::shared_ptr<const Backup>, NoSuchSnapshot, storage::DamagedSnapshot>;
 
   SnapshotBackups(uv_loop_t* loop, const SnapshotFiles& files)
       : files_(files.of_the_same_directory()), lane_(loop) {}

@@ -62,12 +62,12 @@ void SnapshotWorker::check_digest(kv::Store store) {
 void SnapshotWorker::save(SnapshotSave request) {
   check_digest(request.store);
   const raft::LogPosition position = request.position;
-  auto save = std::make_shared<codec::SnapshotSave>(
+  auto save = std::make_shared<storage::SnapshotSave>(
       saving_files_,
-      codec::SnapshotMeta{.cluster_id = cluster_id_,
-                          .position = position,
-                          .configuration_index = request.configuration.index,
-                          .configuration = std::move(request.configuration.configuration)},
+      storage::SnapshotMeta{.cluster_id = cluster_id_,
+                            .position = position,
+                            .configuration_index = request.configuration.index,
+                            .configuration = std::move(request.configuration.configuration)},
       std::move(request.store));
   auto file = std::make_shared<Result<std::optional<raft::SnapshotFile>>>();
   // The job destroys the copy of the state on its thread, because that may take a while.
@@ -76,7 +76,7 @@ void SnapshotWorker::save(SnapshotSave request) {
         *file = carry_out(*std::exchange(save, nullptr), kRestsOfASave);
         // The unfinished file may be what fills the disk.
         if (!*file) {
-          static_cast<void>(saving_files_.remove(codec::unfinished_snapshot_name(position)));
+          static_cast<void>(saving_files_.remove(storage::unfinished_snapshot_name(position)));
         }
       },
       [this, file] {
@@ -91,7 +91,7 @@ void SnapshotWorker::read(raft::SnapshotChunk chunk) {
   sending_.run(
       [this, message, read, max_bytes = chunk.max_bytes] {
         const auto& part = std::get<raft::InstallSnapshot>(message->body);
-        *read = codec::read_snapshot(sending_files_, part.file.position, part.offset, max_bytes);
+        *read = storage::read_snapshot(sending_files_, part.file.position, part.offset, max_bytes);
       },
       [this, message, read] {
         if (!*read) return handlers_.failed(read->error());
@@ -110,7 +110,7 @@ void SnapshotWorker::receive(raft::InstallSnapshot request) {
         if (!received_ || received_->file != part->file) {
           received_.reset();
           received_.emplace(part->file,
-                            codec::SnapshotReceive(receiving_files_, cluster_id_, part->file));
+                            storage::SnapshotReceive(receiving_files_, cluster_id_, part->file));
         }
         *taken = received_->receive.write(part->offset, part->chunk.view());
       },
@@ -122,7 +122,7 @@ void SnapshotWorker::receive(raft::InstallSnapshot request) {
 }
 
 void SnapshotWorker::verify() {
-  auto checked = std::make_shared<Result<std::optional<codec::CheckedSnapshot>>>();
+  auto checked = std::make_shared<Result<std::optional<storage::CheckedSnapshot>>>();
   // By then the leader may have begun to send another snapshot.
   receiving_.run(
       [this, checked] {
@@ -134,14 +134,14 @@ void SnapshotWorker::verify() {
       });
 }
 
-void SnapshotWorker::received(codec::CheckedSnapshot checked) {
+void SnapshotWorker::received(storage::CheckedSnapshot checked) {
   const raft::SnapshotFile file = received_->file;
   received_.reset();
-  if (const auto* damaged = std::get_if<codec::DamagedSnapshot>(&checked)) {
+  if (const auto* damaged = std::get_if<storage::DamagedSnapshot>(&checked)) {
     handlers_.damaged(*damaged);
     return handlers_.written(SnapshotWritten{file, 0});
   }
-  auto& snapshot = std::get<codec::Snapshot>(checked);
+  auto& snapshot = std::get<storage::Snapshot>(checked);
   handlers_.received(SnapshotReceived{
       .file = file,
       .configuration = {snapshot.meta.configuration_index, snapshot.meta.configuration},
@@ -151,7 +151,7 @@ void SnapshotWorker::received(codec::CheckedSnapshot checked) {
 void SnapshotWorker::keep(std::vector<raft::LogPosition> positions) {
   auto pruned = std::make_shared<Result<void>>();
   receiving_.run([this, positions = std::move(positions),
-                  pruned] { *pruned = codec::prune_snapshots(receiving_files_, positions); },
+                  pruned] { *pruned = storage::prune_snapshots(receiving_files_, positions); },
                  [this, pruned] {
                    if (!*pruned) handlers_.failed(pruned->error());
                  });

@@ -30,7 +30,7 @@ class SnapshotWorker {
     // A message to send, complete with its chunk.
     std::function<void(raft::Message)> chunk_read;
     // A snapshot from a leader does not match its description, and was discarded.
-    std::function<void(const codec::DamagedSnapshot&)> damaged;
+    std::function<void(const storage::DamagedSnapshot&)> damaged;
     // The disk failed: the process must end (exit code 10).
     std::function<void(const Error&)> failed;
     // The state does not match its digest: memory is damaged, and the process must end. No further
@@ -61,7 +61,7 @@ class SnapshotWorker {
  private:
   struct Receiving {
     raft::SnapshotFile file;
-    codec::SnapshotReceive receive;
+    storage::SnapshotReceive receive;
   };
 
   void check_digest(kv::Store store);
@@ -70,7 +70,7 @@ class SnapshotWorker {
   template <typename Steps>
   auto carry_out(Steps& steps, int rests) -> decltype(steps.step());
   void verify();
-  void received(codec::CheckedSnapshot checked);
+  void received(storage::CheckedSnapshot checked);
 
   const raft::ClusterId cluster_id_;
   const Handlers handlers_;

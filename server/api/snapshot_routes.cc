@@ -104,7 +104,7 @@ void SnapshotRequests::opened(const Waiting& waiting, const io::SnapshotBackups:
   if (const auto* backup = std::get_if<std::shared_ptr<const io::Backup>>(&opened)) {
     return answer(waiting, *backup);
   }
-  if (const auto* damaged = std::get_if<codec::DamagedSnapshot>(&opened)) {
+  if (const auto* damaged = std::get_if<storage::DamagedSnapshot>(&opened)) {
     log_.error("the snapshot " + damaged->name +
                " is damaged; taking a new one: " + damaged->reason + "; check the disk");
     handlers_.ask();
@@ -116,7 +116,7 @@ void SnapshotRequests::opened(const Waiting& waiting, const io::SnapshotBackups:
 }
 
 void SnapshotRequests::answer(const Waiting& waiting, std::shared_ptr<const io::Backup> backup) {
-  const codec::SnapshotSummary& summary = backup->summary;
+  const storage::SnapshotSummary& summary = backup->summary;
   io::HttpResponse response;
   if (waiting.request.wants_file) {
     response.add_header("Content-Type", "application/octet-stream");

@@ -72,7 +72,7 @@ io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
           .received = give,
           .chunk_read = [this](const raft::Message& message) { handlers_.send(message); },
           .damaged =
-              [this](const codec::DamagedSnapshot& damaged) {
+              [this](const storage::DamagedSnapshot& damaged) {
                 log_.warn("received a damaged snapshot; fetching it again: " + damaged.reason);
               },
           .failed = handlers_.disk_failed,

@@ -13,8 +13,8 @@ namespace {
 using io::HttpMethod;
 using nlohmann::json;
 
-Result<codec::Snapshot> read(const HttpAnswer& backup) {
-  codec::SnapshotReader reader;
+Result<storage::Snapshot> read(const HttpAnswer& backup) {
+  storage::SnapshotReader reader;
   if (auto taken = reader.take(as_bytes(backup.body)); !taken) {
     return std::unexpected(taken.error());
   }

@@ -71,11 +71,11 @@ class Digests : public testing::Test {
   static void damage(const Node& node, raft::ClusterId cluster_id) {
     auto files = io::SnapshotFiles::open(node.data_directory());
     ASSERT_TRUE(files);
-    auto found = codec::recover_snapshots(*files, cluster_id);
+    auto found = storage::recover_snapshots(*files, cluster_id);
     ASSERT_TRUE(found && found->newest);
-    codec::Snapshot snapshot = *std::move(found->newest);
+    storage::Snapshot snapshot = *std::move(found->newest);
     snapshot.store.apply(kv::Put{"key1", Bytes::copy_of("never written"), kv::Always{}});
-    codec::SnapshotSave save(*files, snapshot.meta, snapshot.store);
+    storage::SnapshotSave save(*files, snapshot.meta, snapshot.store);
     for (;;) {
       const auto done = save.step();
       ASSERT_TRUE(done) << done.error().message;

@@ -131,7 +131,7 @@ TEST_F(LoneSurvivor, ServesAllAcknowledgedWritesAfterShutdown) {
   const auto backup = survivor_.get("/backup");
   ASSERT_TRUE(backup);
   ASSERT_EQ(backup->status, 200) << backup->body;
-  codec::SnapshotReader reader;
+  storage::SnapshotReader reader;
   ASSERT_TRUE(reader.take(as_bytes(backup->body)));
   const auto snapshot = reader.finish();
   ASSERT_TRUE(snapshot) << snapshot.error().message;

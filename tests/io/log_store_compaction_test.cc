@@ -59,13 +59,13 @@ class Member {
   // Saves a snapshot as the snapshot worker does. Afterwards the log may be compacted up to it.
   void save_snapshot(raft::LogPosition position) {
     auto files = *SnapshotFiles::open(directory_.path());
-    codec::SnapshotSave save(files,
-                             {.cluster_id = kCluster,
-                              .position = position,
-                              .configuration_index = raft::Index(1),
-                              .configuration = std::make_shared<const raft::Configuration>(
-                                  raft::founding_configuration({{kSelf.id, {}, "a:1", "a:2"}}))},
-                             {});
+    storage::SnapshotSave save(files,
+                               {.cluster_id = kCluster,
+                                .position = position,
+                                .configuration_index = raft::Index(1),
+                                .configuration = std::make_shared<const raft::Configuration>(
+                                    raft::founding_configuration({{kSelf.id, {}, "a:1", "a:2"}}))},
+                               {});
     for (auto saved = save.step(); !saved.value(); saved = save.step()) {
     }
   }

@@ -87,7 +87,7 @@ TEST_F(JoinerStore, FindsNoMemberAfterInterruptedCreation) {
   // Restores the files as they were before the last step of the creation.
   std::filesystem::rename(path_of("raft.db"), path_of("raft.db.new"));
   ASSERT_TRUE(directory_.write_file_durably("hardstate",
-                                            codec::new_hard_state_file(initial_state()).view()));
+                                            storage::new_hard_state_file(initial_state()).view()));
   const auto opened = open();
   ASSERT_TRUE(opened) << opened.error().message;
   EXPECT_FALSE(*opened);

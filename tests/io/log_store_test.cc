@@ -122,7 +122,7 @@ TEST(LogStore, CountsEveryStart) {
   (void)member.create();
   for (std::uint64_t boot = 2; boot < 6; ++boot) {
     EXPECT_EQ(member.open().recovered.boot, raft::Boot(boot));
-    const auto file = codec::read_hard_state_file(**member.directory().read_file("hardstate"));
+    const auto file = storage::read_hard_state_file(**member.directory().read_file("hardstate"));
     ASSERT_TRUE(file);
     EXPECT_EQ(file->state.boot, raft::Boot(boot));
   }
@@ -203,7 +203,7 @@ TEST(LogStore, RestoresMissingOrDamagedSecondCopy) {
   EXPECT_EQ(member.open().recovered.boot, raft::Boot(2));
   replace_contents(member.path_of("hardstate"), "rubbish");
   EXPECT_EQ(member.open().recovered.boot, raft::Boot(3));
-  const auto file = codec::read_hard_state_file(**member.directory().read_file("hardstate"));
+  const auto file = storage::read_hard_state_file(**member.directory().read_file("hardstate"));
   ASSERT_TRUE(file);
   EXPECT_EQ(file->state.boot, raft::Boot(3));
 }
@@ -284,7 +284,7 @@ TEST(LogStore, FindsNoMemberAfterInterruptedCreation) {
   const Member member;
   // Writes the files that exist before the database is renamed into place.
   ASSERT_TRUE(member.directory().write_file_durably(
-      "hardstate", codec::new_hard_state_file(initial_state()).view()));
+      "hardstate", storage::new_hard_state_file(initial_state()).view()));
   replace_contents(member.path_of("raft.db.new"), "half a database");
   const auto opened = LogStore::open(member.directory());
   ASSERT_TRUE(opened);

@@ -108,25 +108,26 @@ TEST_F(SnapshotFilesTest, ErrorsNameThePath) {
 TEST_F(SnapshotFilesTest, SavesSendsAndRecoversSnapshots) {
   SnapshotFiles files = open();
   const kv::Store store = codec::store_of(20, 50'000);
-  const codec::SnapshotFile file = codec::save(files, codec::meta_at(9, 2), store);
+  const storage::SnapshotFile file = codec::save(files, codec::meta_at(9, 2), store);
   EXPECT_EQ(files.list(), Names{"9-2.snap"});
 
   const TemporaryDirectory other;
   auto received_files = SnapshotFiles::open(other.path());
   ASSERT_TRUE(received_files);
-  codec::SnapshotReceive receive(*received_files, codec::kClusterId, file);
+  storage::SnapshotReceive receive(*received_files, codec::kClusterId, file);
   while (!receive.complete()) {
-    const auto piece = codec::read_snapshot(files, file.position, receive.received_bytes(), 99'999);
+    const auto piece =
+        storage::read_snapshot(files, file.position, receive.received_bytes(), 99'999);
     ASSERT_TRUE(piece && *piece);
     ASSERT_EQ(receive.write(receive.received_bytes(), (*piece)->view()), true);
   }
   auto step = receive.step();
   while (step && !*step) step = receive.step();
   ASSERT_TRUE(step) << step.error().message;
-  ASSERT_TRUE(std::holds_alternative<codec::Snapshot>(**step));
+  ASSERT_TRUE(std::holds_alternative<storage::Snapshot>(**step));
 
   for (SnapshotFiles* directory : {&files, &*received_files}) {
-    const auto recovered = codec::recover_snapshots(*directory, codec::kClusterId);
+    const auto recovered = storage::recover_snapshots(*directory, codec::kClusterId);
     ASSERT_TRUE(recovered) << recovered.error().message;
     ASSERT_TRUE(recovered->newest);
     EXPECT_EQ(recovered->newest->file, file);

@@ -33,7 +33,7 @@ class Place {
                     [this](const raft::Message& message) {
                       chunks.push_back(std::get<raft::InstallSnapshot>(message.body));
                     },
-                .damaged = [this](const codec::DamagedSnapshot&) { ++damaged_count; },
+                .damaged = [this](const storage::DamagedSnapshot&) { ++damaged_count; },
                 .failed = [this](const Error& error) { failures.push_back(error.message); },
                 .state_damaged = [this] { ++state_damaged_count; }}) {}
 
@@ -128,7 +128,7 @@ TEST_F(SnapshotWorkerTest, SavesAgainAfterFailedSave) {
 TEST_F(SnapshotWorkerTest, DoesNotSendRemovedSnapshot) {
   const raft::SnapshotFile gone = save(9, 10);
   const raft::SnapshotFile file = save(10, 10);
-  ASSERT_TRUE(codec::prune_snapshots(leader_->files, std::vector{file.position}));
+  ASSERT_TRUE(storage::prune_snapshots(leader_->files, std::vector{file.position}));
   raft::Message message{.from = {},
                         .from_boot = {},
                         .to = {},
@@ -168,7 +168,7 @@ TEST_F(SnapshotWorkerTest, DoesNotSaveDamagedState) {
   uv_run(&loop_, UV_RUN_DEFAULT);
   EXPECT_EQ(leader_->state_damaged_count, 1);
   EXPECT_TRUE(leader_->saved.empty());
-  const auto found = codec::recover_snapshots(leader_->files, kCluster);
+  const auto found = storage::recover_snapshots(leader_->files, kCluster);
   ASSERT_TRUE(found);
   EXPECT_FALSE(found->newest);
 }
@@ -184,7 +184,7 @@ TEST_F(SnapshotWorkerTest, ReceivesSnapshotOfAnotherServer) {
   EXPECT_EQ(follower_->written.back(), file.size_bytes);
   EXPECT_TRUE(leader_->failures.empty() && follower_->failures.empty());
   // The follower has stored the same bytes under the same name.
-  const auto found = codec::recover_snapshots(follower_->files, kCluster);
+  const auto found = storage::recover_snapshots(follower_->files, kCluster);
   ASSERT_TRUE(found && found->newest);
   EXPECT_EQ(found->newest->file, file);
 }
@@ -225,8 +225,8 @@ TEST_F(SnapshotWorkerTest, RemovesOlderSnapshotsAndKeepsNewerOnes) {
   leader_->worker.keep({second.position});
   run_until([&] { return leader_->files.list()->size() == 2; });
   EXPECT_EQ(*leader_->files.list(),
-            (std::vector<std::string>{codec::snapshot_name(second.position),
-                                      codec::snapshot_name(third.position)}));
+            (std::vector<std::string>{storage::snapshot_name(second.position),
+                                      storage::snapshot_name(third.position)}));
   EXPECT_NE(first, second);
 }
 

@@ -5,16 +5,16 @@
 #include <algorithm>
 #include <string>
 
-namespace anchor::codec::hard_state_file_test {
+namespace anchor::storage::hard_state_file_test {
 namespace {
 
 constexpr std::size_t kBlock = 4096;
 
-StableState state_of(std::uint64_t term, const std::string& vote, std::uint64_t boot) {
-  StableState state{.cluster_id = raft::ClusterId(77),
-                    .self = {raft::ServerId("n1"), raft::Incarnation(5)},
-                    .boot = raft::Boot(boot),
-                    .hard_state = {.term = raft::Term(term), .vote = {}}};
+codec::StableState state_of(std::uint64_t term, const std::string& vote, std::uint64_t boot) {
+  codec::StableState state{.cluster_id = raft::ClusterId(77),
+                           .self = {raft::ServerId("n1"), raft::Incarnation(5)},
+                           .boot = raft::Boot(boot),
+                           .hard_state = {.term = raft::Term(term), .vote = {}}};
   if (!vote.empty()) state.hard_state.vote = raft::Peer{raft::ServerId(vote), raft::Incarnation()};
   return state;
 }
@@ -34,7 +34,7 @@ Bytes with_flipped_bit(const Bytes& file, std::size_t bit) {
 }
 
 TEST(HardStateFile, NewFileHoldsStateInFirstSlot) {
-  const StableState state = state_of(3, "n2", 4);
+  const codec::StableState state = state_of(3, "n2", 4);
   const auto read = read_hard_state_file(new_hard_state_file(state));
   ASSERT_TRUE(read) << read.error().message;
   EXPECT_EQ(read->state, state);
@@ -45,7 +45,7 @@ TEST(HardStateFile, NewestOfAlternatingSlotsIsRead) {
   Bytes file = new_hard_state_file(state_of(1, "", 1));
   HardStateSlot next = kSecondHardStateSlot;
   for (std::uint64_t term = 2; term < 10; ++term) {
-    const StableState state = state_of(term, term % 2 == 0 ? "n3" : "", 1);
+    const codec::StableState state = state_of(term, term % 2 == 0 ? "n3" : "", 1);
     file = with(file, write_hard_state_slot(next, state));
     next = next.next();
     const auto read = read_hard_state_file(file);
@@ -56,7 +56,7 @@ TEST(HardStateFile, NewestOfAlternatingSlotsIsRead) {
 }
 
 TEST(HardStateFile, TornWriteLeavesOlderCopy) {
-  const StableState old_state = state_of(4, "n1", 2);
+  const codec::StableState old_state = state_of(4, "n1", 2);
   const Bytes file = new_hard_state_file(old_state);
   const HardStateWrite write = write_hard_state_slot(kSecondHardStateSlot, state_of(5, "n1", 2));
   // A longer piece can contain the whole state: the rest of the slot is zero.
@@ -69,7 +69,7 @@ TEST(HardStateFile, TornWriteLeavesOlderCopy) {
 }
 
 TEST(HardStateFile, NewestStateIsChosenByTermThenVoteThenBoot) {
-  const StableState base = state_of(4, "", 2);
+  const codec::StableState base = state_of(4, "", 2);
   EXPECT_TRUE(more_recent(state_of(5, "", 1), base));
   EXPECT_TRUE(more_recent(state_of(4, "n2", 1), base));
   EXPECT_TRUE(more_recent(state_of(4, "", 3), base));
@@ -78,8 +78,8 @@ TEST(HardStateFile, NewestStateIsChosenByTermThenVoteThenBoot) {
 }
 
 TEST(HardStateFile, DamageToAnyPartIsDetected) {
-  const StableState older = state_of(4, "n1", 2);
-  const StableState newer = state_of(5, "n1", 2);
+  const codec::StableState older = state_of(4, "n1", 2);
+  const codec::StableState newer = state_of(5, "n1", 2);
   const Bytes file =
       with(new_hard_state_file(older), write_hard_state_slot(kSecondHardStateSlot, newer));
   for (std::size_t bit = 0; bit < 8 * file.size(); bit += 7) {
@@ -106,4 +106,4 @@ TEST(HardStateFile, RefusesFileOfWrongSize) {
 }
 
 }  // namespace
-}  // namespace anchor::codec::hard_state_file_test
+}  // namespace anchor::storage::hard_state_file_test

@@ -10,16 +10,17 @@
 #include "core/storage/snapshot_save.h"
 #include "sim/virtual_files.h"
 
-namespace anchor::codec::recovery_test {
+namespace anchor::storage::recovery_test {
 namespace {
 
 constexpr raft::ClusterId kCluster{77};
 
-StableState state_of(std::uint64_t term, const std::string& vote = "", std::uint64_t boot = 3) {
-  StableState state{.cluster_id = kCluster,
-                    .self = {raft::ServerId("n1"), raft::Incarnation(0)},
-                    .boot = raft::Boot(boot),
-                    .hard_state = {.term = raft::Term(term), .vote = {}}};
+codec::StableState state_of(std::uint64_t term, const std::string& vote = "",
+                            std::uint64_t boot = 3) {
+  codec::StableState state{.cluster_id = kCluster,
+                           .self = {raft::ServerId("n1"), raft::Incarnation(0)},
+                           .boot = raft::Boot(boot),
+                           .hard_state = {.term = raft::Term(term), .vote = {}}};
   if (!vote.empty()) state.hard_state.vote = raft::Peer{raft::ServerId(vote), raft::Incarnation()};
   return state;
 }
@@ -30,12 +31,12 @@ raft::Entry entry_of(std::uint64_t index, std::uint64_t term) {
 }
 
 StoredRecord record_of(std::uint64_t index, std::uint64_t term) {
-  return {raft::Index(index), encode_log_record(kCluster, entry_of(index, term))};
+  return {raft::Index(index), codec::encode_log_record(kCluster, entry_of(index, term))};
 }
 
 // Returns a member whose two copies of the state are equal.
-StoredMember member_of(const StableState& state, std::vector<StoredRecord> records = {}) {
-  return {.stable_state = encode_stable_state(state),
+StoredMember member_of(const codec::StableState& state, std::vector<StoredRecord> records = {}) {
+  return {.stable_state = codec::encode_stable_state(state),
           .hard_state_file = new_hard_state_file(state),
           .records = std::move(records)};
 }
@@ -129,7 +130,7 @@ class RecoveryWithASnapshot : public ::testing::Test {
   RecoveryWithASnapshot() { save_snapshot(files_, {raft::Index(10), raft::Term(3)}); }
 
   Result<RecoveredMember> recover(std::vector<StoredRecord> records, std::uint64_t term = 4) {
-    return codec::recover(member_of(state_of(term), std::move(records)), files_);
+    return storage::recover(member_of(state_of(term), std::move(records)), files_);
   }
 
   sim::VirtualFiles files_;
@@ -233,7 +234,7 @@ TEST(Recovery, RefusesWhenBothCopiesAreLost) {
 
 TEST(Recovery, RecoversFromCrashBetweenWritesOfCopies) {
   StoredMember stored = member_of(state_of(4, "n2"));
-  for (const StableState& behind : {state_of(3, "n3"), state_of(4), state_of(4, "n2", 2)}) {
+  for (const codec::StableState& behind : {state_of(3, "n3"), state_of(4), state_of(4, "n2", 2)}) {
     stored.hard_state_file = new_hard_state_file(behind);
     const auto recovered = recover_log(stored);
     ASSERT_TRUE(recovered) << recovered.error().message;
@@ -243,7 +244,7 @@ TEST(Recovery, RecoversFromCrashBetweenWritesOfCopies) {
 
 TEST(Recovery, RefusesDatabaseThatIsOlderThanFile) {
   StoredMember stored = member_of(state_of(4));
-  for (const StableState& ahead :
+  for (const codec::StableState& ahead :
        {state_of(5), state_of(4, "n3"), state_of(4, "", 4), state_of(3, "n2", 4)}) {
     stored.hard_state_file = new_hard_state_file(ahead);
     EXPECT_TRUE(mentions(error_of(stored), "the end of the log is unknown"));
@@ -258,7 +259,7 @@ TEST(Recovery, RefusesTwoVotesInOneTerm) {
 
 TEST(Recovery, RefusesCopiesOfDifferentMembers) {
   StoredMember stored = member_of(state_of(4));
-  StableState other = state_of(4);
+  codec::StableState other = state_of(4);
   other.self.id = raft::ServerId("n9");
   stored.hard_state_file = new_hard_state_file(other);
   EXPECT_TRUE(mentions(error_of(stored), "different members"));
@@ -297,4 +298,4 @@ TEST(Recovery, ErrorSaysWhatOperatorCanDo) {
 }
 
 }  // namespace
-}  // namespace anchor::codec::recovery_test
+}  // namespace anchor::storage::recovery_test

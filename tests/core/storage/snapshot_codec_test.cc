@@ -14,7 +14,7 @@
 #include "tests/core/replica/generators.h"
 #include "tests/core/storage/snapshots.h"
 
-namespace anchor::codec::snapshot_codec_test {
+namespace anchor::storage::snapshot_codec_test {
 namespace {
 
 // Returns a store whose items have different values in all fields.
@@ -290,7 +290,7 @@ TEST(Snapshot, ReaderKeepsFirstError) {
 
 // The reader must not allocate memory for a size that only a damaged header states.
 TEST(Snapshot, TooLargeFrameIsRefusedAtItsHeader) {
-  Buffer header(kFrameHeaderBytes);
+  Buffer header(codec::kFrameHeaderBytes);
   for (std::size_t i = 4; i < 8; ++i) header.data()[i] = std::byte{0xff};
   SnapshotReader reader;
   EXPECT_FALSE(reader.take(header.span()));
@@ -368,4 +368,4 @@ TEST(Snapshot, FooterWithWrongCountsIsRefused) {
 }
 
 }  // namespace
-}  // namespace anchor::codec::snapshot_codec_test
+}  // namespace anchor::storage::snapshot_codec_test

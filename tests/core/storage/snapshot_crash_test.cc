@@ -17,7 +17,7 @@
 #include "sim/virtual_files.h"
 #include "tests/core/storage/snapshots.h"
 
-namespace anchor::codec::snapshot_crash_test {
+namespace anchor::storage::snapshot_crash_test {
 namespace {
 
 using sim::VirtualFiles;
@@ -179,4 +179,4 @@ TEST(SnapshotCrash, PruningKeepsRequestedSnapshot) {
 }
 
 }  // namespace
-}  // namespace anchor::codec::snapshot_crash_test
+}  // namespace anchor::storage::snapshot_crash_test

@@ -13,7 +13,7 @@
 #include "sim/virtual_files.h"
 #include "tests/core/storage/snapshots.h"
 
-namespace anchor::codec::snapshot_directory_test {
+namespace anchor::storage::snapshot_directory_test {
 namespace {
 
 using sim::VirtualFiles;
@@ -336,4 +336,4 @@ TEST(FailingDisk, EndsRecoveryWithError) {
 }
 
 }  // namespace
-}  // namespace anchor::codec::snapshot_directory_test
+}  // namespace anchor::storage::snapshot_directory_test

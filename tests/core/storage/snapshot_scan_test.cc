@@ -9,7 +9,7 @@
 #include "tests/core/storage/snapshots.h"
 
 // SnapshotScan verifies the file of a snapshot without building its store.
-namespace anchor::codec::snapshot_scan_test {
+namespace anchor::storage::snapshot_scan_test {
 namespace {
 
 Result<SnapshotSummary> scan(ByteView file, std::size_t piece_bytes = 100) {
@@ -56,4 +56,4 @@ TEST(SnapshotScan, DetectsMissingAndRepeatedFrames) {
 }
 
 }  // namespace
-}  // namespace anchor::codec::snapshot_scan_test
+}  // namespace anchor::storage::snapshot_scan_test

@@ -14,7 +14,7 @@
 #include "core/storage/snapshot_save.h"
 
 // Creates snapshots for tests.
-namespace anchor::codec {
+namespace anchor::storage {
 
 inline constexpr raft::ClusterId kClusterId{7};
 
@@ -77,4 +77,4 @@ inline SnapshotFile save(SnapshotFiles& files, const SnapshotMeta& meta, const k
   }
 }
 
-}  // namespace anchor::codec
+}  // namespace anchor::storage
