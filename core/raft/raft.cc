@@ -279,7 +279,7 @@ void Raft::request_read_index(std::uint64_t context, bool lease) {
 void Raft::become_follower(Term term, std::optional<Peer> leader, const std::string& reason) {
   if (std::holds_alternative<Leader>(role_)) {
     state_.output.events.push_back(LostLeadership{state_.term(), reason});
-    state_.compaction_due = true;  // the log is not kept for followers any more
+    state_.compaction_due = true;  // the log is no longer kept for followers
   }
   if (term > state_.term()) state_.enter_term(term);
   if (leader) state_.output.events.push_back(FollowsLeader{term, leader->id});

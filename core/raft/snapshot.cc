@@ -185,7 +185,7 @@ void end_snapshot(State& state, Progress& progress) {
   const auto& sending = std::get<SendSnapshot>(progress.state);
   state.output.events.push_back(
       SnapshotSent{state.term(), sending.file.position, progress.peer.id, true});
-  state.compaction_due = true;  // the file is not kept for this follower any more
+  state.compaction_due = true;  // the file is no longer kept for this follower
   progress.kept_log->after = progress.match;
   // Entries that were sent before the snapshot may be lost.
   progress.next = progress.match.next();

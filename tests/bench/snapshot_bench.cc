@@ -11,7 +11,7 @@
 #include "core/raft/configuration.h"
 #include "core/storage/snapshot_codec.h"
 
-namespace anchor::codec {
+namespace anchor::storage {
 namespace {
 
 constexpr std::size_t kKeyDigits = 32;
@@ -78,4 +78,4 @@ BENCHMARK(snapshot_write)->Apply(sizes);
 BENCHMARK(snapshot_read)->Apply(sizes);
 
 }  // namespace
-}  // namespace anchor::codec
+}  // namespace anchor::storage

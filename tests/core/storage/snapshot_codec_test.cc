@@ -142,8 +142,8 @@ RC_GTEST_PROP(Snapshot, CanBeReadInPiecesOfAnySize, ()) {
 // --- The format ---------------------------------------------------------------------------------
 
 TEST(Snapshot, MatchesGoldenFiles) {
-  expect_golden("snapshot", "empty", file_of(meta_at(1, 1), {}));
-  expect_golden("snapshot", "few_keys", file_of(meta_at(9, 2), small_store()));
+  codec::expect_golden("snapshot", "empty", file_of(meta_at(1, 1), {}));
+  codec::expect_golden("snapshot", "few_keys", file_of(meta_at(9, 2), small_store()));
 }
 
 // The two stores reach the same state through different writes, so their trees differ in shape.
@@ -208,7 +208,7 @@ TEST(SnapshotFile, RefusesFooterOfAnotherSnapshot) {
   EXPECT_TRUE(read_snapshot_footer(kClusterId, position, 500, footer));
   EXPECT_FALSE(read_snapshot_footer(raft::ClusterId(8), position, 500, footer));
   EXPECT_FALSE(read_snapshot_footer(kClusterId, meta_at(9, 3).position, 500, footer));
-  EXPECT_TRUE(refuses_all_damage(footer, [&](const Bytes& damaged) {
+  EXPECT_TRUE(codec::refuses_all_damage(footer, [&](const Bytes& damaged) {
     return read_snapshot_footer(kClusterId, position, 500, damaged);
   }));
 }
@@ -216,7 +216,7 @@ TEST(SnapshotFile, RefusesFooterOfAnotherSnapshot) {
 // --- Damage -------------------------------------------------------------------------------------
 
 TEST(Snapshot, IsRefusedWhenTruncatedOrDamaged) {
-  EXPECT_TRUE(refuses_all_damage(file_of(meta_at(9, 2), small_store()), read_file));
+  EXPECT_TRUE(codec::refuses_all_damage(file_of(meta_at(9, 2), small_store()), read_file));
 }
 
 TEST(Snapshot, IsRefusedWithTrailingBytes) {
@@ -279,7 +279,7 @@ TEST(Snapshot, IsRefusedWithFrameOfAnotherSnapshot) {
 TEST(Snapshot, ReaderKeepsFirstError) {
   SnapshotReader reader;
   const Bytes file = file_of(meta_at(9, 2), small_store());
-  const Bytes damaged = with_flipped_bit(file, 100);
+  const Bytes damaged = codec::with_flipped_bit(file, 100);
   const auto first = reader.take(damaged.view());
   ASSERT_FALSE(first);
   EXPECT_EQ(reader.take(file.view()), first);
