@@ -20,19 +20,23 @@ if(CCACHE)
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
 endif()
-# The same objects wherever the sources are.
+# Makes the object files independent of the checkout's path.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
 if(ANCHOR_SANITIZE)
   add_compile_options(
     -fsanitize=${ANCHOR_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
-  # It opens pipes to look at pointers: in a process without free descriptors all seem wild.
+  # The vptr check opens pipes, and reports false errors if no file descriptor is free.
   add_compile_options(-fno-sanitize=vptr)
   add_link_options(-fsanitize=${ANCHOR_SANITIZE})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # g++ 12 with sanitizers takes members of a variant for uninitialised.
+    # g++ 12 with sanitizers wrongly reports members of a variant as uninitialised.
     add_compile_options(-Wno-maybe-uninitialized)
   endif()
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # The compiler collects no garbage until it uses 1 GiB.
+  add_compile_options(--param=ggc-min-heapsize=1048576)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # Cap'n Proto 0.9's headers are ambiguous under C++20's rewritten operators; see the header.
@@ -58,23 +62,23 @@ pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
 find_package(Threads REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
-# Most of what it takes to compile a file are the headers that all files of a folder include: so
-# several are compiled as one, and names in their unnamed namespaces must differ within a folder.
+# Most of the time to compile a file goes into headers that the whole folder includes. So several
+# files are compiled as one, and names in their unnamed namespaces must differ within a target.
 option(ANCHOR_UNITY "compile several files of a folder as one" ON)
 function(anchor_compile_together target)
   set_target_properties(${target} PROPERTIES
-    UNITY_BUILD ${ANCHOR_UNITY} UNITY_BUILD_BATCH_SIZE 8)
+    UNITY_BUILD ${ANCHOR_UNITY} UNITY_BUILD_BATCH_SIZE 16)
 endfunction()
 
 include(CTest)
 
 add_subdirectory(proto)
 add_subdirectory(core)
-foreach(folder sim io server cli tests)
-  if(EXISTS ${PROJECT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
-endforeach()
+add_subdirectory(sim)
+add_subdirectory(io)
+add_subdirectory(server)
+add_subdirectory(cli)
+add_subdirectory(tests)
 if(ANCHOR_FUZZ)
   add_subdirectory(fuzz)
 endif()

@@ -3,7 +3,7 @@ find_package(CURL REQUIRED)
 pkg_check_modules(NCURSESW REQUIRED IMPORTED_TARGET ncursesw)
 find_library(UNISTRING unistring REQUIRED)
 
-# All but main, so that tests link what the program is made of.
+# A library with everything except main(), which the program and its tests link.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
 list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
 add_library(anchor_cli STATIC ${sources})

@@ -1,7 +1,7 @@
-# Only with clang: libFuzzer. `./dev fuzz` gives every library the sanitizers and the coverage.
+# libFuzzer needs clang. `./dev fuzz` builds every library with sanitizers and coverage.
 add_custom_target(fuzzers)
 
-# fuzz/NAME_fuzz.cc, with what it is about.
+# Builds fuzz/NAME_fuzz.cc and links the library that it tests.
 function(anchor_fuzzer name library)
   add_executable(fuzz_${name} ${name}_fuzz.cc)
   target_link_libraries(fuzz_${name} PRIVATE ${library} anchor_warnings)

@@ -1,20 +1,19 @@
 find_package(CLI11 REQUIRED)
 find_package(spdlog REQUIRED)
-# The library's core: neither its HTTP server nor its client.
+pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus)
+# Only the core of prometheus-cpp, without its HTTP server and client.
 pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
 
-# All but main, so that tests link what the program is made of.
+# A library with everything except main(), which the program and its tests link.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
 list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
 add_library(anchor_server STATIC ${sources})
 target_link_libraries(anchor_server
   PUBLIC anchor_io nlohmann_json::nlohmann_json PkgConfig::PROMETHEUS
-  PRIVATE spdlog::spdlog CLI11::CLI11 anchor_warnings)
+  PRIVATE spdlog::spdlog CLI11::CLI11 PkgConfig::TOML anchor_warnings)
 anchor_compile_together(anchor_server)
 set_source_files_properties(version.cc PROPERTIES COMPILE_DEFINITIONS
   ANCHOR_VERSION="${PROJECT_VERSION}")
 
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
-  add_executable(anchor main.cc)
-  target_link_libraries(anchor PRIVATE anchor_server anchor_warnings)
-endif()
+add_executable(anchor main.cc)
+target_link_libraries(anchor PRIVATE anchor_server anchor_warnings)

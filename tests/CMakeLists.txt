@@ -7,6 +7,12 @@ target_compile_definitions(anchor_test_paths PRIVATE
   ANCHOR_SOURCES="${PROJECT_SOURCE_DIR}" ANCHOR_PROGRAMS="${PROJECT_BINARY_DIR}")
 target_link_libraries(anchor_test_paths PRIVATE anchor_warnings)
 
+# Compiling and linking tests takes longer than running them, so they are not optimised.
+add_library(anchor_test_options INTERFACE)
+target_compile_options(anchor_test_options INTERFACE -O0 $<$<NOT:$<BOOL:${ANCHOR_SANITIZE}>>:-g0>)
+target_link_options(anchor_test_options INTERFACE -fuse-ld=gold)
+target_link_libraries(anchor_test_options INTERFACE anchor_warnings)
+
 # One test program for each folder of the tree that has tests.
 function(anchor_tests name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "FOLDERS;LIBRARIES")
@@ -15,15 +21,10 @@ function(anchor_tests name)
     file(GLOB found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_test.cc)
     list(APPEND sources ${found})
   endforeach()
-  if(NOT sources)
-    return()
-  endif()
   add_executable(tests_${name} ${sources})
   target_link_libraries(tests_${name}
-    PRIVATE ${arg_LIBRARIES} anchor_test_paths rapidcheck GTest::gtest_main anchor_warnings)
-  # Tests are compiled more often than they run.
-  target_compile_options(tests_${name} PRIVATE -O0 -g1)
-  # Each file has a namespace of its own, so that their names do not meet.
+    PRIVATE ${arg_LIBRARIES} anchor_test_paths rapidcheck GTest::gtest_main anchor_test_options)
+  # Each file has a namespace of its own, so that names do not collide.
   anchor_compile_together(tests_${name})
   gtest_discover_tests(tests_${name} TEST_PREFIX "${name}." DISCOVERY_TIMEOUT 60
     PROPERTIES TIMEOUT 300)
@@ -33,35 +34,25 @@ endfunction()
 anchor_tests(core FOLDERS core/base core/raft core/kv core/replica core/discovery core/codec
   core/storage LIBRARIES anchor_sim_lib)
 target_sources(tests_core PRIVATE core/raft/raft_generators.cc core/replica/generators.cc)
-if(TARGET anchor_sim_lib)
-  anchor_tests(sim FOLDERS sim LIBRARIES anchor_sim_lib)
-endif()
-if(TARGET anchor_io)
-  anchor_tests(io FOLDERS io LIBRARIES anchor_io)
-endif()
-if(TARGET anchor_server)
-  anchor_tests(server FOLDERS server LIBRARIES anchor_server)
-endif()
-if(TARGET anchor_cli)
-  anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)
-endif()
+anchor_tests(sim FOLDERS sim LIBRARIES anchor_sim_lib)
+anchor_tests(io FOLDERS io LIBRARIES anchor_io)
+anchor_tests(server FOLDERS server LIBRARIES anchor_server)
+anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)
 # Real processes of the program `anchor`, on the loopback.
-if(TARGET anchor)
-  find_package(yaml-cpp REQUIRED)
-  anchor_tests(cluster FOLDERS cluster
-    LIBRARIES anchor_cli yaml-cpp)
-  file(GLOB harness CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cluster/*.cc)
-  list(FILTER harness EXCLUDE REGEX "_(test|preload)\\.cc$")
-  target_sources(tests_cluster PRIVATE ${harness} chaos/host.cc)
-  # Slows down whatever process loads it.
-  add_library(slow_disk MODULE cluster/slow_disk_preload.cc)
-  target_link_libraries(slow_disk PRIVATE anchor_warnings)
-  set_target_properties(slow_disk PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-  add_library(slept_clock MODULE cluster/slept_clock_preload.cc)
-  add_dependencies(tests_cluster anchor anchorctl slow_disk slept_clock)
-  add_subdirectory(chaos)
-endif()
-# Builds the simulator once more, so it wants the machine for itself.
+find_package(yaml-cpp REQUIRED)
+anchor_tests(cluster FOLDERS cluster
+  LIBRARIES anchor_cli yaml-cpp)
+file(GLOB harness CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cluster/*.cc)
+list(FILTER harness EXCLUDE REGEX "_(test|preload)\\.cc$")
+target_sources(tests_cluster PRIVATE ${harness} chaos/host.cc)
+# Slows down the disk writes of a process that preloads it.
+add_library(slow_disk MODULE cluster/slow_disk_preload.cc)
+target_link_libraries(slow_disk PRIVATE anchor_warnings)
+set_target_properties(slow_disk PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+add_library(slept_clock MODULE cluster/slept_clock_preload.cc)
+add_dependencies(tests_cluster anchor anchorctl slow_disk slept_clock)
+add_subdirectory(chaos)
+# Builds the simulator once more, so no other test runs beside it.
 if(NOT ANCHOR_SANITIZE)
   add_test(NAME compilers.agree COMMAND ${CMAKE_SOURCE_DIR}/dev compilers 30)
   set_tests_properties(compilers.agree PROPERTIES TIMEOUT 900 RUN_SERIAL ON)
@@ -74,13 +65,11 @@ add_test(NAME docs.http_api
 add_test(NAME docs.anchorctl
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/http_api.sh $<TARGET_FILE:anchor> docs/anchorctl.md
   $<TARGET_FILE:anchorctl>)
-# On ports that people type, so it wants them for itself.
+# Uses the fixed ports of the manual, so no other test runs beside it.
 add_test(NAME docs.day
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/day.sh ${PROJECT_BINARY_DIR})
 set_tests_properties(docs.day PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 RUN_SERIAL ON)
 add_test(NAME mutants.fit COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.sh --check)
 add_subdirectory(tidy)
 add_subdirectory(bench)
-if(TARGET anchor)
-  add_subdirectory(compat)
-endif()
+add_subdirectory(compat)

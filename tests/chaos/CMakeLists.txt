@@ -9,6 +9,7 @@ add_executable(chaos ${sources}
   ${harness}/slow_disk.cc)
 target_link_libraries(chaos
   PRIVATE anchor_io anchor_test_paths nlohmann_json::nlohmann_json CLI11::CLI11 anchor_warnings)
+target_compile_options(chaos PRIVATE -Og)
 anchor_compile_together(chaos)
 add_dependencies(chaos anchor slow_disk)
 
@@ -18,7 +19,7 @@ add_executable(tests_chaos
   chaos_event_stream.cc chaos_history.cc lock_history.cc requests.cc watch_history.cc watch_order.cc
   watch_writes.cc ${harness}/connection.cc ${harness}/http_client.cc)
 target_link_libraries(tests_chaos
-  PRIVATE anchor_io nlohmann_json::nlohmann_json GTest::gtest_main anchor_warnings)
+  PRIVATE anchor_io nlohmann_json::nlohmann_json GTest::gtest_main anchor_test_options)
 anchor_compile_together(tests_chaos)
 gtest_discover_tests(tests_chaos TEST_PREFIX "chaos." DISCOVERY_TIMEOUT 60)
 

@@ -10,7 +10,7 @@ target_link_libraries(tidy PRIVATE anchor_tidy anchor_warnings)
 add_test(NAME tidy.laws COMMAND tidy ${PROJECT_SOURCE_DIR})
 
 add_executable(tests_tidy tidy_test.cc)
-target_link_libraries(tests_tidy PRIVATE anchor_tidy GTest::gtest_main anchor_warnings)
+target_link_libraries(tests_tidy PRIVATE anchor_tidy GTest::gtest_main anchor_test_options)
 gtest_discover_tests(tests_tidy TEST_PREFIX "tidy.selftest." DISCOVERY_TIMEOUT 60)
 
 # `./dev lint` builds this. It compiles each header alone, which fails if the header does not
