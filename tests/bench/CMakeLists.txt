@@ -18,4 +18,5 @@ add_executable(bench_cluster EXCLUDE_FROM_ALL ${sources}
   ${harness}/connection.cc ${harness}/http_client.cc ${harness}/process.cc)
 target_link_libraries(bench_cluster
   PRIVATE anchor_io anchor_test_paths nlohmann_json::nlohmann_json CLI11::CLI11 anchor_warnings)
+anchor_compile_together(bench_cluster)
 add_dependencies(bench_cluster anchor)
