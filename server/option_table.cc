@@ -7,8 +7,8 @@
 
 #include "core/base/text.h"
 #include "io/host_port.h"
+#include "io/server_name.h"
 #include "server/api/web_origins.h"
-#include "server/server_name.h"
 
 namespace anchor::server {
 namespace {
@@ -76,14 +76,14 @@ Result<void> set_listen(std::string& target, std::string_view text, std::uint16_
 
 // Sets an address to which others connect.
 Result<void> set_advertised(std::string& target, std::string_view text) {
-  auto address = parse_dialled_address(text);
+  auto address = io::parse_dialled_address(text);
   if (!address) return std::unexpected(address.error());
   target = *std::move(address);
   return {};
 }
 
 Result<void> set_id(Options& options, std::string_view text) {
-  if (auto sound = check_server_id(text); !sound) return sound;
+  if (auto sound = io::check_server_id(text); !sound) return sound;
   options.id = text;
   options.id_given = true;
   return {};

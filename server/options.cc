@@ -14,10 +14,10 @@
 
 #include "core/base/text.h"
 #include "io/host_port.h"
+#include "io/server_name.h"
 #include "io/storage/lmdb.h"
 #include "server/option_table.h"
 #include "server/options_file.h"
-#include "server/server_name.h"
 #include "server/version.h"
 
 namespace anchor::server {
@@ -96,7 +96,7 @@ Result<void> complete(Options& options) {
     std::array<char, 256> name{};
     if (gethostname(name.data(), name.size() - 1) != 0)
       return failure("the host has no name: give --id");
-    if (const auto sound = check_server_id(name.data()); !sound) {
+    if (const auto sound = io::check_server_id(name.data()); !sound) {
       return failure("the host's name cannot be used as --id: " + sound.error().message);
     }
     options.id = name.data();

@@ -3,10 +3,10 @@
 
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
+#include "io/server_name.h"
 #include "server/descriptors.h"
 #include "server/lone_server.h"
 #include "server/server.h"
-#include "server/server_name.h"
 
 // How a server communicates with other servers.
 namespace anchor::server {
@@ -85,7 +85,7 @@ io::PeerRefusal Server::refuse_stranger(const io::PeerHello& hello) {
              " from that cluster, then let it join again with an empty directory");
   }
   // Check the address, since operators may copy it into a command.
-  if (check_server_id(hello.peer.id.name()) && check_dialled_address(hello.address)) {
+  if (io::check_server_id(hello.peer.id.name()) && io::check_dialled_address(hello.address)) {
     stranger_ = {.advice = problem + ": run 'anchorctl member remove " + id_ +
                            "' there. If this server should belong to that cluster, then " +
                            how_to_change_cluster(options_, hello.address),

@@ -264,4 +264,10 @@ Result<std::uint32_t> parse_percent_ppm(std::string_view text) {
   return static_cast<std::uint32_t>(*whole * 10'000 + *rest);
 }
 
+std::string in_quotes(std::string_view text) {
+  constexpr std::size_t kQuotedBytes = 64;
+  const std::string_view shown = text.substr(0, kQuotedBytes);
+  return '\'' + std::string(shown) + (shown.size() < text.size() ? "...'" : "'");
+}
+
 }  // namespace anchor

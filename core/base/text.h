@@ -22,6 +22,8 @@ std::string_view trimmed(std::string_view text);
 // Returns the text without white space and without one pair of quotes around all of it, which env
 // files and YAML lists leave in values. Text such as "a","b" has two pairs and is only trimmed.
 std::string_view unquoted(std::string_view text);
+// Returns a user's text in quotes for an error message, shortened if it is long.
+std::string in_quotes(std::string_view text);
 // Returns the text with A to Z in lower case.
 std::string lower_case(std::string_view text);
 

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "io/server_name.h"
 #include "server/api/answer_parts.h"
 #include "server/api/json_body.h"
-#include "server/server_name.h"
 
 namespace anchor::server {
 namespace {
@@ -17,13 +17,13 @@ using OrderedJson = nlohmann::ordered_json;
 
 raft::ServerId read_id(JsonFields& fields, const char* name) {
   std::string id = fields.text(name);
-  fields.check(name, check_server_id(id));
+  fields.check(name, io::check_server_id(id));
   return raft::ServerId(std::move(id));
 }
 
 // Returns the address in the form in which it is stored.
 std::string read_address(JsonFields& fields, const char* name, std::string_view text) {
-  auto address = parse_dialled_address(text);
+  auto address = io::parse_dialled_address(text);
   if (address) return *std::move(address);
   fields.check(name, std::unexpected(address.error()));
   return {};
@@ -56,7 +56,7 @@ raft::AdminRequest read_transfer(JsonFields& fields) {
   fields.allow_null("to");
   std::string to = fields.optional_text("to");
   if (to.empty()) return raft::TransferLeadership{};
-  fields.check("to", check_server_id(to));
+  fields.check("to", io::check_server_id(to));
   return raft::TransferLeadership{raft::ServerId(std::move(to))};
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/text.h"
 #include "server/api/key_routes.h"
 #include "server/api/lease_routes.h"
 #include "server/api/lock_routes.h"

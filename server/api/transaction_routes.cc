@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/kv/limits.h"
 #include "server/api/answer_parts.h"
 #include "server/api/json_body.h"

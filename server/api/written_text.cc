@@ -130,10 +130,4 @@ std::string lookalike(std::string_view character) {
   return {};
 }
 
-std::string in_quotes(std::string_view text) {
-  constexpr std::size_t kQuotedBytes = 64;
-  const std::string_view shown = text.substr(0, kQuotedBytes);
-  return '\'' + std::string(shown) + (shown.size() < text.size() ? "...'" : "'");
-}
-
 }  // namespace anchor::server

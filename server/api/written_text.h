@@ -24,7 +24,4 @@ std::string_view character_at(std::string_view text, std::size_t offset);
 // such as a typographic quotation mark. Returns an empty text for any other character.
 std::string lookalike(std::string_view character);
 
-// Returns a client's text in quotes for an error message, shortened if it is long.
-std::string in_quotes(std::string_view text);
-
 }  // namespace anchor::server

@@ -4,8 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "io/server_name.h"
 #include "io/uv_support.h"
-#include "server/server_name.h"
 #include "server/system.h"
 
 namespace anchor::server {
@@ -26,12 +26,12 @@ constexpr Duration kRemovedMemberGrace = 1s;
 // Checks what another server says about itself: all members would store and use its addresses.
 Result<void> check_addresses(const raft::AdminRequest& request) {
   const auto check = [](const auto& asks) {
-    auto sound = check_dialled_address(asks.address);
-    return sound ? check_dialled_address(asks.http_address) : sound;
+    auto sound = io::check_dialled_address(asks.address);
+    return sound ? io::check_dialled_address(asks.http_address) : sound;
   };
   const auto* add = std::get_if<raft::AddServer>(&request);
   if (add == nullptr) return check(std::get<raft::MoveServer>(request));
-  auto sound = check_server_id(add->id.name());
+  auto sound = io::check_server_id(add->id.name());
   return sound ? check(*add) : sound;
 }
 
@@ -217,7 +217,7 @@ std::optional<io::PeerRefusal> Node::refuse(const io::PeerHello& hello) const {
     return io::PeerRefusal{std::move(refusal->reason), std::nullopt, refusal->kind};
   }
   // This server may have to connect to the address. Older versions do not send it.
-  if (!hello.address.empty() && !check_dialled_address(hello.address)) {
+  if (!hello.address.empty() && !io::check_dialled_address(hello.address)) {
     return io::PeerRefusal{id + " advertises an address to which other servers cannot connect"};
   }
   return std::nullopt;

@@ -5,7 +5,7 @@
 
 #include "core/base/result.h"
 
-namespace anchor::server {
+namespace anchor::io {
 
 // Check whether a text is valid as a server's id, or as an address ("host:port") to connect to.
 Result<void> check_server_id(std::string_view text);
@@ -14,4 +14,4 @@ Result<void> check_dialled_address(std::string_view text);
 // stored.
 Result<std::string> parse_dialled_address(std::string_view text);
 
-}  // namespace anchor::server
+}  // namespace anchor::io

@@ -1,13 +1,13 @@
-#include "server/server_name.h"
+#include "io/server_name.h"
 
 #include <algorithm>
 #include <cctype>
 #include <string>
 
+#include "core/base/text.h"
 #include "io/host_port.h"
-#include "server/api/written_text.h"
 
-namespace anchor::server {
+namespace anchor::io {
 
 // An id is also used as the name of a directory, so "." and ".." are not allowed.
 Result<void> check_server_id(std::string_view text) {
@@ -47,4 +47,4 @@ Result<std::string> parse_dialled_address(std::string_view text) {
   return address;
 }
 
-}  // namespace anchor::server
+}  // namespace anchor::io
