@@ -32,8 +32,10 @@ interface Gate {
   # Returns a capability for sending messages (`peer`), or the reason for a refusal. If `removedAt`
   # is not zero, the refusal is permanent: the configuration with this index removed the sender.
   # With `removedAt` or `start`, `welcome` identifies the server that refuses.
+  # `replaced` says that the receiver's cluster is a successor of the sender's.
   handshake @0 (hello :Hello, receiver :Text)
-      -> (refusal :Text, welcome :Hello, peer :Peer, removedAt :UInt64, start :StartRefusal);
+      -> (refusal :Text, welcome :Hello, peer :Peer, removedAt :UInt64, start :StartRefusal,
+          replaced :Bool);
 
   # Sends a bootstrap message (core/discovery/founding.h) to a server without a cluster.
   found @1 (message :Data) -> (reply :Data);

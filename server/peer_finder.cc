@@ -44,6 +44,7 @@ void PeerFinder::ask(const std::string& address) {
                           if (over_ || !answer) return;
                           const auto reply = codec::decode_founding_reply(*answer);
                           if (!reply) return;
+                          if (search_.is_from_successor(*reply)) handlers_.replaced(address);
                           if (auto found = search_.replied(address, *reply))
                             handlers_.found(*found);
                         });

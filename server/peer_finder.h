@@ -17,6 +17,8 @@ class PeerFinder {
   struct Handlers {
     std::function<bool()> leader_known;
     std::function<void(const PeerSearch::Found&)> found;
+    // Called if the server at the address belongs to a successor of this cluster.
+    std::function<void(const std::string& address)> replaced;
   };
 
   // All references must outlive the finder.

@@ -350,11 +350,13 @@ void Server::look_for_members() {
                           .seed = fresh_seed(),
                           .patience = 2 * options_.election_timeout},
       std::move(others), *transport_,
-      PeerFinder::Handlers{.leader_known = [this] { return node_->raft().leader().has_value(); },
-                           .found =
-                               [this](const PeerSearch::Found& found) {
-                                 node_->take_found(found.first, found.second);
-                               }});
+      PeerFinder::Handlers{
+          .leader_known = [this] { return node_->raft().leader().has_value(); },
+          .found =
+              [this](const PeerSearch::Found& found) {
+                node_->take_found(found.first, found.second);
+              },
+          .replaced = [this](const std::string& address) { on_cluster_replaced(address); }});
 }
 
 std::vector<HealthCheck> Server::health() const {
@@ -362,6 +364,7 @@ std::vector<HealthCheck> Server::health() const {
   if (node_) {
     checks = node_->health();
     auto& member = *std::ranges::find(checks, "member", &HealthCheck::name);
+    if (replaced_) member.failure = replaced_->advice;
     if (!member.failure) {
       member.failure = lone_server_warning(options_, node_->raft().configuration());
       const bool claimed = stranger_ && loop_now() - stranger_->last < kStrangerPeriod;
@@ -384,6 +387,7 @@ void Server::turn() {
   if (founded_) finish_founding();
   if (joined_) finish_joining();
   if (node_) node_->turn();
+  if (replaced_ && loop_now() >= replaced_->exit_at) fail(kExitIdentity, replaced_->advice);
   // A removed member cannot register its address.
   if (joiner_ && node_ && node_->removed()) joiner_->close();
   clients_->turn(loop_now());

@@ -55,6 +55,7 @@ class Server final : public io::PeerTransportHandler {
   void on_start_refused(const io::PeerHello& peer, raft::StartRefusal refusal) override;
   void on_refused(const raft::ServerId& peer, const std::string& reason) override;
   void on_removed(const io::PeerHello& peer, raft::Index configuration_index) override;
+  void on_cluster_replaced(const std::string& address) override;
   void on_cut_off(const std::string& address, const std::string& reason) override;
   Bytes on_founding_message(const Bytes& message) override;
   void on_join_message(const Bytes& message, std::function<void(Bytes)> reply) override;
@@ -142,6 +143,12 @@ class Server final : public io::PeerTransportHandler {
     Instant last;
   };
   std::optional<StrangerSeen> stranger_;
+  // Set once this server has stopped taking part, because another cluster has replaced its own.
+  struct Replaced {
+    std::string advice;
+    Instant exit_at;
+  };
+  std::optional<Replaced> replaced_;
   // Whether this server is transferring its leadership because it shuts down.
   bool handing_over_ = false;
   // Whether the grace period is over, and only that transfer delays stop_listening().

@@ -3,6 +3,7 @@
 
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
+#include "core/discovery/successor.h"
 #include "io/server_name.h"
 #include "server/descriptors.h"
 #include "server/lone_server.h"
@@ -19,6 +20,9 @@ constexpr raft::Index kFounding{1};
 constexpr Duration kDuplicatePatience = 10s;
 // Longer than it takes to connect again: without a refusal for this time, the duplicate is gone.
 constexpr Duration kDuplicateForgotten = 2s;
+
+// How long a member of a replaced cluster stays up, so that /readyz can tell the reason.
+constexpr Duration kReplacedExitDelay = 10s;
 
 }  // namespace
 
@@ -52,6 +56,17 @@ std::optional<io::PeerRefusal> Server::refuse(const io::PeerHello& hello,
                                               const raft::ServerId& receiver) {
   if (!node_) return io::PeerRefusal{id_ + " is not in a cluster yet"};
   const raft::Raft& raft = node_->raft();
+  if (is_successor(raft.state().cluster_id, hello.cluster_id)) {
+    if (strangers_.admits(loop_now())) {
+      log_.warn("refused " + hello.peer.id.name() + " at " + hello.address +
+                ", a member of the cluster that this one has replaced: stop it, and let it join "
+                "with an empty directory");
+    }
+    return io::PeerRefusal{
+        .reason =
+            "its cluster was restored or recovered from this server's cluster, and replaces it",
+        .replaced = true};
+  }
   if (receiver != raft.state().self.id) {
     return io::PeerRefusal{"this is " + id_ + ", not " + receiver.name()};
   }
@@ -135,6 +150,22 @@ void Server::on_start_refused(const io::PeerHello& peer, raft::StartRefusal refu
                             "data directory or copies of it");
   }
   warn_once(peer.peer.id, who + " refuses this process for now: " + refusal.reason);
+}
+
+void Server::on_cluster_replaced(const std::string& address) {
+  if (replaced_) return;
+  const std::string cause = "this server's cluster was replaced: " + address +
+                            " belongs to a new cluster that was restored or recovered from it";
+  if (!node_->take_cluster_replaced()) {
+    if (!strangers_.admits(loop_now())) return;
+    return log_.error(cause +
+                      ". This server has had a leader since its start, so both clusters may accept "
+                      "writes: stop one of them");
+  }
+  replaced_ = {.advice = cause + ". To let this server join the new cluster, " +
+                         how_to_change_cluster(options_, address),
+               .exit_at = loop_now() + kReplacedExitDelay};
+  log_.error(replaced_->advice);
 }
 
 void Server::on_refused(const raft::ServerId& peer, const std::string& reason) {

@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
+#include "core/discovery/successor.h"
 
 namespace anchor {
 namespace {
@@ -284,7 +285,8 @@ FoundingReply answer_as_member(raft::ClusterId cluster_id, const raft::ServerId&
                                const raft::Configuration& configuration,
                                const FoundingRequest& request) {
   const auto* query = std::get_if<OutcomeQuery>(&request);
-  if (query != nullptr) {
+  // A member of the cluster that this one replaces is told the new id (PeerSearch).
+  if (query != nullptr && !is_successor(cluster_id, query->cluster_id)) {
     const bool same = query->cluster_id == cluster_id;
     return OutcomeAnswer{query->cluster_id, self,
                          same ? ProposalOutcome::kCommitted : ProposalOutcome::kAborted};

@@ -1,5 +1,7 @@
 #include "core/discovery/peer_search.h"
 
+#include "core/discovery/successor.h"
+
 namespace anchor {
 
 bool PeerSearch::step(Instant now, bool leader_known) {
@@ -21,6 +23,11 @@ std::optional<PeerSearch::Found> PeerSearch::replied(const std::string& address,
     return std::nullopt;
   }
   return Found(answer->from, address);
+}
+
+bool PeerSearch::is_from_successor(const FoundingReply& reply) const {
+  const auto* member = std::get_if<AlreadyMember>(&reply);
+  return member != nullptr && is_successor(member->cluster_id, options_.cluster_id);
 }
 
 }  // namespace anchor

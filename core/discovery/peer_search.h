@@ -36,6 +36,8 @@ class PeerSearch {
   // Returns the member that answers at the address; nullopt if it belongs to no cluster or to
   // another one.
   std::optional<Found> replied(const std::string& address, const FoundingReply& reply) const;
+  // Returns whether the reply comes from a cluster that has replaced this one (successor.h).
+  bool is_from_successor(const FoundingReply& reply) const;
 
  private:
   Options options_;

@@ -109,6 +109,7 @@ bool waits_for_disk(const State& state, const Role& role) {
 NoLeader explain_no_leader(const Raft& raft) {
   const State& state = raft.state();
   if (state.removed) return {"this server was removed from the cluster", {}};
+  if (state.replaced) return {"a restored or recovered cluster has replaced this one", {}};
   if (state.contradicted) {
     return {"this server does not vote, because a leader's log contradicted its committed writes",
             {}};

@@ -58,6 +58,7 @@ bool Raft::answer_outsider(const Message& message) {
 }
 
 void Raft::receive(const Message& message) {
+  if (state_.replaced) return;
   if (message.to != state_.self || message.from.id == state_.self.id) return;
   if (const auto* notice = std::get_if<NotMember>(&message.body)) {
     const bool later = notice->configuration_index.value() > state_.self.incarnation.value();
@@ -181,6 +182,12 @@ void Raft::on_timeout_now(const Message& message) {
 void Raft::be_removed(Index configuration_index) {
   if (is_leader() || std::exchange(state_.removed, true)) return;
   state_.output.events.push_back(Removed{state_.term(), configuration_index});
+  become_follower(state_.term(), std::nullopt, "");
+}
+
+void Raft::cluster_replaced() {
+  if (!yields_to_successor()) return;
+  state_.replaced = true;
   become_follower(state_.term(), std::nullopt, "");
 }
 

@@ -69,6 +69,12 @@ class Raft {
     auto* leading = std::get_if<Leader>(&role_);
     if (leading != nullptr) leading->refused_as_outdated = !state_.transferred_after_refusal;
   }
+  // Returns whether cluster_replaced() would take effect. It does not once this process has known a
+  // leader, so that restoring a backup cannot stop a working cluster.
+  bool yields_to_successor() const { return !leader() && !state_.last_leader; }
+  // Call when a restored or recovered cluster has replaced this one. This process then ignores all
+  // messages, does not campaign and serves no clients.
+  void cluster_replaced();
   // Call when a connection from that process was accepted.
   void connected(const ServerStart& start) { process_connected(state_, is_leader(), start); }
   // Call when that connection has ended. Has no effect if another process has connected meanwhile.

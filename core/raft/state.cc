@@ -53,7 +53,7 @@ void State::distrust_state(Index index) {
 }
 
 bool State::may_campaign() const {
-  return !removed && !contradicted &&
+  return !removed && !contradicted && !replaced &&
          std::ranges::any_of(log.configurations_from(commit_index), [&](const auto& each) {
            const SharedConfiguration& possible = each.configuration;
            return possible != nullptr && possible->has(self) && possible->is_voter(self.id);

@@ -91,6 +91,8 @@ struct State {
   // stored, because the contradiction cannot be found again once the leader has compacted its log.
   bool contradicted = false;
   bool contradicted_changed = false;
+  // A restored or recovered cluster has replaced this one (Raft::cluster_replaced).
+  bool replaced = false;
   // The last leader known to this process, possibly itself; nullopt if there has been none.
   std::optional<Peer> last_leader{};
   // This process has handed leadership over because a member refuses it as outdated. Once is
@@ -118,7 +120,9 @@ struct State {
   }
   // Returns whether the state machine's state is right as far as is known, so that snapshots of it
   // may be sent.
-  bool trusts_state() const { return !no_majority && !contradicted && !needs_snapshot(); }
+  bool trusts_state() const {
+    return !no_majority && !contradicted && !replaced && !needs_snapshot();
+  }
   // Records that the state is wrong at `index`. Requires: `index` is after the newest snapshot.
   void distrust_state(Index index);
 

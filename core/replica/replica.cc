@@ -135,6 +135,12 @@ void Replica::take(const PeerUnreachable& input) {
   leader_contact_.connection_lost(state_, input.peer);
 }
 
+void Replica::take(const ClusterReplaced& /*input*/) {
+  const bool served = serves();
+  state_.raft.cluster_replaced();
+  update_trust(served);
+}
+
 void Replica::take(const SnapshotSaved& input) {
   snapshots_.saved();
   state_.raft.snapshot_saved(input.file);

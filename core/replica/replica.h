@@ -69,6 +69,7 @@ class Replica {
   void take(const PeerConnected& input) { state_.raft.connected(input.start); }
   void take(const PeerDisconnected& input) { state_.raft.disconnected(input.start); }
   void take(const RefusedAsOutdated& /*input*/) { state_.raft.refused_as_outdated(); }
+  void take(const ClusterReplaced& input);
   void take(const DiskRoom& input) { state_.raft.set_short_of_disk(input.short_of_disk); }
   void take(const Stopping& /*input*/) { state_.raft.store_commit_index(); }
   void take(const SnapshotAsked& /*input*/) { snapshots_.request(); }

@@ -87,6 +87,9 @@ struct PeerDisconnected {
 // A member refuses this process because the member knows that this server had newer data.
 struct RefusedAsOutdated {};
 
+// A restored or recovered cluster has replaced this one (raft::Raft::cluster_replaced).
+struct ClusterReplaced {};
+
 // The disk has become nearly full, or has enough free space again. On a nearly full disk, the
 // remaining space is reserved for operations that free space. A new replica assumes enough space.
 struct DiskRoom {
@@ -116,9 +119,10 @@ struct SnapshotReceived {
   kv::Store store;
 };
 
-using Input = std::variant<PeerMessage, ClientRequest, ClientGone, Persisted, PeerUnreachable,
-                           PeerConnected, PeerDisconnected, RefusedAsOutdated, DiskRoom, Stopping,
-                           SnapshotAsked, SnapshotSaved, SnapshotWritten, SnapshotReceived>;
+using Input =
+    std::variant<PeerMessage, ClientRequest, ClientGone, Persisted, PeerUnreachable, PeerConnected,
+                 PeerDisconnected, RefusedAsOutdated, DiskRoom, Stopping, SnapshotAsked,
+                 SnapshotSaved, SnapshotWritten, SnapshotReceived, ClusterReplaced>;
 
 // --- Output -----------------------------------------------------------------------------------
 

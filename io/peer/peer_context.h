@@ -71,6 +71,8 @@ struct PeerRefusal {
   std::optional<raft::Index> removed_at{};
   // The sender may not act as this member (core/raft/member_records.h).
   std::optional<raft::StartRefusal::Kind> start{};
+  // This cluster has replaced the sender's (core/discovery/successor.h).
+  bool replaced = false;
 };
 
 // Called on the loop's thread. Each function may call the transport, including its close().
@@ -101,6 +103,8 @@ class PeerTransportHandler {
   virtual void on_refused(const raft::ServerId& peer, const std::string& reason) = 0;
   // The peer, a member of our cluster, says that the configuration of this index removed us.
   virtual void on_removed(const PeerHello& peer, raft::Index configuration_index) = 0;
+  // The server at `address` says that its cluster has replaced ours.
+  virtual void on_cluster_replaced(const std::string& address) = 0;
   // A connection from `address` was cut off because it broke the protocol or its limits.
   virtual void on_cut_off(const std::string& address, const std::string& reason) = 0;
   // Returns the answer to a message of the bootstrap protocol.

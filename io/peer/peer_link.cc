@@ -97,7 +97,9 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     const raft::Index removed_at(response.getRemovedAt());
     const PeerHello peer = read_hello(response.getWelcome());
     const auto start = read_start_refusal(response.getStart());
-    if (removed_at != raft::Index() && impostor(peer).empty()) {
+    if (response.getReplaced()) {
+      link_.context_.handler.on_cluster_replaced(link_.address_);
+    } else if (removed_at != raft::Index() && impostor(peer).empty()) {
       link_.context_.handler.on_removed(peer, removed_at);
     } else if (start && impostor(peer).empty()) {
       link_.context_.handler.on_start_refused(peer, {*start, reason});

@@ -56,6 +56,7 @@ class PeerReception::Gate final : public proto::Gate::Server {
     auto answer = context.getResults();
     if (refusal) {
       answer.setRefusal(refusal->reason.c_str());
+      answer.setReplaced(refusal->replaced);
       if (!refusal->removed_at && !refusal->start) return kj::READY_NOW;
       if (refusal->removed_at) answer.setRemovedAt(refusal->removed_at->value());
       if (refusal->start) answer.setStart(as_proto(*refusal->start));

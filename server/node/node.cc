@@ -223,6 +223,13 @@ std::optional<io::PeerRefusal> Node::refuse(const io::PeerHello& hello) const {
   return std::nullopt;
 }
 
+bool Node::take_cluster_replaced() {
+  if (!raft().yields_to_successor()) return false;
+  // Goes first, so that a waiting message from a leader cannot change the decision.
+  inputs_.emplace(inputs_.begin(), ClusterReplaced{});
+  return true;
+}
+
 void Node::take_found(const raft::ServerId& member, const std::string& address) {
   if (transport_.connected(member)) return;
   if (peers_.found(raft(), member, address)) transport_.set_peers(peers_.addresses());

@@ -105,6 +105,8 @@ class Node {
     inputs_.emplace_back(PeerDisconnected{hello.start()});
   }
   void take_refused_as_outdated() { inputs_.emplace_back(RefusedAsOutdated{}); }
+  // Call when a successor of this cluster is found. Returns whether this member stops taking part.
+  bool take_cluster_replaced();
   // Records that `member` answers at this address, which no configuration lists.
   void take_found(const raft::ServerId& member, const std::string& address);
 

@@ -208,7 +208,7 @@ std::vector<HealthCheck> Node::health() const {
   if (raft().state().contradicted) {
     checks[4].failure = "a leader's log contradicts writes that this server has committed. " +
                         std::string(raft::kContradictionAdvice);
-  } else if (!replica_.serves()) {
+  } else if (!replica_.serves() && !raft().state().replaced) {
     checks[4].failure =
         "this server's data differs from the majority's, or no majority has the same data";
   }

@@ -60,6 +60,7 @@ class Node final : public PeerTransportHandler {
   }
   void on_connected(const PeerHello& hello) override { connections.push_back(hello.start()); }
   void on_disconnected(const PeerHello& hello) override { ended.push_back(hello.start()); }
+  void on_cluster_replaced(const std::string& /*address*/) override {}
   void on_start_refused(const PeerHello& peer, raft::StartRefusal refusal) override {
     start_refusals.emplace_back(peer.peer, std::move(refusal));
   }

@@ -321,5 +321,30 @@ TEST(ContradictingHistory, LeadersRecordsAreIgnoredUntilLogsAgree) {
   EXPECT_TRUE(learns_record_after(position(3, 1)));
 }
 
+TEST(ReplacedCluster, MemberWithoutLeaderNeitherVotesNorCampaigns) {
+  Server server({.self = 1, .log_terms = {1}});
+  server.wait_for_deadline();
+  ASSERT_TRUE(server.campaigns());
+  server.step([](Raft& raft) { raft.cluster_replaced(); });
+  server.wait_for_deadline();
+  EXPECT_FALSE(server.campaigns());
+  server.hear(
+      2, Term(2),
+      RequestVote{
+          .campaign_term = Term(2), .pre_vote = false, .transfer = true, .last = position(1, 1)});
+  EXPECT_FALSE(server.raft().state().hard_state.vote);
+  EXPECT_FALSE(server.raft().state().trusts_state());
+}
+
+TEST(ReplacedCluster, MemberThatHasHeardLeaderContinues) {
+  Server server({.self = 1, .log_terms = {1}});
+  server.hear(
+      2, Term(1),
+      AppendEntries{.previous = position(1, 1), .commit_index = {}, .round = {}, .entries = {}});
+  server.step([](Raft& raft) { raft.cluster_replaced(); });
+  server.wait_for_deadline();
+  EXPECT_TRUE(server.campaigns());
+}
+
 }  // namespace
 }  // namespace anchor::raft::member_records_test

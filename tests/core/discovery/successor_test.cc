@@ -1,0 +1,27 @@
+#include "core/discovery/successor.h"
+
+#include <gtest/gtest.h>
+
+#include "core/base/random.h"
+
+namespace anchor::successor_test {
+namespace {
+
+TEST(Successor, RecognisesOnlyItsPredecessor) {
+  Random random(1);
+  for (int i = 0; i < 10'000; ++i) {
+    const raft::ClusterId original(random.next());
+    const raft::ClusterId restored = successor_id(original, random.next());
+    ASSERT_TRUE(is_successor(restored, original));
+    ASSERT_FALSE(is_successor(original, restored));
+    ASSERT_FALSE(is_successor(restored, successor_id(original, random.next())));
+  }
+}
+
+// Stored ids depend on this function, so its results must never change.
+TEST(Successor, IdIsTheSameInEveryVersion) {
+  EXPECT_EQ(successor_id(raft::ClusterId(77), 5).value(), 0U);
+}
+
+}  // namespace
+}  // namespace anchor::successor_test
