@@ -62,4 +62,12 @@ std::size_t command_bytes(const CommandBody& body) {
   return std::visit(CommandSize(), body);
 }
 
+std::optional<Command> command_to_apply(const Bytes& payload, std::uint64_t term) {
+  auto command = decode_command(payload);
+  if (!command) return std::nullopt;
+  const auto* expire = std::get_if<ExpireLeases>(&command->body);
+  if (expire != nullptr && expire->term != term) return std::nullopt;
+  return *std::move(command);
+}
+
 }  // namespace anchor::kv

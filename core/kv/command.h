@@ -277,4 +277,8 @@ Bytes encode_result(const CommandResult& result);
 std::size_t result_bytes(const CommandResult& result);
 Result<CommandResult> decode_result(const Bytes& bytes);
 
+// Decodes the command of a log entry of `term`. Returns nullopt if it must not be applied: it is
+// malformed, or it is a lease expiry that the leader had measured in another term.
+std::optional<Command> command_to_apply(const Bytes& payload, std::uint64_t term);
+
 }  // namespace anchor::kv

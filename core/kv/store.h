@@ -78,6 +78,10 @@ class Store {
   // Computes the digest from the whole state, to verify digest().
   std::uint64_t recomputed_digest() const;
 
+  // Turns this state into that of a restored cluster. Drops the history and the sessions, and skips
+  // `gap` revisions, lease ids and session ids, which clients of the old cluster may have seen.
+  void skip_ahead(std::uint64_t gap);
+
   class Restorer;
 
  private:

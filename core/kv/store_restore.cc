@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/kv/store.h"
 #include "core/kv/writing.h"
 
@@ -18,6 +19,18 @@ std::unexpected<Error> impossible(const char* what) {
 }
 
 }  // namespace
+
+void Store::skip_ahead(std::uint64_t gap) {
+  revision_ = revision_ + gap;
+  history_ = History(revision_);
+  const bool found = history_.find_trees(tree_, settings_.history_bytes);
+  ANCHOR_ASSERT(found, "an empty history fits any keys");
+  leases_.restore_next_id(LeaseId(leases_.next_id().value() + gap));
+  const SessionId next_session(sessions_.next_id().value() + gap);
+  sessions_ = {};
+  sessions_.restore_next_id(next_session);
+  digest_check_ = {};
+}
 
 Store::Restorer::Restorer(const Begin& begin) {
   store_.revision_ = begin.revision;

@@ -237,11 +237,8 @@ void Replica::apply_committed() {
 }
 
 kv::CommandResult Replica::apply(const Bytes& payload, raft::Term term) {
-  const auto command = kv::decode_command(payload);
+  const auto command = kv::command_to_apply(payload, term.value());
   if (!command) return kv::InvalidCommand{};
-  // An expiry is valid only if it was appended in the term in which the leader measured it.
-  const auto* expire = std::get_if<kv::ExpireLeases>(&command->body);
-  if (expire != nullptr && expire->term != term.value()) return kv::InvalidCommand{};
   kv::CommandResult result = state_.store.apply(*command);
   leases_.applied(state_, *command, result);
   sessions_.applied(state_, *command, result);

@@ -175,16 +175,21 @@ Result<RecoveredMember> recover_log(const StoredMember& stored, SnapshotFiles& s
   return member;
 }
 
+constexpr std::string_view kRefusalAdvice =
+    ". This server cannot continue as this member. If the undamaged files still exist, put them "
+    "back. Otherwise remove the member from its cluster, empty the data directory and start the "
+    "server with --peers: it joins again and fetches all data";
+
 }  // namespace
 
 // A member cannot repair itself from its own data, and must not continue: an entry that it lost may
 // have been acknowledged, and after losing a vote it may vote twice.
 std::unexpected<Error> refusal(const std::string& what) {
-  return failure(
-      what +
-      ". This server cannot continue as this member. If the undamaged files still exist, put them "
-      "back. Otherwise remove the member from its cluster, empty the data directory and start the "
-      "server with --peers: it joins again and fetches all data");
+  return failure(what + std::string(kRefusalAdvice));
+}
+
+std::string cause_of(const Error& error) {
+  return error.message.substr(0, error.message.find(kRefusalAdvice));
 }
 
 Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snapshots) {

@@ -58,6 +58,8 @@ Result<raft::Index> decode_commit_index(raft::ClusterId cluster_id, const Bytes&
 
 // Returns an error that says `what` happened to this member's state and what the operator can do.
 std::unexpected<Error> refusal(const std::string& what);
+// Returns the error's message without the advice that refusal() adds.
+std::string cause_of(const Error& error);
 
 // Returns the state that both copies must hold before the member sends anything in its new boot.
 codec::StableState stable_state_of(const raft::Recovered& recovered);

@@ -87,12 +87,7 @@ Result<void> DataDirectory::write_file_durably(std::string_view name, ByteView b
 }
 
 Result<std::optional<Bytes>> DataDirectory::read_file(std::string_view name) const {
-  const Result<std::optional<File>> file = File::open_if_exists(path_of(name), O_RDONLY);
-  if (!file) return std::unexpected(file.error());
-  if (!*file) return std::nullopt;
-  Result<Bytes> bytes = (*file)->read();
-  if (!bytes) return std::unexpected(bytes.error());
-  return *std::move(bytes);
+  return io::read_file(path_of(name));
 }
 
 Result<void> DataDirectory::remove_file(std::string_view name) const {

@@ -26,6 +26,12 @@ Result<SnapshotFiles> SnapshotFiles::open(const std::string& data_directory) {
   return SnapshotFiles(path);
 }
 
+SnapshotFiles SnapshotFiles::for_reading(const std::string& data_directory) {
+  SnapshotFiles files(data_directory + "/snapshots");
+  files.read_only_ = true;
+  return files;
+}
+
 Result<std::optional<File>> SnapshotFiles::find(std::string_view name) const {
   return File::open_if_exists(path_of(name), O_RDONLY);
 }
@@ -38,6 +44,7 @@ Result<std::vector<std::string>> SnapshotFiles::list() {
     std::error_code ignored;
     if (at->is_regular_file(ignored)) names.push_back(at->path().filename().string());
   }
+  if (read_only_ && error == std::errc::no_such_file_or_directory) return names;
   if (error) return std::unexpected(system_error("cannot list " + path_, error.value()));
   std::ranges::sort(names);
   return names;
@@ -87,6 +94,7 @@ Result<void> SnapshotFiles::rename(std::string_view from, std::string_view to) {
 }
 
 Result<void> SnapshotFiles::remove(std::string_view name) {
+  if (read_only_) return {};
   if (::unlink(path_of(name).c_str()) != 0) {
     return std::unexpected(system_error("cannot remove " + path_of(name), errno));
   }
@@ -95,6 +103,7 @@ Result<void> SnapshotFiles::remove(std::string_view name) {
 }
 
 Result<void> SnapshotFiles::sync_directory() {
+  if (read_only_) return {};
   return io::sync_directory(path_);
 }
 

@@ -23,6 +23,10 @@ class SnapshotFiles final : public storage::SnapshotFiles {
   // holds the data directory.
   static Result<SnapshotFiles> open(const std::string& data_directory);
 
+  // Returns the snapshots of a directory that must stay as it is. remove() and sync_directory() do
+  // nothing, and a missing directory counts as empty.
+  static SnapshotFiles for_reading(const std::string& data_directory);
+
   // Returns another object for the same directory, with no open file.
   SnapshotFiles of_the_same_directory() const { return SnapshotFiles(path_); }
 
@@ -54,6 +58,7 @@ class SnapshotFiles final : public storage::SnapshotFiles {
   void close(std::string_view name);
 
   std::string path_;
+  bool read_only_ = false;
   std::map<std::string, Written, std::less<>> written_;
 };
 

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <sys/file.h>
 #include <sys/statvfs.h>
 #include <cerrno>
 #include <system_error>
@@ -89,6 +90,12 @@ Result<void> File::write_at(std::uint64_t offset, ByteView bytes) const {
   return {};
 }
 
+Result<void> File::lock_for_reading() const {
+  // Other errors mean that the file system has no locks, so no server can hold one either.
+  if (::flock(descriptor_, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK) return {};
+  return failure(path_ + " is in use: stop the server that has it open");
+}
+
 Result<void> File::sync() const {
   if (::fdatasync(descriptor_) == 0) return {};
   return std::unexpected(system_error("cannot sync " + path_, errno));
@@ -118,6 +125,15 @@ Result<VolumeBytes> volume_of(const std::string& directory) {
   }
   return VolumeBytes{.total = std::uint64_t{room.f_blocks} * room.f_frsize,
                      .free = std::uint64_t{room.f_bavail} * room.f_frsize};
+}
+
+Result<std::optional<Bytes>> read_file(const std::string& path) {
+  const Result<std::optional<File>> file = File::open_if_exists(path, O_RDONLY);
+  if (!file) return std::unexpected(file.error());
+  if (!*file) return std::nullopt;
+  Result<Bytes> bytes = (*file)->read();
+  if (!bytes) return std::unexpected(bytes.error());
+  return *std::move(bytes);
 }
 
 }  // namespace anchor::io

@@ -39,6 +39,8 @@ class File {
   Result<Bytes> read() const;
   // Fills `target`, or reads up to the end of the file. Returns the number of bytes read.
   Result<std::size_t> read_at(std::uint64_t offset, std::span<std::byte> target) const;
+  // Takes a shared lock until the file is closed. Fails if another process has an exclusive one.
+  Result<void> lock_for_reading() const;
   // Writes all of `bytes`, or returns an error.
   Result<void> write_at(std::uint64_t offset, ByteView bytes) const;
   // Makes contents and size durable. Do not retry after an error: the kernel may have marked the
@@ -67,5 +69,8 @@ struct VolumeBytes {
 };
 // Returns the size and the free space of the file system that holds `directory`.
 Result<VolumeBytes> volume_of(const std::string& directory);
+
+// Returns the contents of a file; nullopt if it does not exist.
+Result<std::optional<Bytes>> read_file(const std::string& path);
 
 }  // namespace anchor::io

@@ -165,7 +165,9 @@ Result<Lmdb> Lmdb::open(const std::string& path, Mode mode,
   }
   // MDB_NOTLS: a read transaction belongs to its object and not to the thread, because one thread
   // opens the file and another one commits.
-  if (const int code = mdb_env_open(created, path.c_str(), MDB_NOSUBDIR | MDB_NOTLS, kOwnerOnly)) {
+  const unsigned flags =
+      MDB_NOSUBDIR | MDB_NOTLS | (mode == Mode::kRead ? MDB_RDONLY | MDB_NOLOCK : 0);
+  if (const int code = mdb_env_open(created, path.c_str(), flags, kOwnerOnly)) {
     return lmdb_failure("cannot open " + path, code);
   }
   // Removes readers that were killed, which would hold back all pages freed since they began.

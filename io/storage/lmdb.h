@@ -94,6 +94,7 @@ class Lmdb {
   enum class Mode {
     kOpen,    // file and buckets exist
     kCreate,  // creates what is missing
+    kRead,    // changes nothing and uses no lock file; no process may write meanwhile
   };
   static Result<Lmdb> open(const std::string& path, Mode mode,
                            const std::vector<std::string>& buckets);

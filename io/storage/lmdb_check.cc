@@ -112,7 +112,8 @@ Result<void> write_metas(const std::string& path, const Metas& metas) {
 }
 
 // Requires: the file is not empty.
-Checked<LmdbFileFound> check(const std::string& path, const File& file, std::uint64_t file_bytes) {
+Checked<LmdbFileFound> check(const std::string& path, const File& file, std::uint64_t file_bytes,
+                             bool rewrite) {
   Checked<Metas> metas = read_metas(file);
   if (!metas) return std::unexpected(metas.error());
   const std::array trees{check_trees(file, file_bytes, (*metas)[0]),
@@ -122,7 +123,7 @@ Checked<LmdbFileFound> check(const std::string& path, const File& file, std::uin
   }
   const Checked<bool> incomplete = complete(*metas, trees);
   if (!incomplete) return std::unexpected(incomplete.error());
-  const Result<void> written = write_metas(path, *metas);
+  const Result<void> written = rewrite ? write_metas(path, *metas) : Result<void>();
   if (!written) return std::unexpected(written.error());
   return LmdbFileFound{.transaction = std::max((*metas)[0].transaction, (*metas)[1].transaction),
                        .failed_commit = *incomplete};
@@ -131,14 +132,15 @@ Checked<LmdbFileFound> check(const std::string& path, const File& file, std::uin
 }  // namespace
 }  // namespace lmdb_format
 
-std::expected<LmdbFileFound, LmdbCheckFailure> check_lmdb_file(const std::string& path) {
+std::expected<LmdbFileFound, LmdbCheckFailure> check_lmdb_file(const std::string& path,
+                                                               LmdbMetaPages metas) {
   const Result<std::optional<File>> file = File::open_if_exists(path, O_RDONLY);
   if (!file) return std::unexpected(file.error());
   if (!*file) return LmdbFileFound();
   const Result<std::uint64_t> size = (*file)->size_bytes();
   if (!size) return std::unexpected(size.error());
   if (*size == 0) return LmdbFileFound();
-  auto checked = lmdb_format::check(path, **file, *size);
+  auto checked = lmdb_format::check(path, **file, *size, metas == LmdbMetaPages::kRewrite);
   if (checked) return checked;
   auto* damage = std::get_if<LmdbDamage>(&checked.error());
   if (damage != nullptr) damage->message = path + " is damaged: " + damage->message;

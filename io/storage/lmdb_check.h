@@ -24,6 +24,11 @@ struct LmdbFileFound {
   bool failed_commit = false;
 };
 
+enum class LmdbMetaPages : std::uint8_t {
+  kRewrite,
+  kLeave,  // the file is only read; LMDB must not open it after a failed commit
+};
+
 // Verifies the structure of a file of LMDB 0.9 without LMDB, which has no checksums, trusts what it
 // reads, and may crash on a damaged file or overwrite pages that are in use. Then writes both meta
 // pages again, complete and durable. Must succeed before LMDB opens the file.
@@ -31,6 +36,7 @@ struct LmdbFileFound {
 // Verifies both meta pages and, in the trees of both, the position, kind and size of every page and
 // node and the order of the keys. Also verifies that no page has two uses, free pages included.
 // Does not verify the values, which have checksums of their own.
-std::expected<LmdbFileFound, LmdbCheckFailure> check_lmdb_file(const std::string& path);
+std::expected<LmdbFileFound, LmdbCheckFailure> check_lmdb_file(
+    const std::string& path, LmdbMetaPages metas = LmdbMetaPages::kRewrite);
 
 }  // namespace anchor::io

@@ -111,9 +111,9 @@ Result<void> read_records(const LmdbBucket& logs, std::vector<storage::StoredRec
   return {};
 }
 
-Result<storage::StoredMember> read_member(const DataDirectory& directory, const Lmdb& database) {
+Result<storage::StoredMember> read_member(const fs::path& directory, const Lmdb& database) {
   storage::StoredMember stored;
-  Result<std::optional<Bytes>> file = directory.read_file(kHardStateFile);
+  Result<std::optional<Bytes>> file = read_file(directory / kHardStateFile);
   if (!file) return std::unexpected(file.error());
   stored.hard_state_file = *std::move(file);
   const Result<void> viewed = database.view([&](const LmdbTransaction& transaction) {
@@ -299,10 +299,17 @@ Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& direct
                           "belongs to a member");
 }
 
+Result<storage::StoredMember> LogStore::read(const std::string& directory,
+                                             const std::string& database_path) {
+  const Result<Lmdb> database = open_database({}, database_path, Lmdb::Mode::kRead);
+  if (!database) return std::unexpected(database.error());
+  return read_member(directory, *database);
+}
+
 Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
   Result<Lmdb> database = open_database(directory.path(), kDatabaseFile, Lmdb::Mode::kOpen);
   if (!database) return std::unexpected(database.error());
-  const Result<storage::StoredMember> stored = read_member(directory, *database);
+  const Result<storage::StoredMember> stored = read_member(directory.path(), *database);
   if (!stored) return std::unexpected(stored.error());
   Result<SnapshotFiles> snapshots = SnapshotFiles::open(directory.path());
   if (!snapshots) return std::unexpected(snapshots.error());

@@ -49,6 +49,11 @@ class LogStore {
   // log and the hard state unchanged.
   static Result<std::optional<OpenedLogStore>> open(const DataDirectory& directory);
 
+  // Reads a member's files without changing them. Requires: no server runs in the directory, and
+  // `database_path` is its raft.db, or a copy, that check_lmdb_file() has accepted.
+  static Result<storage::StoredMember> read(const std::string& directory,
+                                            const std::string& database_path);
+
   // Makes the directory a member's, and opens it. After a crash it is a member's directory
   // completely, or not at all. Requires: it holds no member's state, `initial.boot` is zero, the
   // entries are contiguous from index 1 and none has a term above the initial one.

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/kv/store.h"
+#include "core/raft/log.h"
+#include "core/storage/recovery.h"
+
+namespace anchor::storage {
+
+// The readable contents of a stopped member's directory.
+struct Salvaged {
+  raft::ClusterId cluster_id;
+  raft::ServerId id;
+  raft::Log log;
+  // The last entry that the member knew to be committed.
+  raft::Index commit_index;
+  // The newest undamaged snapshot; index zero and an empty store if there is none.
+  raft::Index snapshot_index;
+  kv::Store snapshot;
+  // Descriptions of everything that is wrong with the directory.
+  std::vector<std::string> damage;
+  // The member's data had differed from the majority's, and was not repaired yet.
+  bool diverged = false;
+};
+
+// Reads as much of a member's data as forms a log without gaps. Unlike recover(), it accepts lost
+// entries and votes, so the result is only fit for a new cluster.
+Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots);
+
+// Returns the state after all entries of the log, including those after the commit index.
+kv::Store final_state(const Salvaged& member);
+
+}  // namespace anchor::storage

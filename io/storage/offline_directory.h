@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string>
+
+#include "core/base/result.h"
+#include "core/raft/configuration.h"
+#include "core/storage/salvage.h"
+
+namespace anchor::io {
+
+// Reading and writing data directories without a server.
+
+// Returns an error if a server runs in the directory.
+Result<void> check_not_in_use(const std::string& directory);
+
+// Reads a stopped server's directory, and changes nothing in it.
+Result<storage::Salvaged> read_data_directory(const std::string& directory);
+
+// Fills an empty directory for the only member of a new cluster, whose state is `store`.
+Result<void> write_data_directory(const std::string& directory, raft::ClusterId cluster_id,
+                                  const raft::Member& member, kv::Store store);
+
+}  // namespace anchor::io
