@@ -12,7 +12,7 @@ namespace {
 // Timeout for requests that are not part of the load. An isolated server does not answer.
 constexpr Duration kMachinePatience = 2s;
 // A server that is told to end waits for clients and for the disk.
-constexpr Duration kEndPatience = 30s;
+constexpr Duration kExitPatience = 30s;
 
 }  // namespace
 
@@ -62,7 +62,7 @@ void Machine::resume() {
 std::optional<cluster::Ended> Machine::terminate() {
   if (paused_) resume();
   process_->signal(SIGTERM);
-  const auto how = process_->wait(kEndPatience);
+  const auto how = process_->wait(kExitPatience);
   process_.reset();
   return how;
 }

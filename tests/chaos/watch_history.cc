@@ -25,9 +25,9 @@ bool is_event(const Shown& shown) {
   return shown.kind == Shown::Kind::kEvent;
 }
 
-class Check {
+class WatchCheck {
  public:
-  Check(const std::vector<Operation>& history, const std::vector<WatchConnection>& connections)
+  WatchCheck(const std::vector<Operation>& history, const std::vector<WatchConnection>& connections)
       : connections_(connections), writes_(history, found_) {}
 
   std::vector<std::string> run() {
@@ -171,7 +171,7 @@ class Check {
 
 std::vector<std::string> find_watch_violations(const std::vector<Operation>& history,
                                                const std::vector<WatchConnection>& connections) {
-  return Check(history, connections).run();
+  return WatchCheck(history, connections).run();
 }
 
 }  // namespace anchor::chaos

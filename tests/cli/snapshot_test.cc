@@ -20,7 +20,8 @@ namespace anchor::cli::snapshot_test {
 namespace {
 
 std::string snapshot_bytes() {
-  return std::string(codec::file_of(codec::meta_at(9, 2), codec::store_of(3, 64 << 10)).text());
+  return std::string(
+      storage::file_of(storage::meta_at(9, 2), storage::store_of(3, 64 << 10)).text());
 }
 
 io::HttpResponse backup(std::string bytes) {
@@ -51,7 +52,7 @@ class Snapshot : public testing::Test {
   }
 
   const std::string bytes_ = snapshot_bytes();
-  const std::string digest_ = hex16(codec::store_of(3, 64 << 10).digest());
+  const std::string digest_ = hex16(storage::store_of(3, 64 << 10).digest());
   io::TemporaryDirectory directory_;
 };
 
@@ -220,7 +221,7 @@ TEST_F(Snapshot, IsDescribedInJson) {
 
 TEST_F(Snapshot, ReportsPositionOfDamage) {
   // The second frame follows the header.
-  const auto frames = codec::frames_of(codec::meta_at(9, 2), codec::store_of(3, 64 << 10));
+  const auto frames = storage::frames_of(storage::meta_at(9, 2), storage::store_of(3, 64 << 10));
   const std::string second = std::to_string(frames[0].size());
   std::string damaged = bytes_;
   damaged[frames[0].size() + 100] ^= 1;

@@ -107,14 +107,14 @@ TEST_F(SnapshotFilesTest, ErrorsNameThePath) {
 // Transfers a snapshot from one directory to another.
 TEST_F(SnapshotFilesTest, SavesSendsAndRecoversSnapshots) {
   SnapshotFiles files = open();
-  const kv::Store store = codec::store_of(20, 50'000);
-  const storage::SnapshotFile file = codec::save(files, codec::meta_at(9, 2), store);
+  const kv::Store store = storage::store_of(20, 50'000);
+  const storage::SnapshotFile file = storage::save(files, storage::meta_at(9, 2), store);
   EXPECT_EQ(files.list(), Names{"9-2.snap"});
 
   const TemporaryDirectory other;
   auto received_files = SnapshotFiles::open(other.path());
   ASSERT_TRUE(received_files);
-  storage::SnapshotReceive receive(*received_files, codec::kClusterId, file);
+  storage::SnapshotReceive receive(*received_files, storage::kClusterId, file);
   while (!receive.complete()) {
     const auto piece =
         storage::read_snapshot(files, file.position, receive.received_bytes(), 99'999);
@@ -127,7 +127,7 @@ TEST_F(SnapshotFilesTest, SavesSendsAndRecoversSnapshots) {
   ASSERT_TRUE(std::holds_alternative<storage::Snapshot>(**step));
 
   for (SnapshotFiles* directory : {&files, &*received_files}) {
-    const auto recovered = storage::recover_snapshots(*directory, codec::kClusterId);
+    const auto recovered = storage::recover_snapshots(*directory, storage::kClusterId);
     ASSERT_TRUE(recovered) << recovered.error().message;
     ASSERT_TRUE(recovered->newest);
     EXPECT_EQ(recovered->newest->file, file);

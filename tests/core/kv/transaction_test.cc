@@ -14,7 +14,7 @@
 namespace anchor::kv::transaction_test {
 namespace {
 
-using codec::put_of;
+using storage::put_of;
 
 GetOperation get_all() {
   return {.range = KeyRange()};
@@ -112,7 +112,7 @@ TEST(TransactionResult, LargestAnswerOfSessionFitsIntoSnapshot) {
     EXPECT_LE(encode_result(result).size(), kAnswerBytes);
     EXPECT_GT(encode_result(result).size(), kTransactionResultBytes - 2 * each);
 
-    const auto read = codec::read_file(codec::file_of(codec::meta_at(5, 2), store));
+    const auto read = storage::read_file(storage::file_of(storage::meta_at(5, 2), store));
     ASSERT_TRUE(read) << read.error().message;
     EXPECT_EQ(read->store.digest(), store.digest());
   }
