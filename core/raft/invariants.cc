@@ -147,7 +147,8 @@ void StepInvariants::check(const Raft& after, const Output& output) const {
                       state.log.term_at(state.commit_index) == state.term(),
                   "a leader commits by counting entries of its own term");
   }
-  // This server may have voted after it sent these messages, in a term that was durable already.
+  // The hard state may have changed after these messages were queued, for example by a vote in the
+  // same term. They did not have to wait for that change to become durable.
   const bool voted = state.term() == hard_state_.term && state.hard_state != hard_state_;
   for (const Message& message : output.messages) {
     ANCHOR_ASSERT(message.term < state.term() || state.hard_state_durable() || voted);

@@ -45,8 +45,9 @@ void hear_round(const State& state, const Leader& leader, Progress& progress, Ro
                 Duration promise, Instant sent);
 
 // Returns whether the lease guarantees that no newer leader exists and the commit index is current.
-// Valid while clocks stay within Options::max_clock_drift_ppm. The lease is the shortest promise of
-// a quorum, counted from when the leader sent the round.
+// Valid while clocks stay within Options::max_clock_drift_ppm. The lease lasts while a quorum has
+// unexpired promises. Each promise is counted from the start of the round that the follower
+// answered.
 bool holds_lease(const State& state, const Leader& leader);
 // Returns when the lease ends, by this server's clock; a time in the past if there is no lease.
 Instant lease_end(const State& state, const Leader& leader);

@@ -101,8 +101,8 @@ class Log {
   std::vector<Configured> configurations_;
 
   Index durable_index_;
-  // Ascending by id. A truncation lowers `last` of the batches before it, so that their completion
-  // does not confirm later entries with the same index.
+  // Ascending by id. A truncation lowers `last` in pending batches, so that completing one does not
+  // mark a replacement entry at the same index as durable.
   std::deque<Write> writes_;
   // Entries from here on are in no batch yet.
   Index unwritten_from_;

@@ -122,8 +122,8 @@ std::optional<StartRefusal> refuse_start(const State& state, const Role& role,
       return StartRefusal{StartRefusal::Kind::kOutdated, *std::move(why)};
     }
   }
-  // The process may be a copy that was started more often than the original. A process that is
-  // connected and answers has priority.
+  // A copied data directory can pass the checks above if its boot number exceeds the original's. A
+  // process that is connected and answers has priority.
   const ServerStart* connected = connected_process(state, start.peer);
   const bool other = connected != nullptr && start.number != 0 && connected->number != start.number;
   if (!other || !answers(state, role, *connected)) return std::nullopt;

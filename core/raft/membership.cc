@@ -203,8 +203,8 @@ struct Change {
   }
 
   // Returns false if another process of the member is connected and answers. The requesting process
-  // need not be connected: it cannot connect to a leader that joined while it was down, and that
-  // leader needs the new address to reach it.
+  // need not be connected. If the leader joined while the requester was down, neither knows the
+  // other's address until this change is made.
   bool may_change_address(const Peer& member, std::uint64_t start_number) const {
     if (member == state.self) return start_number == state.start.number;
     const ServerStart* connected = connected_process(state, member);

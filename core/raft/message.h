@@ -146,8 +146,9 @@ struct MembershipQuery {
   friend bool operator==(const MembershipQuery&, const MembershipQuery&) = default;
 };
 
-// Answers any message from a server that the committed configuration at this index has removed. If
-// the receiver was admitted before that index, its removal is permanent.
+// The answer to any message from a removed server. `configuration_index` is the index of the
+// sender's newest committed configuration, which does not list the receiver. If the receiver was
+// admitted before that index, its removal is permanent.
 struct NotMember {
   Index configuration_index;
 
@@ -170,8 +171,9 @@ using Proposal = std::variant<Command, Query, AdminRequest>;
 std::size_t command_bytes(const Proposal& proposal);
 
 // A proposal that a server forwards to the leader. A `sequence` is never used twice in a boot of
-// the sender. The request is valid for one boot and term of the leader. A deposed leader refuses it
-// if it knows that it never accepted it, and otherwise drops it.
+// the sender. The request is valid for one boot and term of the leader. A deposed leader answers
+// kNotApplied if it is certain that it never accepted the request; otherwise it ignores the
+// message.
 struct ForwardRequest {
   std::uint64_t sequence = 0;
   Boot leader_boot;
@@ -216,8 +218,8 @@ using MessageBody =
 struct Message {
   Peer from;
   Boot from_boot;
-  // Other incarnations of the receiver ignore the message: they may have used the same numbers for
-  // something else.
+  // Other incarnations of the receiver ignore the message: they may have used the same boot,
+  // sequence and context numbers for different requests.
   Peer to;
   // The sender's current term.
   Term term;

@@ -54,9 +54,10 @@ struct SendSnapshot {
   Instant resent{};
 };
 
-// The leader retains the entries after `after` for a lagging follower, until the follower reaches
-// the index of the newest snapshot or stops responding. Unless `sent_snapshot` is set, the leader
-// also releases them when the log exceeds a quarter of Options::log_bytes.
+// Entries that the leader retains for a lagging follower: those with an index above `after`. They
+// are released when the follower reaches the index of the newest snapshot or stops responding.
+// Unless `sent_snapshot` is set, the leader also releases them when the log exceeds a quarter of
+// Options::log_bytes.
 struct KeptLog {
   Index after;
   // A snapshot was sent to the follower. If the log were cut now, the follower would need another

@@ -55,9 +55,9 @@ class Raft {
   std::optional<StartRefusal> refuses(const ServerStart& start) const {
     return refuse_start(state_, role_, start);
   }
-  // Returns whether this process must stop if the member `refuser` refuses it as outdated. It goes
-  // on if it leads, or follows another member, or did so last: a majority works with it, and its
-  // history counts.
+  // Returns whether this process must stop if the member `refuser` refuses it as outdated. It must
+  // stop if it has never known a leader, or if `refuser` is its current or most recent leader.
+  // Otherwise it keeps running, because it is or was part of a working majority.
   bool must_stop(const Peer& refuser) const {
     const auto known = leader();
     const std::optional<Peer> led = known ? known->peer : state_.last_leader;
@@ -142,7 +142,8 @@ class Raft {
     const auto* leader = std::get_if<Leader>(&role_);
     return leader != nullptr && leader->transfer.has_value();
   }
-  // Returns the newest known freshness, or nullopt. Its index may be ahead of commit_index().
+  // Returns the latest bound on the age of committed data (reads.h); nullopt if none is known. Its
+  // index may be ahead of commit_index().
   std::optional<Freshness> freshness() const;
   // Returns the leader of this term, which may be this server; nullopt if it is not known.
   std::optional<KnownLeader> leader() const;

@@ -44,8 +44,8 @@ void reject(State& state, const Follower& follower, const AppendEntries& request
 }
 
 // Appends the entries that the log lacks. An entry that conflicts (same index, other term) is
-// removed first, with all that follow it. Without a conflict later entries stay, because the
-// request may be older than the log (dissertation 3.5).
+// removed first, with all that follow it. If there is no conflict, nothing is removed: a delayed
+// request must not delete entries that a newer one appended (dissertation 3.5).
 void append_new(State& state, const std::vector<Entry>& entries) {
   for (const Entry& entry : entries) {
     if (entry.index <= state.commit_index) continue;

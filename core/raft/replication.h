@@ -12,9 +12,9 @@ namespace anchor::raft {
 // appends new ones, learns the commit index, and answers.
 void handle_append_entries(State& state, Follower& follower, const AppendEntries& request);
 
-// Returns whether an entry at `position` contradicts what is settled in this log: entries that
-// match this leader's log, committed entries, and the first entry of all founders. A correct leader
-// never sends one.
+// Returns whether an entry at `position` conflicts with one that this server must not replace: an
+// entry known to match this leader's log, a committed entry, or the bootstrap configuration. A
+// correct leader never sends one.
 bool contradicts(const State& state, const Follower& follower, LogPosition position);
 
 // Returns whether to ignore a message because its position contradicts this log. If it contradicts

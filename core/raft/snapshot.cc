@@ -207,7 +207,8 @@ void release_acknowledged_log(State& state, Progress& progress) {
   }
 }
 
-// If the follower returns while the snapshot is still the newest, it keeps the part that it has.
+// An aborted transfer can resume where it stopped, if no newer snapshot is taken before the
+// follower responds again.
 void release_log_if_unresponsive(State& state, const Leader& leader, Progress& progress) {
   if (!progress.kept_log || !seems_lost(state, leader, progress)) return;
   progress.kept_log.reset();

@@ -14,8 +14,8 @@ namespace anchor::raft {
 bool wants_snapshot(State& state, const Progress& progress);
 // Requires: the follower's next entry is compacted, or the follower asks for a snapshot.
 void begin_snapshot(State& state, Progress& progress);
-// Sends chunks as far as the window, the rate and the turns of other followers allow. After a
-// silence, sends the unacknowledged part again.
+// Sends chunks while the window and the rate limit allow, unless another follower has waited
+// longer. After a silence, sends the unacknowledged part again.
 void send_snapshot(State& state, Leader& leader, Progress& progress);
 // Continues with log entries after the follower's last one. Requires: it was being sent a snapshot.
 void end_snapshot(State& state, Progress& progress);
@@ -41,8 +41,9 @@ bool install_snapshot(State& state, Role& role, const SnapshotFile& file,
 
 // Returns how close the log is to its maximum size, which decides how fast a leader accepts writes.
 LogRoom room_of_log(const State& state);
-// Returns whether the log may grow by a write of this size. While room is scarce, because no
-// snapshot is finished or the log is kept for a follower, each write delays the next one.
+// Returns whether a write may be appended: false if the log already exceeds Options::log_bytes.
+// While room is scarce, because no snapshot is finished or the log is kept for a follower, each
+// write delays the next one.
 bool admit_write(State& state, Leader& leader, std::uint64_t bytes);
 // Returns until when this leader delays writes; nullopt if it does not, or is not the leader.
 std::optional<Instant> writes_wait(const State& state, const Role& role);

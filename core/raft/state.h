@@ -157,8 +157,8 @@ struct State {
 
   // Returns a random time from [T, 2T) (dissertation 3.4).
   Duration random_election_timeout();
-  // Returns when to campaign if no leader is heard for `patience`: not before this server's promise
-  // to a leader ends, since the promise also forbids a vote for itself.
+  // Returns when to campaign: `patience` from now, or when this server's promise to a leader ends,
+  // whichever is later. The promise also forbids this server to vote for itself.
   Instant election_deadline(Duration patience) const;
   Instant random_election_deadline() { return election_deadline(random_election_timeout()); }
 };
@@ -167,7 +167,7 @@ struct State {
 struct Follower {
   std::optional<Peer> leader{};
   Boot leader_boot{};
-  // When a leader was last heard; before that, when this server became a follower.
+  // When a leader was last heard. Initially, the time at which this server became a follower.
   Instant heard{};
   // The send time of this server's latest reply that the leader has echoed (FreshnessStamp).
   // Initially, the time at which this server became a follower.
@@ -233,7 +233,8 @@ struct Leader {
   std::uint64_t uncommitted_bytes = 0;
   Reads reads{};
   std::optional<Transfer> transfer{};
-  // The log space at the last proposal, and the earliest time for the next one while it is scarce.
+  // `log_room` is the space that the log had at the last proposal. While space is scarce, the next
+  // client write waits until `write_due`.
   LogRoom log_room{};
   Instant write_due{};
   // When the next snapshot chunk may be sent.

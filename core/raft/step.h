@@ -85,7 +85,7 @@ struct TransferFailed {
 // This server was removed from the cluster for good.
 struct Removed {
   Term term;
-  Index configuration_index;  // of the configuration that removed it
+  Index configuration_index;  // of a committed configuration that no longer lists it
 };
 struct SnapshotSent {
   Term term;

@@ -108,7 +108,8 @@ std::vector<Settled> ClientLeases::end() {
   return not_applied;
 }
 
-// If a session repeats a write, `result` is that of the first attempt, whatever the command is now.
+// `result` may not match `command`: if a session reuses a sequence number, the store returns the
+// result of the first command with that number.
 void ClientLeases::applied(const ReplicaState& replica, const kv::Command& command,
                            const kv::CommandResult& result) {
   const kv::Leases& leases = replica.store.leases();
@@ -140,8 +141,9 @@ std::optional<Outcome> ClientLeases::add_query(const ReplicaState& replica,
   return std::nullopt;
 }
 
-// A lease whose expiry is proposed cannot be renewed, and is not reported as ended before that is
-// applied: if this leader fails, the expiry may be lost.
+// If a lease's expiry is proposed, queries about the lease wait until the expiry is applied. It is
+// too late to renew the lease, but too early to report it as expired: the entry may be lost if this
+// leader fails.
 std::vector<Settled> ClientLeases::take_answers(const ReplicaState& replica,
                                                 const std::vector<raft::ConfirmedRead>& confirmed) {
   for (const raft::ConfirmedRead& answer : confirmed) {

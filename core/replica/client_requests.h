@@ -56,8 +56,8 @@ class ClientRequests {
   void answer(RequestId id, Outcome outcome, Instant now);
 
   // Returns the next proposal for the leader and marks it `handed_over`; nullopt if none may be
-  // sent now. Other requests go before writes, because throttling applies only to writes, and an
-  // administrator's request may remove its cause.
+  // sent now. Lease queries and administrators' requests go before writes: they are not throttled,
+  // and a membership change may end the throttling.
   std::optional<Unsent> take_unsent(const ReplicaState& replica);
   // Call when the proposal was certainly not applied: it waits for the next leader.
   void await_leader(const ReplicaState& replica, RequestId id);

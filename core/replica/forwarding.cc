@@ -187,7 +187,7 @@ bool TakenForwards::take(const raft::Peer& origin, raft::Boot boot, std::uint64_
 std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
     ReplicaState& replica, const raft::Message& message, const raft::ForwardRequest& request) {
   const raft::State& state = replica.raft.state();
-  // The request was meant for another boot or term, which may have accepted it: no answer.
+  // Do not answer a request meant for another boot or term: this server may have accepted it then.
   if (request.leader_boot != state.boot || request.leader_term != taken_.term())
     return std::nullopt;
   const bool leads = replica.raft.is_leader() && replica.raft.term() == request.leader_term;

@@ -45,7 +45,8 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
     std::visit([&](const auto& kind) { take(kind); }, input);
   }
   advance();
-  // An answer may have made room for another request, which should not wait for the next step.
+  // The first pass may leave reads, lease queries or lock requests ready to be sent. A second pass
+  // sends them without waiting for the next step.
   if (reads_.ready_to_ask() || leases_.ready_to_confirm() || requests_.has_lock_requests()) {
     advance();
   }

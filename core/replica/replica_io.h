@@ -84,7 +84,8 @@ struct PeerDisconnected {
   raft::ServerStart start;
 };
 
-// A member refuses this process because the member knows that this server had newer data.
+// A member refuses this process: the member's records show that this server once had newer data
+// than it started with (core/raft/member_records.h).
 struct RefusedAsOutdated {};
 
 // The disk has become nearly full, or has enough free space again. On a nearly full disk, the
@@ -174,7 +175,7 @@ struct NotApplied {
 // The write may or may not be applied, now or later.
 struct OutcomeUnknown {};
 // The answer to a lease query. The leader has confirmed that it still led after the query arrived.
-// If the query renewed the lease, the lease's full TTL has started again since then.
+// If the query was a renewal, the lease's full TTL restarted after the query arrived.
 struct LeaseQueryDone {
   kv::LeaseAnswer answer;
 };

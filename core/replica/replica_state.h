@@ -24,15 +24,17 @@ struct ReplicaOptions {
   // Maximum number of unanswered requests, and of bytes of commands in them. More are refused.
   std::size_t waiting_requests = 10'000;
   std::size_t waiting_bytes = 128 << 20;
-  // Approximate number of bytes of entries and their results that a step applies. The next step
-  // continues, so that a long log does not delay heartbeats.
+  // Approximate maximum bytes of entries and their results applied by one Replica::advance(), which
+  // runs once or twice per step. The next step continues, so that a long log does not delay
+  // heartbeats.
   std::uint64_t apply_bytes = 1 << 20;
-  // Maximum leases that a new leader loads per step, and that one log entry expires.
+  // Maximum leases that a new leader loads per Replica::advance(), and that one log entry expires.
   std::size_t leases_per_step = 1000;
   // A snapshot is taken after this many bytes of entries.
   std::uint64_t snapshot_bytes = 64 << 20;
-  // Minimum size of the history for the leader to drop it when disks are nearly full. The history
-  // must also be at least a quarter of the size of the live data. The default disables dropping.
+  // When disks are nearly full, the leader drops the keys' history if it holds at least this many
+  // bytes. The history must also be at least a quarter of the size of the live data. The default
+  // disables dropping.
   std::uint64_t dropped_history_bytes = UINT64_MAX;
   // How often replicas compare the digests of their states, provided that the states have
   // changed.

@@ -74,8 +74,8 @@ void HistoryCompaction::advance(ReplicaState& replica) {
   if (history_bytes < std::max(replica.options.dropped_history_bytes, store.size_bytes() / 4)) {
     return;
   }
-  // A change that is not applied yet may be this compaction, or an operator's, which must not be
-  // undone.
+  // Wait for pending changes of the settings. They may already drop the history, or they may set an
+  // operator's new limit, which restoring the old limit would undo.
   if (changes_settings_soon(replica) || !set_limit(0)) return;
   if (!set_limit(store.settings().history_bytes)) {
     limit_to_restore_ = store.settings().history_bytes;

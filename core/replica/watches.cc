@@ -38,8 +38,8 @@ std::vector<WatchId> Watches::notice(const kv::Store& store) {
   if (store.revision() < seen_) seen_ = {};
   const kv::History& history = store.history();
   if (seen_ < history.compacted()) {
-    // The changes since then are unknown, so every watch may have missed some. If the state before
-    // was wrong, what a watch has read of its current revision may be wrong too.
+    // Changes after `seen_` were compacted, so every watch may have missed some. If the state
+    // before was wrong, what a watch has read of its current revision may be wrong too.
     for (auto& [id, watch] : watches_) {
       watch.skipped = 0;
       watch.held.reset();

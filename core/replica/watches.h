@@ -64,8 +64,8 @@ class Watches {
   void close(WatchId id);
   std::size_t size() const { return watches_.size(); }
 
-  // Call when the store has advanced, or was replaced by a snapshot's. Returns the watches that
-  // have something to read since then and had nothing before, in the order of their ids.
+  // Call when the store has advanced, or was replaced by a snapshot's. Returns the watches that had
+  // nothing to read before this call and may have events now, in the order of their ids.
   std::vector<WatchId> notice(const kv::Store& store);
   // Returns the next events, up to about `bytes_most` bytes; a long history is searched in several
   // reads. A revision may be split between two reads. Requires: the watch is open, and notice() has
@@ -84,8 +84,8 @@ class Watches {
     // `due` is false, everything before the next watched change can be skipped.
     kv::Revision next;
     std::size_t skipped = 0;
-    // The number of the next change to return, within the revision `next`. It is held back until it
-    // is known whether it is the last watched change of the revision.
+    // The offset, within revision `next`, of a watched change that was found but not returned yet.
+    // It is held back until it is known whether it is the last watched change of the revision.
     std::optional<std::size_t> held{};
     // The newest watched change, after which no search is needed; nullopt if it is unknown.
     std::optional<Place> newest{};
