@@ -1,5 +1,7 @@
 find_package(CLI11 REQUIRED)
 find_package(CURL REQUIRED)
+find_package(OpenSSL REQUIRED)
+find_path(PROTOZERO protozero/pbf_reader.hpp REQUIRED)
 pkg_check_modules(NCURSESW REQUIRED IMPORTED_TARGET ncursesw)
 find_library(UNISTRING unistring REQUIRED)
 
@@ -10,7 +12,7 @@ add_library(anchor_cli STATIC ${sources})
 target_compile_definitions(anchor_cli PRIVATE ANCHOR_VERSION="${PROJECT_VERSION}")
 target_link_libraries(anchor_cli
   PUBLIC anchor_io CURL::libcurl nlohmann_json::nlohmann_json
-  PRIVATE CLI11::CLI11 PkgConfig::NCURSESW ${UNISTRING} anchor_warnings)
+  PRIVATE CLI11::CLI11 OpenSSL::Crypto PkgConfig::NCURSESW ${UNISTRING} anchor_warnings)
 anchor_compile_together(anchor_cli)
 
 add_executable(anchorctl main.cc)

@@ -52,6 +52,11 @@ constexpr std::string_view kEraseLine = "\r\033[K";
 
 }  // namespace
 
+Failure unwritable(const Error& error) {
+  return {ExitCode::kLocalFile, error.message,
+          "is there enough space, and do you have write permission?"};
+}
+
 Failure output_failed() {
   return {ExitCode::kFailed, "cannot write to standard output", "is its disk full?"};
 }
@@ -140,6 +145,16 @@ void ProgressBar::draw_bytes(std::string_view what, std::uint64_t done, std::uin
 void ProgressBar::erase() {
   if (!drawn_.empty()) console_.error << kEraseLine << std::flush;
   drawn_.clear();
+}
+
+void print_fields(const nlohmann::ordered_json& fields, const Context& context) {
+  std::vector<std::vector<Cell>> rows;
+  for (const auto& [name, value] : fields.items()) {
+    if (value.is_structured()) continue;
+    rows.push_back(
+        {{name}, {value.is_string() ? printable(value.get<std::string>()) : value.dump()}});
+  }
+  print_table(rows, context);
 }
 
 }  // namespace anchor::cli

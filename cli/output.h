@@ -9,6 +9,7 @@
 
 #include "cli/context.h"
 #include "cli/exit_code.h"
+#include "core/base/result.h"
 
 namespace anchor::cli {
 
@@ -22,6 +23,8 @@ struct Failure {
 
 // Returns the failure for output that cannot be written, for example because the disk is full.
 Failure output_failed();
+// Returns the failure for a local file or directory that cannot be written.
+Failure unwritable(const Error& error);
 
 // Prints the failure on standard error and returns its exit code. --quiet omits the hint.
 ExitCode report(const Failure& failure, const Context& context);
@@ -45,6 +48,9 @@ struct Cell {
 // --no-color. Requires: all rows have the same length.
 void print_table(const std::vector<std::vector<Cell>>& rows, const Context& context);
 std::size_t table_width(const std::vector<std::vector<Cell>>& rows);
+
+// Prints the fields of an object that are text or numbers, one per line.
+void print_fields(const nlohmann::ordered_json& fields, const Context& context);
 
 // Returns text of unknown origin without control characters, which could manipulate the terminal.
 std::string printable(std::string_view text);

@@ -381,7 +381,7 @@ void CompletionVerb::complete(const Context& context) const {
     endpoints = *std::move(given);
   }
   const std::string& kind = value->kind;
-  if (kind.starts_with("FILE") || kind == "COMMAND") {
+  if (kind.starts_with("FILE") || kind.starts_with("DIR") || kind == "COMMAND") {
     context.console.out << kFilesMeant << "\n";
     return;
   }

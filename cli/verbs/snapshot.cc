@@ -1,10 +1,3 @@
-#include <sys/stat.h>
-#include <unistd.h>
-
-#include <cerrno>
-#include <filesystem>
-#include <fstream>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -12,11 +5,13 @@
 #include <vector>
 
 #include "cli/context.h"
+#include "cli/data/backup_file.h"
+#include "cli/data/new_cluster.h"
+#include "cli/data/new_directory.h"
+#include "cli/data/sink.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
-#include "cli/input.h"
 #include "cli/output.h"
-#include "cli/verbs/atomic_file.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/raft/configuration.h"
@@ -31,16 +26,6 @@ Json summary_json(const raft::SnapshotFile& file, kv::Revision revision, std::ui
           {"revision", revision.value()},
           {"bytes", file.size_bytes},
           {"digest", hex16(digest)}};
-}
-
-// Prints the fields that are text or numbers, one per line.
-void print_fields(const Json& fields, const Context& context) {
-  std::vector<std::vector<Cell>> rows;
-  for (const auto& [name, value] : fields.items()) {
-    if (value.is_structured()) continue;
-    rows.push_back({{name}, {value.is_string() ? value.get<std::string>() : value.dump()}});
-  }
-  print_table(rows, context);
 }
 
 Json members_json(const raft::Configuration& configuration) {
@@ -103,72 +88,6 @@ void print_snapshot(const storage::Snapshot& snapshot, const Context& context) {
 // Before a server sends a snapshot, it reads the whole snapshot.
 constexpr Duration kLongestPreparation = std::chrono::minutes(10);
 
-Failure local(const Error& error) {
-  return {ExitCode::kLocalFile, error.message,
-          "is there enough space, and do you have write permission?"};
-}
-
-// Returns whether the path refers to standard output, for example /dev/stdout.
-bool is_standard_output(const std::string& path) {
-  struct stat named{};
-  struct stat output{};
-  return ::stat(path.c_str(), &named) == 0 && ::fstat(STDOUT_FILENO, &output) == 0 &&
-         named.st_dev == output.st_dev && named.st_ino == output.st_ino;
-}
-
-// The destination of a snapshot: a regular file, or a stream, which is a pipe, a device or standard
-// output.
-class Sink {
- public:
-  static std::expected<Sink, Failure> open(const std::string& path, bool to_output,
-                                           Console& console) {
-    if (to_output) return Sink(&console.out);
-    std::error_code unknown;
-    const auto status = std::filesystem::status(path, unknown);
-    const bool streams = std::filesystem::exists(status) &&
-                         !std::filesystem::is_regular_file(status) &&
-                         !std::filesystem::is_directory(status);
-    if (streams) {
-      auto stream = std::make_unique<std::ofstream>(path, std::ios::binary);
-      if (!*stream) return std::unexpected(local(io::system_error("cannot open " + path, errno)));
-      return Sink(std::move(stream));
-    }
-    auto file = AtomicFile::create(path);
-    if (!file) return std::unexpected(local(file.error()));
-    return Sink(*std::move(file));
-  }
-
-  Result<void> append(std::string_view bytes) {
-    if (file_) return file_->append(as_bytes(bytes));
-    streamed_ = true;
-    stream_->write(bytes.data(), std::ssize(bytes));
-    return written();
-  }
-  // Discards what was appended. Returns false if that is not possible.
-  bool restart() { return file_ ? file_->restart().has_value() : !streamed_; }
-  Result<void> finish() {
-    if (file_) return file_->finish();
-    stream_->flush();
-    return written();
-  }
-
- private:
-  explicit Sink(std::ostream* stream) : stream_(stream) {}
-  explicit Sink(std::unique_ptr<std::ofstream> stream)
-      : opened_(std::move(stream)), stream_(opened_.get()) {}
-  explicit Sink(std::unique_ptr<AtomicFile> file) : file_(std::move(file)) {}
-
-  Result<void> written() const {
-    if (*stream_) return {};
-    return opened_ ? failure("cannot write to the pipe or device") : failure(output_failed().cause);
-  }
-
-  std::unique_ptr<AtomicFile> file_;
-  std::unique_ptr<std::ofstream> opened_;
-  std::ostream* stream_ = nullptr;
-  bool streamed_ = false;
-};
-
 class SaveVerb final : public Verb {
  public:
   VerbHelp help() const override {
@@ -220,7 +139,7 @@ std::expected<storage::SnapshotSummary, Failure> SaveVerb::save_from(const std::
                                      const auto sound = scan.take(as_bytes(bytes));
                                      const auto written = sink.append(bytes);
                                      if (!sound) failed = unsound(sound.error().message);
-                                     if (!written) failed = local(written.error());
+                                     if (!written) failed = unwritable(written.error());
                                      done_bytes += bytes.size();
                                      bar.draw_bytes("save", done_bytes, all_bytes);
                                      return !failed;
@@ -233,13 +152,13 @@ std::expected<storage::SnapshotSummary, Failure> SaveVerb::save_from(const std::
   const auto summary = scan.finish();
   if (!summary) return std::unexpected(unsound(summary.error().message));
   if (const auto finished = sink.finish(); !finished) {
-    return std::unexpected(local(finished.error()));
+    return std::unexpected(unwritable(finished.error()));
   }
   return *summary;
 }
 
 ExitCode SaveVerb::run(const Context& context) const {
-  const bool to_output = path_ == "-" || is_standard_output(path_);
+  const bool to_output = is_standard_output(path_);
   if (to_output && context.console.out_is_terminal) {
     return report({ExitCode::kUsage, "a snapshot is binary data, and standard output is a terminal",
                    "redirect standard output, or name a file"},
@@ -286,71 +205,49 @@ class InspectVerb final : public Verb {
   std::string path_;
 };
 
-// Reads a snapshot and verifies it. Builds the complete state, so it needs as much memory as a
-// server.
-std::expected<storage::Snapshot, Failure> read_snapshot(std::istream& from, const std::string& name,
-                                                        std::uint64_t size_bytes,
-                                                        ProgressBar& bar) {
-  constexpr std::size_t kPieceBytes = 1 << 20;
-  storage::SnapshotReader reader;
-  codec::FrameGatherer frames(storage::kSnapshotFrameBytes);
-  std::uint64_t read_bytes = 0;
-  std::uint64_t sound_bytes = 0;  // the total size of valid frames
-  const auto damaged = [&](const std::string& reason) {
-    return std::unexpected(
-        Failure{ExitCode::kLocalFile,
-                name + ": damaged, or not a snapshot, from byte " + std::to_string(sound_bytes) +
-                    " on: " + reason,
-                "use another backup, or make one with 'anchorctl snapshot save'"});
-  };
-  std::string piece(kPieceBytes, '\0');
-  while (from) {
-    from.read(piece.data(), std::ssize(piece));
-    // A directory can be opened, but reading it fails.
-    if (from.bad()) return std::unexpected(unreadable(name, errno));
-    ByteView rest = as_bytes(std::string_view(piece).substr(0, std::size_t(from.gcount())));
-    read_bytes += rest.size();
-    while (!rest.empty()) {
-      const auto frame = frames.take(rest);
-      if (!frame) return damaged(frame.error().message);
-      if (!*frame) break;
-      if (const auto taken = reader.take((*frame)->view()); !taken) {
-        return damaged(taken.error().message);
-      }
-      sound_bytes += (*frame)->size();
-    }
-    bar.draw_bytes("verify", read_bytes, size_bytes);
-  }
-  if (sound_bytes != read_bytes) return damaged("the data ends in the middle of a frame");
-  auto snapshot = reader.finish();
-  if (!snapshot) return damaged(snapshot.error().message);
-  return *std::move(snapshot);
-}
-
 ExitCode InspectVerb::run(const Context& context) const {
-  const bool from_input = path_ == "-";
-  std::ifstream file;
-  std::uint64_t size_bytes = 0;
-  if (!from_input) {
-    file.open(path_, std::ios::binary);
-    if (!file) return report(unreadable(path_, errno), context);
-    std::error_code unknown;  // for example, because it is a pipe
-    const auto size = std::filesystem::file_size(path_, unknown);
-    if (!unknown) size_bytes = size;
-  }
-  ProgressBar bar(context);
-  const auto snapshot = from_input ? read_snapshot(context.console.in, "standard input", 0, bar)
-                                   : read_snapshot(file, path_, size_bytes, bar);
-  bar.erase();
+  const auto snapshot = load_snapshot(path_, context);
   if (!snapshot) return report(snapshot.error(), context);
   print_snapshot(*snapshot, context);
   return ExitCode::kOk;
 }
 
+class RestoreVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"snapshot restore", "write the data directory of a new cluster from a snapshot file",
+            "anchorctl snapshot restore anchor.snap --dir data --id node1 --advertise db1:9001"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.text("file", "FILE|-", "the file; -: read it from standard input", path_).required();
+    arguments
+        .text("--dir", "DIR", "the new data directory; must be empty or absent", cluster_.directory)
+        .required();
+    cluster_.declare_member(arguments);
+    cluster_.declare_revision_gap(arguments);
+  }
+  Result<void> check(const GlobalOptions&) const override { return cluster_.check(); }
+  bool asks_servers() const override { return false; }
+  ExitCode run(const Context& context) const override {
+    if (const auto vacant = check_vacant(cluster_.directory); !vacant)
+      return report(vacant.error(), context);
+    auto snapshot = load_snapshot(path_, context);
+    if (!snapshot) return report(snapshot.error(), context);
+    const auto written = cluster_.write(std::move(snapshot->store), snapshot->meta.cluster_id);
+    if (!written) return report(written.error(), context);
+    print_new_cluster(*written, context);
+    return ExitCode::kOk;
+  }
+
+ private:
+  std::string path_;
+  NewCluster cluster_;
+};
+
 }  // namespace
 
 Verbs snapshot_verbs() {
-  return make_verbs<SaveVerb, InspectVerb>();
+  return make_verbs<SaveVerb, InspectVerb, RestoreVerb>();
 }
 
 }  // namespace anchor::cli

@@ -17,8 +17,11 @@ std::span<const VerbFamily> verb_families() {
       {"The cluster", member_verbs},
       {"The cluster", settings_verbs},
       {"The cluster", top_verbs},
-      {"The cluster", snapshot_verbs},
       {"The cluster", events_verbs},
+      {"Moving data", snapshot_verbs},
+      {"Moving data", recover_verbs},
+      {"Moving data", export_verbs},
+      {"Moving data", import_verbs},
       {"Tools", demo_verbs},
       {"Tools", bench_verbs},
       {"Tools", completion_verbs},
@@ -33,7 +36,7 @@ std::span<const VerbGroup> verb_groups() {
       {"session", "open and close sessions, for programs that write over HTTP"},
       {"cluster", "show the state of the cluster, or transfer its leadership"},
       {"member", "show and change the cluster's members"},
-      {"snapshot", "save all data of a server, and verify saved snapshots"},
+      {"snapshot", "save, verify and restore backups"},
   });
   return kGroups;
 }

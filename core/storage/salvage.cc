@@ -43,7 +43,8 @@ Result<RecoveredMember> recover_intact_part(StoredMember stored, SnapshotFiles& 
 Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots) {
   std::vector<std::string> damage;
   Result<RecoveredMember> member = recover(stored, snapshots);
-  if (!member) {
+  const bool incomplete = !member;
+  if (incomplete) {
     damage.push_back(cause_of(member.error()));
     member = recover_intact_part(std::move(stored), snapshots);
   }
@@ -68,6 +69,7 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots) {
       .snapshot_index = snapshot,
       .snapshot = std::move(member->store),
       .damage = std::move(damage),
+      .incomplete = incomplete,
       .diverged = diverged};
 }
 

@@ -22,6 +22,8 @@ struct Salvaged {
   kv::Store snapshot;
   // Descriptions of everything that is wrong with the directory.
   std::vector<std::string> damage;
+  // Entries may be missing, so a server would refuse to start with this directory.
+  bool incomplete = false;
   // The member's data had differed from the majority's, and was not repaired yet.
   bool diverged = false;
 };

@@ -77,9 +77,11 @@ Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta m
 
 }  // namespace
 
-Result<void> check_not_in_use(const std::string& directory) {
-  const auto lock = File::open(directory + "/LOCK", O_RDONLY | O_NONBLOCK);
-  return lock ? lock->lock_for_reading() : Result<void>();
+Result<void> check_accessible(const std::string& directory) {
+  if (const auto opened = File::open(directory, O_RDONLY | O_DIRECTORY); !opened)
+    return std::unexpected(opened.error());
+  const auto lock = lock_directory(directory);
+  return lock ? Result<void>() : std::unexpected(lock.error());
 }
 
 Result<storage::Salvaged> read_data_directory(const std::string& directory) {

@@ -10,8 +10,8 @@ namespace anchor::io {
 
 // Reading and writing data directories without a server.
 
-// Returns an error if a server runs in the directory.
-Result<void> check_not_in_use(const std::string& directory);
+// Returns an error if the directory is missing, may not be read, or is in use by a server.
+Result<void> check_accessible(const std::string& directory);
 
 // Reads a stopped server's directory, and changes nothing in it.
 Result<storage::Salvaged> read_data_directory(const std::string& directory);

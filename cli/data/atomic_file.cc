@@ -1,4 +1,4 @@
-#include "cli/verbs/atomic_file.h"
+#include "cli/data/atomic_file.h"
 
 #include <fcntl.h>
 #include <poll.h>

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string_view>
+
+#include "cli/data/bolt.h"
+#include "cli/data/key_set.h"
+
+namespace anchor::cli {
+
+// Verifies the hash at the end of a file from `etcdctl snapshot save`. A member's database has
+// none.
+Result<void> verify_etcd_file(std::string_view bytes, KeySet& keys);
+
+// Reads the current keys of an etcd v3 database, with their revisions, versions and leases.
+Result<void> read_etcd(const Bolt& database, KeySet& keys);
+
+}  // namespace anchor::cli

@@ -1,0 +1,12 @@
+#pragma once
+
+#include "cli/data/bolt.h"
+#include "cli/data/key_set.h"
+
+namespace anchor::cli {
+
+// Reads a file of hashicorp/raft-boltdb. Only its application knows what the commands mean, so the
+// log entries themselves become keys (docs/moving-data.md).
+Result<void> read_hashicorp_log(const Bolt& database, KeySet& keys);
+
+}  // namespace anchor::cli

@@ -1,0 +1,161 @@
+#include "cli/data/import_sources.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+
+#include "cli/data/etcd_database.h"
+#include "cli/data/hashicorp_log.h"
+#include "cli/data/key_files.h"
+#include "cli/data/text_formats.h"
+#include "core/codec/frame.h"
+
+namespace anchor::cli {
+namespace {
+
+bool is_plain_file(const std::filesystem::path& path) {
+  std::error_code missing;
+  return is_regular_file(path, missing);
+}
+
+// Returns the database in another program's data directory; an empty path if there is none.
+std::filesystem::path database_in(const std::filesystem::path& directory) {
+  for (const char* name : {"raft.db", "raft/raft.db", "member/snap/db", "snap/db"}) {
+    if (is_plain_file(directory / name)) return directory / name;
+  }
+  return {};
+}
+
+Result<std::string> format_of(const Bolt& database) {
+  for (const auto& [bucket, format] : {std::pair("key", "etcd"), std::pair("stable", "anchor-go"),
+                                       std::pair("conf", "hashicorp")}) {
+    const Result<bool> found = database.has_bucket(bucket);
+    if (!found) return std::unexpected(found.error());
+    if (*found) return format;
+  }
+  return failure("a bbolt database of an unknown program");
+}
+
+// A snapshot of anchor starts with a small frame.
+bool starts_with_frame(std::string_view bytes) {
+  if (bytes.size() < codec::kFrameHeaderBytes) return false;
+  const std::uint64_t size = codec::stated_frame_bytes(as_bytes(bytes));
+  return size <= kv::kValueBytes && codec::open_frame(Bytes::copy_of(bytes.substr(0, size)));
+}
+
+std::unexpected<Error> own_data(const std::string& path) {
+  return failure(
+      "this is anchor's own data. Use 'anchorctl export --from " + path +
+      " | anchorctl import -' for its keys, or 'snapshot restore' or 'recover' for a new cluster");
+}
+
+class SourceReader {
+ public:
+  SourceReader(const ImportSources& sources, KeySet& keys)
+      : sources_(sources), format_(sources.format), keys_(keys) {}
+
+  Result<void> read_stream(std::istream& stream) {
+    if (!format_.empty() && !wants_text())
+      return failure("the format " + format_ + " cannot be read from a pipe; name its path");
+    return read_text_keys(stream, format_, keys_);
+  }
+
+  Result<void> read_path(const std::filesystem::path& path) {
+    std::error_code missing;
+    if (format_ == "dir") return read_key_files(path, keys_);
+    if (is_directory(path, missing)) return read_directory(path);
+    if (is_plain_file(path) && !wants_text()) {
+      const auto bytes = map(path);
+      if (!bytes) return std::unexpected(bytes.error());
+      if (starts_with_frame(*bytes)) return own_data(path);
+      if (!format_.empty() || Bolt::recognises(*bytes)) return read_database(path, *bytes);
+      files_.pop_back();
+    }
+    std::ifstream file(path, std::ios::binary);
+    if (!file) return std::unexpected(io::system_error("cannot open", errno));
+    return read_stream(file);
+  }
+
+  // The servers of the Go implementation are read together, after all other sources.
+  Result<void> finish() {
+    return go_servers_.empty() ? Result<void>()
+                               : read_go_servers(go_servers_, sources_.go_cluster, keys_);
+  }
+
+ private:
+  bool wants_text() const { return format_ == "jsonl" || format_ == "csv" || format_ == "consul"; }
+
+  Result<std::string_view> map(const std::string& path) {
+    auto file = MappedFile::open(path);
+    if (!file) return std::unexpected(file.error());
+    return files_.emplace_back(*std::move(file)).bytes();
+  }
+
+  Result<void> read_directory(const std::filesystem::path& path) {
+    const std::filesystem::path database = database_in(path);
+    if (database.empty() && format_.empty()) return read_key_files(path, keys_);
+    if (database.empty()) return failure("a directory, but not in the format " + format_);
+    if (is_plain_file(path / "hardstate")) return own_data(path);
+    const auto bytes = map(database);
+    if (!bytes) return std::unexpected(bytes.error());
+    if (Bolt::recognises(*bytes)) return read_database(database, *bytes);
+    return failure(database.string() +
+                   " is not a bbolt database; if the files are keys, use --format dir");
+  }
+
+  Result<void> read_database(const std::filesystem::path& path, std::string_view bytes) {
+    const auto database = Bolt::open(bytes);
+    if (!database) return std::unexpected(database.error());
+    const auto format = format_of(*database);
+    if (!format) return std::unexpected(format.error());
+    if (!format_.empty() && format_ != *format)
+      return failure("its format is " + *format + ", not " + format_);
+    if (database->lost_meta_page())
+      keys_.note(path.string() + ": a meta page is damaged, so the last write may be missing");
+    if (*format == "hashicorp") return read_hashicorp_log(*database, keys_);
+    if (*format == "anchor-go") return add_go_server(path, *database);
+    const Result<void> verified = verify_etcd_file(bytes, keys_);
+    return verified ? read_etcd(*database, keys_) : verified;
+  }
+
+  Result<void> add_go_server(const std::filesystem::path& path, const Bolt& database) {
+    std::error_code unknown;
+    const auto same = [&](const GoFiles& other) { return equivalent(path, other.name, unknown); };
+    if (std::ranges::any_of(go_servers_, same))
+      return failure("given twice, so it would count as two servers");
+    GoFiles server{.name = path, .database = database};
+    for (const auto& [name, target] : {std::pair("meta.json", &server.snapshot_meta),
+                                       std::pair("snapshot.dat", &server.snapshot_data)}) {
+      const std::filesystem::path file = path.parent_path() / "snapshots" / name;
+      if (!is_plain_file(file)) continue;
+      const auto bytes = map(file);
+      if (!bytes) return std::unexpected(bytes.error());
+      *target = *bytes;
+    }
+    go_servers_.push_back(std::move(server));
+    return {};
+  }
+
+  const ImportSources& sources_;
+  const std::string& format_;
+  KeySet& keys_;
+  std::vector<MappedFile> files_;
+  std::vector<GoFiles> go_servers_;
+};
+
+}  // namespace
+
+Result<void> read_sources(const ImportSources& sources, std::istream& standard_input,
+                          KeySet& keys) {
+  SourceReader reader(sources, keys);
+  for (const std::string& path : sources.paths) {
+    keys.begin_source();
+    const Result<void> read =
+        path == "-" ? reader.read_stream(standard_input) : reader.read_path(path);
+    if (!read) return error_at(path == "-" ? "standard input" : path, read.error());
+  }
+  return reader.finish();
+}
+
+}  // namespace anchor::cli

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "cli/data/key_set.h"
+
+namespace anchor::cli {
+
+// Keys as a directory with one file for each (the format "dir" in docs/moving-data.md).
+
+// Writes a key's file below `directory`, whatever bytes the key has. Requires: the directory has
+// only files from this function, and keys are written in ascending order.
+Result<void> write_key_file(const std::string& directory, std::string_view key,
+                            std::string_view value);
+
+// Reads all files below `directory`. Symbolic links and special files are errors.
+Result<void> read_key_files(const std::string& directory, KeySet& keys);
+
+}  // namespace anchor::cli

@@ -1,0 +1,33 @@
+#include "cli/data/protobuf.h"
+
+#include <protozero/pbf_reader.hpp>
+
+namespace anchor::cli {
+
+Result<ProtobufFields> read_protobuf(
+    std::string_view message, const std::function<Result<void>(std::string_view)>& repeated) {
+  ProtobufFields fields;
+  protozero::pbf_reader reader(message.data(), message.size());
+  try {
+    while (reader.next()) {
+      const std::size_t field = reader.tag();
+      const bool wanted = field < fields.numbers.size();
+      if (wanted && reader.has_wire_type(protozero::pbf_wire_type::varint)) {
+        fields.numbers[field] = reader.get_uint64();
+      } else if (wanted && reader.has_wire_type(protozero::pbf_wire_type::length_delimited)) {
+        const protozero::data_view value = reader.get_view();
+        fields.bytes[field] = {value.data(), value.size()};
+        if (field != 1 || !repeated) continue;
+        if (const auto taken = repeated(fields.bytes[1]); !taken)
+          return std::unexpected(taken.error());
+      } else {
+        reader.skip();
+      }
+    }
+  } catch (const protozero::exception& error) {
+    return failure(std::string("a record is damaged: ") + error.what());
+  }
+  return fields;
+}
+
+}  // namespace anchor::cli

@@ -1,0 +1,120 @@
+#include "cli/data/records.h"
+
+#include <strings.h>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+namespace anchor::cli {
+namespace {
+
+// Receives the events of nlohmann::json's SAX parser. A function returns false to stop the parser.
+class RecordEvents {
+ public:
+  RecordEvents(std::size_t record_depth, const TakeRecord& take)
+      : record_depth_(record_depth), take_(take) {}
+  const Result<void>& result() const { return result_; }
+
+  bool null() { return value(nullptr); }
+  bool boolean(bool) { return value(Record::Other()); }
+  bool number_float(double, const std::string&) { return value(Record::Other()); }
+  bool number_unsigned(std::uint64_t number) { return value(number); }
+  bool number_integer(std::int64_t number) {
+    return number < 0 ? value(Record::Other()) : number_unsigned(number);
+  }
+  bool string(const std::string& text) { return value(text); }
+  bool binary(const nlohmann::json::binary_t& bytes) {
+    return value(std::string(bytes.begin(), bytes.end()));
+  }
+  bool key(const std::string& name) {
+    if (depth_ == record_depth_ + 1) record_.fields.emplace_back(name, nullptr);
+    return true;
+  }
+  bool start_object(std::size_t) {
+    return (depth_ == record_depth_ || value(Record::Other())) && descend();
+  }
+  bool start_array(std::size_t) { return value(Record::Other()) && descend(); }
+  bool end_object() {
+    if (--depth_ != record_depth_) return true;
+    result_ = take_(record_);
+    record_.fields.clear();
+    return result_.has_value();
+  }
+  bool end_array() {
+    --depth_;
+    return true;
+  }
+  bool parse_error(std::size_t, const std::string&, const std::exception& error) {
+    // The library's position counts from the start of this value, so it is left out.
+    std::string_view text = error.what();
+    if (text.contains("ill-formed UTF-8"))
+      return fail("the text is not UTF-8; save the file as UTF-8");
+    if (const auto cause = text.find("syntax error"); cause != text.npos) text.remove_prefix(cause);
+    constexpr std::size_t kShownBytes = 200;
+    return fail(std::string(text.substr(0, kShownBytes)));
+  }
+
+ private:
+  template <typename Parsed>
+  bool value(const Parsed& parsed) {
+    if (depth_ == record_depth_) return fail("expected an object");
+    if (depth_ == record_depth_ + 1) record_.fields.back().second.emplace<Parsed>(parsed);
+    return true;
+  }
+  bool descend() { return ++depth_ <= 16 || fail("values are nested more than 16 levels deep"); }
+  bool fail(std::string message) {
+    result_ = failure(std::move(message));
+    return false;
+  }
+
+  const std::size_t record_depth_;
+  const TakeRecord& take_;
+  std::size_t depth_ = 0;
+  Record record_;
+  Result<void> result_;
+};
+
+}  // namespace
+
+const Record::Value* Record::find(const char* name) const {
+  for (const auto& [field, value] : fields) {
+    if (::strcasecmp(field.c_str(), name) == 0) return &value;
+  }
+  return nullptr;
+}
+
+std::optional<std::string_view> Record::text(const char* name) const {
+  const auto* found = std::get_if<std::string>(find(name));
+  return found == nullptr ? std::nullopt : std::optional<std::string_view>(*found);
+}
+
+std::optional<std::uint64_t> Record::number(const char* name) const {
+  const auto* found = std::get_if<std::uint64_t>(find(name));
+  return found == nullptr ? std::nullopt : std::optional(*found);
+}
+
+Result<void> read_records(std::istream& input, std::size_t depth, const TakeRecord& take) {
+  RecordEvents events(depth, take);
+  nlohmann::json::sax_parse(input, &events, nlohmann::json::input_format_t::json, /*strict=*/false);
+  return events.result();
+}
+
+Result<void> read_records(std::string_view bytes, RecordSyntax syntax, std::size_t depth,
+                          const TakeRecord& take) {
+  using Format = nlohmann::json::input_format_t;
+  RecordEvents events(depth, take);
+  nlohmann::json::sax_parse(bytes, &events,
+                            syntax == RecordSyntax::kJson ? Format::json : Format::msgpack);
+  return events.result();
+}
+
+Result<Record> read_record(std::string_view bytes, RecordSyntax syntax) {
+  Record found;
+  const Result<void> read = read_records(bytes, syntax, 0, [&](Record& record) {
+    std::swap(found, record);
+    return Result<void>();
+  });
+  if (!read) return std::unexpected(read.error());
+  return found;
+}
+
+}  // namespace anchor::cli

@@ -1,0 +1,138 @@
+#include "cli/data/text_formats.h"
+
+#include <utility>
+
+#include "cli/data/csv.h"
+#include "cli/data/records.h"
+#include "cli/data/text_input.h"
+#include "core/base/text.h"
+#include "io/http/json_bytes.h"
+
+namespace anchor::cli {
+namespace {
+
+Result<std::string> field_bytes(const Record& record, const char* name, bool is_base64) {
+  const auto text = record.text(name);
+  if (!text) {
+    return failure("the field " + in_quotes(name) +
+                   (record.find(name) == nullptr
+                        ? R"( is missing; expected objects such as {"key":"a","value":"1"})"
+                        : " must be a string"));
+  }
+  if (!is_base64) return std::string(*text);
+  if (auto bytes = base64_decoded(*text)) return *std::move(bytes);
+  return failure("the field " + in_quotes(name) + " is not valid base64");
+}
+
+Result<std::string> encoded_field(const Record& record, const char* name, const char* encoding) {
+  const bool encoded = record.find(encoding) != nullptr;
+  if (encoded && record.text(encoding) != "base64")
+    return failure("the field " + in_quotes(encoding) + " must be \"base64\" or absent");
+  return field_bytes(record, name, encoded);
+}
+
+Result<void> add_api_record(const Record& record, KeySet& keys) {
+  const auto key = encoded_field(record, "key", "key_encoding");
+  if (!key) return std::unexpected(key.error());
+  const auto value = encoded_field(record, "value", "encoding");
+  if (!value) return std::unexpected(value.error());
+  for (const char* name : {"lease", "ttl_ms"}) {
+    if (record.find(name) != nullptr && !record.number(name))
+      return failure("the field " + in_quotes(name) + " must be a whole number");
+  }
+  kv::Item::Fields fields = KeySet::kNewKey;
+  const std::uint64_t lease = record.number("lease").value_or(0);
+  const std::uint64_t ttl_ms = record.number("ttl_ms").value_or(0);
+  if (lease != 0 && ttl_ms != 0) {
+    fields.lease = keys.lease(lease, ttl_ms);
+  } else if (lease != 0 || ttl_ms != 0) {
+    keys.note("a key has only one of the fields 'lease' and 'ttl_ms'; it will not expire");
+  }
+  return keys.add(*key, *value, fields);
+}
+
+Result<void> add_consul_record(const Record& record, KeySet& keys) {
+  const auto key = field_bytes(record, "key", false);
+  if (!key) return std::unexpected(key.error());
+  if (record.number("flags").value_or(0) != 0) keys.note("dropped the Consul flags of a key");
+  // Consul's HTTP API has null for an empty value.
+  if (std::get_if<std::nullptr_t>(record.find("value")) != nullptr) return keys.add(*key, "");
+  const auto value = field_bytes(record, "value", true);
+  if (!value) return std::unexpected(value.error());
+  return keys.add(*key, *value);
+}
+
+// Accepts objects and arrays of objects, with any white space between and within them.
+Result<void> read_json_keys(TextInput& text, std::string_view format, KeySet& keys) {
+  const TakeRecord add = [&](const Record& record) {
+    text.end_record();
+    const bool consul = format.empty() ? record.find("flags") != nullptr : format == "consul";
+    return consul ? add_consul_record(record, keys) : add_api_record(record, keys);
+  };
+  std::istream stream(&text);
+  while (!(stream >> std::ws).eof()) {
+    const bool array = stream.peek() == '[';
+    const std::uint64_t first_line = text.line();
+    const Result<void> read = read_records(stream, array ? 1 : 0, add);
+    if (!read)
+      return error_at("line " + std::to_string(array ? text.line() : first_line), read.error());
+  }
+  return {};
+}
+
+// Also true if a comment precedes the first object, so that such a file is not misread as CSV.
+bool looks_like_json(std::string_view start) {
+  start = trimmed(start);
+  const bool comment = start.starts_with('#') || start.starts_with("//") || start.starts_with("/*");
+  if (comment) start = trimmed(start.substr(std::min(start.find('\n'), start.size())));
+  return start.starts_with('{') || start.starts_with('[');
+}
+
+}  // namespace
+
+Result<void> read_text_keys(std::istream& source, std::string_view format, KeySet& keys) {
+  TextInput text(source);
+  const bool json = format.empty() ? looks_like_json(text.peek()) : format != "csv";
+  Result<void> read = json ? read_json_keys(text, format, keys) : read_csv(text, keys);
+  if (text.error()) return std::unexpected(*text.error());
+  return read;
+}
+
+TextKeyWriter::TextKeyWriter(std::string format, std::string& text)
+    : format_(std::move(format)), text_(text) {
+  if (format_ == "csv") append_csv_row(text_, "key", "value");
+  if (format_ == "consul") text_ += '[';
+}
+
+Result<void> TextKeyWriter::add(const ExportedKey& item) {
+  const auto binary = [&] {
+    return failure(in_quotes(item.key) + " has binary data, which the format " + format_ +
+                   " cannot hold; use --format jsonl");
+  };
+  if (format_ == "csv") {
+    const auto is_text = [](std::string_view bytes) {
+      return valid_utf8(bytes) && !bytes.contains('\0');
+    };
+    if (!is_text(item.key) || !is_text(item.value)) return binary();
+    append_csv_row(text_, item.key, item.value);
+  } else if (format_ == "consul") {
+    if (!valid_utf8(item.key)) return binary();
+    text_ += std::exchange(first_, false) ? "\n{" : ",\n{";
+    io::append_bytes(text_, "key", "key_encoding", item.key);
+    text_ += R"("flags":0,"value":")" + base64(as_bytes(item.value)) + "\"}";
+  } else {
+    text_ += '{';
+    io::append_bytes(text_, "key", "key_encoding", item.key);
+    io::append_bytes(text_, "value", "encoding", item.value);
+    text_ += "\"lease\":" + std::to_string(item.lease);
+    if (item.lease != 0) text_ += ",\"ttl_ms\":" + std::to_string(item.ttl_ms);
+    text_ += "}\n";
+  }
+  return {};
+}
+
+void TextKeyWriter::finish() {
+  if (format_ == "consul") text_ += "\n]\n";
+}
+
+}  // namespace anchor::cli

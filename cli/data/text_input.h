@@ -1,0 +1,49 @@
+#pragma once
+
+#include <iconv.h>
+#include <cstdint>
+#include <istream>
+#include <optional>
+#include <streambuf>
+#include <string>
+
+#include "core/base/result.h"
+
+namespace anchor::cli {
+
+// Reads a text file in pieces, as UTF-8 without a byte-order mark. Converts UTF-16 and UTF-32.
+// After an error the text seems to end, so check error() when done.
+class TextInput final : public std::streambuf {
+ public:
+  // `source` must outlive this object.
+  explicit TextInput(std::istream& source) : source_(source) {}
+  ~TextInput() override;
+  TextInput(const TextInput&) = delete;
+  TextInput& operator=(const TextInput&) = delete;
+
+  // Call after each record. A record of more than 8 MiB is an error, which limits a parser's
+  // memory.
+  void end_record() { record_bytes_ = 0; }
+  // Returns the unread part of the current piece; empty only at the end of the text.
+  std::string_view peek();
+  // Returns the number of the line that is being read.
+  std::uint64_t line();
+  const std::optional<Error>& error() const { return error_; }
+
+ private:
+  int_type underflow() override;
+  Result<void> read_piece();
+  Result<void> convert();
+
+  std::istream& source_;
+  std::optional<iconv_t> converter_;  // nullopt for UTF-8
+  bool begun_ = false;
+  std::string raw_;  // read, but not converted yet
+  std::string piece_;
+  std::uint64_t record_bytes_ = 0;
+  std::uint64_t line_ = 1;
+  char* counted_ = nullptr;  // line_ includes the line ends before this place
+  std::optional<Error> error_;
+};
+
+}  // namespace anchor::cli

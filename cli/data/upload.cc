@@ -1,0 +1,232 @@
+#include "cli/data/upload.h"
+
+#include <algorithm>
+#include <map>
+#include <mutex>
+#include <span>
+#include <sstream>
+#include <thread>
+
+#include "cli/arguments.h"
+#include "cli/http/answer.h"
+#include "core/kv/transaction.h"
+
+namespace anchor::cli {
+namespace {
+
+// Concurrent transactions share the servers' disk writes. Each worker has its own session.
+constexpr std::size_t kUploadWorkers = 8;
+constexpr std::size_t kKeysPerTask = 1024;
+// A request may have 2 MiB, and one more put adds at most 1.4 MiB.
+constexpr std::size_t kTransactionBytes = 512 << 10;
+
+struct PlannedKey {
+  const kv::Item* item;
+  KeyOutcome* outcome;  // set when the plan has been carried out
+  KeyOutcome plan = KeyOutcome::kCreated;
+};
+
+// The state that the workers share. Thread-safe.
+class UploadQueue {
+ public:
+  UploadQueue(const KeySet& keys, const Context& context)
+      : keys_(keys),
+        next_(keys.keys().begin()),
+        bar_(context),
+        result_{std::vector<KeyOutcome>(keys.keys().size())} {}
+
+  // Returns the next keys; none at the end, or after a failure.
+  std::vector<PlannedKey> take() {
+    const std::lock_guard lock(mutex_);
+    std::vector<PlannedKey> task;
+    if (result_.failure || !next_.valid()) return task;
+    const std::size_t all = result_.outcomes.size();
+    bar_.draw("import", static_cast<unsigned>(100 * taken_ / all),
+              grouped(taken_) + " of " + grouped(all) + " keys");
+    for (; next_.valid() && task.size() < kKeysPerTask; next_.next())
+      task.push_back({next_.item().get(), &result_.outcomes[taken_++]});
+    return task;
+  }
+  // Call when a worker ends, with the notes that its client has printed.
+  void finish(const std::expected<void, Failure>& done, const std::string& notes,
+              Console& console) {
+    const std::lock_guard lock(mutex_);
+    if (!done && !result_.failure) result_.failure = done.error();
+    bar_.erase();
+    console.error << notes;
+  }
+  // Requires: all workers have ended.
+  Uploaded& result() { return result_; }
+
+  // Returns the cluster's lease for a lease of the source, and grants it if necessary.
+  std::expected<std::uint64_t, Failure> lease_for(kv::LeaseId source, Client& client) {
+    const std::lock_guard lock(mutex_);
+    const Duration ttl = keys_.leases().find(source)->ttl;
+    const auto now = std::chrono::steady_clock::now();
+    Granted& lease = leases_[source];
+    if (lease.id != 0 && now < lease.usable_until) return lease.id;
+    const auto answer =
+        ask_json(client, {.method = io::HttpMethod::kPost,
+                          .target = Target("/lease").add("ttl", in_one_unit(ttl)).text(),
+                          .harmless_twice = true});
+    if (!answer) return std::unexpected(answer.error());
+    lease = {number_in(*answer, "id"), now + ttl / 2};
+    return lease.id;
+  }
+
+ private:
+  struct Granted {
+    std::uint64_t id = 0;
+    // A short lease may expire during the import. Its remaining keys then get another one.
+    std::chrono::steady_clock::time_point usable_until;
+  };
+
+  std::mutex mutex_;
+  const KeySet& keys_;
+  kv::Tree::Cursor next_;
+  std::size_t taken_ = 0;
+  ProgressBar bar_;
+  Uploaded result_;
+  std::map<kv::LeaseId, Granted> leases_;
+};
+
+void append_put(std::string& json, const kv::Item& item, std::uint64_t lease) {
+  json += json.empty() ? "{" : ",{";
+  io::append_bytes(json, "key", "key_encoding", item.key());
+  // Escaping can make a text six times as long, and base64 only a third longer.
+  if (item.value().size() > kv::kValueBytes / 6) {
+    json += R"("encoding":"base64","value":")" + base64(item.value()) + "\",";
+  } else {
+    io::append_bytes(json, "value", "encoding", as_text(item.value()));
+  }
+  if (lease != 0) json += "\"lease\":" + std::to_string(lease) + ",";
+  json += R"("op":"put"})";
+}
+
+void append_absence_check(std::string& json, const kv::Item& item) {
+  json += json.empty() ? "{" : ",{";
+  io::append_bytes(json, "key", "key_encoding", item.key());
+  json += R"("target":"exists","op":"=","value":false})";
+}
+
+class UploadWorker {
+ public:
+  UploadWorker(UploadQueue& queue, UploadOptions options, Client& client)
+      : queue_(queue), options_(options), client_(client) {}
+
+  std::expected<void, Failure> run() {
+    for (auto task = queue_.take(); !task.empty(); task = queue_.take()) {
+      bool compared = false;
+      while (!task.empty()) {
+        if (!compared) {
+          if (auto planned = plan(task); !planned) return planned;
+          compared = true;
+        } else {
+          const auto written = write_batch(task);
+          if (!written) return std::unexpected(written.error());
+          compared = *written;
+        }
+        std::erase_if(task,
+                      [](const PlannedKey& key) { return *key.outcome != KeyOutcome::kPending; });
+      }
+    }
+    return {};
+  }
+
+ private:
+  // Compares the keys with the cluster's, and settles those that need no write. Each page starts at
+  // a key of the task, so that long runs of other keys are skipped.
+  std::expected<void, Failure> plan(std::span<PlannedKey> task) {
+    for (std::span rest = task; !rest.empty();) {
+      Target target("/kv/");
+      target.add("start", rest.front().item->key()).add("limit", rest.size());
+      // Two long keys would not fit into a request line.
+      constexpr std::size_t kLongestEnd = 256;
+      if (const auto last = rest.back().item->key(); last.size() < kLongestEnd)
+        target.add("end", std::string(last) + '\0');
+      if (options_.if_absent) target.add("keys", "true");
+      const auto page = ask_json(client_, {.target = target.text()});
+      if (!page) return std::unexpected(page.error());
+      if (!page->contains("kvs")) return std::unexpected(foreign_reply("list"));
+      for (const Json& stored : list_in(*page, "kvs")) {
+        const auto key = bytes_in(stored, "key", "key_encoding");
+        if (!key) return std::unexpected(key.error());
+        for (; !rest.empty() && rest.front().item->key() <= *key; rest = rest.subspan(1)) {
+          if (rest.front().item->key() == *key)
+            rest.front().plan = plan_for(*rest.front().item, stored);
+        }
+      }
+      if (!page->contains("next")) break;
+    }
+    for (const PlannedKey& key : task) {
+      if (options_.dry_run || key.plan == KeyOutcome::kUnchanged) *key.outcome = key.plan;
+    }
+    return {};
+  }
+
+  KeyOutcome plan_for(const kv::Item& item, const Json& stored) const {
+    if (options_.if_absent) return KeyOutcome::kUnchanged;
+    const auto value = bytes_in(stored, "value", "encoding");
+    const bool same = value && *value == as_text(item.value()) &&
+                      (number_in(stored, "lease") == 0) == (item.lease() == kv::LeaseId());
+    return same ? KeyOutcome::kUnchanged : KeyOutcome::kChanged;
+  }
+
+  // Writes as many of the first keys as fit into a transaction. Returns false and writes nothing if
+  // they must be absent and another client has created one.
+  std::expected<bool, Failure> write_batch(std::span<const PlannedKey> task) {
+    // Granting leases takes time, during which the first one must not expire.
+    const auto send_at = std::chrono::steady_clock::now() + kv::kLeaseTtlLeast / 10;
+    std::string checks;
+    std::string puts;
+    std::size_t count = 0;
+    while (count < std::min(task.size(), kv::kTransactionOperations) &&
+           checks.size() + puts.size() < kTransactionBytes) {
+      const kv::Item& item = *task[count++].item;
+      std::expected<std::uint64_t, Failure> lease = 0;
+      if (item.lease() != kv::LeaseId()) lease = queue_.lease_for(item.lease(), client_);
+      if (!lease) return std::unexpected(lease.error());
+      append_put(puts, item, *lease);
+      if (options_.if_absent) append_absence_check(checks, item);
+      if (*lease != 0 && std::chrono::steady_clock::now() > send_at) break;
+    }
+    const std::string body = "{\"compare\":[" + checks + "],\"success\":[" + puts + "]}";
+    const auto reply =
+        client_.write({.method = io::HttpMethod::kPost, .target = "/txn", .body = as_bytes(body)});
+    if (!reply) return std::unexpected(reply.error());
+    const auto answer = json_of(*reply);
+    if (!answer || !answer->contains("succeeded"))
+      return std::unexpected(foreign_reply("transaction result"));
+    if (answer->at("succeeded") != true) return false;
+    for (const PlannedKey& key : task.first(count)) *key.outcome = key.plan;
+    return true;
+  }
+
+  UploadQueue& queue_;
+  const UploadOptions options_;
+  Client& client_;
+};
+
+}  // namespace
+
+Uploaded upload(const KeySet& keys, UploadOptions options, const Context& context) {
+  UploadQueue queue(keys, context);
+  // Every worker would print the same notes about retries.
+  GlobalOptions quiet = context.options;
+  quiet.quiet = true;
+  std::vector<std::jthread> workers(
+      std::min(kUploadWorkers, 1 + keys.keys().size() / kKeysPerTask));
+  for (std::jthread& worker : workers) {
+    worker = std::jthread([&] {
+      std::ostringstream notes;
+      Console console{.in = context.console.in, .out = notes, .error = notes};
+      Client client(quiet, console);
+      const auto done = UploadWorker(queue, options, client).run();
+      queue.finish(done, notes.str(), context.console);
+    });
+  }
+  workers.clear();
+  return std::move(queue.result());
+}
+
+}  // namespace anchor::cli

@@ -1,0 +1,207 @@
+#include <filesystem>
+#include <map>
+
+#include "cli/data/backup_file.h"
+#include "cli/data/key_files.h"
+#include "cli/data/new_directory.h"
+#include "cli/data/sink.h"
+#include "cli/data/text_formats.h"
+#include "cli/verbs/key_list.h"
+#include "cli/verbs/verbs.h"
+#include "io/storage/offline_directory.h"
+
+namespace anchor::cli {
+namespace {
+
+using Exported = std::expected<void, Failure>;
+// Receives each key in ascending order, and the number of all keys.
+using TakeKey = std::function<Exported(const ExportedKey&, std::uint64_t all)>;
+
+// Lists the keys of a running cluster, all at one revision.
+Exported list_cluster(const KeyPages::Query& query, Client& client, const TakeKey& take) {
+  KeyPages pages(client, query);
+  std::map<std::uint64_t, std::uint64_t> ttls_ms;
+  std::uint64_t all = 0;
+  auto page = pages.next();
+  for (; page && *page; page = pages.next()) {
+    all = std::max(all, number_in(**page, "count"));
+    for (const Json& item : list_in(**page, "kvs")) {
+      const auto key = bytes_in(item, "key", "key_encoding");
+      const auto value = bytes_in(item, "value", "encoding");
+      if (!key || !value) return std::unexpected(foreign_reply("key"));
+      const std::uint64_t lease = number_in(item, "lease");
+      if (lease != 0 && ttls_ms.empty()) {
+        const auto leases = ask_json(client, {.target = "/lease"});
+        if (!leases) return std::unexpected(leases.error());
+        for (const Json& each : list_in(*leases, "leases"))
+          ttls_ms[number_in(each, "id")] = number_in(each, "ttl_ms");
+      }
+      // A lease that has ended since the listed revision gets the shortest TTL.
+      const std::uint64_t ttl_ms =
+          lease == 0 ? 0 : ttls_ms.try_emplace(lease, kv::kLeaseTtlLeast / 1ms).first->second;
+      if (auto taken = take({*key, *value, lease, ttl_ms}, all); !taken) return taken;
+    }
+  }
+  if (page) return {};
+  if (page.error().code == ExitCode::kFailed || page.error().code == ExitCode::kNoLeader) {
+    page.error().hint =
+        "'anchorctl snapshot save FILE' and 'anchorctl export --from FILE' need neither a leader "
+        "nor a history";
+  }
+  return std::unexpected(page.error());
+}
+
+Exported list_store(const kv::Store& store, const std::string& prefix, const TakeKey& take) {
+  const auto matches = [&](const kv::Tree::Cursor& at) {
+    return at.valid() && at.item()->key().starts_with(prefix);
+  };
+  std::uint64_t all = 0;
+  for (auto at = store.tree().lower_bound(prefix); matches(at); at.next()) ++all;
+  for (auto at = store.tree().lower_bound(prefix); matches(at); at.next()) {
+    const kv::Item& item = *at.item();
+    const auto lease = store.leases().find(item.lease());
+    const std::uint64_t ttl_ms = lease ? lease->ttl / 1ms : 0;
+    if (auto taken = take({item.key(), as_text(item.value()), item.lease().value(), ttl_ms}, all);
+        !taken)
+      return taken;
+  }
+  return {};
+}
+
+// Reads a snapshot file or a stopped server's directory.
+std::expected<kv::Store, Failure> load_store(const std::string& path, const Context& context) {
+  if (std::error_code missing; !std::filesystem::is_directory(path, missing)) {
+    auto snapshot = load_snapshot(path, context);
+    if (!snapshot) return std::unexpected(snapshot.error());
+    return std::move(snapshot->store);
+  }
+  const auto data = io::read_data_directory(path);
+  if (!data)
+    return std::unexpected(Failure{ExitCode::kLocalFile, path + ": " + data.error().message});
+  if (data->incomplete || data->diverged) {
+    return std::unexpected(
+        Failure{ExitCode::kLocalFile, path + ": " + data->damage.front(),
+                "'anchorctl recover --keep DIR' saves what can be read in a new directory"});
+  }
+  for (const std::string& damage : data->damage) print_note(damage, context);
+  if (data->log.last().index > data->commit_index)
+    print_note("the export includes log entries that this server did not know to be committed",
+               context);
+  return storage::final_state(*data);
+}
+
+class ExportVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"export", "write keys and values as JSON lines, CSV, files, or for Consul",
+            "anchorctl export > keys.jsonl              all keys, at one revision\n"
+            "anchorctl export app/ --format dir -o app  a file for each key\n"
+            "anchorctl export --from anchor.snap --format csv    needs no server"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.text("prefix", "PREFIX", "export only the keys with this prefix", prefix_);
+    arguments.text("--from", "FILE|DIR|-",
+                   "read a snapshot file or a stopped server's data directory", from_);
+    arguments.choice("--format", "jsonl|csv|dir|consul",
+                     "the format (default jsonl, or csv for a file *.csv)", format_);
+    arguments.text("-o,--output", "FILE|DIR|-",
+                   "where to write the keys (default: standard output)", path_);
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    if (path_.empty()) return failure("-o: the name is empty");
+    if (path_ == "json" || path_ == "table" || path_ == "raw")
+      return failure("-o of export takes a path; use --format, or -o ./" + path_);
+    if (format_ == "dir" && path_ == "-") return failure("--format dir requires -o DIR");
+    if (std::error_code missing; from_ && std::filesystem::equivalent(*from_, path_, missing))
+      return failure("-o would overwrite the source");
+    return {};
+  }
+  bool asks_servers() const override { return !from_; }
+  ExitCode run(const Context& context) const override {
+    const Exported done = format_ == "dir" ? write_files(context) : write_text(context);
+    return done ? ExitCode::kOk : report(done.error(), context);
+  }
+
+ private:
+  std::string format() const {
+    return !format_.empty() ? format_ : path_.ends_with(".csv") ? "csv" : "jsonl";
+  }
+  Exported for_each_key(const Context& context,
+                        const std::function<Exported(const ExportedKey&)>& write) const;
+  Exported write_text(const Context& context) const;
+  Exported write_files(const Context& context) const;
+
+  std::string prefix_;
+  std::optional<std::string> from_;
+  std::string format_;
+  std::string path_ = "-";
+};
+
+Exported ExportVerb::for_each_key(const Context& context,
+                                  const std::function<Exported(const ExportedKey&)>& write) const {
+  ProgressBar bar(context);
+  const bool draws = path_ != "-" || !context.console.out_is_terminal;
+  std::uint64_t count = 0;
+  std::uint64_t leased = 0;
+  const TakeKey take = [&](const ExportedKey& item, std::uint64_t all) {
+    if (++count % 1000 == 0 && draws && count <= all)
+      bar.draw("export", static_cast<unsigned>(100 * count / all),
+               grouped(count) + " of " + grouped(all) + " keys");
+    if (item.lease != 0) ++leased;
+    return write(item);
+  };
+  Exported done;
+  if (from_) {
+    const auto store = load_store(*from_, context);
+    done = store ? list_store(*store, prefix_, take) : std::unexpected(store.error());
+  } else {
+    done = list_cluster({.prefix = prefix_}, context.client, take);
+  }
+  bar.erase();
+  if (done && count == 0)
+    print_note("found no keys with the prefix " + in_quotes(prefix_), context);
+  if (done && leased > 0 && format() != "jsonl")
+    print_note("this format has no leases; keys that would no longer expire after an import: " +
+                   grouped(leased),
+               context, "--format jsonl keeps leases");
+  return done;
+}
+
+Exported ExportVerb::write_text(const Context& context) const {
+  auto sink = Sink::open(path_, is_standard_output(path_), context.console);
+  if (!sink) return std::unexpected(sink.error());
+  std::string text;
+  TextKeyWriter writer(format(), text);
+  Exported listed = for_each_key(context, [&](const ExportedKey& item) -> Exported {
+    constexpr std::size_t kBufferBytes = 256 << 10;
+    if (const auto added = writer.add(item); !added)
+      return std::unexpected(Failure{ExitCode::kFailed, added.error().message});
+    if (text.size() < kBufferBytes) return {};
+    const Result<void> written = sink->append(text);
+    text.clear();
+    return written ? Exported() : std::unexpected(unwritable(written.error()));
+  });
+  if (!listed) return listed;
+  writer.finish();
+  Result<void> written = sink->append(text);
+  if (written) written = sink->finish();
+  return written ? Exported() : std::unexpected(unwritable(written.error()));
+}
+
+Exported ExportVerb::write_files(const Context& context) const {
+  return create_directory_with(
+      path_, [&](const std::string& directory, const CheckSignals& check_signals) {
+        return for_each_key(context, [&](const ExportedKey& item) {
+          const Result<void> written = write_key_file(directory, item.key, item.value);
+          return written ? check_signals() : std::unexpected(unwritable(written.error()));
+        });
+      });
+}
+
+}  // namespace
+
+Verbs export_verbs() {
+  return make_verbs<ExportVerb>();
+}
+
+}  // namespace anchor::cli

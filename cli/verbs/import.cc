@@ -1,0 +1,162 @@
+#include <algorithm>
+#include <sstream>
+
+#include "cli/data/import_sources.h"
+#include "cli/data/new_cluster.h"
+#include "cli/data/new_directory.h"
+#include "cli/data/upload.h"
+#include "cli/http/answer.h"
+#include "cli/verbs/verbs.h"
+
+namespace anchor::cli {
+namespace {
+
+// Prints the keys that a dry run would write, one per line.
+void print_planned_keys(const KeySet& keys, const Uploaded& planned, const Context& context) {
+  auto outcome = planned.outcomes.begin();
+  for (auto at = keys.keys().begin(); at.valid(); at.next(), ++outcome) {
+    if (*outcome == KeyOutcome::kUnchanged) continue;
+    const char* action = *outcome == KeyOutcome::kCreated ? "create" : "change";
+    if (context.options.format == OutputFormat::kJson) {
+      Json line{{"action", action}};
+      io::put_bytes(line, "key", "key_encoding", at.item()->key());
+      print_json(line, context);
+    } else {
+      context.console.out << action << " " << printable(at.item()->key()) << "\n";
+    }
+  }
+}
+
+class ImportVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"import", "write keys from files, or from the data of etcd, Consul and others",
+            "anchorctl import keys.jsonl                writes only the keys that differ\n"
+            "anchorctl import keys.csv --dry-run        prints what would change\n"
+            "consul kv export | anchorctl import - --prefix consul/\n"
+            "anchorctl import etcd.db --into data --id node1 --advertise db1:9001"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments
+        .words("paths", "FILE|DIR|-", "the sources, which are only read; -: standard input",
+               sources_.paths)
+        .required();
+    arguments.choice("--format", "jsonl|csv|dir|consul|anchor-go|hashicorp|etcd",
+                     "the sources' format (default: recognised from the content)", sources_.format);
+    arguments.text("--strip", "PREFIX", "import only the keys with this prefix, and remove it",
+                   renaming_.strip);
+    arguments.text("--prefix", "PREFIX", "put this before each key, after --strip",
+                   renaming_.prefix);
+    arguments.flag("--if-absent", "never overwrite an existing key", options_.if_absent);
+    arguments.flag("--dry-run", "print what would change, and write nothing", options_.dry_run);
+    arguments.add("--into", "DIR",
+                  "write the data directory of a new cluster, instead of using a running one",
+                  [this](const std::string& directory) {
+                    cluster_.directory = directory;
+                    return directory.empty() ? failure("the name is empty") : Result<void>();
+                  });
+    cluster_.declare_member(arguments);
+    arguments.number("--voters", "anchor-go: the number of voters that the cluster had",
+                     {.low = 1, .high = 1000}, sources_.go_cluster.voters);
+    arguments.add("--alias", "NAME=ID,...",
+                  "anchor-go: second names under which servers are listed",
+                  [this](const std::string& list) { return take_aliases(list); });
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    if (!asks_servers()) return cluster_.check();
+    if (cluster_.member == raft::Member()) return {};
+    return failure("--id, --advertise and --http-advertise require --into DIR");
+  }
+  bool asks_servers() const override { return cluster_.directory.empty(); }
+  ExitCode run(const Context& context) const override;
+
+ private:
+  Result<void> take_aliases(const std::string& list);
+  ExitCode write_directory(const KeySet& keys, const Context& context) const;
+  ExitCode print_result(const KeySet& keys, const Uploaded& uploaded, const Context& context) const;
+
+  ImportSources sources_;
+  KeySet::Renaming renaming_;
+  UploadOptions options_;
+  NewCluster cluster_;
+};
+
+Result<void> ImportVerb::take_aliases(const std::string& list) {
+  std::istringstream parts(list);
+  for (std::string part; std::getline(parts, part, ',');) {
+    const std::size_t equals = part.find('=');
+    if (equals == std::string::npos) return failure(in_quotes(part) + " is not NAME=ID");
+    sources_.go_cluster.aliases.emplace(trimmed(part.substr(0, equals)),
+                                        trimmed(part.substr(equals + 1)));
+  }
+  return {};
+}
+
+ExitCode ImportVerb::write_directory(const KeySet& keys, const Context& context) const {
+  auto store = keys.to_store();
+  if (!store)
+    return report({ExitCode::kLocalFile, store.error().message, "nothing was imported"}, context);
+  if (options_.dry_run)
+    return print_result(keys, {std::vector(keys.keys().size(), KeyOutcome::kCreated)}, context);
+  const auto written = cluster_.write(*std::move(store), std::nullopt);
+  if (!written) return report(written.error(), context);
+  print_new_cluster(*written, context);
+  return ExitCode::kOk;
+}
+
+ExitCode ImportVerb::print_result(const KeySet& keys, const Uploaded& uploaded,
+                                  const Context& context) const {
+  const auto count = [&](KeyOutcome outcome) -> std::uint64_t {
+    return std::ranges::count(uploaded.outcomes, outcome);
+  };
+  const std::uint64_t created = count(KeyOutcome::kCreated);
+  const std::uint64_t changed = count(KeyOutcome::kChanged);
+  const std::uint64_t unchanged = count(KeyOutcome::kUnchanged);
+  const std::string summary = grouped(created) + " created, " + grouped(changed) + " changed, " +
+                              grouped(unchanged) + " unchanged";
+  if (uploaded.failure) {
+    if (!options_.dry_run)
+      print_note("the import is incomplete: " + summary + ", " +
+                     grouped(count(KeyOutcome::kPending)) + " left; it is safe to run it again",
+                 context);
+    return report(*uploaded.failure, context);
+  }
+  if (options_.dry_run) print_planned_keys(keys, uploaded, context);
+  if (context.options.format == OutputFormat::kJson) {
+    print_json({{"created", created},
+                {"changed", changed},
+                {"unchanged", unchanged},
+                {"dry_run", options_.dry_run}},
+               context);
+  } else {
+    context.console.out << summary
+                        << (options_.dry_run ? " (dry run: nothing was written)\n" : "\n");
+  }
+  return ExitCode::kOk;
+}
+
+ExitCode ImportVerb::run(const Context& context) const {
+  if (!asks_servers()) {
+    if (const auto vacant = check_vacant(cluster_.directory); !vacant)
+      return report(vacant.error(), context);
+  }
+  KeySet keys(renaming_);
+  ProgressBar bar(context);
+  bar.draw("import", 0, "reading");
+  const Result<void> read = read_sources(sources_, context.console.in, keys);
+  bar.erase();
+  if (!read)
+    return report({ExitCode::kLocalFile, read.error().message, "nothing was imported"}, context);
+  if (keys.keys().empty()) keys.note("found no keys");
+  for (const std::string& note : keys.notes()) print_note(note, context);
+  return asks_servers() ? print_result(keys, upload(keys, options_, context), context)
+                        : write_directory(keys, context);
+}
+
+}  // namespace
+
+Verbs import_verbs() {
+  return make_verbs<ImportVerb>();
+}
+
+}  // namespace anchor::cli

@@ -1,0 +1,290 @@
+#include <algorithm>
+#include <filesystem>
+#include <set>
+#include <tuple>
+
+#include "cli/data/new_cluster.h"
+#include "cli/data/new_directory.h"
+#include "cli/http/answer.h"
+#include "cli/http/endpoint.h"
+#include "cli/input.h"
+#include "cli/verbs/verbs.h"
+#include "io/storage/offline_directory.h"
+
+namespace anchor::cli {
+namespace {
+
+// The directory of a surviving server, or the reason why it cannot be read.
+struct Survivor {
+  std::string path;
+  Result<storage::Salvaged> data;
+
+  // Orders logs as an election does. Data that is known to be wrong comes last.
+  auto rank() const {
+    const raft::LogPosition last = data ? data->log.last() : raft::LogPosition();
+    return std::tuple(data.has_value(), data && !data->diverged, last.term, last.index,
+                      data && data->damage.empty());
+  }
+};
+
+std::string entries_text(raft::Index after, raft::Index last) {
+  if (last == after.next()) return "entry " + std::to_string(last.value());
+  return "entries " + std::to_string(after.next().value()) + " to " + std::to_string(last.value());
+}
+
+// Returns the last entry that both logs have. Entries before a base are committed, and so equal.
+raft::Index last_common_entry(const raft::Log& a, const raft::Log& b) {
+  raft::Index index = std::min(a.last().index, b.last().index);
+  while (a.term_at(index) && b.term_at(index) && a.term_at(index) != b.term_at(index))
+    index = index.previous();
+  return index;
+}
+
+std::string kept_text(const storage::Salvaged& data) {
+  const raft::Index last = data.log.last().index;
+  std::string text = "all entries up to " + std::to_string(last.value());
+  if (last <= data.commit_index) return text;
+  return text + ". Not known to be committed: " + entries_text(data.commit_index, last) +
+         ", which may hold acknowledged writes, and writes that were answered \"not applied\"";
+}
+
+std::string lost_text(const storage::Salvaged& data, const std::vector<Survivor>& survivors) {
+  std::string text;
+  for (const Survivor& other : survivors) {
+    if (!other.data) continue;
+    const raft::Index common = last_common_entry(data.log, other.data->log);
+    const raft::Index last = std::max(other.data->log.last().index, other.data->commit_index);
+    if (common == last) continue;
+    text += entries_text(common, last) + " of " + other.path;
+    if (other.data->commit_index > common)
+      text += " (committed up to " + std::to_string(other.data->commit_index.value()) + ")";
+    text += "; ";
+  }
+  return text + "any writes that only the lost servers held";
+}
+
+Json survivor_json(const Survivor& survivor, const std::vector<Survivor>& survivors) {
+  if (!survivor.data)
+    return {{"directory", survivor.path},
+            {"usable", false},
+            {"damage", {survivor.data.error().message}}};
+  const storage::Salvaged& data = *survivor.data;
+  Json members = Json::array();
+  for (const raft::Member& member : data.log.configuration()->members)
+    members.push_back(member.id.name());
+  return {{"directory", survivor.path},
+          {"usable", true},
+          {"id", data.id.name()},
+          {"cluster_id", hex16(data.cluster_id.value())},
+          {"last_term", data.log.last().term.value()},
+          {"last_index", data.log.last().index.value()},
+          {"commit_index", data.commit_index.value()},
+          {"snapshot_index", data.snapshot_index.value()},
+          {"members", members},
+          {"damage", data.damage},
+          {"keeps", kept_text(data)},
+          {"loses", lost_text(data, survivors)}};
+}
+
+void print_survivor(Json fields, const Context& context) {
+  for (Json& value : fields) {
+    if (!value.is_array()) continue;
+    std::string text;
+    for (const Json& element : value)
+      text += (text.empty() ? "" : ", ") + element.get<std::string>();
+    value = text.empty() ? "none" : text;
+  }
+  print_fields(fields, context);
+  context.console.out << "\n";
+}
+
+// Returns a failure if a member of the old cluster answers and knows a leader.
+std::expected<void, Failure> check_no_leader(const std::vector<Survivor>& survivors,
+                                             raft::ClusterId cluster_id, const Context& context) {
+  std::set<std::string> endpoints;
+  if (!context.options.default_endpoints)
+    endpoints.insert(context.options.endpoints.begin(), context.options.endpoints.end());
+  for (const Survivor& survivor : survivors) {
+    if (!survivor.data) continue;
+    for (const raft::Member& member : survivor.data->log.configuration()->members) {
+      if (parse_endpoints(member.http_address)) endpoints.insert(member.http_address);
+    }
+  }
+  std::optional<Failure> alive;
+  HttpExchanges exchanges;
+  for (const std::string& endpoint : endpoints) {
+    exchanges.start(
+        endpoint, {.target = "/status"}, {context.options.timeout, context.options.timeout},
+        [&](const HttpExchanges::Answer& answer) {
+          const Json status = answer ? json_of(*answer).value_or(Json::object()) : Json::object();
+          if (text_in(status, "cluster_id") != hex16(cluster_id.value())) return;
+          const std::string who = text_in(status, "node_id") + " at " + endpoint;
+          const std::string leader = text_in(status, "leader_id");
+          if (leader.empty())
+            return print_note(who + " still runs, without a leader", context,
+                              "stop it; its directory may have newer writes");
+          alive = Failure{ExitCode::kFailed,
+                          "the old cluster still works: " + who + " knows the leader " + leader,
+                          "nothing was written; see 'Replacing a server' in docs/operating.md, or "
+                          "stop all old servers"};
+        });
+  }
+  while (exchanges.count() > 0) exchanges.wait({}, 1s);
+  if (alive) return std::unexpected(*alive);
+  return {};
+}
+
+bool same_directory(const std::string& a, const std::string& b) {
+  std::error_code missing;
+  return a == b || std::filesystem::equivalent(a, b, missing);
+}
+
+// Returns "DIR.recovered", which is beside DIR also for "DIR/" and ".".
+std::string recovered_path(const std::string& directory) {
+  std::filesystem::path path = directory;
+  if (!path.has_filename()) path = path.parent_path();
+  std::error_code missing;
+  if (path.filename() == "." || path.filename() == "..") path = canonical(path, missing);
+  return path.string() + ".recovered";
+}
+
+class RecoverVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"recover", "after the loss of a quorum, make a new cluster from a stopped server",
+            "anchorctl recover node1 node2                     compares data directories\n"
+            "anchorctl recover node1 node2 --keep node2 --yes  writes node2.recovered"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.words("directories", "DIR",
+                    "the data directories of the surviving servers; they are only read", paths_);
+    arguments.text("--keep", "DIR", "write DIR.recovered, a new cluster with the data of DIR",
+                   keep_);
+    arguments.text("--into", "DIR", "write this directory instead of DIR.recovered",
+                   cluster_.directory);
+    arguments.flag("-y,--yes", "do not ask for confirmation", yes_);
+    cluster_.declare_revision_gap(arguments);
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    if (paths_.empty() && !keep_)
+      return failure("name the data directories of the surviving servers");
+    if (!keep_ && (yes_ || !cluster_.directory.empty()))
+      return failure("--yes and --into require --keep DIR");
+    if (keep_ == "" || std::ranges::count(paths_, "") > 0)
+      return failure("the name of a directory is empty");
+    return {};
+  }
+  bool asks_servers() const override { return false; }
+  ExitCode run(const Context& context) const override;
+
+ private:
+  std::expected<std::vector<Survivor>, Failure> read_survivors() const;
+  std::expected<Json, Failure> keep(const std::vector<Survivor>& survivors,
+                                    const Context& context) const;
+
+  std::vector<std::string> paths_;
+  std::optional<std::string> keep_;
+  bool yes_ = false;
+  NewCluster cluster_;
+};
+
+std::expected<std::vector<Survivor>, Failure> RecoverVerb::read_survivors() const {
+  std::vector<std::string> paths = paths_;
+  if (keep_) paths.push_back(*keep_);
+  std::vector<Survivor> survivors;
+  for (const std::string& path : paths) {
+    if (std::ranges::any_of(
+            survivors, [&](const Survivor& known) { return same_directory(known.path, path); }))
+      continue;
+    // A mistyped, protected or busy directory may be the best one, so it is not skipped as damaged.
+    if (const auto readable = io::check_accessible(path); !readable)
+      return std::unexpected(Failure{ExitCode::kLocalFile, path + ": " + readable.error().message});
+    Survivor next{path, io::read_data_directory(path)};
+    for (const Survivor& known : survivors) {
+      if (!next.data || !known.data || next.data->cluster_id == known.data->cluster_id) continue;
+      return std::unexpected(Failure{ExitCode::kUsage,
+                                     known.path + " and " + path + " belong to different clusters",
+                                     "name only directories of one cluster"});
+    }
+    survivors.push_back(std::move(next));
+  }
+  return survivors;
+}
+
+std::expected<Json, Failure> RecoverVerb::keep(const std::vector<Survivor>& survivors,
+                                               const Context& context) const {
+  const Survivor& kept = *std::ranges::find_if(
+      survivors, [&](const Survivor& each) { return same_directory(each.path, *keep_); });
+  if (!kept.data)
+    return std::unexpected(Failure{ExitCode::kLocalFile,
+                                   kept.path + ": " + kept.data.error().message,
+                                   "keep another directory"});
+  NewCluster cluster = cluster_;
+  if (cluster.directory.empty()) cluster.directory = recovered_path(kept.path);
+  // A server that its own log does not list gets the default address, and registers its real one.
+  cluster.member = {
+      .id = kept.data->id, .incarnation = {}, .address = "127.0.0.1:9001", .http_address = ""};
+  if (const raft::Member* self = kept.data->log.configuration()->find(kept.data->id)) {
+    cluster.member.address = self->address;
+    cluster.member.http_address = self->http_address;
+  }
+  auto allowed = check_vacant(cluster.directory);
+  if (allowed) allowed = check_no_leader(survivors, kept.data->cluster_id, context);
+  if (!allowed) return std::unexpected(allowed.error());
+  context.console.out.flush();
+  if (!yes_ && !(asks_first(context.console) &&
+                 confirmed("Write a new cluster to " + cluster.directory + "?", context.console))) {
+    return std::unexpected(
+        Failure{ExitCode::kUsage, "not confirmed; nothing was written", "add --yes"});
+  }
+  return cluster.write(storage::final_state(*kept.data), kept.data->cluster_id);
+}
+
+ExitCode RecoverVerb::run(const Context& context) const {
+  const auto survivors = read_survivors();
+  if (!survivors) return report(survivors.error(), context);
+  const bool json = context.options.format == OutputFormat::kJson;
+  Json result;
+  for (const Survivor& survivor : *survivors) {
+    const Json& described = result["directories"].emplace_back(survivor_json(survivor, *survivors));
+    if (!json) print_survivor(described, context);
+  }
+  const Survivor& best = *std::ranges::max_element(*survivors, {}, &Survivor::rank);
+  if (!best.data) {
+    return report({ExitCode::kLocalFile,
+                   "no directory is usable: " + best.path + ": " + best.data.error().message,
+                   "'anchorctl snapshot restore' accepts a backup, or a file from a directory's "
+                   "folder snapshots"},
+                  context);
+  }
+  const std::string warning =
+      "The old cluster's servers must stay off or be wiped: if a majority of them returns and "
+      "cannot reach the new cluster, it serves as the old one.";
+  result["recommended"] = best.path;
+  result["warning"] = warning;
+  if (!json) {
+    const std::string path = printable(best.path);
+    context.console.out << "Recommendation: keep " << path << ", which has the newest usable log.\n"
+                        << warning << "\n"
+                        << (keep_ ? ""
+                                  : "Nothing was changed. To continue, add: --keep " + path +
+                                        " --yes")
+                        << "\n";
+  }
+  if (keep_) {
+    const auto written = keep(*survivors, context);
+    if (!written) return report(written.error(), context);
+    result["recovered"] = *written;
+    if (!json) print_new_cluster(*written, context);
+  }
+  if (json) print_json(result, context);
+  return ExitCode::kOk;
+}
+
+}  // namespace
+
+Verbs recover_verbs() {
+  return make_verbs<RecoverVerb>();
+}
+
+}  // namespace anchor::cli
