@@ -45,13 +45,12 @@ SnapshotSave SnapshotSchedule::state_to_save(const ReplicaState& replica) {
           .store = replica.store};
 }
 
-// Returns whether a new snapshot would free space on a disk that is nearly full, because the log
-// or one of the two kept snapshots is much larger than the state is now.
+// Returns whether a new snapshot would free space on a disk that is nearly full: the log could be
+// cut, or one of the two kept snapshots is much larger than the state is now.
 bool SnapshotSchedule::frees_space(const ReplicaState& replica) const {
   const raft::State& state = replica.raft.state();
   if (!state.short_of_disk) return false;
-  const std::uint64_t remaining = replica.store.snapshot_bytes() + state.options.trailing_bytes;
-  if (bytes_since_snapshot_ / 2 > remaining) return true;
+  if (bytes_since_snapshot_ > state.options.trailing_bytes) return true;
   if (state.snapshots.empty()) return false;
   const raft::SnapshotFile& newest = state.snapshots.back();
   if (replica.applied_index <= newest.position.index) return false;

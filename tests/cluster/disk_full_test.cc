@@ -106,12 +106,12 @@ TEST(SmallVolume, AcceptsWrites) {
   cluster[0].kill();
 }
 
-// Writes 200 MiB to one key. The server may refuse writes while it frees space.
-void expect_overwrites_to_continue(Node& node) {
+// Writes 200 MiB to a few keys of 256 KiB. The server may refuse writes while it frees space.
+void expect_overwrites_to_continue(Node& node, int keys) {
   const std::string value(256 << 10, 'v');
   for (int i = 0; i < 800; ++i) {
     ASSERT_TRUE(eventually([&] {
-      const auto answer = node.put("/kv/key", value);
+      const auto answer = node.put("/kv/key" + std::to_string(i % keys), value);
       return answer && answer->status == 200;
     })) << node.output();
   }
@@ -122,7 +122,8 @@ TEST(SmallVolume, AcceptsMoreOverwritesThanItsSize) {
   io::SmallDisk disk(cluster[0].data_directory(), "100m");
   if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
   cluster[0].start({"--disk-reserve", "256MiB"});
-  expect_overwrites_to_continue(cluster[0]);
+  expect_overwrites_to_continue(cluster[0], 1);
+  expect_overwrites_to_continue(cluster[0], 64);
   cluster[0].kill();
 }
 
@@ -134,7 +135,7 @@ TEST(SmallVolume, GetsSpaceBackFromLog) {
   cluster[0].start({"--disk-reserve", "32MiB", "--history-bytes", "0"});
   ASSERT_TRUE(cluster.wait_until_ready());
   ASSERT_TRUE(disk.resize("100m"));
-  expect_overwrites_to_continue(cluster[0]);
+  expect_overwrites_to_continue(cluster[0], 1);
   cluster[0].kill();
 }
 
@@ -216,23 +217,22 @@ TEST_F(FullDisks, RefuseWritesThatNeedSpaceButAcceptDeletions) {
   EXPECT_TRUE(eventually([&] { return cluster_[1].put("/kv/more", "1")->status == 200; }));
 }
 
-// A request for a snapshot is refused when there is not enough space for it.
-TEST_F(FullDisks, AreNotFilledByRequestedSnapshots) {
-  ASSERT_TRUE(fill());
-  int refused = 0;
-  for (int i = 0; i < 5; ++i) {
-    for (std::size_t at = 0; at < 3; ++at) {
-      const auto answer = cluster_[at].request(io::HttpMethod::kPost, "/snapshot");
-      ASSERT_TRUE(answer) << answer.error().message;
-      if (answer->status == 200) continue;
-      ++refused;
-      EXPECT_EQ(answer->status, 503);
-      EXPECT_TRUE(answer->body.contains("no_space")) << answer->body;
-    }
-    const std::string key = "/kv/large" + std::to_string(i);
-    EXPECT_EQ(cluster_[0].request(io::HttpMethod::kDelete, key)->status, 200);
-  }
-  EXPECT_GT(refused, 0);
+TEST(FullDisk, RefusesRequestedSnapshotThatDoesNotFit) {
+  Cluster cluster(1);
+  Node& node = cluster[0];
+  io::SmallDisk disk(node.data_directory(), "1g");
+  if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
+  node.start({"--disk-reserve", "1MiB", "--history-bytes", "0"});
+  ASSERT_TRUE(cluster.wait_until_ready());
+  for (int i = 0; i < 7; ++i)
+    ASSERT_EQ(node.put("/kv/large" + std::to_string(i), std::string(1 << 20, 'v'))->status, 200);
+  ASSERT_TRUE(disk.resize("11m"));
+  ASSERT_TRUE(eventually([&] { return node.status()->at("short_of_disk") == true; }));
+  const auto answer = node.request(io::HttpMethod::kPost, "/snapshot");
+  EXPECT_EQ(answer->status, 503);
+  EXPECT_TRUE(answer->body.contains("no_space")) << answer->body;
+  EXPECT_EQ(node.request(io::HttpMethod::kDelete, "/kv/large0")->status, 200);
+  node.kill();
 }
 
 TEST_F(FullDisks, RefuseWritesAfterRestartUntilSpaceIsFreed) {
