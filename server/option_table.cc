@@ -247,6 +247,11 @@ constexpr auto kOptions = std::to_array<Option>({
      "server after the whole cluster was restored from copies",
      [](Options& o, std::string_view text) { return set_yes_or_no(o.accept_older_copies, text); },
      "no"},
+    {"forget-contradiction", "yes|no",
+     "yes: take part again although a leader's log has contradicted this server's, which may lose "
+     "acknowledged writes; only for one start, as docs/operating.md describes",
+     [](Options& o, std::string_view text) { return set_yes_or_no(o.forget_contradiction, text); },
+     "no"},
     {"digest-interval", "DURATION",
      "interval at which the members compare digests of their data, if it has changed",
      [](Options& o, std::string_view text) { return set_duration(o.digest_interval, text); },

@@ -55,6 +55,8 @@ struct Options {
   // Discards the records of how far the other members had come. For a cluster of which all members
   // were restored from copies of their data directories.
   bool accept_older_copies = false;
+  // Also forget that a leader's log has contradicted this server's.
+  bool forget_contradiction = false;
 
   // Initial values of the replicated settings, used if this server bootstraps a cluster.
   std::vector<kv::SettingValue> first_settings;

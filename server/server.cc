@@ -33,6 +33,20 @@ WebOrigins web_origins_of(const Options& options) {
 // If the disk is nearly full, a history of at least this size is dropped.
 constexpr std::uint64_t kDroppedHistoryBytes = 1 << 20;
 
+// Carries out --accept-older-copies and --forget-contradiction.
+Result<void> forget_other_histories(const Options& options, io::OpenedLogStore& opened, Log& log) {
+  if (!options.accept_older_copies && !options.forget_contradiction) return {};
+  raft::Recovered& recovered = opened.recovered;
+  recovered.member_records.clear();
+  if (options.forget_contradiction) recovered.contradicted = false;
+  log.warn(std::string(options.forget_contradiction ? "--forget-contradiction"
+                                                    : "--accept-older-copies") +
+           " turns off a protection against lost writes: remove it before the next start");
+  const raft::PersistBatch batch{
+      .id = {}, .member_records = recovered.member_records, .contradicted = recovered.contradicted};
+  return opened.store->commit(std::span(&batch, 1));
+}
+
 // Logs what the server has found in its data directory.
 void log_recovery(const io::OpenedLogStore& opened, Log& log) {
   const auto& recovered = opened.recovered;
@@ -302,6 +316,8 @@ void Server::register_address() {
 void Server::become_member(io::OpenedLogStore opened) {
   // Never zero, which stands for an older version without start numbers.
   opened.recovered.start_number = fresh_seed() | 1;
+  if (const auto stored = forget_other_histories(options_, opened, log_); !stored)
+    fail(kExitStorage, stored.error().message);
   log_recovery(opened, log_);
   const LogSizes log = fitting_log_sizes(options_, log_);
   const Node::Options options{

@@ -137,7 +137,8 @@ void Server::on_start_refused(const io::PeerHello& peer, raft::StartRefusal refu
              " still runs elsewhere, keep this server stopped. Otherwise put its newest directory "
              "back; or remove it from the cluster ('anchorctl member remove " +
              id_ +
-             "'), empty the directory and start the server again with --peers. If all members were "
+             "'), empty the directory and start the server again with --peers and "
+             "without --bootstrap-expect. If all members were "
              "restored from copies, stop them all, then start each once with "
              "--accept-older-copies yes");
   }

@@ -111,15 +111,6 @@ std::string id_of(const Options& options, const Beginning& beginning) {
   return std::get<raft::AddServer>(join->options.request.request).id.name();
 }
 
-// Forgets how far the other members had come, and that a leader has contradicted this server.
-Result<void> accept_older_copies(io::OpenedLogStore& opened) {
-  opened.recovered.member_records.clear();
-  opened.recovered.contradicted = false;
-  const raft::PersistBatch batch{
-      .id = {}, .member_records = opened.recovered.member_records, .contradicted = false};
-  return opened.store->commit(std::span(&batch, 1));
-}
-
 }  // namespace
 
 std::expected<JoinCluster, Exit> begin_joining(const Options& options,
@@ -165,11 +156,6 @@ std::expected<StartUp, Exit> start_up(const Options& options) {
   for (const std::string_view left : {kFoundingFile, kJoiningFile}) {
     if (auto removed = directory->remove_file(left); !removed) {
       return std::unexpected(refused(kExitStorage, removed.error().message));
-    }
-  }
-  if (options.accept_older_copies) {
-    if (auto accepted = accept_older_copies(**opened); !accepted) {
-      return std::unexpected(refused(kExitStorage, accepted.error().message));
     }
   }
   return StartUp{std::move(*directory), ResumeMember{std::move(**opened)}, std::move(id)};

@@ -148,7 +148,8 @@ struct HistoriesContradict {
 // What an operator should do after HistoriesContradict.
 inline constexpr std::string_view kContradictionAdvice =
     "Keep a copy of this server's directory. If the cluster has a leader, remove this server from "
-    "the cluster, empty the directory and start it again with --peers. If the cluster has no "
+    "the cluster, empty the directory and start it again with --peers and without "
+    "--bootstrap-expect. If the cluster has no "
     "leader, see 'Restored and copied directories' in docs/operating.md";
 
 using Event =

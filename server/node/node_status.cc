@@ -203,7 +203,9 @@ std::vector<HealthCheck> Node::health() const {
   // The data must include everything that was committed until a short time ago, on any server.
   const auto age = replica_.data_age();
   if (!age || *age > std::max<Duration>(10 * raft().state().options.election_timeout, 3s)) {
-    checks[1].failure = "catching up with the leader";
+    checks[1].failure = removed() || raft().state().contradicted || raft().state().replaced
+                            ? "no longer receives entries"
+                            : "catching up with the leader";
   }
   if (raft().state().contradicted) {
     checks[4].failure = "a leader's log contradicts writes that this server has committed. " +

@@ -149,7 +149,7 @@ TEST_F(CopiedDirectory, ContradictingDataIsNotServed) {
   // The server remembers the contradiction without a leader. Otherwise a leader's snapshot could
   // replace the only copy of the acknowledged writes.
   for (const auto& node : cluster_.nodes()) node->terminate();
-  leader.start();
+  leader.start({"--accept-older-copies", "yes"});
   ASSERT_TRUE(eventually(distrusts_its_state)) << leader.output();
   EXPECT_EQ(leader.get("/kv/late7?consistency=stale")->status, 503);
   EXPECT_TRUE(eventually([&] { return leader.output().contains("this server does not vote"); }));
@@ -182,14 +182,13 @@ TEST_F(CopiedDirectory, ContradictedMajorityContinuesWhenOperatorAcceptsIt) {
   write(*restored[0], "kept", 3);
   stop_all();
 
-  const std::vector<std::string> accept{"--accept-older-copies", "yes"};
-  newest.start(accept);
+  newest.start({"--accept-older-copies", "yes"});
   restored[0]->start();
   ASSERT_TRUE(
       eventually([&] { return restored[0]->output().contains("If the cluster has no leader"); }));
   stop_all();
 
-  for (Node* node : restored) node->start(accept);
+  for (Node* node : restored) node->start({"--forget-contradiction", "yes"});
   write(*restored[0], "after", 1);
   EXPECT_EQ(post_json(restored[0]->client(), "/remove", {{"id", newest.id()}})->status, 200);
   stop_all();

@@ -69,7 +69,8 @@ TEST_F(StartUpTest, BootstrapContinuesWithAcceptedProposal) {
   const auto& found = std::get<FoundCluster>(begun->beginning);
   EXPECT_EQ(found.accepted, kProposal);
   EXPECT_EQ(found.options.expect, 3u);
-  EXPECT_EQ(found.options.self, kProposal.founders[1]);
+  // If the proposal is aborted, the next one needs the current address.
+  EXPECT_EQ(found.options.self.address, options_.advertise);
 }
 
 TEST_F(StartUpTest, AbandonedProposalIsForgotten) {
