@@ -1,14 +1,13 @@
 # libFuzzer needs clang. `./dev fuzz` builds every library with sanitizers and coverage.
-add_custom_target(fuzzers)
 
 # Builds fuzz/NAME_fuzz.cc and links the library that it tests.
 function(anchor_fuzzer name library)
   add_executable(fuzz_${name} ${name}_fuzz.cc)
   target_link_libraries(fuzz_${name} PRIVATE ${library} anchor_warnings)
   target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
-  add_dependencies(fuzzers fuzz_${name})
 endfunction()
 
+anchor_fuzzer(bolt anchor_cli)
 anchor_fuzzer(command anchor_core)
 anchor_fuzzer(founding_codec anchor_core)
 anchor_fuzzer(hard_state_file anchor_core)

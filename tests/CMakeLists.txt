@@ -69,6 +69,9 @@ add_test(NAME docs.anchorctl
 add_test(NAME docs.day
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/day.sh ${PROJECT_BINARY_DIR})
 set_tests_properties(docs.day PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 RUN_SERIAL ON)
+add_test(NAME docs.moving_data
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/moving_data.sh ${PROJECT_BINARY_DIR})
+set_tests_properties(docs.moving_data PROPERTIES TIMEOUT 400 RUN_SERIAL ON)
 add_test(NAME mutants.fit COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.sh --check)
 add_subdirectory(tidy)
 add_subdirectory(bench)

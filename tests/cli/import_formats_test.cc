@@ -1,0 +1,243 @@
+// The files that import reads and export writes. These tests need no server.
+
+#include <gtest/gtest.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <sstream>
+
+#include "cli/data/import_sources.h"
+#include "cli/data/key_files.h"
+#include "cli/data/text_formats.h"
+#include "core/base/random.h"
+#include "tests/io/temporary_directory.h"
+#include "tests/paths.h"
+
+namespace anchor::cli::import_formats_test {
+namespace {
+
+namespace fs = std::filesystem;
+using Keys = std::map<std::string, std::string>;
+
+std::string sample(const std::string& name) {
+  return source_path("tests/samples/" + name);
+}
+std::string bytes_of(const std::string& name) {
+  return std::string(io::read_file(sample(name))->value().text());
+}
+
+class ImportFormats : public testing::Test {
+ protected:
+  // Returns the keys, or the error's message under the key "error".
+  Keys read(const std::vector<std::string>& paths, const GoCluster& go = {}) {
+    set_ = KeySet(renaming_);
+    std::istringstream input;
+    const auto done = read_sources({paths, "", go}, input, set_);
+    if (!done) return {{"error", done.error().message}};
+    Keys keys;
+    for (auto at = set_.keys().begin(); at.valid(); at.next())
+      keys.emplace(at.item()->key(), as_text(at.item()->value()));
+    return keys;
+  }
+  Keys read_bytes(const std::string& bytes) {
+    std::ofstream(temporary_.path_of("file"), std::ios::binary) << bytes;
+    return read({temporary_.path_of("file")});
+  }
+  static void expect_error(Keys result, const std::string& cause) {
+    EXPECT_TRUE(result["error"].contains(cause))
+        << "expected '" << cause << "' in '" << result["error"] << "'";
+  }
+
+  io::TemporaryDirectory temporary_;
+  KeySet::Renaming renaming_;
+  KeySet set_{renaming_};
+};
+
+std::string utf16(std::u16string_view text, bool big_endian) {
+  std::string bytes;
+  for (const char16_t unit : text) {
+    bytes += static_cast<char>(big_endian ? unit >> 8 : unit);
+    bytes += static_cast<char>(big_endian ? unit : unit >> 8);
+  }
+  return bytes;
+}
+
+TEST_F(ImportFormats, TextGivesSameKeysHoweverItWasSaved) {
+  for (const std::string& text : std::vector<std::string>{
+           "key,value\na,é\nb,\"1,\n\"\"\"\n", "\xef\xbb\xbfKey,Value\r\na,é\r\n\r\nb,\"1,\n\"\"\"",
+           "a;é\nb;\"1,\n\"\"\"\n", "sep=;\nkey;value;;\na;é;;\n;;;\nb;\"1,\n\"\"\";;\n",
+           "value|note|key\ré|x|a\r\"1,\n\"\"\"||b\r",
+           utf16(u"\ufeffkey\tvalue\r\na\té\r\nb\t\"1,\n\"\"\"\r\n", false),
+           utf16(u"a,é\nb,\"1,\n\"\"\"\n", true),
+           "\xef\xbb\xbf{\"key\":\"a\",\"value\":\"é\"}\r\n\r\n{\n\"value\":\"1,\\n\\\"\",\"key\":"
+           "\"b\"}",
+           R"([{"Key":"a","Flags":0,"Value":"w6k="},{"key":"b","flags":0,"value":"MSwKIg=="}])"}) {
+    EXPECT_EQ(read_bytes(text), (Keys{{"a", "é"}, {"b", "1,\n\""}})) << text;
+  }
+}
+
+TEST_F(ImportFormats, Utf16CharacterMaySpanTwoReads) {
+  std::u16string wide = u"\ufeffa,";
+  std::string value;
+  for (int i = 0; i < 40'000; ++i) {
+    wide += u"\U0001F600";
+    value += "\U0001F600";
+  }
+  EXPECT_TRUE(read_bytes(utf16(wide, false))["a"] == value);
+}
+
+TEST_F(ImportFormats, ErrorsInTextNameCauseAndLine) {
+  expect_error(read_bytes("key,value\na,1\nb,caf\xe9\n"), "line 3: the text is not UTF-8");
+  expect_error(read_bytes("key,value\na,\"1\nb,2\n"), "line 2: a quoted field has no closing");
+  expect_error(read_bytes("key,value\na,1,5\n"), "line 2: expected 2 CSV columns");
+  expect_error(read_bytes("Title,\nkey,value\na,1\n"), "line 2: the header is not the first");
+  expect_error(read_bytes("a;1,5\n"), "add a header line");
+  expect_error(read_bytes("key,value\n,1\n"), "a key is empty");
+  expect_error(read_bytes("\n{\"key\":\"a\",\"value\":1}"),
+               "line 2: the field 'value' must be a string");
+  expect_error(read_bytes("{\"key\":\"a\"}"), "'value' is missing");
+  expect_error(read_bytes("{\"key\":\"a\",\"val"), "syntax error");
+  expect_error(read_bytes("{\"key\":" + std::string(100'000, '[')), "nested");
+  expect_error(read_bytes(std::string(4097, 'k') + ",1"), "4,096 bytes");
+  expect_error(read_bytes("a," + std::string(kv::kValueBytes + 1, 'v')), "limit of 1 MiB");
+  expect_error(read_bytes("a,\"" + std::string(9 << 20, 'v')), "larger than 8 MiB");
+  expect_error(read({"/dev/zero"}), "binary data");
+}
+
+TEST_F(ImportFormats, KeysAreStrippedAndThenPrefixed) {
+  renaming_ = {.strip = "app/db/", .prefix = "new/"};
+  EXPECT_EQ(read({sample("consul.json")}), (Keys{{"new/host", "db1"}}));
+}
+
+// Returns keys made of parts that have a meaning in paths, CSV or JSON.
+Keys awkward_keys(bool binary) {
+  std::vector<std::string> parts{"/", "/", ".",  "..", "a",  "%", "%2F", "é",
+                                 ",", ";", "\"", "\n", "\r", " ", "\\",  std::string(119, 'x')};
+  if (binary) parts.insert(parts.end(), {"\xff", std::string(1, '\0')});
+  Random random(1);
+  const auto draw = [&](std::uint64_t count) {
+    std::string text;
+    while (count-- > 0) text += parts[random.below(parts.size())];
+    return text;
+  };
+  std::string deep;
+  while (deep.size() < kv::kKeyBytes) deep += "%/";
+  Keys keys{
+      {"key", "value"}, {"../outside", ""}, {deep, ""}, {std::string(kv::kKeyBytes, '/'), ""}};
+  for (int i = 0; i < 3000; ++i) keys[draw(1 + random.below(9))] = draw(random.below(4));
+  return keys;
+}
+
+TEST_F(ImportFormats, TextFormatsKeepEveryKey) {
+  for (const std::string format : {"jsonl", "csv", "consul"}) {
+    const Keys keys = awkward_keys(format == "jsonl");
+    std::string text;
+    TextKeyWriter writer(format, text);
+    for (const auto& [key, value] : keys) ASSERT_TRUE(writer.add({key, value}));
+    writer.finish();
+    EXPECT_TRUE(read_bytes(text) == keys) << format << read_bytes(text)["error"];
+    EXPECT_EQ(writer.add({"\xff", ""}).has_value(), format == "jsonl");
+  }
+}
+
+TEST_F(ImportFormats, FilesKeepEveryKeyWithinTheirDirectory) {
+  const std::string directory = temporary_.path_of("keys");
+  fs::create_directory(directory);
+  const Keys keys = awkward_keys(true);
+  for (const auto& [key, value] : keys) ASSERT_TRUE(write_key_file(directory, key, value)) << key;
+  EXPECT_TRUE(read({directory}) == keys) << read({directory})["error"];
+  EXPECT_EQ(std::distance(fs::directory_iterator(temporary_.path()), {}), 1);
+}
+
+TEST_F(ImportFormats, LinksAndPipesInDirectoryAreRefused) {
+  const std::string path = temporary_.path_of("special");
+  fs::create_symlink(".", path);
+  expect_error(read({temporary_.path()}), "'special' is a symbolic link");
+  fs::remove(path);
+  ASSERT_EQ(::mkfifo(path.c_str(), 0600), 0);
+  expect_error(read({temporary_.path()}), "special file");
+}
+
+TEST_F(ImportFormats, GoDirectoriesGiveWhatQuorumMayHaveHeld) {
+  const auto with_tail = [](const char* tail) {
+    return Keys{{"counter", "40"}, {"empty", ""}, {"escaped", "<\U0001F600"}, {"tail", tail}};
+  };
+  const std::string one = sample("go/node1");
+  const std::string two = sample("go/node2");
+  const std::string three = sample("go/node3");
+  EXPECT_EQ(read({three, two, one}), with_tail("quorum"));
+  EXPECT_EQ(read({three, two}), with_tail("quorum"));
+  // A missing server may have held the last entry.
+  EXPECT_EQ(read({one, two}), with_tail("alone"));
+  EXPECT_EQ(read({one, two, three}, {.voters = 5}), with_tail("alone"));
+  EXPECT_EQ(read({one, two}, {.aliases = {{"node3", "node2"}}}), with_tail("quorum"));
+  expect_error(read({one, one + "/raft.db"}), "given twice");
+}
+
+TEST_F(ImportFormats, DamagedGoSnapshotMattersOnlyIfLogIsCompacted) {
+  fs::copy(sample("go"), temporary_.path(), fs::copy_options::recursive);
+  std::ofstream(temporary_.path_of("node2/snapshots/snapshot.dat")) << R"({"counter":"41"})";
+  expect_error(read({temporary_.path_of("node2")}), "checksum is wrong");
+  fs::rename(temporary_.path_of("node2/snapshots"), temporary_.path_of("node1/snapshots"));
+  EXPECT_EQ(read({temporary_.path_of("node1")})["counter"], "40");
+}
+
+TEST_F(ImportFormats, HashicorpLogIsListedAsKeys) {
+  const std::string logs = "logs/0000000000000000000";
+  EXPECT_EQ(read({sample("hashicorp.db")}), (Keys{{"conf/CurrentTerm", "300"},
+                                                  {logs + "1/term", "1"},
+                                                  {logs + "1/type", "configuration"},
+                                                  {logs + "1/voters/a", "a:1"},
+                                                  {logs + "1/nonvoters/b", "b:1"},
+                                                  {logs + "2/term", "300"},
+                                                  {logs + "2/type", "command"},
+                                                  {logs + "2/data", "\xffraw"}}));
+}
+
+TEST_F(ImportFormats, EtcdSnapshotKeepsRevisionsAndLeases) {
+  ASSERT_EQ(read({sample("etcd.db")}), (Keys{{"a", "2"}, {"leased", "1"}}));
+  const kv::Store store = set_.to_store().value();
+  EXPECT_EQ(store.revision(), kv::Revision(6));
+  EXPECT_EQ(store.find("a")->fields(), (kv::Item::Fields{kv::Revision(2), kv::Revision(3), 2}));
+  EXPECT_EQ(store.leases().find(store.find("leased")->lease()).value().ttl, 600s);
+}
+
+TEST_F(ImportFormats, DamagedEtcdSnapshotIsRefused) {
+  std::string file = bytes_of("etcd.db");
+  expect_error(read_bytes(file.substr(0, file.size() - 1)), "truncated");
+  expect_error(read_bytes(file.substr(0, 8192)), "truncated");
+  file[file.find("leased")] = 'L';
+  expect_error(read_bytes(file), "SHA-256");
+}
+
+TEST_F(ImportFormats, DatabaseInUseIsRefused) {
+  fs::copy(sample("hashicorp.db"), temporary_.path_of("db"));
+  const auto owner = io::File::open(temporary_.path_of("db"), O_RDWR);
+  ASSERT_EQ(::flock(owner->descriptor(), LOCK_EX), 0);
+  expect_error(read({temporary_.path_of("db")}), "is in use");
+}
+
+TEST_F(ImportFormats, HostileDatabaseIsRefused) {
+  constexpr std::size_t kPage = 1024;
+  const std::string file = bytes_of("go/node1/raft.db");
+  std::size_t branch = 0;
+  while (file.at(branch + 8) != 1) branch += kPage;
+  const std::size_t leaf = file[branch + 24] * kPage;
+  const auto with_byte = [&](std::size_t at, std::size_t byte) {
+    std::string changed = file;
+    changed[at] = static_cast<char>(byte);
+    return read_bytes(changed);
+  };
+  expect_error(with_byte(branch + 24, branch / kPage), "loop");
+  expect_error(with_byte(branch + 31, 0xff), "is past the end of the file");
+  expect_error(with_byte(leaf + 15, 0xff), "continues past the end");
+  expect_error(with_byte(leaf + 11, 0xff), "more elements than fit");
+  expect_error(with_byte(leaf + 31, 0xff), "past the end of its page");
+  expect_error(with_byte(leaf + 36, 0), "overlap");
+}
+
+}  // namespace
+}  // namespace anchor::cli::import_formats_test

@@ -1,0 +1,108 @@
+#!/usr/bin/env bash
+# Runs the commands under "Moving to a new cluster" in docs/operating.md as they are printed, and
+# checks the data afterwards. Each machine is an address of the loopback interface.
+#
+#   tests/docs/moving_data.sh BUILD_DIRECTORY
+set -euo pipefail
+
+root=$(cd "$(dirname "$0")/../.." && pwd)
+PATH=$(cd "$1" && pwd):$PATH
+scratch=$(mktemp -d)
+network=127.$((1 + $$ / 256 % 250)).$(($$ % 256))
+for i in 1 2 3 4 5 6; do export "DB$i=$network.$i"; done
+export ETCD=$network.7:22379 ETCDCTL_API=3
+
+stop_servers() {
+  jobs -p | xargs -r kill -KILL 2>/dev/null || true
+  wait 2>/dev/null
+}
+trap 'stop_servers; rm -rf "$scratch"' EXIT
+trap 'exit 130' INT TERM
+
+# Ends the manual's waiting loops if their condition never holds.
+sleep() {
+  ((SECONDS < 280)) || { echo "timed out" >&2; exit 1; }
+  command sleep "$@"
+}
+
+consul() { cat "$root/tests/samples/consul.json"; }
+
+# follow HEADING: runs the commands of that section.
+follow() {
+  echo "--- $1"
+  awk -v heading="### $1" '/^#/ { inside = $0 == heading }
+    /^ *```/ { code = /sh$/; next }
+    inside && code' "$root/docs/operating.md" >commands.sh
+  [[ -s commands.sh ]]
+  # shellcheck source=/dev/null
+  source commands.sh </dev/null
+}
+
+# Continues in an empty directory, without servers.
+start_over() {
+  stop_servers
+  cd "$(mktemp -d -p "$scratch")"
+  export ANCHOR_ENDPOINTS=$DB1:10001,$DB2:10001,$DB3:10001
+}
+
+# change_etcd FIRST STEP LAST FORMAT: runs one operation for each number, in one transaction.
+change_etcd() {
+  { echo; seq "$1" "$2" "$3" | sed "s|.*|$4|"; printf '\n\n'; } |
+    etcdctl --endpoints "$ETCD" --command-timeout 60s txn >/dev/null
+}
+
+# Leaves 100,000 keys in etcd, after overwrites, deletions and a compaction.
+fill_etcd() {
+  local first lease
+  etcd --data-dir etcd --max-txn-ops 10000 --listen-client-urls "http://$ETCD" \
+    --advertise-client-urls "http://$ETCD" --listen-peer-urls "http://$network.7:22380" 2>etcd.log &
+  etcd=$!
+  until etcdctl --endpoints "$ETCD" endpoint health 2>/dev/null; do sleep 0.2; done
+  for first in $(seq 1 1000 101000); do change_etcd "$first" 1 $((first + 999)) 'put /k/& v&'; done
+  change_etcd 1 50 101000 'put /k/& again&'
+  etcdctl --endpoints "$ETCD" compact 103
+  lease=$(etcdctl --endpoints "$ETCD" lease grant 3600 | cut -d' ' -f2)
+  change_etcd 2 500 101000 "put --lease=$lease /k/& leased&"
+  change_etcd 1 101 101000 'del /k/&'
+}
+
+compare_with_etcd() {
+  local numbers='.create_revision, .mod_revision, .version, (.lease // 0) != 0'
+  etcdctl --endpoints "$ETCD" --command-timeout 60s get / --prefix -w json |
+    jq -c ".kvs[] | [.key, .value, $numbers]" >etcd.keys
+  anchorctl get / --prefix -o json |
+    jq -c ".kvs[] | [(.key, .value | @base64), $numbers]" | cmp - etcd.keys
+  [[ $(wc -l <etcd.keys) == 100000 && $(grep -c true etcd.keys) == 200 ]]
+  kill "$etcd"
+  wait "$etcd" || true
+  [[ $(anchorctl import etcd) == '0 created, 0 changed, 100,000 unchanged' ]]
+}
+
+expect_all_keys() { anchorctl export --timeout 30s | cmp - "$scratch/keys"; }
+
+start_over
+fill_etcd
+follow 'Coming from etcd'
+compare_with_etcd
+
+follow 'Coming from Consul'
+[[ $(anchorctl get app/db/host) == db1 ]]
+
+cp -r "$root/tests/samples/go" .
+follow 'Coming from the Go implementation'
+[[ $(anchorctl get tail) == quorum ]]
+
+anchorctl export -o "$scratch/keys"
+anchorctl snapshot save "$scratch/anchor.snap"
+stop_servers
+follow 'The quorum is lost'
+expect_all_keys
+
+start_over
+cp "$scratch/anchor.snap" .
+follow 'Restoring a backup'
+expect_all_keys
+
+follow 'Replacing all servers'
+[[ $(anchorctl member list -o json | jq -c '[.members[].id]') == '["node4","node5","node6"]' ]]
+expect_all_keys
