@@ -46,7 +46,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-Wno-deprecated-declarations)
 endif()
 
-# Every anchor target is compiled with these; third-party C is not.
+# Every anchor target is compiled with these warnings; third-party C is not.
 add_library(anchor_warnings INTERFACE)
 target_compile_options(anchor_warnings INTERFACE
   $<$<COMPILE_LANGUAGE:CXX>:-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wno-sign-conversion

@@ -38,7 +38,7 @@ inline std::string describe_uv_error(std::string_view what, int error) {
 }
 
 // Counts an owner's handles and requests that a loop still holds, so that the owner knows when it
-// is closed. Must outlive them.
+// is closed. The counter must outlive the handles and requests.
 class HandleCount {
  public:
   void add() { ++count_; }

@@ -54,7 +54,7 @@ kv::KeyRange Workload::choose_range(const Client& client, std::size_t number) {
   }
 }
 
-// No two write the same value: so each can be told from every other.
+// Returns a unique value, so that each write can be identified by its value.
 Bytes Workload::choose_value(Client& client, std::size_t number) {
   std::string value = "c" + std::to_string(number) + "-" + std::to_string(++client.ordinal) + " ";
   value.resize(value.size() + choices_.below(mix_.value_bytes_most, Stream::kClient, number), '.');

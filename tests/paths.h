@@ -2,14 +2,14 @@
 
 #include <string>
 
-// Where this build comes from and went. Only paths.cc is compiled with these, so that all else is
-// the same in every clone, and a compiler's cache serves them all.
+// Paths in the source and build directories. Only paths.cc is compiled with these directories, so
+// all other files compile identically in every clone and can share a compiler cache.
 namespace anchor {
 
-// Of a file or folder in the repository, by its path from there.
+// Returns the path of a file or directory. `name` is relative to the repository's root.
 std::string source_path(const std::string& name);
 
-// Of a program or library that was built: "anchor", "anchorctl".
+// Returns the path of a built program or library, such as "anchor" or "anchorctl".
 std::string program_path(const std::string& name);
 
 }  // namespace anchor

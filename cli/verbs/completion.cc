@@ -55,7 +55,7 @@ constexpr std::string_view kBash = R"(_anchorctl() {
       return
     fi
     candidate=${candidate#"$kept"}
-    # What would end the quotes, or mean something within them, cannot be completed there.
+    # Inside quotes, skip candidates that contain the closing quote or a special character.
     case $quote in
       \') [[ $candidate != *\'* ]] || continue ;;
       \") [[ $candidate != *[\"\$\`\\!]* ]] || continue ;;

@@ -35,7 +35,7 @@ class KeyPages {
     std::optional<std::uint64_t> limit{};
     ReadOptions read{};
   };
-  // The client must outlive this.
+  // The client must outlive this object.
   KeyPages(Client& client, Query query) : client_(client), query_(std::move(query)) {}
 
   // Returns the next page in the format of the HTTP API; nullopt after the last one. `more` is also

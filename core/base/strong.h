@@ -32,7 +32,7 @@ class Strong {
   friend constexpr Strong operator-(Strong a, std::uint64_t count) {
     return Strong(a.value_ - count);
   }
-  // The distance from b to a. Requires: b <= a.
+  // Returns the distance from b to a. Requires: b <= a.
   friend constexpr std::uint64_t operator-(Strong a, Strong b) { return a.value_ - b.value_; }
 
  private:

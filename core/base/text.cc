@@ -65,7 +65,8 @@ std::string size_text(std::uint64_t bytes) {
   return std::to_string(bytes / unit->bytes) + std::string(unit->name);
 }
 
-// The bytes of the character that begins `text`, or zero if none does (RFC 3629, section 4).
+// Returns the size of the first UTF-8 character of `text`; zero if it is invalid (RFC 3629, section
+// 4).
 std::size_t character_bytes(std::string_view text) {
   const auto byte = [text](std::size_t i) { return static_cast<unsigned char>(text[i]); };
   const auto continues = [&](std::size_t i, unsigned low = 0x80, unsigned high = 0xbf) {
@@ -164,7 +165,7 @@ std::optional<std::string> base64_decoded(std::string_view text) {
     bytes.push_back(static_cast<char>(rest >> rest_bits));
     rest &= (1U << rest_bits) - 1;
   }
-  // Other bits than zero would be a second way to write the same bytes (RFC 4648, section 3.5).
+  // Padding bits must be zero, so that the encoding is unique (RFC 4648, section 3.5).
   if (rest != 0) return std::nullopt;
   return bytes;
 }

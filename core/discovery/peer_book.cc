@@ -7,7 +7,7 @@ namespace {
 
 std::map<raft::ServerId, std::string> listed(const raft::Raft& raft) {
   std::map<raft::ServerId, std::string> addresses;
-  // In the order of the log, so that the newest address counts.
+  // Visit the configurations in log order, so that the newest address wins.
   for (const auto& possible : raft.log().configurations_from(raft.commit_index())) {
     if (!possible.configuration) continue;
     for (const raft::Member& member : possible.configuration->members) {

@@ -41,8 +41,8 @@ class Log {
 
   // Returns the last position in this log whose index and term are both at most those of
   // `position`. Below a mismatch at `position`, this is the last place where two logs can match.
-  // Skips whole terms at a time (dissertation 3.5). If the search passes the base, returns a
-  // position before the base, with the term of `position`.
+  // The result lets the leader skip whole terms in one round trip (dissertation 3.5). If the search
+  // passes the base, returns a position before the base, with the term of `position`.
   LogPosition possible_agreement(LogPosition position) const;
 
   // The newest configuration in the log, committed or not (dissertation 4.1), or else the base's.

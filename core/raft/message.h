@@ -67,7 +67,7 @@ struct AppendEntries {
 
 // The follower's log is durable and matches the leader's up to `match_index`. The follower sent
 // this at `sent`, by its own clock. After receiving `round`, it votes for no other candidate for
-// the duration `promise` (lease.h).
+// the duration `promise`, except in a leadership transfer (lease.h).
 struct AppendAccepted {
   Index match_index;
   Round round;
@@ -193,7 +193,7 @@ struct DigestReport {
 };
 
 enum class ForwardOutcome : std::uint8_t {
-  kApplied,      // committed and applied, or decided; `result` is the answer
+  kApplied,      // the leader has processed the request; `result` is the answer
   kNotApplied,   // certainly never applied
   kOverloaded,   // never applied: the leader is overloaded
   kShortOfDisk,  // never applied: too many disks are nearly full
@@ -228,8 +228,8 @@ struct Message {
   friend bool operator==(const Message&, const Message&) = default;
 };
 
-// Returns whether a correct sender could have sent the message; others are dropped. `own` is the
-// receiver's term.
+// Returns whether a correct sender could have sent the message. If not, the caller drops it. `own`
+// is the receiver's term.
 bool well_formed(const Message& message, Term own);
 
 // Maximum size of a command's payload. A message has room for one such command.

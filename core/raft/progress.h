@@ -11,7 +11,7 @@
 
 namespace anchor::raft {
 
-// The leader does not know yet up to where the follower's log matches its own. It sends one
+// The leader does not know yet how much of the follower's log matches its own. It sends one
 // AppendEntries at a time to find out.
 struct Probe {
   // An AppendEntries with entries has not been answered yet. Until then only heartbeats are sent.

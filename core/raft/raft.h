@@ -69,8 +69,8 @@ class Raft {
     auto* leading = std::get_if<Leader>(&role_);
     if (leading != nullptr) leading->refused_as_outdated = !state_.transferred_after_refusal;
   }
-  // Returns whether cluster_replaced() would take effect. It does not once this process has known a
-  // leader, so that restoring a backup cannot stop a working cluster.
+  // Returns whether cluster_replaced() would take effect. Returns false after this process has
+  // known a leader, so that restoring a backup cannot stop a working cluster.
   bool yields_to_successor() const { return !leader() && !state_.last_leader; }
   // Call when a restored or recovered cluster has replaced this one. This process then ignores all
   // messages, does not campaign and serves no clients.

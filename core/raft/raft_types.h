@@ -60,8 +60,8 @@ class ServerId {
 // Returns the names for a message: "n1, n2".
 std::string names_of(const std::vector<ServerId>& ids);
 
-// A server's id and incarnation. A server that lost its disk and was admitted again is another
-// peer: the votes and promises of the earlier one do not bind it.
+// A server's id and incarnation. A server that lost its disk and was admitted again is a new peer,
+// and is not bound by the votes and promises of its previous incarnation.
 struct Peer {
   ServerId id;
   Incarnation incarnation;

@@ -141,8 +141,8 @@ void handle_append_accepted(State& state, Progress& progress, const AppendAccept
 }
 
 void handle_append_rejected(const State& state, Progress& progress, const AppendRejected& reply) {
-  // The answer is outdated: the logs are known to match further on, or the leader has gone back
-  // further since it sent the request.
+  // Ignore a stale rejection: the logs are known to match at the rejected index, or the leader is
+  // already probing an earlier index.
   if (reply.previous_index <= progress.match) return;
   if (std::holds_alternative<SendSnapshot>(progress.state)) return;
   if (!progress.replicating() && reply.previous_index >= progress.next) return;

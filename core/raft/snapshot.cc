@@ -59,8 +59,8 @@ bool window_open(const State& state, const SendSnapshot& sending) {
          sending.sent_bytes - sending.acknowledged_bytes < state.options.snapshot_window_bytes;
 }
 
-// Returns whether no other follower has waited longer for a chunk. So a follower that acknowledges
-// nothing does not delay the others.
+// Returns whether this follower has waited longest for a chunk. Followers with a full window are
+// skipped, so one that acknowledges nothing does not delay the others.
 bool has_turn(const State& state, const Leader& leader, const Progress& progress) {
   return std::ranges::none_of(leader.followers, [&](const auto& follower) {
     const Progress& other = follower.second;

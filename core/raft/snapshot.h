@@ -24,7 +24,8 @@ void release_acknowledged_log(State& state, Progress& progress);
 // Releases the retained entries and aborts any snapshot transfer if the follower is unresponsive.
 void release_log_if_unresponsive(State& state, const Leader& leader, Progress& progress);
 void handle_snapshot_accepted(State& state, Progress& progress, const SnapshotAccepted& reply);
-// Returns when to send the next chunk; nullopt if no snapshot is being sent.
+// Returns when to send the next chunk; nullopt if no snapshot is being sent, or while this server
+// distrusts its state.
 std::optional<Instant> snapshot_deadline(const State& state, const Leader& leader);
 
 // --- The follower -------------------------------------------------------------------------------

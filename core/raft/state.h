@@ -118,8 +118,7 @@ struct State {
   Index snapshot_index() const {
     return snapshots.empty() ? Index() : snapshots.back().position.index;
   }
-  // Returns whether the state machine's state is right as far as is known, so that snapshots of it
-  // may be sent.
+  // Returns whether the applied state is believed to be correct. Only then may snapshots be sent.
   bool trusts_state() const {
     return !no_majority && !contradicted && !replaced && !needs_snapshot();
   }

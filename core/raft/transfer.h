@@ -18,7 +18,8 @@ std::expected<ServerId, AdminRefused> begin_transfer(State& state, Leader& leade
                                                      const std::optional<ServerId>& target,
                                                      const std::string& reason);
 
-// Asks the target to campaign once its durable log is complete; gives up at the deadline.
+// Sends TimeoutNow once the target has acknowledged the leader's whole log. Aborts the transfer at
+// its deadline.
 void advance_transfer(State& state, Leader& leader);
 
 // Returns whether this server leads and `message` will depose it as part of a leadership transfer:

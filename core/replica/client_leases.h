@@ -38,7 +38,7 @@ class LeaseExpiry {
   void begin(const kv::Leases& leases, Instant now);
   // Call when this server is not, or is no longer, the leader.
   void end();
-  // Loads the next leases, or removes some after the end of leadership. Call once for each step.
+  // Loads the next leases, or removes some after the end of leadership. Call in every step.
   void advance(const kv::Leases& leases);
   // Returns the number of leases that are loaded.
   std::size_t size() const { return expiries_.size(); }
@@ -116,7 +116,7 @@ class ClientLeases {
   std::vector<Settled> take_answers(const ReplicaState& replica,
                                     const std::vector<raft::ConfirmedRead>& confirmed);
 
-  // Proposes to delete leases that have expired. Call once for each step.
+  // Proposes to delete leases that have expired. Call in every step.
   void expire(ReplicaState& replica);
   // Returns when to call expire() or confirm_leadership() even if no input arrives.
   std::optional<Instant> deadline(const ReplicaState& replica) const;

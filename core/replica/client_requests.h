@@ -82,7 +82,7 @@ class ClientRequests {
 
   // Returns the number of clients' requests that are not answered.
   std::size_t waiting() const { return requests_.size() - lock_requests_ + locks_.waiting(); }
-  // Returns when a request expires, or may continue, without an input.
+  // Returns the next time at which a request times out or can proceed, even if no input arrives.
   std::optional<Instant> deadline(const ReplicaState& replica) const;
   // Removes answered requests from `list` once it is over twice as long as the number of unanswered
   // requests. This bounds its size at an amortized constant cost per request. `erase` is called

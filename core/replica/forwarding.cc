@@ -211,7 +211,8 @@ std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
   if (!must_wait(replica, request.proposal) && (!command || held_.empty())) {
     return Received{origin, request.proposal};
   }
-  // Other requests than commands get more room: a membership change may be what ends the delay.
+  // Queries and administrators' requests have a higher limit than commands, because a membership
+  // change may end the delay.
   const ReplicaOptions& options = replica.options;
   if (held_.size() >= options.waiting_requests * (command ? 1 : 2) ||
       (command && held_bytes_ >= options.waiting_bytes)) {

@@ -140,7 +140,8 @@ class ReceivedForwards {
   std::optional<Received> receive(ReplicaState& replica, const raft::Message& message,
                                   const raft::ForwardRequest& request);
   // Removes and returns the next held request that may be proposed now; nullopt if there is none.
-  // Answers those that have waited too long, and all if this server no longer leads.
+  // Refuses requests that have waited too long. If this server no longer leads, answers all held
+  // requests as not applied.
   std::optional<Received> take_next(ReplicaState& replica);
   // Answers all held requests as not applied, so that their servers retry with the next leader.
   // Call just before stepping down in a transfer: afterwards, replies would wait for the new term

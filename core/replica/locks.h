@@ -38,8 +38,8 @@ class Locks {
   // Maximum size of a name. Longer names would make keys that are too long.
   static constexpr std::size_t kNameBytes = 4000;
 
-  // Accepts a client's request, which is answered by `deadline`. Requires: the deadline is later
-  // than the end of the wait.
+  // Accepts a client's request, which is answered by `deadline`. Requires, for AcquireLock:
+  // `deadline` is after `now + request.wait`.
   void take(RequestId id, AcquireLock request, Instant deadline, Instant now);
   void take(RequestId id, ReleaseLock request, Instant deadline);
   // Call when the client has disconnected. Its place in the queue is given up; the request is still

@@ -38,8 +38,8 @@ class Proposals {
   // `result` is nullopt if the entry is not a command.
   std::vector<Settled> applied(const ReplicaState& replica, const raft::Entry& entry,
                                std::optional<kv::CommandResult> result);
-  // Call when a snapshot has replaced all entries up to `index`. Whether it includes the proposals
-  // among them is unknown.
+  // Call when a snapshot has replaced all entries up to `index`. Returns OutcomeUnknown for the
+  // proposals up to `index`, because the snapshot may or may not include them.
   std::vector<Settled> replaced(raft::Index index);
 
   // Returns whether requests of other servers' clients come first: while writes are delayed, they

@@ -46,7 +46,8 @@ struct ReplicaOptions {
   bool check_invariants = false;
 };
 
-// What the parts of a replica have in common. Each part is a class that gets it as an argument.
+// State shared by the parts of a replica. Each part is a class whose methods take this state as an
+// argument.
 struct ReplicaState {
   ReplicaState(ReplicaOptions with, raft::Recovered recovered, kv::Store recovered_store)
       : options(std::move(with)),

@@ -50,7 +50,7 @@ class SnapshotSchedule {
 // space, the leader sets the history limit (a replicated setting) to zero, and then restores it.
 class HistoryCompaction {
  public:
-  // Proposes the change of the limit if it is due. Call once for each step.
+  // Proposes the change of the limit if it is due. Call in every step.
   void advance(ReplicaState& replica);
 
  private:

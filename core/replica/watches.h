@@ -80,8 +80,9 @@ class Watches {
   };
   struct Watch {
     WatchedKeys keys;
-    // The position at which to read on: the revision, and how many of its changes are done. While
-    // `due` is false, everything before the next watched change can be skipped.
+    // Where the next read starts: a revision, and the number of its changes already examined. While
+    // `due` is false, the watch has no unread events, and notice() moves this position directly to
+    // the next watched change.
     kv::Revision next;
     std::size_t skipped = 0;
     // The offset, within revision `next`, of a watched change that was found but not returned yet.

@@ -234,7 +234,7 @@ Result<Snapshot> SnapshotReader::finish() {
   return *std::move(snapshot_);
 }
 
-// --- By their looks -----------------------------------------------------------------------------
+// --- Scanning frames ----------------------------------------------------------------------------
 
 Result<void> SnapshotScan::take(ByteView bytes) {
   while (!bytes.empty()) {

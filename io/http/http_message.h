@@ -120,7 +120,7 @@ struct HttpLimits {
   // For the client to close the connection after the last answer. Closing it with unread input
   // would reset the connection, and might destroy the answer on its way (RFC 9112, 9.6).
   Duration linger_timeout = 2s;
-  // For a request that was arriving when the server began to drain.
+  // Maximum wait for a request that was arriving when the server began to drain.
   Duration drain_timeout = 5s;
 };
 

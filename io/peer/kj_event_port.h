@@ -42,7 +42,7 @@ class Flushable {
 // wait() on a promise, because uv_run is not re-entrant.
 class KjEventPort final : private kj::EventPort {
  public:
-  // `loop` must outlive the port, and the port every promise.
+  // `loop` must outlive the port, and the port must outlive every promise.
   explicit KjEventPort(uv_loop_t* loop);
   // Requires: closed.
   ~KjEventPort() noexcept;
@@ -79,7 +79,7 @@ class KjEventPort final : private kj::EventPort {
   uv_loop_t* loop_;
   uv_prepare_t prepare_{};
   uv_check_t check_{};
-  // Keeps the loop from blocking while it is started.
+  // While this handle is active, the loop does not block.
   uv_idle_t idle_{};
   uv_timer_t timer_handle_{};
   mutable uv_async_t wake_{};

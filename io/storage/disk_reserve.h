@@ -56,7 +56,7 @@ class DiskWatch {
     // changes. The constructor may call it too.
     std::function<void(const DiskRoomFound&)> changed;
   };
-  // Uses and calls the handlers on the loop's thread.
+  // Use this object on the loop's thread. The handlers are called on that thread too.
   DiskWatch(uv_loop_t* loop, const std::string& directory, std::uint64_t reserve_bytes,
             Handlers handlers);
   // Requires: closed.

@@ -20,7 +20,7 @@ struct WatcherCounts {
   std::atomic<std::uint64_t> events = 0;
   std::atomic<std::uint64_t> progress = 0;
   std::atomic<std::uint64_t> resumptions = 0;
-  std::atomic<std::uint64_t> within = 0;  // of these, within a revision
+  std::atomic<std::uint64_t> within = 0;  // resumptions within a revision
   std::atomic<std::uint64_t> resyncs = 0;
 };
 

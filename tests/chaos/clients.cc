@@ -240,7 +240,7 @@ void Clients::repeat(Client& client, const Request& request) {
   }
 }
 
-// --- What they keep -----------------------------------------------------------------------------
+// --- Recording requests -------------------------------------------------------------------------
 
 void Clients::keep(Client& client, const Request& request) {
   const bool served = request.served();

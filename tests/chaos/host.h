@@ -19,7 +19,7 @@ class Host {
   const std::string& address() const { return address_; }
   // Returns a non-blocking descriptor. Each read or write transfers one packet.
   int wire() const { return wire_; }
-  // For setns(2).
+  // Returns a descriptor for setns(2).
   int network_namespace() const { return namespace_; }
   // From now on the calling thread creates its sockets on this host.
   void enter() const;

@@ -12,7 +12,7 @@ namespace anchor::chaos {
 
 struct LeaseCounts {
   std::atomic<std::uint64_t> granted = 0;
-  std::atomic<std::uint64_t> granted_with_key = 0;  // of these, by ?ttl=
+  std::atomic<std::uint64_t> granted_with_key = 0;  // leases granted by a put with ?ttl=
   std::atomic<std::uint64_t> kept_alive = 0;
   std::atomic<std::uint64_t> reads = 0;  // while the lease was certainly alive
   std::atomic<std::uint64_t> revoked = 0;

@@ -264,7 +264,7 @@ void Nemesis::replace() {
   rejoin(machine);
 }
 
-// --- Mending ------------------------------------------------------------------------------------
+// --- Healing faults -----------------------------------------------------------------------------
 
 // A removal whose answer was lost may have been carried out. Such servers join again.
 void Nemesis::rejoin_those_who_were_removed() {

@@ -14,7 +14,7 @@ namespace anchor::chaos {
 namespace {
 
 constexpr std::size_t kPacketBytesMost = 64 << 10;
-// Of an IPv4 header (RFC 791).
+// Layout of an IPv4 header (RFC 791).
 constexpr std::size_t kHeaderBytes = 20;
 constexpr std::size_t kLastByteOfDestination = 19;
 

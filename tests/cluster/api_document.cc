@@ -76,7 +76,7 @@ Json events_in(std::string_view stream) {
   return events;
 }
 
-// The media type without its parameters.
+// Returns the media type without its parameters.
 std::string media_type(const HttpAnswer& answer) {
   const std::string type = answer.header("Content-Type");
   return type.substr(0, type.find(';'));

@@ -16,7 +16,7 @@ const nlohmann::json& resolve(const nlohmann::json& document, const nlohmann::js
 // document uses; any other is reported as a fault. So is a property that is not described.
 class JsonSchema {
  public:
-  // `document` must outlive this.
+  // `document` must outlive this object.
   explicit JsonSchema(const nlohmann::json& document) : document_(document) {}
 
   Faults faults_in(const nlohmann::json& value, const nlohmann::json& schema,

@@ -51,7 +51,7 @@ class Node {
   // Suspends the process, as on a machine that hangs.
   void pause();
   void resume();
-  // kill -9.
+  // Sends SIGKILL.
   void kill();
   // Sends SIGTERM and waits for the end. Returns nullopt if the server does not end.
   std::optional<Ended> terminate();

@@ -205,7 +205,7 @@ TEST_F(HttpConnectionTest, LimitsWaitingBytes) {
   receive(put("/1", "123456789") + put("/2", "0") + put("/3", ""));
   EXPECT_EQ(asked_.requests.size(), 2U);
   EXPECT_FALSE(connection_.reads());
-  // An answer that cannot leave yet counts too.
+  // An answer that cannot be sent yet also counts towards the limit.
   answer(1, "0123456789");
   EXPECT_EQ(written(), "");
   EXPECT_FALSE(connection_.reads());

@@ -346,7 +346,7 @@ raft::PersistBatch any_batch(const Model& model, std::uint64_t id) {
     batch.truncate_from = raft::Index(end);
   }
   for (int count = *rc::gen::inRange(0, 12); count > 0; --count) {
-    // Some are larger than a page.
+    // Some entries are larger than a page.
     const std::size_t size = *rc::gen::element<std::size_t>(0, 1, 100, 3000, 10000);
     batch.entries.push_back(entry_of(end++, term, std::string(size, 'v')));
   }

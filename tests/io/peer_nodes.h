@@ -146,7 +146,7 @@ class Stranger {
   void send(std::string_view bytes) {
     ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
   }
-  // Whether the other side has closed the connection.
+  // Returns whether the other side has closed the connection.
   bool turned_away() {
     char buffer[4096];
     ssize_t size = 0;

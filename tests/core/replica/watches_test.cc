@@ -206,7 +206,7 @@ TEST(Watches, EndWithResyncIfTheirChangesWereCompacted) {
 }
 
 // None of the compacted changes belongs to the watched key.
-TEST(Watches, ThatHaveReadAllSurviveCompaction) {
+TEST(Watches, CaughtUpWatchSurvivesCompaction) {
   kv::Store store;
   put(store, "a");
   Watches watches;
