@@ -67,7 +67,7 @@ find_package(nlohmann_json REQUIRED)
 option(ANCHOR_UNITY "compile several files of a folder as one" ON)
 function(anchor_compile_together target)
   set_target_properties(${target} PROPERTIES
-    UNITY_BUILD ${ANCHOR_UNITY} UNITY_BUILD_BATCH_SIZE 16)
+    UNITY_BUILD ${ANCHOR_UNITY} UNITY_BUILD_BATCH_SIZE 26)
 endfunction()
 
 include(CTest)

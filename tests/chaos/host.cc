@@ -19,7 +19,7 @@
 namespace anchor::chaos {
 namespace {
 
-constexpr int kPacketBytesMost = 9000;
+constexpr int kInterfaceMtu = 9000;
 
 void must(int result) {
   ANCHOR_ASSERT(result >= 0);
@@ -75,7 +75,7 @@ Host::Host(std::uint8_t number) : address_("10.77.0." + std::to_string(number)) 
     set_address(socket, SIOCSIFADDR, kInterface, address_);
     set_address(socket, SIOCSIFNETMASK, kInterface, "255.255.255.0");
     ifreq request = request_for(kInterface);
-    request.ifr_mtu = kPacketBytesMost;
+    request.ifr_mtu = kInterfaceMtu;
     must(::ioctl(socket, SIOCSIFMTU, &request));
     bring_up(socket, kInterface);
     ::close(socket);
