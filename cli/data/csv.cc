@@ -108,28 +108,28 @@ class CsvKeys {
     if (!std::ranges::all_of(row, valid_utf8))
       return failure(
           "the text is not UTF-8, but perhaps Windows-1252; save the file as CSV in UTF-8");
-    if (!columns_) {
+    if (!begun_) {
       // Excel takes the separator from such a line.
       if (row[0] == "sep=" && used_width(row) == 1) return {};
+      begun_ = true;
       columns_ = header_columns(row).value_or(CsvColumns());
-      if (columns_->named) return check_header(row);
+      if (columns_.named) return check_header(row);
       keys_.note("there is no header line 'key,value', so " + in_quotes(row[0]) +
                  " is the first key");
     }
-    if (row.size() <= std::max(columns_->key, columns_->value) ||
-        used_width(row) > columns_->count) {
-      return failure("expected " + std::to_string(columns_->count) + " CSV columns, but the row " +
+    if (row.size() <= std::max(columns_.key, columns_.value) || used_width(row) > columns_.count) {
+      return failure("expected " + std::to_string(columns_.count) + " CSV columns, but the row " +
                      in_quotes(row[0]) + " has " + std::to_string(row.size()) +
                      "; remove titles and comments, and put quotes around a field that contains "
                      "the separator");
     }
     if (header_columns(row)) {
-      if (!columns_->named)
+      if (!columns_.named)
         return failure("the header is not the first row; remove the rows above it");
       keys_.note("a row looks like a second header, and is imported as a key");
     }
-    const std::string& key = row[columns_->key];
-    const std::string& value = row[columns_->value];
+    const std::string& key = row[columns_.key];
+    const std::string& value = row[columns_.value];
     if (trimmed(key) != key) keys_.note("a key begins or ends with white space, which is kept");
     if (value.contains('\r'))
       keys_.note("a value has carriage returns (Windows line ends), which are kept");
@@ -138,16 +138,17 @@ class CsvKeys {
 
  private:
   Result<void> check_header(const CsvRow& row) {
-    if (columns_->count > 2) keys_.note("ignored the columns other than 'key' and 'value'");
+    if (columns_.count > 2) keys_.note("ignored the columns other than 'key' and 'value'");
     const auto padded = [&](std::size_t column) { return trimmed(row[column]) != row[column]; };
-    if (!padded(columns_->key) && !padded(columns_->value)) return {};
+    if (!padded(columns_.key) && !padded(columns_.value)) return {};
     return failure(
         "there are spaces around the fields, which would become part of keys and values; remove "
         "them");
   }
 
   KeySet& keys_;
-  std::optional<CsvColumns> columns_;
+  bool begun_ = false;
+  CsvColumns columns_;
 };
 
 void append_csv_field(std::string& text, std::string_view field) {

@@ -123,4 +123,8 @@ Result<void> write_key_file(const std::string& directory, std::string_view key,
   return {};
 }
 
+Result<void> read_key_files(const std::string& directory, KeySet& keys) {
+  return read_key_folder(directory, "", 0, keys);
+}
+
 }  // namespace anchor::cli

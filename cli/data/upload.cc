@@ -191,8 +191,10 @@ class UploadWorker {
       if (*lease != 0 && std::chrono::steady_clock::now() > send_at) break;
     }
     const std::string body = "{\"compare\":[" + checks + "],\"success\":[" + puts + "]}";
-    const auto reply =
-        client_.write({.method = io::HttpMethod::kPost, .target = "/txn", .body = as_bytes(body)});
+    const auto reply = client_.write({.method = io::HttpMethod::kPost,
+                                      .target = "/txn",
+                                      .headers = {"Content-Type: application/json"},
+                                      .body = as_bytes(body)});
     if (!reply) return std::unexpected(reply.error());
     const auto answer = json_of(*reply);
     if (!answer || !answer->contains("succeeded"))

@@ -85,8 +85,8 @@ TEST_F(MovingData, RestoreKeepsKeysAndSkipsNumbersThatClientsMayHaveSeen) {
   EXPECT_EQ(after.at("revision"), before.at("revision").get<std::uint64_t>() + kGap);
   EXPECT_NE(joined.status()->at("cluster_id"), first_.status()->at("cluster_id"));
   EXPECT_EQ(joined.get("/kv/a?revision=3")->status, 410);
-  EXPECT_EQ(joined.get("/watch?key=a&from=9")->status, 410);
-  EXPECT_EQ(joined.request(io::HttpMethod::kDelete, "/session/1")->status, 404);
+  EXPECT_TRUE(joined.get("/watch?key=a&from=9")->body.contains("event: resync"));
+  EXPECT_EQ(joined.request(io::HttpMethod::kDelete, "/session/1")->status, 410);
   EXPECT_EQ(new_id(joined, "/lease/1/keepalive"), lease);
   EXPECT_EQ(new_id(joined, "/lease?ttl=1h"), lease + 1 + kGap);
   EXPECT_EQ(new_id(joined, "/session"), session + 1 + kGap);

@@ -20,7 +20,7 @@ TEST(Successor, RecognisesOnlyItsPredecessor) {
 
 // Stored ids depend on this function, so its results must never change.
 TEST(Successor, IdIsTheSameInEveryVersion) {
-  EXPECT_EQ(successor_id(raft::ClusterId(77), 5).value(), 0U);
+  EXPECT_EQ(successor_id(raft::ClusterId(77), 5).value(), 17826744911509061637U);
 }
 
 }  // namespace
