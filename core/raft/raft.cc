@@ -419,6 +419,7 @@ void Raft::advance_leader(Leader& leader) {
 
 Output Raft::finish_step() {
   if (auto* leader = std::get_if<Leader>(&role_)) replicate(state_, *leader);
+  state_.compaction_due |= state_.shrink_due;
   compact(state_, role_);
   PersistBatch batch{.id = state_.next_write};
   bool anything = state_.log.take_unwritten(batch);

@@ -383,8 +383,9 @@ void compact(State& state, Role& role) {
     state.output.events.push_back(LogCompacted{state.term(), to});
   }
 
-  // Keeps the two newest snapshots, and those that are being sent.
-  const std::size_t old = state.snapshots.size() - std::min<std::size_t>(state.snapshots.size(), 2);
+  // Keeps the two newest snapshots, or one on a nearly full disk, and those that are being sent.
+  const std::size_t wanted = state.short_of_disk ? 1 : 2;
+  const std::size_t old = state.snapshots.size() - std::min(state.snapshots.size(), wanted);
   const Index oldest_kept = state.snapshots[old].position.index;
   std::erase_if(state.snapshots, [&](const SnapshotFile& each) {
     return each.position.index < oldest_kept && !is_sent(role, each);

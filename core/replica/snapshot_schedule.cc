@@ -46,18 +46,13 @@ SnapshotSave SnapshotSchedule::state_to_save(const ReplicaState& replica) {
 }
 
 // Returns whether a new snapshot would free space on a disk that is nearly full: the log could be
-// cut, or one of the two kept snapshots is much larger than the state is now.
+// cut, or the newest snapshot is much larger than the state is now.
 bool SnapshotSchedule::frees_space(const ReplicaState& replica) const {
   const raft::State& state = replica.raft.state();
   if (!state.short_of_disk) return false;
   if (bytes_since_snapshot_ > state.options.trailing_bytes) return true;
-  if (state.snapshots.empty()) return false;
-  const raft::SnapshotFile& newest = state.snapshots.back();
-  if (replica.applied_index <= newest.position.index) return false;
-  const auto before = std::ranges::max(state.snapshots, {}, &raft::SnapshotFile::size_bytes);
-  const auto much_less = [](std::uint64_t now, std::uint64_t then) { return now < then / 8 * 7; };
-  return (state.snapshots.size() == 2 && much_less(newest.size_bytes, before.size_bytes)) ||
-         much_less(replica.store.snapshot_bytes(), newest_bytes_);
+  return !state.snapshots.empty() && replica.applied_index > state.snapshot_index() &&
+         replica.store.snapshot_bytes() < newest_bytes_ / 8 * 7;
 }
 
 void HistoryCompaction::advance(ReplicaState& replica) {
