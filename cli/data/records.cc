@@ -60,7 +60,9 @@ class RecordEvents {
     if (depth_ == record_depth_ + 1) record_.fields.back().second.emplace<Parsed>(parsed);
     return true;
   }
-  bool descend() { return ++depth_ <= 16 || fail("values are nested more than 16 levels deep"); }
+  bool descend() {
+    return ++depth_ <= io::JsonParser::kDeepest || fail("values are nested too deeply");
+  }
   bool fail(std::string message) {
     result_ = failure(std::move(message));
     return false;
@@ -115,6 +117,20 @@ Result<Record> read_record(std::string_view bytes, RecordSyntax syntax) {
   });
   if (!read) return std::unexpected(read.error());
   return found;
+}
+
+bool try_read_record(io::JsonParser& parser, std::string_view text, Record& record) {
+  const io::JsonValue* object = parser.parse(text);
+  if (object == nullptr || !object->is(io::JsonValue::Container::kObject)) return false;
+  record.fields.clear();
+  for (const io::JsonValue& field : object->children()) {
+    Record::Value& value = record.fields.emplace_back(field.name, Record::Other()).second;
+    if (const auto* bytes = std::get_if<std::string_view>(&field.content))
+      value.emplace<std::string>(*bytes);
+    if (const auto* number = std::get_if<std::uint64_t>(&field.content)) value = *number;
+    if (std::holds_alternative<std::nullptr_t>(field.content)) value = nullptr;
+  }
+  return true;
 }
 
 }  // namespace anchor::cli

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "io/json_parser.h"
 
 namespace anchor::cli {
 
@@ -39,5 +40,8 @@ Result<void> read_records(std::string_view bytes, RecordSyntax syntax, std::size
                           const TakeRecord& take);
 // Parses a single object.
 Result<Record> read_record(std::string_view bytes, RecordSyntax syntax);
+
+// Does the same much faster, but only returns whether the text is a JSON object that it accepts.
+bool try_read_record(io::JsonParser& parser, std::string_view text, Record& record);
 
 }  // namespace anchor::cli

@@ -70,10 +70,18 @@ Result<void> read_json_keys(TextInput& text, std::string_view format, KeySet& ke
     return consul ? add_consul_record(record, keys) : add_api_record(record, keys);
   };
   std::istream stream(&text);
+  io::JsonParser parser;
+  Record record;
+  std::uint64_t previous_line = 0;
   while (!(stream >> std::ws).eof()) {
     const bool array = stream.peek() == '[';
     const std::uint64_t first_line = text.line();
-    const Result<void> read = read_records(stream, array ? 1 : 0, add);
+    // Usually a line is one object. Each line is tried only once, since it may have many objects.
+    const bool new_line = std::exchange(previous_line, first_line) != first_line;
+    const std::string_view line = new_line ? text.peek().substr(0, text.peek().find('\n')) : "";
+    const bool whole = try_read_record(parser, line, record);
+    if (whole) text.skip(line.size());
+    const Result<void> read = whole ? add(record) : read_records(stream, array ? 1 : 0, add);
     if (!read)
       return error_at("line " + std::to_string(array ? text.line() : first_line), read.error());
   }

@@ -1,6 +1,5 @@
 #include "cli/data/text_input.h"
 
-#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -32,7 +31,8 @@ std::string_view TextInput::peek() {
 }
 
 std::uint64_t TextInput::line() {
-  line_ += std::count(std::exchange(counted_, gptr()), gptr(), '\n');
+  const std::string_view text(std::exchange(counted_, gptr()), gptr());
+  for (auto at = text.find('\n'); at != text.npos; at = text.find('\n', at + 1)) ++line_;
   return line_;
 }
 

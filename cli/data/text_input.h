@@ -26,6 +26,8 @@ class TextInput final : public std::streambuf {
   void end_record() { record_bytes_ = 0; }
   // Returns the unread part of the current piece; empty only at the end of the text.
   std::string_view peek();
+  // Skips bytes that peek() has returned.
+  void skip(std::size_t bytes) { gbump(static_cast<int>(bytes)); }
   // Returns the number of the line that is being read.
   std::uint64_t line();
   const std::optional<Error>& error() const { return error_; }

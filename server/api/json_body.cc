@@ -26,6 +26,15 @@ bool acceptable_type(const io::HttpRequest& request) {
          io::equals_ignoring_case(type, "application/x-www-form-urlencoded");
 }
 
+Json as_json(const io::JsonValue& value) {
+  if (!std::holds_alternative<io::JsonValue::Container>(value.content))
+    return std::visit([](auto scalar) { return Json(scalar); }, value.content);
+  Json json = value.is(io::JsonValue::Container::kArray) ? Json::array() : Json::object();
+  for (const io::JsonValue& child : value.children())
+    (json.is_array() ? json.emplace_back() : json[child.name]) = as_json(child);
+  return json;
+}
+
 // Returns the start of a value, to identify it in an error.
 std::string shown(const Json& value) {
   constexpr std::size_t kShownBytes = 40;
@@ -40,7 +49,7 @@ std::string shown(const Json& value) {
 
 // No request needs more levels of arrays and objects. The library copies and prints values
 // recursively, so that many levels would overflow the stack.
-constexpr int kDeepest = 32;
+constexpr int kDeepest = io::JsonParser::kDeepest;
 
 // Observes the parser to find what it should not accept: values that are nested too deeply, and
 // several fields with one name. The parser uses the last of these, but the client may have meant
@@ -151,12 +160,20 @@ Result<Json> parse_json_body(std::string_view bytes) {
   return failure("the field " + in_quotes(*watch.repeated) + " is given twice");
 }
 
-JsonFields::JsonFields(Json object, std::string where)
-    : json_(std::move(object)), where_(std::move(where)) {
-  if (json_.is_object()) return;
+JsonFields::JsonFields(const io::JsonValue& object, std::string where,
+                       std::unique_ptr<io::JsonParser> owner)
+    : owner_(std::move(owner)), where_(std::move(where)) {
+  if (object.is(io::JsonValue::Container::kObject)) {
+    untaken_.reserve(object.child_count);
+    for (const io::JsonValue& field : object.children()) untaken_.push_back(&field);
+    return;
+  }
   error_ = bad_request((where_.empty() ? "the body" : where_.substr(0, where_.size() - 1)) +
-                       " is not a JSON object: " + shown(json_));
-  json_ = Json::object();
+                       " is not a JSON object: " + shown(as_json(object)));
+}
+
+bool JsonFields::has(const char* name) const {
+  return std::ranges::count(untaken_, std::string_view(name), &io::JsonValue::name) > 0;
 }
 
 std::string JsonFields::named(std::string_view name) const {
@@ -164,8 +181,9 @@ std::string JsonFields::named(std::string_view name) const {
 }
 
 void JsonFields::allow_null(const char* name) {
-  const auto found = json_.find(name);
-  if (found != json_.end() && found->is_null()) json_.erase(found);
+  std::erase_if(untaken_, [&](const io::JsonValue* field) {
+    return field->name == name && std::holds_alternative<std::nullptr_t>(field->content);
+  });
 }
 
 std::string JsonFields::text(const char* name) {
@@ -174,18 +192,18 @@ std::string JsonFields::text(const char* name) {
 }
 
 std::string JsonFields::optional_text(const char* name) {
-  const Json value = take(name);
-  if (value.is_null()) return {};
-  if (value.is_string()) return value.get<std::string>();
-  fail(named(name) + " is not a string: " + shown(value));
+  const io::JsonValue* value = take(name);
+  if (value == nullptr) return {};
+  if (const auto* text = std::get_if<std::string_view>(&value->content)) return std::string(*text);
+  fail(named(name) + " is not a string: " + shown(as_json(*value)));
   return {};
 }
 
 bool JsonFields::flag(const char* name) {
-  const Json value = take(name);
-  if (value.is_null()) return false;
-  if (value.is_boolean()) return value.get<bool>();
-  fail(named(name) + " is neither true nor false: " + shown(value));
+  const io::JsonValue* value = take(name);
+  if (value == nullptr) return false;
+  if (const auto* flag = std::get_if<bool>(&value->content)) return *flag;
+  fail(named(name) + " is neither true nor false: " + shown(as_json(*value)));
   return false;
 }
 
@@ -195,19 +213,19 @@ std::uint64_t JsonFields::number(const char* name) {
 }
 
 std::optional<std::uint64_t> JsonFields::optional_number(const char* name) {
-  const Json value = take(name);
-  if (value.is_null()) return std::nullopt;
-  if (value.is_number_unsigned() && value.get<std::uint64_t>() <= io::kLastNumber) {
-    return value.get<std::uint64_t>();
-  }
+  const io::JsonValue* value = take(name);
+  if (value == nullptr) return std::nullopt;
+  const auto* integer = std::get_if<std::uint64_t>(&value->content);
+  if (integer != nullptr && *integer <= io::kLastNumber) return *integer;
   // Some languages write whole numbers with a fraction, such as "3.0".
-  if (value.is_number_float()) {
-    const double number = value.get<double>();
+  if (std::holds_alternative<double>(value->content)) {
+    const double number = std::get<double>(value->content);
     const bool whole =
         number >= 0 && number <= double{io::kLastNumber} && std::trunc(number) == number;
     if (whole) return static_cast<std::uint64_t>(number);
   }
-  fail(named(name) + " is not a whole number from 0 to 9007199254740991: " + shown(value));
+  fail(named(name) +
+       " is not a whole number from 0 to 9007199254740991: " + shown(as_json(*value)));
   return std::nullopt;
 }
 
@@ -222,21 +240,22 @@ std::optional<std::string> JsonFields::bytes(const char* name, const char* encod
   return decoded.value_or("");
 }
 
-Json JsonFields::array(const char* name) {
-  Json value = take(name);
-  if (value.is_null()) return Json::array();
-  if (value.is_array()) return value;
-  fail(named(name) + " is not an array: " + shown(value));
-  return Json::array();
+std::span<const io::JsonValue> JsonFields::array(const char* name) {
+  const io::JsonValue* value = take(name);
+  if (value == nullptr) return {};
+  if (value->is(io::JsonValue::Container::kArray)) return value->children();
+  fail(named(name) + " is not an array: " + shown(as_json(*value)));
+  return {};
 }
 
-Json JsonFields::take(const char* name) {
-  const auto found = json_.find(name);
-  if (found == json_.end()) return nullptr;
-  Json value = std::move(*found);
-  json_.erase(found);
-  if (value.is_null()) fail(named(name) + " is null");
-  return value;
+const io::JsonValue* JsonFields::take(const char* name) {
+  const auto found = std::ranges::find(untaken_, std::string_view(name), &io::JsonValue::name);
+  if (found == untaken_.end()) return nullptr;
+  const io::JsonValue* value = *found;
+  untaken_.erase(found);
+  if (!std::holds_alternative<std::nullptr_t>(value->content)) return value;
+  fail(named(name) + " is null");
+  return nullptr;
 }
 
 void JsonFields::fail(const std::string& message) {
@@ -253,8 +272,8 @@ void JsonFields::too_large(const char* name, const std::string& message) {
 }
 
 std::optional<ApiError> JsonFields::error() {
-  if (!json_.empty()) {
-    fail("the field " + in_quotes(where_ + json_.begin().key()) + " is unknown");
+  if (!untaken_.empty()) {
+    fail("the field " + in_quotes(where_ + std::string(untaken_.front()->name)) + " is unknown");
   }
   return std::move(error_);
 }
@@ -263,10 +282,16 @@ std::expected<JsonFields, ApiError> read_json_body(const io::HttpRequest& reques
   if (!acceptable_type(request)) {
     return std::unexpected(unsupported_content("the body must be application/json"));
   }
-  if (request.body.empty()) return JsonFields(Json::object());
-  auto json = parse_json_body(request.body.text());
-  if (json) return JsonFields(std::move(*json));
-  return std::unexpected(bad_request(std::move(json.error().message)));
+  auto parser = std::make_unique<io::JsonParser>();
+  const io::JsonValue* body = parser->parse(request.body.empty() ? "{}" : request.body.text());
+  if (body == nullptr) {
+    // The slower parser explains the mistake, or converts an unusual text such as UTF-16.
+    auto json = parse_json_body(request.body.text());
+    if (!json) return std::unexpected(bad_request(std::move(json.error().message)));
+    body = parser->parse(json->dump());
+  }
+  if (body == nullptr) return std::unexpected(bad_request("the body is not valid JSON"));
+  return JsonFields(*body, {}, std::move(parser));
 }
 
 }  // namespace anchor::server

@@ -2,13 +2,16 @@
 
 #include <cstdint>
 #include <expected>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/result.h"
 #include "io/http/http_message.h"
+#include "io/json_parser.h"
 #include "server/api/api_errors.h"
 
 namespace anchor::server {
@@ -23,9 +26,11 @@ Result<nlohmann::json> parse_json_body(std::string_view bytes);
 class JsonFields {
  public:
   // `where` precedes the names of fields in errors, such as "success[0]."; empty for a body.
-  explicit JsonFields(nlohmann::json object, std::string where = {});
+  // `owner` is kept alive; without one, the object's parser must outlive this.
+  explicit JsonFields(const io::JsonValue& object, std::string where = {},
+                      std::unique_ptr<io::JsonParser> owner = nullptr);
 
-  bool has(const char* name) const { return json_.contains(name); }
+  bool has(const char* name) const;
 
   // Treats a null field as a missing one. Without this call a null field is an error: clients
   // should omit a field that has no value.
@@ -41,8 +46,7 @@ class JsonFields {
   // Returns text, decoded from base64 if the field `encoding_name` says so; nullopt if missing.
   std::optional<std::string> bytes(const char* name, const char* encoding_name);
   // Returns an empty array if the field is missing.
-  nlohmann::json array(const char* name);
-  nlohmann::json take(const char* name);
+  std::span<const io::JsonValue> array(const char* name);
 
   void fail(const std::string& message);
   void check(const char* name, const Result<void>& sound);
@@ -55,8 +59,11 @@ class JsonFields {
 
  private:
   std::string named(std::string_view name) const;
+  // Returns null if the field is missing or null.
+  const io::JsonValue* take(const char* name);
 
-  nlohmann::json json_;
+  std::unique_ptr<io::JsonParser> owner_;
+  std::vector<const io::JsonValue*> untaken_;
   std::string where_;
   std::optional<ApiError> error_;
 };

@@ -137,10 +137,10 @@ kv::Operation read_operation(JsonFields& fields) {
 
 // Reads each object of the list with `read`, up to the first error.
 template <typename Element>
-std::optional<ApiError> read_list(nlohmann::json list, const std::string& name,
+std::optional<ApiError> read_list(std::span<const io::JsonValue> list, const std::string& name,
                                   Element (*read)(JsonFields&), std::vector<Element>& into) {
   for (std::size_t i = 0; i < list.size(); ++i) {
-    JsonFields fields(std::move(list[i]), name + "[" + std::to_string(i) + "].");
+    JsonFields fields(list[i], name + "[" + std::to_string(i) + "].");
     into.push_back(read(fields));
     if (auto error = fields.error()) return error;
   }
@@ -183,10 +183,10 @@ std::expected<kv::Transaction, ApiError> read_transaction(const io::HttpRequest&
   auto failure_list = body->array("failure");
   if (auto error = body->error()) return std::unexpected(std::move(*error));
   kv::Transaction transaction;
-  auto error = read_list(std::move(compare), "compare", read_compare, transaction.compare);
-  if (!error) error = read_list(std::move(success), "success", read_operation, transaction.success);
+  auto error = read_list(compare, "compare", read_compare, transaction.compare);
+  if (!error) error = read_list(success, "success", read_operation, transaction.success);
   if (!error) {
-    error = read_list(std::move(failure_list), "failure", read_operation, transaction.failure);
+    error = read_list(failure_list, "failure", read_operation, transaction.failure);
   }
   if (error) return std::unexpected(std::move(*error));
   if (std::string fault = kv::fault_in(transaction); !fault.empty()) {

@@ -118,7 +118,8 @@ TEST(JsonText, AcceptsEncodingsOfEditors) {
 
 // Some languages write each number with a fraction, such as 3.0.
 TEST(JsonText, WholeNumberMayHaveFraction) {
-  JsonFields fields(nlohmann::json{{"whole", 3.0}, {"half", 3.5}, {"large", 1e300}});
+  io::JsonParser parser;
+  JsonFields fields(*parser.parse(R"({"whole": 3.0, "half": 3.5, "large": 1e300})"));
   EXPECT_EQ(fields.number("whole"), 3U);
   EXPECT_FALSE(fields.optional_number("half"));
   EXPECT_FALSE(fields.optional_number("large"));
