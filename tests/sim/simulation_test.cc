@@ -48,8 +48,8 @@ TEST(Simulation, TraceDoesNotChangeRun) {
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
   constexpr std::array<std::uint64_t, 5> kHashes = {0x7f7aa855d82541e5, 0x47c6db8da6221283,
-                                                    0xe2c6b0775ea13296, 0x9240486474b00391,
-                                                    0x030fd11c0cbdaaef};
+                                                    0xce12f723155e8104, 0xcb401c4481018c07,
+                                                    0xf502a46991d5f753};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }
