@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "io/storage/disk_snapshot_files.h"
 #include "io/storage/file.h"
 #include "io/uv_support.h"
 
@@ -27,10 +28,14 @@ std::uint64_t plenty(std::uint64_t reserve_bytes) {
 
 constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
 
-// Returns `bytes`, or a quarter of a small volume, so that room for data is left.
-std::uint64_t fitting_reserve(const std::string& directory, std::uint64_t bytes) {
-  const Result<VolumeBytes> volume = volume_of(directory);
-  return volume && volume->total > 0 ? std::min(bytes, volume->total / 4) : bytes;
+// Returns how many of `bytes` an unfinished snapshot file still lacks; zero if there is none.
+std::uint64_t unwritten_bytes(const std::string& directory, std::uint64_t bytes) {
+  SnapshotFiles files = SnapshotFiles::for_reading(directory);
+  for (const std::string& name : files.list().value_or(std::vector<std::string>())) {
+    if (name.ends_with(".snap.new"))
+      return bytes - std::min(bytes, files.size_bytes(name).value_or(bytes));
+  }
+  return 0;
 }
 
 // Returns zero, or an errno.
@@ -42,6 +47,11 @@ int preallocate(const File& file, std::uint64_t bytes) {
 }
 
 }  // namespace
+
+std::uint64_t fitting_reserve(const std::string& directory, std::uint64_t bytes) {
+  const Result<VolumeBytes> volume = volume_of(directory);
+  return volume && volume->total > 0 ? std::min(bytes, volume->total / 4) : bytes;
+}
 
 DiskReserve::DiskReserve(const std::string& directory, std::uint64_t bytes)
     : directory_(directory),
@@ -61,7 +71,9 @@ DiskRoomFound DiskReserve::look(std::uint64_t needed_bytes, bool writing) {
   if (!volume) return {.short_of_disk = true, .problem = volume.error().message};
   DiskRoomFound found{.free_bytes = volume->free, .problem = problem_};
   if (kept_) {
-    if (volume->free >= little(bytes_) + (writing ? 0 : needed_bytes)) return found;
+    if (volume->free >=
+        little(bytes_) + (writing ? unwritten_bytes(directory_, needed_bytes) : needed_bytes))
+      return found;
     kept_ = false;
     ::unlink(path_.c_str());
     found.short_of_disk = true;

@@ -18,6 +18,9 @@ struct DiskRoomFound {
   std::string problem{};
 };
 
+// Returns `bytes`, or a quarter of a small volume, so that room for data is left.
+std::uint64_t fitting_reserve(const std::string& directory, std::uint64_t bytes);
+
 // Reserves disk space with a file that has no other use. When the rest of the disk is nearly full,
 // the file is deleted, and its space serves operations that free more: deletes, and the compaction
 // of the log after a snapshot. The file is created again when there is plenty of free space.
@@ -30,8 +33,8 @@ class DiskReserve {
   std::uint64_t bytes() const { return bytes_; }
 
   // Checks the free space, and deletes or creates the file as needed. The disk also counts as short
-  // if `needed_bytes` would not fit beside the file; they do not make it short while they are being
-  // written (`writing`). Blocks until the disk has answered.
+  // if `needed_bytes` would not fit beside the file. While they are being written (`writing`), only
+  // the unwritten part counts. Blocks until the disk has answered.
   DiskRoomFound look(std::uint64_t needed_bytes = 0, bool writing = false);
 
  private:
