@@ -116,9 +116,11 @@ void print_new_cluster(const Json& description, const Context& context) {
   fields.erase("start");
   fields.erase("peers");
   print_fields(fields, context);
-  context.console.out << "\nStart the new cluster's first server:\n  "
+  context.console.out << "\nStart the new cluster's first server (behind NAT, with its usual "
+                         "--listen and --advertise):\n  "
                       << printable(text_in(description, "start"))
-                      << "\nThen start the other servers with empty directories and --peers "
+                      << "\nThen start the other servers with empty directories, without "
+                         "--bootstrap-expect, and with --peers "
                       << printable(text_in(description, "peers")) << "\n";
 }
 

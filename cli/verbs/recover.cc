@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <set>
 #include <tuple>
@@ -9,6 +10,7 @@
 #include "cli/http/endpoint.h"
 #include "cli/input.h"
 #include "cli/verbs/verbs.h"
+#include "core/discovery/successor.h"
 #include "io/storage/offline_directory.h"
 
 namespace anchor::cli {
@@ -51,9 +53,13 @@ std::string kept_text(const storage::Salvaged& data) {
 std::string lost_text(const storage::Salvaged& data, const std::vector<Survivor>& survivors) {
   std::string text;
   for (const Survivor& other : survivors) {
-    if (!other.data) continue;
+    if (!other.data) {
+      text += "any writes that only " + other.path + " holds; ";
+      continue;
+    }
     const raft::Index common = last_common_entry(data.log, other.data->log);
-    const raft::Index last = std::max(other.data->log.last().index, other.data->commit_index);
+    const raft::Index last =
+        std::max({other.data->log.last().index, other.data->commit_index, other.data->last_record});
     if (common == last) continue;
     text += entries_text(common, last) + " of " + other.path;
     if (other.data->commit_index > common)
@@ -98,7 +104,7 @@ void print_survivor(Json fields, const Context& context) {
   context.console.out << "\n";
 }
 
-// Returns a failure if a member of the old cluster answers and knows a leader.
+// Returns a failure if a member of the old cluster knows a leader, or if a successor runs.
 std::expected<void, Failure> check_no_leader(const std::vector<Survivor>& survivors,
                                              raft::ClusterId cluster_id, const Context& context) {
   std::set<std::string> endpoints;
@@ -117,8 +123,16 @@ std::expected<void, Failure> check_no_leader(const std::vector<Survivor>& surviv
         endpoint, {.target = "/status"}, {context.options.timeout, context.options.timeout},
         [&](const HttpExchanges::Answer& answer) {
           const Json status = answer ? json_of(*answer).value_or(Json::object()) : Json::object();
-          if (text_in(status, "cluster_id") != hex16(cluster_id.value())) return;
+          const raft::ClusterId its_cluster(
+              std::strtoull(text_in(status, "cluster_id").c_str(), nullptr, 16));
           const std::string who = text_in(status, "node_id") + " at " + endpoint;
+          if (is_successor(its_cluster, cluster_id)) {
+            alive = Failure{
+                ExitCode::kFailed,
+                who + " already runs a cluster that was recovered or restored from this one",
+                "nothing was written; let this server join it with an empty directory and --peers"};
+          }
+          if (its_cluster != cluster_id) return;
           const std::string leader = text_in(status, "leader_id");
           if (leader.empty())
             return print_note(who + " still runs, without a leader", context,
@@ -237,7 +251,10 @@ std::expected<Json, Failure> RecoverVerb::keep(const std::vector<Survivor>& surv
     return std::unexpected(
         Failure{ExitCode::kUsage, "not confirmed; nothing was written", "add --yes"});
   }
-  return cluster.write(storage::final_state(*kept.data), kept.data->cluster_id);
+  auto written = cluster.write(storage::final_state(*kept.data), kept.data->cluster_id);
+  if (!written && written.error().code == ExitCode::kLocalFile)
+    written.error().hint += " --into DIR writes elsewhere";
+  return written;
 }
 
 ExitCode RecoverVerb::run(const Context& context) const {

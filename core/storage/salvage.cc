@@ -1,4 +1,5 @@
 #include "core/storage/salvage.h"
+#include "core/storage/hard_state_file.h"
 
 #include <algorithm>
 #include <utility>
@@ -44,6 +45,10 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots) {
   std::vector<std::string> damage;
   Result<RecoveredMember> member = recover(stored, snapshots);
   const bool incomplete = !member;
+  const raft::Index last_record =
+      incomplete && !stored.records.empty() ? stored.records.back().index : raft::Index();
+  if (!incomplete && !(stored.hard_state_file && read_hard_state_file(*stored.hard_state_file)))
+    damage.emplace_back("the file hardstate is missing or damaged, which loses no keys");
   if (incomplete) {
     damage.push_back(cause_of(member.error()));
     member = recover_intact_part(std::move(stored), snapshots);
@@ -65,6 +70,7 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots) {
       .id = found.self.id,
       .log = raft::Log(found.base, {found.base_configuration_index, found.base_configuration},
                        std::move(found.entries)),
+      .last_record = last_record,
       .commit_index = std::max(found.commit_index, snapshot),
       .snapshot_index = snapshot,
       .snapshot = std::move(member->store),

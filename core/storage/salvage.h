@@ -15,6 +15,8 @@ struct Salvaged {
   raft::ClusterId cluster_id;
   raft::ServerId id;
   raft::Log log;
+  // The last stored entry, which may be after a damaged one; zero if the log is intact.
+  raft::Index last_record;
   // The last entry that the member knew to be committed.
   raft::Index commit_index;
   // The newest undamaged snapshot; index zero and an empty store if there is none.

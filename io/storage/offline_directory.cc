@@ -78,8 +78,13 @@ Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta m
 }  // namespace
 
 Result<void> check_accessible(const std::string& directory) {
-  if (const auto opened = File::open(directory, O_RDONLY | O_DIRECTORY); !opened)
-    return std::unexpected(opened.error());
+  bool has_files = false;
+  for (const char* name : {"/raft.db", "/hardstate", "/snapshots"}) {
+    const auto file = File::open_if_exists(directory + name, O_RDONLY | O_NONBLOCK);
+    if (!file) return std::unexpected(file.error());
+    has_files |= file->has_value();
+  }
+  if (!has_files) return failure("not a data directory: it does not exist, or has no raft.db");
   const auto lock = lock_directory(directory);
   return lock ? Result<void>() : std::unexpected(lock.error());
 }

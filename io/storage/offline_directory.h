@@ -10,7 +10,7 @@ namespace anchor::io {
 
 // Reading and writing data directories without a server.
 
-// Returns an error if the directory is missing, may not be read, or is in use by a server.
+// Returns an error if the path is not a data directory, may not be read, or is in use by a server.
 Result<void> check_accessible(const std::string& directory);
 
 // Reads a stopped server's directory, and changes nothing in it.

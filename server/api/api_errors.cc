@@ -190,7 +190,8 @@ ApiError removed_from_cluster() {
 }
 ApiError state_distrusted() {
   return unavailable("state_distrusted",
-                     "this server does not trust its data, which may differ from the majority's; "
+                     "this server does not trust its data, which may differ from the majority's "
+                     "(its /readyz says why); "
                      "ask another server. The request was not applied");
 }
 ApiError data_age_unknown() {

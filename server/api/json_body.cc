@@ -273,7 +273,10 @@ void JsonFields::too_large(const char* name, const std::string& message) {
 
 std::optional<ApiError> JsonFields::error() {
   if (!untaken_.empty()) {
-    fail("the field " + in_quotes(where_ + std::string(untaken_.front()->name)) + " is unknown");
+    fail("the field " +
+         in_quotes(where_ +
+                   std::string(std::ranges::min(untaken_, {}, &io::JsonValue::name)->name)) +
+         " is unknown");
   }
   return std::move(error_);
 }

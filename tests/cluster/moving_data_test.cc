@@ -153,10 +153,14 @@ TEST_F(MovingData, FiveServersRecoverFromTwoAndLostOnesDoNoHarm) {
   output(first_, {"recover", behind, newest, "--keep", newest + "/", "--yes"});
   EXPECT_TRUE(files_in(newest) == untouched);
   first_.wipe();
-  second_.wipe();
+  fs::rename(behind, behind + ".old");
   fs::rename(newest + ".recovered", newest);
   grow(2);
   EXPECT_EQ(output(second_, {"export"}), keys);
+  EXPECT_TRUE(run(first_, {"recover", "--keep", behind + ".old", "--yes"})
+                  .error.contains("already runs a cluster"));
+  EXPECT_EQ(run(first_, {"recover", behind + ".old", cluster_.path_of("")}).code,
+            ExitCode::kLocalFile);
 
   // The three lost servers are a majority of the old cluster. Only a server that has joined the new
   // cluster can tell them.
@@ -198,6 +202,7 @@ TEST_F(MovingData, RecoverUsesLogUpToDamagedEntry) {
   std::ofstream(first_.database_path()) << database;
   const std::string directory = first_.data_directory();
   EXPECT_EQ(run(first_, {"export", "--from", directory}).code, ExitCode::kLocalFile);
+  EXPECT_TRUE(output(first_, {"recover", directory}).contains("entries 4 to 5 of " + directory));
   EXPECT_TRUE(
       output(first_, {"recover", "--keep", directory, "--yes"}).contains("of the log is damaged"));
   EXPECT_EQ(output(first_, {"export", "--from", directory + ".recovered", "--format", "csv"}),
