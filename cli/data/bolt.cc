@@ -1,6 +1,6 @@
 #include "cli/data/bolt.h"
 
-#include <openssl/sha.h>
+#include <openssl/evp.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <bit>
@@ -73,7 +73,7 @@ std::unexpected<Error> bolt_damage(const std::string& what) {
 
 }  // namespace
 
-// Visits the leaves of one tree: either its buckets or its plain keys.
+// Visits the leaves of one tree, which must all be buckets, or all be plain keys.
 class Bolt::Walk {
  public:
   Walk(const Bolt& database, bool buckets, Visit visit)
@@ -127,8 +127,9 @@ class Bolt::Walk {
     if (key <= last_key_) return bolt_damage("its keys are out of order");
     last_key_ = key;
     const bool is_bucket = (little_endian(bytes, at, 4) & 1) != 0;
-    return is_bucket == buckets_ ? visit_(key, bytes.substr(value_at, used - value_at))
-                                 : Result<void>();
+    if (is_bucket != buckets_)
+      return bolt_damage("a key is marked as a bucket, or a bucket as a key");
+    return visit_(key, bytes.substr(value_at, used - value_at));
   }
 
   const Bolt& database_;
@@ -193,9 +194,18 @@ std::uint64_t big_endian_number(std::string_view bytes) {
 }
 
 std::string sha256(std::string_view bytes) {
-  std::string hash(SHA256_DIGEST_LENGTH, '\0');
-  ::SHA256(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(),
-           reinterpret_cast<unsigned char*>(hash.data()));
+  const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> state(EVP_MD_CTX_new(),
+                                                                      EVP_MD_CTX_free);
+  ANCHOR_ASSERT(state && EVP_DigestInit(state.get(), EVP_sha256()) == 1);
+  while (!bytes.empty()) {
+    const std::string_view piece = bytes.substr(0, 4 << 20);
+    ANCHOR_ASSERT(EVP_DigestUpdate(state.get(), piece.data(), piece.size()) == 1);
+    ::madvise(const_cast<char*>(piece.data()), piece.size(), MADV_DONTNEED);
+    bytes.remove_prefix(piece.size());
+  }
+  std::string hash(EVP_MD_CTX_get_size(state.get()), '\0');
+  ANCHOR_ASSERT(
+      EVP_DigestFinal(state.get(), reinterpret_cast<unsigned char*>(hash.data()), nullptr) == 1);
   return hash;
 }
 

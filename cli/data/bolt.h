@@ -27,8 +27,8 @@ class Bolt {
   // Returns whether one of the two meta pages is damaged, so that the last commit may be missing.
   bool lost_meta_page() const { return lost_meta_page_; }
   Result<bool> has_bucket(std::string_view name) const;
-  // Visits the keys of a top-level bucket in order, without nested buckets. A missing bucket counts
-  // as empty.
+  // Visits the keys of a top-level bucket in order. A nested bucket is an error. A missing bucket
+  // counts as empty.
   Result<void> for_each(std::string_view bucket, const Visit& visit) const;
 
  private:
@@ -45,6 +45,7 @@ class Bolt {
 std::uint64_t big_endian_number(std::string_view bytes);
 
 // Returns the SHA-256 hash, with which snapshots of such databases are verified.
+// Requires: `bytes` is the start of a MappedFile, whose pages are released while it is read.
 std::string sha256(std::string_view bytes);
 
 // A regular file that is mapped into memory, with a shared lock that keeps bbolt's writers out.

@@ -115,7 +115,7 @@ class CsvKeys {
       columns_ = header_columns(row).value_or(CsvColumns());
       if (columns_.named) return check_header(row);
       keys_.note("there is no header line 'key,value', so " + in_quotes(row[0]) +
-                 " is the first key");
+                 " is the first key, with the value " + in_quotes(row.size() > 1 ? row[1] : ""));
     }
     if (row.size() <= std::max(columns_.key, columns_.value) || used_width(row) > columns_.count) {
       return failure("expected " + std::to_string(columns_.count) + " CSV columns, but the row " +
@@ -130,7 +130,10 @@ class CsvKeys {
     }
     const std::string& key = row[columns_.key];
     const std::string& value = row[columns_.value];
-    if (trimmed(key) != key) keys_.note("a key begins or ends with white space, which is kept");
+    if (trimmed(key) != key || value.starts_with(' ') || value.ends_with(' '))
+      keys_.note("a key or a value begins or ends with a space, which is kept");
+    if (key.starts_with('#'))
+      keys_.note("a row begins with '#', and is imported as a key: CSV has no comments");
     if (value.contains('\r'))
       keys_.note("a value has carriage returns (Windows line ends), which are kept");
     return keys_.add(key, value);

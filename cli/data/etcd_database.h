@@ -8,7 +8,7 @@
 namespace anchor::cli {
 
 // Verifies the hash at the end of a file from `etcdctl snapshot save`. A member's database has
-// none.
+// none. Requires: `bytes` are those of a MappedFile.
 Result<void> verify_etcd_file(std::string_view bytes, KeySet& keys);
 
 // Reads the current keys of an etcd v3 database, with their revisions, versions and leases.

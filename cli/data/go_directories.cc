@@ -197,14 +197,15 @@ using GoKeys = std::map<std::string, std::string>;
 Result<GoKeys> replay_go_log(const GoLog& log, std::uint64_t last, KeySet& keys) {
   GoKeys state;
   if (log.base > 0) {
-    auto snapshot = read_record(log.files->snapshot_data, RecordSyntax::kJson);
-    if (!snapshot) return error_at("snapshot.dat", snapshot.error());
-    for (auto& [key, value] : snapshot->fields) {
-      auto* text = std::get_if<std::string>(&value);
-      if (text == nullptr)
-        return failure("snapshot.dat: the value of " + in_quotes(key) + " is not a string");
-      state[key] = std::move(*text);
-    }
+    const auto read = read_fields(log.files->snapshot_data, [&](Record& part) -> Result<void> {
+      for (auto& [key, value] : part.fields) {
+        auto* text = std::get_if<std::string>(&value);
+        if (text == nullptr) return failure("the value of " + in_quotes(key) + " is not a string");
+        state[key] = std::move(*text);
+      }
+      return {};
+    });
+    if (!read) return error_at("snapshot.dat", read.error());
   }
   for (std::uint64_t index = log.base + 1; index <= last; ++index) {
     const GoEntry& entry = *log.at(index);
@@ -231,6 +232,10 @@ Result<void> read_go_servers(const std::vector<GoFiles>& servers, const GoCluste
   for (const GoFiles& files : servers) {
     auto log = read_go_log(files, keys);
     if (!log) return error_at(files.name, log.error());
+    if (log->last_index() == 0 && servers.size() > 1)
+      return failure(files.name +
+                     ": the log is empty, as after a lost disk, and would count against every "
+                     "entry; leave this directory out");
     keys.note(files.name + ": the log ends at entry " + std::to_string(log->last_index()) +
               " of term " + std::to_string(log->newness().first));
     logs.push_back(*std::move(log));

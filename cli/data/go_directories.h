@@ -14,7 +14,7 @@ namespace anchor::cli {
 
 // Reading the data of the Go implementation of anchor.
 
-// The files of one server. The snapshot's files are empty if it has none.
+// The files of one server, each a MappedFile. The snapshot's files are empty if it has none.
 struct GoFiles {
   std::string name;
   Bolt database;

@@ -4,11 +4,13 @@
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
+#include <utility>
 
 #include "cli/data/etcd_database.h"
 #include "cli/data/hashicorp_log.h"
 #include "cli/data/key_files.h"
 #include "cli/data/text_formats.h"
+#include "core/base/text.h"
 #include "core/codec/frame.h"
 
 namespace anchor::cli {
@@ -63,7 +65,7 @@ class SourceReader {
 
   Result<void> read_path(const std::filesystem::path& path) {
     std::error_code missing;
-    if (format_ == "dir") return read_key_files(path, keys_);
+    if (format_ == "dir") return read_files(path);
     if (is_directory(path, missing)) return read_directory(path);
     if (is_plain_file(path) && !wants_text()) {
       const auto bytes = map(path);
@@ -92,9 +94,20 @@ class SourceReader {
     return files_.emplace_back(*std::move(file)).bytes();
   }
 
+  Result<void> read_files(const std::string& directory) {
+    return read_key_files(
+        directory, [&](std::string_view key, std::string_view value) -> Result<void> {
+          const bool database = key.ends_with("/raft.db") || Bolt::recognises(value);
+          if (format_ == "dir" || !database) return keys_.add(key, value);
+          return failure(in_quotes(key) +
+                         " is a database. Name each server's own directory or file; or use "
+                         "--format dir to import files as keys");
+        });
+  }
+
   Result<void> read_directory(const std::filesystem::path& path) {
     const std::filesystem::path database = database_in(path);
-    if (database.empty() && format_.empty()) return read_key_files(path, keys_);
+    if (database.empty() && format_.empty()) return read_files(path);
     if (database.empty()) return failure("a directory, but not in the format " + format_);
     if (is_plain_file(path / "hardstate")) return own_data(path);
     const auto bytes = map(database);
@@ -115,6 +128,10 @@ class SourceReader {
       keys_.note(path.string() + ": a meta page is damaged, so the last write may be missing");
     if (*format == "hashicorp") return read_hashicorp_log(*database, keys_);
     if (*format == "anchor-go") return add_go_server(path, *database);
+    if (std::exchange(has_etcd_, true))
+      return failure(
+          "a second database of etcd could bring back deleted keys; name only one snapshot, or the "
+          "last leader's directory");
     const Result<void> verified = verify_etcd_file(bytes, keys_);
     return verified ? read_etcd(*database, keys_) : verified;
   }
@@ -142,6 +159,7 @@ class SourceReader {
   KeySet& keys_;
   std::vector<MappedFile> files_;
   std::vector<GoFiles> go_servers_;
+  bool has_etcd_ = false;
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "core/base/text.h"
+#include "core/kv/limits.h"
 #include "io/http/percent_encoding.h"
 #include "io/storage/file.h"
 
@@ -41,20 +42,21 @@ std::string decoded_name(const std::string& name) {
   return io::percent_decoded(name).value_or(name);
 }
 
-Result<void> read_key_file(const std::string& path, const std::string& key, KeySet& keys) {
+Result<void> read_key_file(const std::string& path, const std::string& key,
+                           const TakeKeyFile& take) {
   const auto file = io::File::open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   if (!file) return std::unexpected(io::system_error("cannot open " + in_quotes(key), errno));
-  // One byte beyond the limit is enough for add() to refuse the value.
+  // One byte beyond the limit is enough for the caller to refuse the value.
   std::string value(
       std::min<std::uint64_t>(file->size_bytes().value_or(kv::kValueBytes), kv::kValueBytes) + 1,
       '\0');
   const auto size = file->read_at(0, std::as_writable_bytes(std::span(value)));
   if (!size) return error_at(in_quotes(key), size.error());
-  return keys.add(key, std::string_view(value).substr(0, *size));
+  return take(key, std::string_view(value).substr(0, *size));
 }
 
 Result<void> read_key_folder(const std::string& path, const std::string& prefix, int depth,
-                             KeySet& keys) {
+                             const TakeKeyFile& take) {
   if (depth > kDeepestFolder)
     return failure("the folders below " + in_quotes(prefix) + " are nested too deeply");
   const auto folder = io::File::open(path, O_RDONLY | O_DIRECTORY);
@@ -69,12 +71,12 @@ Result<void> read_key_folder(const std::string& path, const std::string& prefix,
     const std::string key = prefix + decoded_name(name);
     Result<void> read;
     if (is_regular_file(status)) {
-      read = read_key_file(at->path(), key, keys);
+      read = read_key_file(at->path(), key, take);
     } else if (is_directory(status)) {
       const bool cut = name.size() > kNameBytes && name.ends_with('%');
       read = read_key_folder(
           at->path(), cut ? prefix + decoded_name(name.substr(0, name.size() - 1)) : key + "/",
-          depth + 1, keys);
+          depth + 1, take);
     } else {
       read = failure(in_quotes(key) +
                      " is a symbolic link or a special file; remove it, or replace it by a copy");
@@ -123,8 +125,8 @@ Result<void> write_key_file(const std::string& directory, std::string_view key,
   return {};
 }
 
-Result<void> read_key_files(const std::string& directory, KeySet& keys) {
-  return read_key_folder(directory, "", 0, keys);
+Result<void> read_key_files(const std::string& directory, const TakeKeyFile& take) {
+  return read_key_folder(directory, "", 0, take);
 }
 
 }  // namespace anchor::cli

@@ -1,9 +1,10 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
-#include "cli/data/key_set.h"
+#include "core/base/result.h"
 
 namespace anchor::cli {
 
@@ -14,7 +15,10 @@ namespace anchor::cli {
 Result<void> write_key_file(const std::string& directory, std::string_view key,
                             std::string_view value);
 
-// Reads all files below `directory`. Symbolic links and special files are errors.
-Result<void> read_key_files(const std::string& directory, KeySet& keys);
+using TakeKeyFile = std::function<Result<void>(std::string_view key, std::string_view value)>;
+
+// Reads all files below `directory`. Symbolic links and special files are errors. A file that is
+// too large for a value is cut one byte after the limit.
+Result<void> read_key_files(const std::string& directory, const TakeKeyFile& take);
 
 }  // namespace anchor::cli

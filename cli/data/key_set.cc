@@ -36,10 +36,12 @@ kv::LeaseId KeySet::lease(std::uint64_t source_id, std::uint64_t ttl_ms) {
 
 void KeySet::note(const std::string& text) {
   const auto known = std::ranges::find(notes_, text, &decltype(notes_)::value_type::first);
-  if (known == notes_.end()) {
-    notes_.emplace_back(text, 1);
-  } else {
+  // A file can cause any number of different notes.
+  constexpr std::size_t kMostNotes = 100;
+  if (known != notes_.end()) {
     ++known->second;
+  } else if (notes_.size() < kMostNotes) {
+    notes_.emplace_back(text, 1);
   }
 }
 

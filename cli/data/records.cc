@@ -7,11 +7,55 @@
 namespace anchor::cli {
 namespace {
 
+constexpr std::size_t kMostFields = 100;
+
+// Limits the size of a string, and of the text between two strings. The JSON parser keeps that text
+// in memory, and expands it many times over for an error message.
+class TokenLimits {
+ public:
+  static constexpr const char* kExceeded =
+      "a string is larger than 8 MiB, or the text between two strings is larger than 1 MiB";
+
+  // Call with each character of the text.
+  bool accepts(char c) {
+    if (c == '"' && !escaped_) {
+      in_string_ = !in_string_;
+      size_ = 0;
+    }
+    escaped_ = !escaped_ && c == '\\';
+    return ++size_ <= (in_string_ ? 8 << 20 : 1 << 20);
+  }
+
+ private:
+  bool in_string_ = false;
+  bool escaped_ = false;
+  int size_ = 0;
+};
+
+// Passes characters on one by one, and ends at a token that is too large.
+class LimitedJson final : public std::streambuf {
+ public:
+  explicit LimitedJson(std::streambuf& source) : source_(source) {}
+  bool exceeded() const { return exceeded_; }
+
+ private:
+  int_type uflow() override {
+    const int_type next = source_.sbumpc();
+    exceeded_ |= !limits_.accepts(static_cast<char>(next));
+    return exceeded_ ? traits_type::eof() : next;
+  }
+
+  std::streambuf& source_;
+  TokenLimits limits_;
+  bool exceeded_ = false;
+};
+
 // Receives the events of nlohmann::json's SAX parser. A function returns false to stop the parser.
 class RecordEvents {
  public:
-  RecordEvents(std::size_t record_depth, const TakeRecord& take)
-      : record_depth_(record_depth), take_(take) {}
+  // With `field_by_field`, each field is a record of its own.
+  RecordEvents(std::size_t record_depth, const TakeRecord& take, bool field_by_field = false)
+      : record_depth_(record_depth), take_(take), field_by_field_(field_by_field) {}
   const Result<void>& result() const { return result_; }
 
   bool null() { return value(nullptr); }
@@ -27,18 +71,13 @@ class RecordEvents {
   }
   bool key(const std::string& name) {
     if (depth_ == record_depth_ + 1) record_.fields.emplace_back(name, nullptr);
-    return true;
+    return record_.fields.size() <= kMostFields || fail("an object has more than 100 fields");
   }
   bool start_object(std::size_t) {
     return (depth_ == record_depth_ || value(Record::Other())) && descend();
   }
   bool start_array(std::size_t) { return value(Record::Other()) && descend(); }
-  bool end_object() {
-    if (--depth_ != record_depth_) return true;
-    result_ = take_(record_);
-    record_.fields.clear();
-    return result_.has_value();
-  }
+  bool end_object() { return --depth_ != record_depth_ || deliver(); }
   bool end_array() {
     --depth_;
     return true;
@@ -58,7 +97,12 @@ class RecordEvents {
   bool value(const Parsed& parsed) {
     if (depth_ == record_depth_) return fail("expected an object");
     if (depth_ == record_depth_ + 1) record_.fields.back().second.emplace<Parsed>(parsed);
-    return true;
+    return !field_by_field_ || deliver();
+  }
+  bool deliver() {
+    result_ = take_(record_);
+    record_.fields.clear();
+    return result_.has_value();
   }
   bool descend() {
     return ++depth_ <= io::JsonParser::kDeepest || fail("values are nested too deeply");
@@ -70,10 +114,24 @@ class RecordEvents {
 
   const std::size_t record_depth_;
   const TakeRecord& take_;
+  const bool field_by_field_;
   std::size_t depth_ = 0;
   Record record_;
   Result<void> result_;
 };
+
+Result<void> parse_records(std::string_view bytes, RecordSyntax syntax, RecordEvents& events) {
+  if (syntax == RecordSyntax::kMessagePack) {
+    nlohmann::json::sax_parse(bytes, &events, nlohmann::json::input_format_t::msgpack);
+    return events.result();
+  }
+  TokenLimits limits;
+  for (const char c : bytes) {
+    if (!limits.accepts(c)) return failure(TokenLimits::kExceeded);
+  }
+  nlohmann::json::sax_parse(bytes, &events);
+  return events.result();
+}
 
 }  // namespace
 
@@ -96,17 +154,23 @@ std::optional<std::uint64_t> Record::number(const char* name) const {
 
 Result<void> read_records(std::istream& input, std::size_t depth, const TakeRecord& take) {
   RecordEvents events(depth, take);
-  nlohmann::json::sax_parse(input, &events, nlohmann::json::input_format_t::json, /*strict=*/false);
+  LimitedJson limited(*input.rdbuf());
+  std::istream stream(&limited);
+  nlohmann::json::sax_parse(stream, &events, nlohmann::json::input_format_t::json,
+                            /*strict=*/false);
+  if (limited.exceeded()) return failure(TokenLimits::kExceeded);
   return events.result();
 }
 
 Result<void> read_records(std::string_view bytes, RecordSyntax syntax, std::size_t depth,
                           const TakeRecord& take) {
-  using Format = nlohmann::json::input_format_t;
   RecordEvents events(depth, take);
-  nlohmann::json::sax_parse(bytes, &events,
-                            syntax == RecordSyntax::kJson ? Format::json : Format::msgpack);
-  return events.result();
+  return parse_records(bytes, syntax, events);
+}
+
+Result<void> read_fields(std::string_view json, const TakeRecord& take) {
+  RecordEvents events(0, take, /*field_by_field=*/true);
+  return parse_records(json, RecordSyntax::kJson, events);
 }
 
 Result<Record> read_record(std::string_view bytes, RecordSyntax syntax) {
@@ -121,7 +185,9 @@ Result<Record> read_record(std::string_view bytes, RecordSyntax syntax) {
 
 bool try_read_record(io::JsonParser& parser, std::string_view text, Record& record) {
   const io::JsonValue* object = parser.parse(text);
-  if (object == nullptr || !object->is(io::JsonValue::Container::kObject)) return false;
+  if (object == nullptr || !object->is(io::JsonValue::Container::kObject) ||
+      object->child_count > kMostFields)
+    return false;
   record.fields.clear();
   for (const io::JsonValue& field : object->children()) {
     Record::Value& value = record.fields.emplace_back(field.name, Record::Other()).second;

@@ -38,6 +38,8 @@ Result<void> read_records(std::istream& input, std::size_t depth, const TakeReco
 // Does the same for a value that fills `bytes`.
 Result<void> read_records(std::string_view bytes, RecordSyntax syntax, std::size_t depth,
                           const TakeRecord& take);
+// Parses a JSON object with any number of fields, and passes them to `take` in parts.
+Result<void> read_fields(std::string_view json, const TakeRecord& take);
 // Parses a single object.
 Result<Record> read_record(std::string_view bytes, RecordSyntax syntax);
 

@@ -1,5 +1,7 @@
 #include "cli/data/text_formats.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "cli/data/csv.h"
@@ -62,19 +64,46 @@ Result<void> add_consul_record(const Record& record, KeySet& keys) {
   return keys.add(*key, *value);
 }
 
+// Refuses a repeated field, and notes unknown ones.
+Result<void> check_field_names(const Record& record, KeySet& keys) {
+  static constexpr auto kKnown = std::to_array<std::string_view>(
+      {"key", "value", "lease", "flags", "ttl_ms", "encoding", "key_encoding"});
+  for (const auto& [name, value] : record.fields) {
+    if (std::ranges::count(kKnown, lower_case(name)) == 0) {
+      keys.note("ignored the field " + in_quotes(name));
+    } else if (record.find(name.c_str()) != &value) {
+      return failure("the field " + in_quotes(name) + " is given twice");
+    }
+  }
+  return {};
+}
+
+// Without a format, Consul's records are recognised by two signs, which must agree.
+Result<void> add_json_record(const Record& record, bool in_array, std::string_view format,
+                             KeySet& keys) {
+  if (Result<void> checked = check_field_names(record, keys); !checked) return checked;
+  if (format.empty() && in_array != (record.find("flags") != nullptr)) {
+    return failure(
+        "this may or may not be a record of Consul; use --format consul if the values are in "
+        "base64, or else --format jsonl");
+  }
+  const bool consul = format.empty() ? in_array : format == "consul";
+  return consul ? add_consul_record(record, keys) : add_api_record(record, keys);
+}
+
 // Accepts objects and arrays of objects, with any white space between and within them.
 Result<void> read_json_keys(TextInput& text, std::string_view format, KeySet& keys) {
+  bool array = false;
   const TakeRecord add = [&](const Record& record) {
     text.end_record();
-    const bool consul = format.empty() ? record.find("flags") != nullptr : format == "consul";
-    return consul ? add_consul_record(record, keys) : add_api_record(record, keys);
+    return add_json_record(record, array, format, keys);
   };
   std::istream stream(&text);
   io::JsonParser parser;
   Record record;
   std::uint64_t previous_line = 0;
   while (!(stream >> std::ws).eof()) {
-    const bool array = stream.peek() == '[';
+    array = stream.peek() == '[';
     const std::uint64_t first_line = text.line();
     // Usually a line is one object. Each line is tried only once, since it may have many objects.
     const bool new_line = std::exchange(previous_line, first_line) != first_line;
@@ -103,6 +132,7 @@ Result<void> read_text_keys(std::istream& source, std::string_view format, KeySe
   const bool json = format.empty() ? looks_like_json(text.peek()) : format != "csv";
   Result<void> read = json ? read_json_keys(text, format, keys) : read_csv(text, keys);
   if (text.error()) return std::unexpected(*text.error());
+  if (!read && format.empty()) read.error().message += json ? " (read as JSON)" : " (read as CSV)";
   return read;
 }
 

@@ -9,6 +9,7 @@
 
 #include "cli/arguments.h"
 #include "cli/http/answer.h"
+#include "cli/process/signal_queue.h"
 #include "core/kv/transaction.h"
 
 namespace anchor::cli {
@@ -39,6 +40,7 @@ class UploadQueue {
   std::vector<PlannedKey> take() {
     const std::lock_guard lock(mutex_);
     std::vector<PlannedKey> task;
+    if (signals_.ending_signal()) result_.failure = Failure{ExitCode::kInterrupted, "interrupted"};
     if (result_.failure || !next_.valid()) return task;
     const std::size_t all = result_.outcomes.size();
     bar_.draw("import", static_cast<unsigned>(100 * taken_ / all),
@@ -57,6 +59,26 @@ class UploadQueue {
   }
   // Requires: all workers have ended.
   Uploaded& result() { return result_; }
+
+  // Call before the workers start.
+  void read_existing_leases(Client& client) {
+    if (keys_.leases().size() == 0) return;
+    auto ttls = lease_ttls_ms(client);
+    if (ttls) {
+      existing_ttls_ms_ = *std::move(ttls);
+    } else {
+      result_.failure = ttls.error();
+    }
+  }
+  // Returns whether a lease of the source and one of the cluster have the same TTL, or both are
+  // zero.
+  bool same_ttl(kv::LeaseId source, std::uint64_t existing) const {
+    const auto lease = keys_.leases().find(source);
+    if (!lease) return existing == 0;
+    const auto found = existing_ttls_ms_.find(existing);
+    return found != existing_ttls_ms_.end() &&
+           std::chrono::milliseconds(found->second) == lease->ttl;
+  }
 
   // Returns the cluster's lease for a lease of the source, and grants it if necessary.
   std::expected<std::uint64_t, Failure> lease_for(kv::LeaseId source, Client& client) {
@@ -81,6 +103,7 @@ class UploadQueue {
     std::chrono::steady_clock::time_point usable_until;
   };
 
+  const SignalQueue signals_;
   std::mutex mutex_;
   const KeySet& keys_;
   kv::Tree::Cursor next_;
@@ -88,6 +111,7 @@ class UploadQueue {
   ProgressBar bar_;
   Uploaded result_;
   std::map<kv::LeaseId, Granted> leases_;
+  std::map<std::uint64_t, std::uint64_t> existing_ttls_ms_;
 };
 
 void append_put(std::string& json, const kv::Item& item, std::uint64_t lease) {
@@ -168,7 +192,7 @@ class UploadWorker {
     if (options_.if_absent) return KeyOutcome::kUnchanged;
     const auto value = bytes_in(stored, "value", "encoding");
     const bool same = value && *value == as_text(item.value()) &&
-                      (number_in(stored, "lease") == 0) == (item.lease() == kv::LeaseId());
+                      queue_.same_ttl(item.lease(), number_in(stored, "lease"));
     return same ? KeyOutcome::kUnchanged : KeyOutcome::kChanged;
   }
 
@@ -213,6 +237,7 @@ class UploadWorker {
 
 Uploaded upload(const KeySet& keys, UploadOptions options, const Context& context) {
   UploadQueue queue(keys, context);
+  queue.read_existing_leases(context.client);
   // Every worker would print the same notes about retries.
   GlobalOptions quiet = context.options;
   quiet.quiet = true;

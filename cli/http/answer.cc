@@ -89,4 +89,13 @@ bool says_removed(std::string_view lines) {
   return lines.contains("[-]member removed");
 }
 
+std::expected<std::map<std::uint64_t, std::uint64_t>, Failure> lease_ttls_ms(Client& client) {
+  const auto answer = ask_json(client, {.target = "/lease"});
+  if (!answer) return std::unexpected(answer.error());
+  std::map<std::uint64_t, std::uint64_t> ttls;
+  for (const Json& lease : list_in(*answer, "leases"))
+    ttls[number_in(lease, "id")] = number_in(lease, "ttl_ms");
+  return ttls;
+}
+
 }  // namespace anchor::cli

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
@@ -40,6 +41,9 @@ std::expected<std::string, Failure> bytes_in(const Json& object, const char* nam
 // Returns the number in a header. It may be in quotes, as in an entity tag.
 std::expected<std::uint64_t, Failure> number_header(const HttpReplyIn& reply,
                                                     std::string_view name);
+
+// Asks for all leases, and returns their TTLs by id.
+std::expected<std::map<std::uint64_t, std::uint64_t>, Failure> lease_ttls_ms(Client& client);
 
 // Returns the failed checks in the reply of /readyz, whose lines are "[-]name reason". Never empty.
 std::string failed_checks(std::string_view lines);

@@ -1,5 +1,6 @@
 #include <filesystem>
 #include <map>
+#include <set>
 
 #include "cli/data/backup_file.h"
 #include "cli/data/key_files.h"
@@ -31,10 +32,9 @@ Exported list_cluster(const KeyPages::Query& query, Client& client, const TakeKe
       if (!key || !value) return std::unexpected(foreign_reply("key"));
       const std::uint64_t lease = number_in(item, "lease");
       if (lease != 0 && ttls_ms.empty()) {
-        const auto leases = ask_json(client, {.target = "/lease"});
-        if (!leases) return std::unexpected(leases.error());
-        for (const Json& each : list_in(*leases, "leases"))
-          ttls_ms[number_in(each, "id")] = number_in(each, "ttl_ms");
+        auto ttls = lease_ttls_ms(client);
+        if (!ttls) return std::unexpected(ttls.error());
+        ttls_ms = *std::move(ttls);
       }
       // A lease that has ended since the listed revision gets the shortest TTL.
       const std::uint64_t ttl_ms =
@@ -90,6 +90,16 @@ std::expected<kv::Store, Failure> load_store(const std::string& path, const Cont
   return storage::final_state(*data);
 }
 
+// Returns whether `path` is `place`, or lies in that directory.
+bool is_within(const std::string& path, const std::string& place) {
+  std::error_code missing;
+  for (auto at = weakly_canonical(std::filesystem::absolute(path, missing), missing);
+       at.has_relative_path(); at = at.parent_path()) {
+    if (equivalent(at, place, missing)) return true;
+  }
+  return false;
+}
+
 class ExportVerb final : public Verb {
  public:
   VerbHelp help() const override {
@@ -109,11 +119,11 @@ class ExportVerb final : public Verb {
   }
   Result<void> check(const GlobalOptions&) const override {
     if (path_.empty()) return failure("-o: the name is empty");
-    if (path_ == "json" || path_ == "table" || path_ == "raw")
+    if (std::set<std::string>{"json", "jsonl", "csv", "table", "raw"}.contains(path_))
       return failure("-o of export takes a path; use --format, or -o ./" + path_);
     if (format_ == "dir" && path_ == "-") return failure("--format dir requires -o DIR");
-    if (std::error_code missing; from_ && std::filesystem::equivalent(*from_, path_, missing))
-      return failure("-o would overwrite the source");
+    if (from_ && path_ != "-" && is_within(path_, *from_))
+      return failure("-o must be outside the source, which is only read");
     return {};
   }
   bool asks_servers() const override { return !from_; }
@@ -124,7 +134,7 @@ class ExportVerb final : public Verb {
 
  private:
   std::string format() const {
-    return !format_.empty() ? format_ : path_.ends_with(".csv") ? "csv" : "jsonl";
+    return !format_.empty() ? format_ : lower_case(path_).ends_with(".csv") ? "csv" : "jsonl";
   }
   Exported for_each_key(const Context& context,
                         const std::function<Exported(const ExportedKey&)>& write) const;

@@ -93,7 +93,8 @@ Result<void> ImportVerb::take_aliases(const std::string& list) {
 }
 
 ExitCode ImportVerb::write_directory(const KeySet& keys, const Context& context) const {
-  auto store = keys.to_store();
+  auto store =
+      keys.keys().empty() ? failure("there are no keys for a new cluster") : keys.to_store();
   if (!store)
     return report({ExitCode::kLocalFile, store.error().message, "nothing was imported"}, context);
   if (options_.dry_run)

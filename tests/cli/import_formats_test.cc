@@ -105,6 +105,10 @@ TEST_F(ImportFormats, ErrorsInTextNameCauseAndLine) {
   expect_error(read_bytes("a," + std::string(kv::kValueBytes + 1, 'v')), "limit of 1 MiB");
   expect_error(read_bytes("a,\"" + std::string(9 << 20, 'v')), "larger than 8 MiB");
   expect_error(read({"/dev/zero"}), "binary data");
+  expect_error(read_bytes("[" + std::string(2 << 20, '\n') + "x"), "larger than 1 MiB");
+  expect_error(read_bytes(R"({"key":"a","value":"1","value":"2"})"), "given twice");
+  expect_error(read_bytes(R"({"key":"a","value":"true","flags":0})"), "--format consul");
+  expect_error(read_bytes(R"([{"key":"a","value":"true"}])"), "--format consul");
 }
 
 TEST_F(ImportFormats, KeysAreStrippedAndThenPrefixed) {
@@ -237,6 +241,11 @@ TEST_F(ImportFormats, HostileDatabaseIsRefused) {
   expect_error(with_byte(leaf + 11, 0xff), "more elements than fit");
   expect_error(with_byte(leaf + 31, 0xff), "past the end of its page");
   expect_error(with_byte(leaf + 36, 0), "overlap");
+}
+
+TEST_F(ImportFormats, LikelyMistakesInPathsAreRefused) {
+  expect_error(read({sample("go")}), "is a database");
+  expect_error(read({sample("etcd.db"), sample("etcd.db")}), "name only one");
 }
 
 }  // namespace

@@ -218,6 +218,9 @@ TEST_F(MovingData, ExportLeavesDirectoryUnchangedAfterFailedCommit) {
   std::ofstream(first_.data_directory() + "/snapshots/received.part") << "unfinished";
   const auto before = files_in(first_.data_directory());
   EXPECT_TRUE(output(first_, {"export", "--from", first_.data_directory()}).contains("before"));
+  EXPECT_EQ(
+      run(first_, {"export", "--from", first_.data_directory(), "-o", first_.database_path()}).code,
+      ExitCode::kUsage);
   EXPECT_TRUE(files_in(first_.data_directory()) == before);
 }
 
@@ -285,6 +288,18 @@ TEST_F(MovingData, ExportAndImportKeepLeasesAndLargestKeysAndValues) {
   output(first_, {"export", "--format", "dir", "-o", path});
   // Files have no leases.
   EXPECT_EQ(output(second_, {"import", path}), "0 created, 2 changed, 3 unchanged\n");
+}
+
+TEST_F(MovingData, ImportReplacesLeaseWithAnotherTtl) {
+  grow(1);
+  const auto changed = [&](const std::string& ttl_ms) {
+    return json(first_, {"import", "-"},
+                R"({"key":"a","value":"","lease":9,"ttl_ms":)" + ttl_ms + "}")
+        .at("changed");
+  };
+  EXPECT_EQ(changed("600000"), 0);
+  EXPECT_EQ(changed("600000"), 0);
+  EXPECT_EQ(changed("900000"), 1);
 }
 
 }  // namespace
