@@ -31,7 +31,7 @@ void HttpService::begin_drain() {
 }
 
 void HttpService::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
-  std::visit([&](auto parsed) { answer(std::move(parsed), ticket); },
+  std::visit([&](auto&& parsed) { answer(std::forward<decltype(parsed)>(parsed), ticket); },
              parse_request(request, web_origins_));
 }
 

@@ -69,7 +69,7 @@ void Cluster::happen(const SnapshotWork& work) {
   node.snapshot_work = false;
   for (SnapshotDisk::Done& done : node.disk->step_snapshots()) {
     if (auto* saved = std::get_if<SnapshotSaved>(&done)) {
-      give(node, std::move(*saved));
+      give(node, *saved);
     } else if (auto* received = std::get_if<SnapshotReceived>(&done)) {
       ++faults_.snapshots_received;
       give(node, std::move(*received));

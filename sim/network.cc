@@ -68,7 +68,7 @@ Bytes Network::duplicate(std::array<Bytes, 8>& past, const Bytes& frame, std::si
   const std::uint64_t choice = choices_.below(2 * past.size(), Stream::kDuplicate, of);
   if (choice >= past.size()) return frame;
   const Bytes old = std::exchange(past[choice], frame);
-  return old.size() == 0 ? frame : old;
+  return old.empty() ? frame : old;
 }
 
 Duration Network::delay(std::size_t of) {

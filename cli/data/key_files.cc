@@ -33,8 +33,9 @@ bool enter_folder(io::File& folder, const std::string& name) {
   if (::mkdirat(folder.descriptor(), name.c_str(), io::kDirectoryMode) != 0 && errno != EEXIST)
     return false;
   auto inner = io::File::open(path_in(folder, name), O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
-  if (inner) folder = *std::move(inner);
-  return inner.has_value();
+  if (!inner) return false;
+  folder = *std::move(inner);
+  return true;
 }
 
 // A name with a '%' that starts no escape was not written by an export, and stays as it is.

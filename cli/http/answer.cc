@@ -48,7 +48,7 @@ std::expected<std::string, Failure> bytes_in(const Json& object, const char* nam
   if (!object.is_object() || !object.contains(name) || !object[name].is_string()) {
     return std::unexpected(foreign_reply(name));
   }
-  const std::string text = object[name].get<std::string>();
+  std::string text = object[name].get<std::string>();
   if (!object.contains(encoding_name)) return text;
   auto decoded = base64_decoded(text);
   if (!decoded) return std::unexpected(foreign_reply(name));

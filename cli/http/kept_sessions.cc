@@ -107,7 +107,7 @@ std::optional<WriteSession> KeptSessions::take(const std::string& cluster_id) {
   std::vector<WriteSession> sessions = list.read();
   const auto found = std::ranges::find(sessions, cluster_id, &WriteSession::cluster_id);
   if (found == sessions.end()) return std::nullopt;
-  WriteSession session = *std::move(found);
+  WriteSession session = std::move(*found);
   sessions.erase(found);
   if (!list.write(sessions)) return std::nullopt;
   return session;

@@ -40,7 +40,7 @@ std::string span_of_time(Duration time) {
   const std::int64_t ms = time / 1ms;
   if (ms < 1000) return std::to_string(ms) + " ms";
   const std::int64_t seconds = ms / 1000;
-  if (seconds < 60) return digits(static_cast<double>(ms / 100) / 10) + " s";
+  if (seconds < 60) return digits(static_cast<double>(ms - ms % 100) / 1000) + " s";
   const std::int64_t minutes = seconds / 60;
   if (minutes < 60) return std::to_string(minutes) + "m " + two_digits(seconds % 60) + "s";
   const std::int64_t hours = minutes / 60;

@@ -23,7 +23,7 @@ void draw_events(const Area& area, const Model& model) {
   const int count = static_cast<int>(events.size());
   const int first = first_seen(chosen, count, area.rows());
   for (int row = 0; row < area.rows() && first + row < count; ++row) {
-    const Event& event = *events[static_cast<std::size_t>(first + row)];
+    const Event& event = *events[first + row];
     std::string level = event.level;
     for (char& c : level) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
     const bool marked = model.view.panel == Panel::kEvents && first + row == chosen;

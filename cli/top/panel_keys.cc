@@ -14,7 +14,7 @@ void draw_keys(const Area& area, const Model& model) {
   const int count = static_cast<int>(page->keys.size());
   const int first = first_seen(model.browser.cursor(), count, area.rows());
   for (int row = 0; row < area.rows() && first + row < count; ++row) {
-    const KeyValue& key = page->keys[static_cast<std::size_t>(first + row)];
+    const KeyValue& key = page->keys[first + row];
     const std::string revision = "rev " + grouped(key.mod_revision);
     const bool chosen = first + row == model.browser.cursor();
     if (chosen) area.write(row, 0, area.caps().unicode ? "\u25b8" : ">", kAccent);

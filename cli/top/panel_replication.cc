@@ -118,8 +118,8 @@ void draw_replication(const Area& area, const Model& model) {
   const int chosen = same == followers.end() ? 0 : static_cast<int>(same - followers.begin());
   const int first = first_seen(chosen, static_cast<int>(followers.size()), area.rows());
   for (int row = 0; row < area.rows() && first + row < static_cast<int>(followers.size()); ++row) {
-    draw_follower(area.part(row, 0, {1, area.columns()}), *leader,
-                  *followers[static_cast<std::size_t>(first + row)], name_columns);
+    draw_follower(area.part(row, 0, {1, area.columns()}), *leader, *followers[first + row],
+                  name_columns);
   }
 }
 

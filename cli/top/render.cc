@@ -74,13 +74,13 @@ void Borders::surround(int row, int column, Size inside) {
 
 void Borders::join(int row, int column, std::uint8_t ways) {
   if (row < 0 || row >= size_.rows || column < 0 || column >= size_.columns) return;
-  ways_[static_cast<std::size_t>(row * size_.columns + column)] |= ways;
+  ways_[row * size_.columns + column] |= ways;
 }
 
 void Borders::draw(const Area& area, Style style) const {
   for (int row = 0; row < size_.rows; ++row) {
     for (int column = 0; column < size_.columns; ++column) {
-      const std::uint8_t ways = ways_[static_cast<std::size_t>(row * size_.columns + column)];
+      const std::uint8_t ways = ways_[row * size_.columns + column];
       if (ways == 0) continue;
       area.write(row, column, area.caps().unicode ? kDrawn[ways] : plain(ways), style);
     }
@@ -259,7 +259,7 @@ void draw_page(const Area& area, const Model& model, const Page& page) {
   const int count = static_cast<int>(lines.size());
   const int first = std::clamp(page.scroll, 0, std::max(count - size.rows, 0));
   for (int row = 0; row < size.rows && first + row < count; ++row) {
-    const Line& line = lines[static_cast<std::size_t>(first + row)];
+    const Line& line = lines[first + row];
     area.write(3 + row, 2, line.text, line.style);
   }
 }

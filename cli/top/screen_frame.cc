@@ -79,7 +79,7 @@ Frame::Frame(Size size)
 
 std::size_t Frame::index(int row, int column) const {
   ANCHOR_ASSERT(row >= 0 && row < size_.rows && column >= 0 && column < size_.columns);
-  return static_cast<std::size_t>(row * size_.columns + column);
+  return row * size_.columns + column;
 }
 
 void Frame::put(int row, int column, std::string_view text, int width, Style style) {

@@ -33,7 +33,7 @@ attr_t attributes_of(Style style) {
 
 std::string capability(const char* name) {
   const char* const text = ::tigetstr(name);
-  const bool there = text != nullptr && text != reinterpret_cast<const char*>(-1);
+  const bool there = text != nullptr && reinterpret_cast<std::intptr_t>(text) != -1;
   return there ? text : "";
 }
 

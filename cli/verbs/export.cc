@@ -154,7 +154,8 @@ Exported ExportVerb::for_each_key(const Context& context,
   std::uint64_t count = 0;
   std::uint64_t leased = 0;
   const TakeKey take = [&](const ExportedKey& item, std::uint64_t all) {
-    if (++count % 1000 == 0 && draws && count <= all)
+    ++count;
+    if (count % 1000 == 0 && draws && count <= all)
       bar.draw("export", static_cast<unsigned>(100 * count / all),
                grouped(count) + " of " + grouped(all) + " keys");
     if (item.lease != 0) ++leased;

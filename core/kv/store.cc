@@ -128,7 +128,7 @@ CommandResult Store::erase(const Delete& command) {
 
 CommandResult Store::erase_range(const DeleteRange& command) {
   Writing writing(*this);
-  const std::uint64_t deleted = writing.erase_range(command.range, [](ItemRef) {});
+  const std::uint64_t deleted = writing.erase_range(command.range, [](const ItemRef&) {});
   return RangeDeleted{writing.finish(), deleted};
 }
 

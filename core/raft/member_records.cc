@@ -63,6 +63,7 @@ bool MemberRecords::raise(const MemberRecord& seen) {
     records_.push_back(seen);
     return true;
   }
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the original changes below.
   const MemberRecord before = *found;
   const bool names_start = seen.boot == found->boot && seen.start_number != 0;
   if (seen.boot > found->boot || names_start) found->start_number = seen.start_number;

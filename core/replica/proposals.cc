@@ -29,7 +29,8 @@ std::vector<Settled> Proposals::applied(const ReplicaState& replica, const raft:
     std::optional<Outcome> outcome;
     if (proposal.key() == std::pair{entry.index, entry.term} && result) {
       // Withhold the result if it was computed from a state that may be wrong.
-      outcome = replica.serves() ? Outcome(WriteApplied{*std::move(result)}) : OutcomeUnknown{};
+      outcome = replica.serves() ? Outcome(WriteApplied{*std::exchange(result, std::nullopt)})
+                                 : OutcomeUnknown{};
     }
     settled.push_back({std::move(proposal.mapped()), std::move(outcome)});
   }

@@ -68,7 +68,7 @@ void* find_map(MDB_env* environment, std::size_t map_bytes) {
     fields >> std::hex >> start >> dash >> end >> permissions >> offset >> device;
     fields >> std::dec >> inode;
     if (fields && inode == status.st_ino && end - start == map_bytes) {
-      return reinterpret_cast<void*>(start);
+      return reinterpret_cast<void*>(start);  // NOLINT(performance-no-int-to-ptr)
     }
   }
   return nullptr;

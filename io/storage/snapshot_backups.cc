@@ -67,7 +67,7 @@ void SnapshotBackups::open(raft::LogPosition position, std::function<void(Result
   go_on(std::make_shared<Verification>(position, std::move(opened)));
 }
 
-void SnapshotBackups::go_on(std::shared_ptr<Verification> verification) {
+void SnapshotBackups::go_on(const std::shared_ptr<Verification>& verification) {
   lane_.run(
       [this, verification] {
         const auto began = std::chrono::steady_clock::now();

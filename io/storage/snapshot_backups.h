@@ -51,7 +51,7 @@ class SnapshotBackups {
  private:
   struct Verification;
 
-  void go_on(std::shared_ptr<Verification> verification);
+  void go_on(const std::shared_ptr<Verification>& verification);
 
   SnapshotFiles files_;
   WorkLane lane_;

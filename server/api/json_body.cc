@@ -38,7 +38,7 @@ Json as_json(const io::JsonValue& value) {
 // Returns the start of a value, to identify it in an error.
 std::string shown(const Json& value) {
   constexpr std::size_t kShownBytes = 40;
-  const std::string text = value.dump(-1, ' ', false, Json::error_handler_t::replace);
+  std::string text = value.dump(-1, ' ', false, Json::error_handler_t::replace);
   if (text.size() <= kShownBytes) return text;
   std::size_t end = kShownBytes;
   while (!valid_utf8(std::string_view(text).substr(0, end))) --end;

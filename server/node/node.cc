@@ -43,7 +43,7 @@ Replica::Options seeded(Replica::Options options) {
 }  // namespace
 
 Node::Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
-           io::PeerTransport& transport, io::HttpServer& http, Log& log, Handlers handlers)
+           io::PeerTransport& transport, io::HttpServer& http, Log& log, const Handlers& handlers)
     : options_(options),
       transport_(transport),
       http_(http),

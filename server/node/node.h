@@ -61,7 +61,7 @@ class Node {
 
   // Joins the transport to the member's cluster. All references must outlive the node.
   Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
-       io::PeerTransport& transport, io::HttpServer& http, Log& log, Handlers handlers);
+       io::PeerTransport& transport, io::HttpServer& http, Log& log, const Handlers& handlers);
   // Requires: close() has called `closed`.
   ~Node();
   Node(const Node&) = delete;

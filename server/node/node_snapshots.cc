@@ -61,7 +61,7 @@ io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
   return {.saved =
               [this, give](SnapshotSaved saved) {
                 handlers_.saved();
-                give(std::move(saved));
+                give(saved);
               },
           .not_saved =
               [this](const Error& error) {

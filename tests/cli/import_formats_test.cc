@@ -72,8 +72,8 @@ TEST_F(ImportFormats, TextGivesSameKeysHoweverItWasSaved) {
            "value|note|key\ré|x|a\r\"1,\n\"\"\"||b\r",
            utf16(u"\ufeffkey\tvalue\r\na\té\r\nb\t\"1,\n\"\"\"\r\n", false),
            utf16(u"a,é\nb,\"1,\n\"\"\"\n", true),
-           "\xef\xbb\xbf{\"key\":\"a\",\"value\":\"é\"}\r\n\r\n{\n\"value\":\"1,\\n\\\"\",\"key\":"
-           "\"b\"}",
+           std::string("\ufeff{\"key\":\"a\",\"value\":\"é\"}\r\n\r\n{\n") +
+               R"("value":"1,\n\"","key":"b"})",
            R"([{"Key":"a","Flags":0,"Value":"w6k="},{"key":"b","flags":0,"value":"MSwKIg=="}])"}) {
     EXPECT_EQ(read_bytes(text), (Keys{{"a", "é"}, {"b", "1,\n\""}})) << text;
   }

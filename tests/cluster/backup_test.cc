@@ -69,7 +69,7 @@ TEST_F(BackupOfAServer, ContainsAllAcknowledgedWrites) {
     EXPECT_EQ(as_text(snapshot->store.find("a")->value()), value);
     EXPECT_EQ(backup->header("Anchor-Revision"),
               std::to_string(snapshot->store.revision().value()));
-    EXPECT_EQ(backup->header("Anchor-Digest"), asked.status()->at("digest"));
+    EXPECT_EQ(backup->header("Anchor-Digest"), asked.status()->at("digest").get<std::string>());
   }
 }
 

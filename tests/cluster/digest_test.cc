@@ -124,7 +124,7 @@ TEST_F(Digests, ServerWithDifferentStateFetchesThatOfMajority) {
   // Servers compare their digests only after new writes.
   Node& other = *cluster_.others(node).front();
   const bool found = eventually([&] {
-    other.put("/kv/other", "value");
+    static_cast<void>(other.put("/kv/other", "value"));
     return node.output().contains("not serving: at index");
   });
   ASSERT_TRUE(found) << node.output();

@@ -112,7 +112,7 @@ TEST_F(Reserve, WatchReportsChanges) {
     EXPECT_TRUE(seen.empty());
     leave(0);
     watch.writing(kReserve);  // causes a check now
-    while (seen.size() < 1) uv_run(&loop, UV_RUN_ONCE);
+    while (seen.empty()) uv_run(&loop, UV_RUN_ONCE);
     EXPECT_TRUE(watch.latest().short_of_disk);
     leave(2 * kReserve);
     while (seen.size() < 2) uv_run(&loop, UV_RUN_ONCE);  // checks periodically

@@ -98,7 +98,7 @@ class Echo : public HttpHandler {
     return {.status = refusal.status, .body = refusal.message};
   }
   bool answers_when_full(const HttpRequest& request) override { return request.target == "/vital"; }
-  void answer(HttpTicket ticket, std::string target) {
+  void answer(HttpTicket ticket, const std::string& target) {
     server.respond(ticket, {.body = "<" + target + ">"});
   }
   static HttpParts parts() {

@@ -35,7 +35,7 @@ inline PeerMembership membership_of(const std::string& name) {
 // A server that records everything that its transport reports.
 class Node final : public PeerTransportHandler {
  public:
-  Node(KjEventPort& port, std::string name, const PeerTransportOptions& options)
+  Node(KjEventPort& port, const std::string& name, const PeerTransportOptions& options)
       : self{id(name), {}}, transport(port, options, *this) {}
 
   void on_message(raft::Message message) override {

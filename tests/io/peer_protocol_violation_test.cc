@@ -163,7 +163,9 @@ class ImpostorTest : public PeerTransportTest {
             .eagerlyEvaluate(nullptr);
     EXPECT_TRUE(run_until([&] { return done_; }));
   }
-  static Bytes frame(raft::Message message) { return codec::encode_message(kCluster, message); }
+  static Bytes frame(const raft::Message& message) {
+    return codec::encode_message(kCluster, message);
+  }
   // Returns a valid message from `x` to `a`.
   raft::Message message() const {
     raft::Message message = b_->message(*a_, 1);

@@ -328,7 +328,7 @@ TEST(PrintedOptions, IncludeEveryOption) {
 
 // This also shows that the printed defaults are the actual ones.
 TEST(PrintedOptions, CanBeReadAsConfigurationFile) {
-  const auto without_sources = [](std::string text) {
+  const auto without_sources = [](const std::string& text) {
     return std::regex_replace(text, std::regex(" *# [^\n]*\n"), "\n");
   };
   const std::string first = printed({"--id", "n1", "--dir", "a \"b\" # c\\d"});

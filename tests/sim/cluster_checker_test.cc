@@ -201,8 +201,8 @@ TEST(ClusterChecker, FindsLeaderWhoseMatchIndexIsNotDurable) {
 
 // --- Membership changes -------------------------------------------------------------------------
 
-raft::SharedConfiguration members_of(std::vector<std::size_t> voters,
-                                     std::vector<std::size_t> outgoing_voters = {}) {
+raft::SharedConfiguration members_of(const std::vector<std::size_t>& voters,
+                                     const std::vector<std::size_t>& outgoing_voters = {}) {
   const auto ids = [](const std::vector<std::size_t>& nodes) {
     std::vector<raft::ServerId> named;
     for (const std::size_t node : nodes) named.push_back(id_of(node));

@@ -34,9 +34,9 @@ std::size_t count_of(const Server& server, const std::string& prefix) {
 }  // namespace
 
 bool measure_leases(const LeasesOptions& options) {
-  constexpr std::size_t kServers = 3;
-  LocalCluster cluster(options.directory, kServers);
-  cluster.found(kServers);
+  constexpr std::size_t kServerCount = 3;
+  LocalCluster cluster(options.directory, kServerCount);
+  cluster.found(kServerCount);
   const Server& first = cluster.leader();
   const std::uint64_t memory = resident_bytes(first.pid());
   const TimePoint begin = Clock::now();

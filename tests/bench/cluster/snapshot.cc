@@ -13,14 +13,14 @@
 namespace anchor::bench {
 namespace {
 
-constexpr std::size_t kValueBytes = 256;
+constexpr std::size_t kSnapshotValueBytes = 256;
 
 // Writes all keys with few snapshots in between. Then restarts the servers with the options for the
 // measurement.
 void prepare(LocalCluster& cluster, const SnapshotOptions& options) {
   cluster.found(3, {"--snapshot-bytes", "256MiB"});
   const TimePoint begin = Clock::now();
-  fill(cluster.leader().http_port(), options.keys, kValueBytes);
+  fill(cluster.leader().http_port(), options.keys, kSnapshotValueBytes);
   cluster.wait_until_equal();
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(Clock::now() - begin);
   std::cout << options.keys << " keys written in " << seconds.count() << " s\n";
@@ -95,7 +95,7 @@ bool measure_snapshot(const SnapshotOptions& options) {
   SnapshotWatch watch(cluster);
   Load load({.ports = cluster.http_ports(),
              .clients = options.clients,
-             .value_bytes = kValueBytes,
+             .value_bytes = kSnapshotValueBytes,
              .keys = options.keys});
   static_cast<void>(
       cluster::eventually([&] { return watch.finished_count(leader_place) >= options.snapshots; },

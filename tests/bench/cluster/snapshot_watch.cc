@@ -7,7 +7,7 @@
 namespace anchor::bench {
 namespace {
 
-constexpr auto kInterval = std::chrono::milliseconds(5);
+constexpr auto kSnapshotPollInterval = std::chrono::milliseconds(5);
 // After a snapshot, the server deletes the previous one and cuts the log. This still affects
 // writes.
 constexpr auto kAftermath = std::chrono::milliseconds(200);
@@ -48,7 +48,7 @@ SnapshotWatch::SnapshotWatch(const LocalCluster& cluster)
   thread_ = std::thread([this] {
     while (!stopping_) {
       for (Place& place : places_) watch(place);
-      std::this_thread::sleep_for(kInterval);
+      std::this_thread::sleep_for(kSnapshotPollInterval);
     }
   });
 }
@@ -58,7 +58,7 @@ void SnapshotWatch::watch(Place& place) {
   const TimePoint now = Clock::now();
   if (writing) {
     last_seen_ = now.time_since_epoch();
-    if (!place.writing_since) place.writing_since = now - kInterval;
+    if (!place.writing_since) place.writing_since = now - kSnapshotPollInterval;
   } else if (place.writing_since) {
     place.windows.push_back({*place.writing_since, now + kAftermath});
     place.writing_since.reset();

@@ -82,10 +82,10 @@ std::size_t count_wrong(std::vector<cluster::Connection>& watchers) {
 }  // namespace
 
 bool measure_watchers(const WatchersOptions& options) {
-  constexpr std::size_t kServers = 3;
+  constexpr std::size_t kServerCount = 3;
   allow_descriptors();
-  LocalCluster cluster(options.directory, kServers);
-  cluster.found(kServers);
+  LocalCluster cluster(options.directory, kServerCount);
+  cluster.found(kServerCount);
   const Server& leader = cluster.leader();
   // The first run is not used: in it, memory grows because of the keys that are written.
   measure(cluster, leader, options);

@@ -25,7 +25,7 @@ rc::Gen<Variant> any_of_kinds() {
 // Generates an object of type T: build<Point>(field(&Point::x), field(&Point::y, small_number())).
 // rapidcheck's own gen::build does the same, but takes several times as long to compile.
 template <typename T, typename... Fields>
-rc::Gen<T> build(Fields... fields) {
+rc::Gen<T> build(const Fields&... fields) {
   return rc::gen::exec([=] {
     T value{};
     (fields(value), ...);
@@ -33,7 +33,7 @@ rc::Gen<T> build(Fields... fields) {
   });
 }
 template <typename T, typename Value>
-auto field(Value T::* member, rc::Gen<Value> values = rc::gen::arbitrary<Value>()) {
+auto field(Value T::* member, const rc::Gen<Value>& values = rc::gen::arbitrary<Value>()) {
   return [=](T& value) { value.*member = *values; };
 }
 

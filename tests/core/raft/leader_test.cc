@@ -80,7 +80,7 @@ TEST(Leader, OnlyLeaderAcceptsProposals) {
 TEST(Pipeline, SendsEntriesBeforeLeaderHasStoredThem) {
   Server server(Start{});
   make_established_leader(server);
-  server.propose();
+  EXPECT_TRUE(server.propose());
   EXPECT_EQ(server.writes().size(), 1U);
   EXPECT_EQ(server.take<AppendEntries>(2).size(), 1U);
 }
@@ -102,7 +102,7 @@ TEST(Pipeline, ProbedFollowerGetsOneMessageAtATime) {
   Server server(Start{});
   make_leader(server);
   server.take_sent();
-  server.propose();
+  EXPECT_TRUE(server.propose());
   EXPECT_TRUE(server.take<AppendEntries>(2).empty());
   server.hear(2, server.term(), accepted(1));
   EXPECT_EQ(server.take<AppendEntries>(2).front().previous, position(1, 1));
@@ -112,7 +112,7 @@ TEST(Pipeline, SendsNextEntriesWithoutWaitingForAnswers) {
   Server server(Start{});
   make_established_leader(server);
   for (const std::uint64_t previous : {1U, 2U, 3U}) {
-    server.propose();
+    EXPECT_TRUE(server.propose());
     const auto requests = server.take<AppendEntries>(2);
     ASSERT_EQ(requests.size(), 1U);
     EXPECT_EQ(requests.front().previous, position(previous, 1));
@@ -123,7 +123,7 @@ TEST(Pipeline, SendsNextEntriesWithoutWaitingForAnswers) {
 TEST(Pipeline, StopsWhenMessageWindowIsFullUntilAnswerArrives) {
   Server server(Start{.options = {.window_messages = 2}});
   make_established_leader(server);
-  for (int i = 0; i < 4; ++i) server.propose();
+  for (int i = 0; i < 4; ++i) EXPECT_TRUE(server.propose());
   EXPECT_EQ(server.take<AppendEntries>(2).size(), 2U);
   server.hear(2, Term(1), accepted(2));
   const auto requests = server.take<AppendEntries>(2);
@@ -134,15 +134,15 @@ TEST(Pipeline, StopsWhenMessageWindowIsFullUntilAnswerArrives) {
 TEST(Pipeline, StopsWhenByteWindowIsFull) {
   Server server(Start{.options = {.window_bytes = 1'000}});
   make_established_leader(server);
-  for (int i = 0; i < 4; ++i) server.propose(std::string(600, 'x'));
+  for (int i = 0; i < 4; ++i) EXPECT_TRUE(server.propose(std::string(600, 'x')));
   EXPECT_EQ(server.take<AppendEntries>(2).size(), 2U);
 }
 
 TEST(Pipeline, SendsHeartbeatsWhileWindowIsFull) {
   Server server(Start{.options = {.window_messages = 1}});
   make_established_leader(server);
-  server.propose();
-  server.propose();
+  EXPECT_TRUE(server.propose());
+  EXPECT_TRUE(server.propose());
   server.take_sent();
   server.wait(Options{}.heartbeat_interval);
   const auto heartbeats = server.take<AppendEntries>(2);
@@ -168,8 +168,8 @@ TEST(Pipeline, MessageCarriesEntriesUpToSizeLimitButAtLeastOne) {
 TEST(Pipeline, ResendsUnacknowledgedEntriesToUnreachableFollower) {
   Server server(Start{});
   make_established_leader(server);
-  server.propose();
-  server.propose();
+  EXPECT_TRUE(server.propose());
+  EXPECT_TRUE(server.propose());
   server.take_sent();
   server.step([](Raft& raft) { raft.peer_unreachable(id_of(2)); });
   const auto requests = server.take<AppendEntries>(2);
@@ -232,7 +232,7 @@ TEST(LogRepair, ResendsLostEntriesAfterNextHeartbeat) {
   Cluster cluster(3);
   cluster.elect(1);
   cluster.cut_off(2);
-  cluster[1].propose();
+  EXPECT_TRUE(cluster[1].propose());
   cluster.settle();
   cluster.reconnect(2);
   cluster.heartbeat(1);
@@ -268,7 +268,7 @@ TEST(LogRepair, MakesFollowersLogEqualToLeaders) {
 TEST(Acknowledgement, FromEarlierBootIsIgnored) {
   Server server(Start{});
   make_established_leader(server);
-  server.propose();
+  EXPECT_TRUE(server.propose());
   server.hear(2, Term(1), accepted(1), Boot(2));
   server.hear(2, Term(1), accepted(2), Boot(1));
   EXPECT_EQ(server.progress(2).match, Index(1));
@@ -277,7 +277,7 @@ TEST(Acknowledgement, FromEarlierBootIsIgnored) {
 TEST(Acknowledgement, FromNewBootReplacesEarlierOnes) {
   Server server(Start{});
   make_established_leader(server);
-  server.propose();
+  EXPECT_TRUE(server.propose());
   server.hear(2, Term(1), accepted(2), Boot(1));
   server.hear(2, Term(1), accepted(0), Boot(2));
   EXPECT_EQ(server.progress(2).match, Index(0));
@@ -286,7 +286,7 @@ TEST(Acknowledgement, FromNewBootReplacesEarlierOnes) {
 TEST(Acknowledgement, FromOtherIncarnationIsIgnored) {
   Server server(Start{});
   make_established_leader(server);
-  server.propose();
+  EXPECT_TRUE(server.propose());
   Message message = server.message(2, Term(1), accepted(2));
   message.from.incarnation = Incarnation(9);
   server.hear(message);
@@ -310,8 +310,8 @@ TEST(Acknowledgement, FromEarlierTermIsIgnored) {
 TEST(Acknowledgement, NeverDecreasesMatchIndex) {
   Server server(Start{});
   make_established_leader(server);
-  server.propose();
-  server.propose();
+  EXPECT_TRUE(server.propose());
+  EXPECT_TRUE(server.propose());
   server.hear(2, Term(1), accepted(3));
   server.hear(2, Term(1), accepted(2));
   EXPECT_EQ(server.progress(2).match, Index(3));

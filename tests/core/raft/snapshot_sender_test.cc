@@ -143,7 +143,7 @@ TEST(SnapshotSender, StartsNoTransferWhileNoMajorityHasSameState) {
   EXPECT_TRUE(leader.take_chunks().empty());
   // The leader still sends log entries.
   leader.take_sent();
-  leader.propose();
+  EXPECT_TRUE(leader.propose());
   EXPECT_FALSE(leader.take<AppendEntries>(3).front().entries.empty());
   leader.step([](Raft& raft) { raft.set_no_majority(false); });
   EXPECT_FALSE(leader.take_chunks().empty());
