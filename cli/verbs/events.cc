@@ -117,7 +117,8 @@ class Follower {
     Json event = Json::parse(stream_event.data, nullptr, /*allow_exceptions=*/false);
     if (!event.is_object()) return false;
     next_ = number_in(event, "id") + 1;
-    merger_.add(text_in(event, "time"), std::move(event));
+    const std::string time = text_in(event, "time");
+    merger_.add(time, std::move(event));
     return true;
   }
   const std::string endpoint_;
