@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -143,11 +144,12 @@ TEST(SmallVolume, GetsSpaceBackFromLog) {
 // file systems cannot be mounted. Without a history, deleting keys frees their space.
 class FullDisks : public testing::Test {
  protected:
-  explicit FullDisks(std::vector<std::string> more = {"--history-bytes", "0"})
-      : more_(std::move(more)) {}
+  explicit FullDisks(std::vector<std::string> more = {"--history-bytes", "0"},
+                     const char* size = "1g")
+      : more_(std::move(more)), size_(size) {}
   void SetUp() override {
     for (std::size_t i = 0; i < 3; ++i) {
-      disks_.push_back(std::make_unique<io::SmallDisk>(cluster_[i].data_directory(), "24m"));
+      disks_.push_back(std::make_unique<io::SmallDisk>(cluster_[i].data_directory(), size_));
       if (!disks_.back()->mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
     }
     for (std::size_t i = 0; i < 3; ++i) start(i);
@@ -164,19 +166,23 @@ class FullDisks : public testing::Test {
     options.insert(options.end(), more_.begin(), more_.end());
     cluster_[i].start(options);
   }
-  // Writes through each server in turn until the disks are full.
-  ::testing::AssertionResult fill() {
+  // Writes 7 MiB, which is too little for cutting the log to help, and then shrinks the disks.
+  bool fill() {
     const std::string value(64 << 10, 'v');
-    for (int i = 0; i < 1000; ++i) {
-      const auto answer = cluster_[i % 3].put("/kv/large" + std::to_string(i), value);
-      if (!answer) return ::testing::AssertionFailure() << "no answer";
-      if (answer->status == 507) return ::testing::AssertionSuccess();
-      if (answer->status != 200) return ::testing::AssertionFailure() << answer->body;
-    }
-    return ::testing::AssertionFailure() << "the disks do not fill up";
+    for (int i = 0; i < 112; ++i)
+      EXPECT_EQ(cluster_[i % 3].put("/kv/large" + std::to_string(i), value)->status, 200);
+    for (const auto& disk : disks_) EXPECT_TRUE(disk->resize("20m"));
+    return eventually([&] {
+      const auto is_short = [](const auto& node) {
+        return node->status()->at("short_of_disk") == true;
+      };
+      return std::ranges::all_of(cluster_.nodes(), is_short) &&
+             cluster_[0].put("/kv/probe", "1")->status == 507;
+    });
   }
 
   const std::vector<std::string> more_;
+  const char* size_;
   Cluster cluster_;
   std::vector<std::unique_ptr<io::SmallDisk>> disks_;
 };
@@ -184,7 +190,7 @@ class FullDisks : public testing::Test {
 // With the default history of 64 MiB, which is larger than the disks.
 class FullDisksWithHistory : public FullDisks {
  protected:
-  FullDisksWithHistory() : FullDisks({"--snapshot-bytes", "1MiB"}) {}
+  FullDisksWithHistory() : FullDisks({"--snapshot-bytes", "1MiB"}, "24m") {}
 };
 
 TEST_F(FullDisks, RefuseWritesThatNeedSpaceButAcceptDeletions) {
