@@ -9,7 +9,10 @@ target_link_libraries(anchor_test_paths PRIVATE anchor_warnings)
 
 # Compiling and linking tests takes longer than running them, so they are not optimised.
 add_library(anchor_test_options INTERFACE)
-target_compile_options(anchor_test_options INTERFACE -O0 $<$<NOT:$<BOOL:${ANCHOR_SANITIZE}>>:-g0>)
+target_compile_options(anchor_test_options INTERFACE -O0)
+if(NOT ANCHOR_SANITIZE)
+  target_compile_options(anchor_test_options INTERFACE -g0)
+endif()
 target_link_options(anchor_test_options INTERFACE -fuse-ld=gold)
 target_link_libraries(anchor_test_options INTERFACE anchor_warnings)
 
