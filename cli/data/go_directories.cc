@@ -233,9 +233,10 @@ Result<void> read_go_servers(const std::vector<GoFiles>& servers, const GoCluste
     auto log = read_go_log(files, keys);
     if (!log) return error_at(files.name, log.error());
     if (log->last_index() == 0 && servers.size() > 1)
-      return failure(files.name +
-                     ": the log is empty, as after a lost disk, and would count against every "
-                     "entry; leave this directory out");
+      return failure(
+          files.name +
+          ": the log is empty, as after a lost disk, and would count against every "
+          "entry; leave this directory out, and give the size of the cluster with --voters N");
     keys.note(files.name + ": the log ends at entry " + std::to_string(log->last_index()) +
               " of term " + std::to_string(log->newness().first));
     logs.push_back(*std::move(log));

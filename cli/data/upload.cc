@@ -36,11 +36,17 @@ class UploadQueue {
         bar_(context),
         result_{std::vector<KeyOutcome>(keys.keys().size())} {}
 
+  // Returns whether a worker has failed, or a signal has asked this process to end.
+  bool stopped() {
+    const std::lock_guard lock(mutex_);
+    if (signals_.ending_signal()) result_.failure = Failure{ExitCode::kInterrupted, "interrupted"};
+    return result_.failure.has_value();
+  }
   // Returns the next keys; none at the end, or after a failure.
   std::vector<PlannedKey> take() {
     const std::lock_guard lock(mutex_);
     std::vector<PlannedKey> task;
-    if (signals_.ending_signal()) result_.failure = Failure{ExitCode::kInterrupted, "interrupted"};
+
     if (result_.failure || !next_.valid()) return task;
     const std::size_t all = result_.outcomes.size();
     bar_.draw("import", static_cast<unsigned>(100 * taken_ / all),
@@ -141,7 +147,7 @@ class UploadWorker {
   std::expected<void, Failure> run() {
     for (auto task = queue_.take(); !task.empty(); task = queue_.take()) {
       bool compared = false;
-      while (!task.empty()) {
+      while (!task.empty() && !queue_.stopped()) {
         if (!compared) {
           if (auto planned = plan(task); !planned) return planned;
           compared = true;

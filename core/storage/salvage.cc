@@ -63,7 +63,7 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots) {
   const raft::Index snapshot =
       found.snapshots.empty() ? raft::Index() : found.snapshots.back().position.index;
   const bool diverged = found.hard_state.distrusted > snapshot;
-  if (diverged) damage.emplace_back("its data differed from the majority's");
+  if (diverged) damage.emplace(damage.begin(), "its data differed from the majority's");
   if (found.contradicted) damage.emplace_back("a leader's log contradicted its committed writes");
   return Salvaged{
       .cluster_id = found.cluster_id,
