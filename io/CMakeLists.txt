@@ -1,3 +1,4 @@
+find_package(OpenSSL 3 REQUIRED)
 find_package(simdjson REQUIRED)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 
@@ -12,5 +13,5 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
 add_library(anchor_io STATIC ${sources})
 target_link_libraries(anchor_io
   PUBLIC anchor_core anchor_proto_rpc anchor_llhttp PkgConfig::UV PkgConfig::LMDB Threads::Threads
-  PRIVATE simdjson::simdjson anchor_warnings)
+  PRIVATE OpenSSL::SSL simdjson::simdjson anchor_warnings)
 anchor_compile_together(anchor_io)

@@ -170,6 +170,12 @@ std::optional<std::string> base64_decoded(std::string_view text) {
   return bytes;
 }
 
+std::string hexadecimal(ByteView bytes) {
+  std::string text;
+  for (const std::byte byte : bytes) text += hex16(std::to_integer<unsigned>(byte)).substr(14);
+  return text;
+}
+
 std::string hex16(std::uint64_t value) {
   std::string digits(16, '0');
   for (std::size_t i = 16; i-- > 0; value >>= 4) digits[i] = "0123456789abcdef"[value & 15];

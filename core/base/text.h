@@ -32,6 +32,9 @@ std::string base64(ByteView bytes);
 // Returns nullopt if `text` is not valid output of base64().
 std::optional<std::string> base64_decoded(std::string_view text);
 
+// Returns two lower-case hexadecimal digits for each byte.
+std::string hexadecimal(ByteView bytes);
+
 // Returns 16 lower-case hexadecimal digits.
 std::string hex16(std::uint64_t value);
 

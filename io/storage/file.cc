@@ -136,4 +136,19 @@ Result<std::optional<Bytes>> read_file(const std::string& path) {
   return *std::move(bytes);
 }
 
+Result<std::string> read_small_file(const std::string& path, std::size_t max_bytes) {
+  const Result<File> file = File::open(path, O_RDONLY | O_NONBLOCK);
+  if (!file) return std::unexpected(file.error());
+  struct stat status{};
+  if (::fstat(file->descriptor(), &status) != 0 || !S_ISREG(status.st_mode)) {
+    return failure(path + " is not a regular file");
+  }
+  if (std::cmp_greater(status.st_size, max_bytes)) {
+    return failure(path + " has more than " + std::to_string(max_bytes) + " bytes");
+  }
+  const Result<Bytes> bytes = file->read();
+  if (!bytes) return std::unexpected(bytes.error());
+  return std::string(bytes->text());
+}
+
 }  // namespace anchor::io

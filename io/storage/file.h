@@ -73,4 +73,8 @@ Result<VolumeBytes> volume_of(const std::string& directory);
 // Returns the contents of a file; nullopt if it does not exist.
 Result<std::optional<Bytes>> read_file(const std::string& path);
 
+// Returns the contents of a file that an operator provides. Fails without blocking if it is not a
+// regular file or has more than `max_bytes`.
+Result<std::string> read_small_file(const std::string& path, std::size_t max_bytes);
+
 }  // namespace anchor::io

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/result.h"
+
+namespace anchor::io {
+
+// Certificates or a private key in PEM. The text is empty if no file was given.
+struct PemFile {
+  std::string path{};  // for error messages
+  std::string text{};
+  friend bool operator==(const PemFile&, const PemFile&) = default;
+};
+
+// Reads a regular file of at most 1 MiB. An empty path gives an empty result.
+Result<PemFile> read_pem_file(const std::string& path);
+
+// The parts of an X.509 certificate that anchor uses.
+struct Certificate {
+  // Empty unless the subject has exactly one common name.
+  std::string common_name{};
+  // Set for a server's certificate, which has the URI anchor://server/ID.
+  std::optional<std::string> server_id{};
+  std::string serial{};  // hexadecimal
+  std::chrono::sys_seconds expires{};
+};
+
+// Returns all certificates in the file, at least one.
+Result<std::vector<Certificate>> certificates_in(const PemFile& file);
+
+struct CertificateRequest {
+  enum class Kind : std::uint8_t { kAuthority, kServer, kClient };
+  Kind kind = Kind::kAuthority;
+  // The authority's name, the server's id or the user's name.
+  std::string name{};
+  // The DNS names and IP addresses of a server.
+  std::vector<std::string> hosts{};
+  // Time from now until the certificate expires.
+  std::chrono::seconds lifetime = std::chrono::days(365);
+};
+
+struct CertifiedKey {
+  PemFile certificate{};
+  PemFile key{};
+};
+
+// Creates a key (ECDSA, P-256) and its certificate, which expires no later than `authority`.
+// The authority's file may hold other certificates too. A new authority signs itself.
+Result<CertifiedKey> issue_certificate(const CertificateRequest& request,
+                                       const CertifiedKey& authority = {});
+
+}  // namespace anchor::io

@@ -1,0 +1,46 @@
+#pragma once
+
+// Ownership, errors and PEM for OpenSSL. Include this file only in io/tls/*.cc.
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+#include "io/tls/certificates.h"
+
+namespace anchor::io::openssl {
+
+struct Free {
+  void operator()(BIGNUM* number) const { BN_free(number); }
+  void operator()(BIO* bio) const { BIO_free(bio); }
+  void operator()(EVP_PKEY* key) const { EVP_PKEY_free(key); }
+  void operator()(GENERAL_NAMES* names) const { GENERAL_NAMES_free(names); }
+  void operator()(X509* certificate) const { X509_free(certificate); }
+  void operator()(X509_EXTENSION* extension) const { X509_EXTENSION_free(extension); }
+  void operator()(X509_STORE_CTX* context) const { X509_STORE_CTX_free(context); }
+};
+template <typename T>
+using Owned = std::unique_ptr<T, Free>;
+
+// Returns the reason of this thread's oldest error, and clears all errors.
+inline std::string take_error() {
+  const char* reason = ERR_reason_error_string(ERR_get_error());
+  ERR_clear_error();
+  return reason == nullptr ? "unknown error in OpenSSL" : reason;
+}
+
+// Returns all certificates in the file, at least one.
+Result<std::vector<Owned<X509>>> parse_certificates(const PemFile& file);
+Result<Owned<EVP_PKEY>> parse_key(const PemFile& file);
+
+Certificate summary_of(const X509& certificate);
+// Returns whether the certificate is valid for a DNS name or an IP address.
+bool covers_host(X509& certificate, const std::string& host);
+
+}  // namespace anchor::io::openssl

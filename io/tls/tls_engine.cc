@@ -1,0 +1,301 @@
+#include "io/tls/tls_engine.h"
+
+#include <array>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/base/text.h"
+#include "io/tls/openssl_support.h"
+
+namespace anchor::io {
+namespace {
+
+// Returns why a certificate is refused. `error` is one of X509_V_ERR_*.
+std::string certificate_problem(int error, const std::string& host) {
+  switch (error) {
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+      return "has expired";
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+      return "is not valid yet; check the clocks";
+    case X509_V_ERR_HOSTNAME_MISMATCH:
+    case X509_V_ERR_IP_ADDRESS_MISMATCH:
+      return "is for another host than " + host;
+    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+      return "is not signed by a trusted CA";
+    case X509_V_ERR_INVALID_PURPOSE:
+      return "has the wrong key usage: clients need clientAuth, and servers also serverAuth";
+    case X509_V_ERR_CERT_REJECTED:
+      return "is not a server certificate: it lacks the URI anchor://server/ID";
+    default:
+      return std::string("is invalid: ") + X509_verify_cert_error_string(error);
+  }
+}
+
+std::string certificate_problem(const X509_STORE_CTX* check, const std::string& host) {
+  const X509* certificate = X509_STORE_CTX_get_current_cert(check);
+  const std::string name =
+      certificate == nullptr ? "" : openssl::summary_of(*certificate).common_name;
+  return "the certificate " + in_quotes(name) + " " +
+         certificate_problem(X509_STORE_CTX_get_error(check), host);
+}
+
+// Returns why a connection has failed, and clears OpenSSL's errors.
+std::string protocol_problem() {
+  const int code = ERR_GET_REASON(ERR_peek_error());
+  std::string reason = openssl::take_error();
+  switch (code) {
+    case SSL_R_UNSUPPORTED_PROTOCOL:
+    case SSL_R_VERSION_TOO_LOW:
+      return "unsupported protocol version: TLS 1.2 or 1.3 is required";
+    case SSL_R_NO_SHARED_CIPHER:
+      return "no shared cipher: ECDHE with AES-GCM or ChaCha20 is required";
+    case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
+      return "no certificate was presented: this port requires a server certificate";
+    case SSL_R_WRONG_VERSION_NUMBER:
+      return "the other side sent data that is not TLS";
+    default:
+      return code > SSL_AD_REASON_OFFSET && code < SSL_AD_REASON_OFFSET + 256
+                 ? "the other side refused the connection: " + reason
+                 : reason;
+  }
+}
+
+Result<void> use_certificate(SSL_CTX* context, const CertifiedKey& own) {
+  if (own.certificate.text.empty()) return {};
+  const auto chain = openssl::parse_certificates(own.certificate);
+  if (!chain) return std::unexpected(chain.error());
+  const auto key = openssl::parse_key(own.key);
+  if (!key) return std::unexpected(key.error());
+  if (EVP_PKEY_eq(X509_get0_pubkey(chain->front().get()), key->get()) != 1) {
+    return failure(own.key.path + " is not the key of " + own.certificate.path);
+  }
+  bool used = SSL_CTX_use_cert_and_key(context, chain->front().get(), key->get(), nullptr, 1) == 1;
+  for (std::size_t i = 1; used && i < chain->size(); ++i) {
+    used = SSL_CTX_add1_chain_cert(context, (*chain)[i].get()) == 1;
+  }
+  if (used) return {};
+  return failure("cannot use " + own.certificate.path + ": " + openssl::take_error());
+}
+
+Result<void> trust_authorities(SSL_CTX* context, const PemFile& authorities) {
+  if (authorities.text.empty()) {
+    if (SSL_CTX_set_default_verify_paths(context) == 1) return {};
+    return failure("cannot load the system's CAs: " + openssl::take_error());
+  }
+  const auto certificates = openssl::parse_certificates(authorities);
+  if (!certificates) return std::unexpected(certificates.error());
+  X509_STORE* store = SSL_CTX_get_cert_store(context);
+  // An intermediate CA can be trusted without its root, which may sign much else.
+  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+  for (const auto& each : *certificates) {
+    if (X509_STORE_add_cert(store, each.get()) == 1) continue;
+    return failure("cannot use " + authorities.path + ": " + openssl::take_error());
+  }
+  return {};
+}
+
+bool set_protocol(SSL_CTX* context) {
+  SSL_CTX_set_security_level(context, 2);
+  SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
+                                   SSL_OP_PRIORITIZE_CHACHA);
+  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+  SSL_CTX_set_read_ahead(context, 1);
+  // Sessions are resumed from tickets, which cost the server no memory. Each context has its own
+  // key for them, so no ticket is valid on the other port, or after the CAs have changed.
+  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  const unsigned char session_context = 1;
+  return SSL_CTX_set_session_id_context(context, &session_context, 1) == 1 &&
+         SSL_CTX_set_num_tickets(context, 1) == 1 &&
+         SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1 &&
+         // The other groups would let a client demand far more CPU time for its handshake.
+         SSL_CTX_set1_groups_list(context, "X25519:P-256:P-384:P-521") == 1 &&
+         SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1 &&
+         SSL_CTX_set_ciphersuites(context,
+                                  "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:"
+                                  "TLS_CHACHA20_POLY1305_SHA256") == 1;
+}
+
+}  // namespace
+
+struct TlsEngine::Callbacks {
+  static TlsEngine& engine(BIO* bio) { return *static_cast<TlsEngine*>(BIO_get_data(bio)); }
+
+  static int read(BIO* bio, char* to, std::size_t room, std::size_t* size) {
+    std::string_view& input = engine(bio).input_;
+    *size = input.copy(to, room);
+    input.remove_prefix(*size);
+    BIO_clear_retry_flags(bio);
+    if (*size == 0) BIO_set_retry_read(bio);
+    return *size > 0 ? 1 : 0;
+  }
+
+  static int write(BIO* bio, const char* from, std::size_t size, std::size_t* written) {
+    engine(bio).output_.append(from, size);
+    *written = size;
+    return 1;
+  }
+
+  // Connects OpenSSL to `input_` and `output_`.
+  static const BIO_METHOD* transport() {
+    static const BIO_METHOD* const kMethod = [] {
+      BIO_METHOD* method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "anchor");
+      BIO_meth_set_read_ex(method, read);
+      BIO_meth_set_write_ex(method, write);
+      BIO_meth_set_ctrl(method, [](BIO*, int command, long, void*) {
+        return command == BIO_CTRL_FLUSH ? 1L : 0L;
+      });
+      return method;
+    }();
+    return kMethod;
+  }
+
+  // Called for each certificate of the other side's chain, after OpenSSL has checked it.
+  static int verify(int valid, X509_STORE_CTX* check) {
+    const auto* ssl =
+        static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    if (valid == 1) {
+      const bool needs_id = (SSL_get_verify_mode(ssl) & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) != 0 &&
+                            X509_STORE_CTX_get_error_depth(check) == 0;
+      if (!needs_id || openssl::summary_of(*X509_STORE_CTX_get0_cert(check)).server_id) return 1;
+      X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REJECTED);
+    }
+    TlsEngine& self = engine(SSL_get_rbio(ssl));
+    self.error_ = Error{certificate_problem(check, self.host_)};
+    return 0;
+  }
+};
+
+// --- The context --------------------------------------------------------------------------------
+
+Result<TlsContext> TlsContext::create(const CertifiedKey& own, const PemFile& authorities,
+                                      Expects expects) {
+  TlsContext made;
+  made.context_.reset(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+  SSL_CTX* context = made.context_.get();
+  if (context == nullptr || !set_protocol(context))
+    return failure("cannot set up TLS: " + openssl::take_error());
+  Result<void> done = use_certificate(context, own);
+  if (done) done = trust_authorities(context, authorities);
+  if (!done) return std::unexpected(done.error());
+
+  int mode = expects == Expects::kNothing ? SSL_VERIFY_NONE : SSL_VERIFY_PEER;
+  if (expects == Expects::kServerCertificate) {
+    mode |= SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+    // Servers connect seldom, so each of their connections is verified in full.
+    SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
+    SSL_CTX_set_num_tickets(context, 0);
+  }
+  SSL_CTX_set_verify(context, mode, TlsEngine::Callbacks::verify);
+  return made;
+}
+
+Result<void> TlsContext::verify_own_certificate() const {
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(context_.get(), static_cast<void*>(&chain));
+  for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
+    const openssl::Owned<X509_STORE_CTX> check(X509_STORE_CTX_new());
+    X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context_.get()),
+                        SSL_CTX_get0_certificate(context_.get()), chain);
+    X509_STORE_CTX_set_purpose(check.get(), purpose);
+    if (X509_verify_cert(check.get()) != 1) return failure(certificate_problem(check.get(), ""));
+  }
+  return {};
+}
+
+bool TlsContext::own_certificate_covers(const std::string& host) const {
+  return openssl::covers_host(*SSL_CTX_get0_certificate(context_.get()), host);
+}
+
+// --- A connection -------------------------------------------------------------------------------
+
+TlsEngine::TlsEngine(const TlsContext& context) : ssl_(SSL_new(context.context_.get())) {
+  BIO* bio = BIO_new(Callbacks::transport());
+  ANCHOR_ASSERT(ssl_ != nullptr && bio != nullptr, "out of memory");
+  BIO_set_data(bio, this);
+  BIO_set_init(bio, 1);
+  SSL_set_bio(ssl_, bio, bio);
+  SSL_set_accept_state(ssl_);
+}
+
+TlsEngine::TlsEngine(const TlsContext& context, const std::string& host) : TlsEngine(context) {
+  host_ = host;
+  SSL_set_connect_state(ssl_);
+  SSL_set_verify(ssl_, SSL_get_verify_mode(ssl_) | SSL_VERIFY_PEER, Callbacks::verify);
+  SSL_set_hostflags(ssl_, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+  const bool named =
+      X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), host.c_str()) == 1 ||
+      (!host.empty() && SSL_set1_host(ssl_, host.c_str()) == 1 &&
+       SSL_ctrl(ssl_, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host_.data()) == 1);
+  continue_handshake();
+  if (!named) error_ = Error{in_quotes(host) + " is not a valid host name"};
+}
+
+TlsEngine::~TlsEngine() {
+  SSL_free(ssl_);
+}
+
+Result<void> TlsEngine::receive(std::string_view bytes, std::string& plain) {
+  input_ = bytes;
+  if (!established_ && !error_) continue_handshake();
+  while (established_ && !error_ && !input_ended_ &&
+         (!input_.empty() || SSL_has_pending(ssl_) == 1)) {
+    // SSL_get_error() would report earlier errors of this thread.
+    if (ERR_peek_error() != 0) ERR_clear_error();
+    std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> record;
+    const int size = SSL_read(ssl_, record.data(), static_cast<int>(record.size()));
+    if (size > 0) {
+      plain.append(record.data(), static_cast<std::size_t>(size));
+      continue;
+    }
+    interrupted(size);
+    if (input_.empty()) break;
+  }
+  input_ = {};
+  if (error_) return std::unexpected(*error_);
+  if (established_ && !unsent_.empty()) send(std::exchange(unsent_, {}));
+  return {};
+}
+
+void TlsEngine::continue_handshake() {
+  ERR_clear_error();
+  if (const int result = SSL_do_handshake(ssl_); result != 1) return interrupted(result);
+  established_ = true;
+  if (const X509* presented = SSL_get0_peer_certificate(ssl_))
+    certificate_ = openssl::summary_of(*presented);
+}
+
+void TlsEngine::interrupted(int result) {
+  const int error = SSL_get_error(ssl_, result);
+  if (error == SSL_ERROR_WANT_READ) return;
+  input_ended_ = error == SSL_ERROR_ZERO_RETURN;
+  if (input_ended_ && established_) return;
+  std::string problem = input_ended_ ? "the other side ended the handshake" : protocol_problem();
+  if (!error_) error_ = Error{std::move(problem)};
+}
+
+// A write fails only if the other side has broken off in the middle of a handshake message. Such a
+// connection is given up, because waiting for the rest would need unlimited memory.
+void TlsEngine::send(std::string_view plain) {
+  if (error_ || plain.empty()) return;
+  std::size_t written = 0;
+  if (!established_) {
+    unsent_.append(plain);
+  } else if (SSL_write_ex(ssl_, plain.data(), plain.size(), &written) != 1) {
+    error_ = Error{"cannot send: " + openssl::take_error()};
+  }
+}
+
+void TlsEngine::close() {
+  if (established_ && !error_) SSL_shutdown(ssl_);
+}
+
+bool TlsEngine::certificate_covers(const std::string& host) const {
+  return certificate_ && openssl::covers_host(*SSL_get0_peer_certificate(ssl_), host);
+}
+
+}  // namespace anchor::io

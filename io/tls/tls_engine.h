@@ -1,0 +1,102 @@
+#pragma once
+
+#include <openssl/types.h>
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/result.h"
+#include "io/tls/certificates.h"
+
+namespace anchor::io {
+
+// The certificates and rules for one kind of TLS connections. Allows TLS 1.3, and TLS 1.2 with
+// forward secrecy and authenticated encryption. Copies share one immutable context.
+class TlsContext {
+ public:
+  // The certificate that the other side must present. A server always presents one.
+  enum class Expects : std::uint8_t {
+    kNothing,
+    kOptionalCertificate,
+    kServerCertificate,  // one with a server's id (Certificate::server_id)
+  };
+
+  // `own` may be empty for a client. If `authorities` is empty, the system's CAs are trusted.
+  static Result<TlsContext> create(const CertifiedKey& own, const PemFile& authorities,
+                                   Expects expects);
+
+  // Returns why servers with the same CAs would refuse this context's certificate now. Both
+  // functions require that the context has a certificate.
+  Result<void> verify_own_certificate() const;
+  bool own_certificate_covers(const std::string& host) const;
+
+ private:
+  friend class TlsEngine;
+  std::shared_ptr<SSL_CTX> context_;
+};
+
+// How a listening port, and the connections that belong to it, use TLS.
+struct TlsPolicy {
+  std::optional<TlsContext> context{};  // nullopt: TLS is off
+  bool allows_plain = true;
+};
+
+// Returns whether the first byte of a connection begins a TLS handshake or alert. No HTTP request
+// and no first message of a server begins with such a byte.
+inline bool begins_tls(char first) {
+  return first == 0x15 || first == 0x16;
+}
+
+// One TLS connection without its socket: it takes bytes and returns bytes.
+class TlsEngine {
+ public:
+  // Accepts a client's handshake.
+  explicit TlsEngine(const TlsContext& context);
+  // Begins a handshake with a server, whose certificate must be valid for `host`.
+  TlsEngine(const TlsContext& context, const std::string& host);
+  ~TlsEngine();
+  TlsEngine(const TlsEngine&) = delete;
+  TlsEngine& operator=(const TlsEngine&) = delete;
+
+  // Takes untrusted bytes from the network, and appends the data in them to `plain`. An error is
+  // final; the output may then have an alert that tells the other side the reason.
+  Result<void> receive(std::string_view bytes, std::string& plain);
+  // Encrypts data into the output. During the handshake, the data waits for its end.
+  void send(std::string_view plain);
+  // Tells the other side that no more data follows.
+  void close();
+
+  // The bytes for the network. Any call above may add some; the caller removes those that it sends.
+  std::string& output() { return output_; }
+
+  bool established() const { return established_; }
+  bool failed() const { return error_.has_value(); }
+  // Returns whether the other side has said that no more data follows.
+  bool input_ended() const { return input_ended_; }
+  // Returns the other side's verified certificate; nullopt if it has none, and until established().
+  const std::optional<Certificate>& certificate() const { return certificate_; }
+  bool certificate_covers(const std::string& host) const;
+
+ private:
+  friend class TlsContext;
+  struct Callbacks;
+
+  void continue_handshake();
+  // Call when an operation of OpenSSL has returned `result` and was not completed.
+  void interrupted(int result);
+
+  SSL* ssl_;
+  std::string host_;
+  std::string_view input_;  // during receive(): the bytes that OpenSSL has not taken yet
+  std::string output_;
+  std::string unsent_;  // data that waits for the handshake
+  bool established_ = false;
+  bool input_ended_ = false;
+  std::optional<Certificate> certificate_;
+  std::optional<Error> error_;
+};
+
+}  // namespace anchor::io
