@@ -39,8 +39,10 @@ struct Command {
     grantLeaseUs @18 :UInt64;
     revokeLease @19 :UInt64;
     expireLeases @20 :ExpireLeases;
+    changeAccess @21 :ChangeAccess;  # feature level 2
   }
   session @13 :SessionWrite;  # null: none
+  caller @22 :Caller;  # null: anonymous
 }
 
 struct DigestCheck {
@@ -165,6 +167,8 @@ struct KeyValue {
   lease @5 :UInt64;
 }
 
+# Sessions store these answers, so digests depend on the layout. A new answer must fit into the
+# existing space: make it one pointer.
 struct CommandResult {
   union {
     putDone :group {
@@ -224,6 +228,9 @@ struct CommandResult {
     }
     leaseUnknown @35 :Void;
     leasesFull @36 :Void;
+    accessChanged @37 :AccessChanged;
+    changeRefused @38 :ChangeRefused;
+    denied @39 :Denied;
   }
 }
 
@@ -243,4 +250,69 @@ struct OperationResult {
       keysOnly @6 :Bool;
     }
   }
+}
+
+# --- Access control; see core/base/caller.h and core/kv/access.h ---
+
+struct Caller {
+  user @0 :UInt64;
+  credential @1 :UInt64;
+  kind @2 :UInt8;
+}
+
+# Digests depend on the layout of Role, Credential, User and KeyRange. Do not add fields to them.
+struct Role {
+  name @0 :Data;
+  rights @1 :List(UInt8);
+  read @2 :List(KeyRange);
+  write @3 :List(KeyRange);
+}
+
+struct Credential {
+  number @0 :UInt64;
+  hash @1 :Data;
+}
+
+struct User {
+  id @0 :UInt64;
+  name @1 :Data;
+  roles @2 :List(Data);
+  tokens @3 :List(Credential);
+  password @4 :Credential;  # null: none
+}
+
+# Each kind of change uses some of the first four fields. The others are null.
+struct ChangeAccess {
+  name @0 :Data;
+  roles @1 :List(Data);
+  tokenHash @2 :Data;
+  passwordHash @3 :Data;
+  union {
+    setRole @4 :Role;
+    removeRole @5 :Void;
+    addUser @6 :Void;
+    changeUser @7 :Void;
+    removeUser @8 :Void;
+    addToken @9 :Void;
+    revokeToken @10 :UInt64;
+    recoverRoot @11 :Void;
+    switchAccess @12 :Bool;
+  }
+}
+
+struct AccessChanged {
+  name @0 :Data;
+  tokenNumber @1 :UInt64;
+  enabled @2 :Bool;
+}
+
+struct ChangeRefused {
+  reason @0 :UInt8;
+  message @1 :Data;
+}
+
+struct Denied {
+  right @0 :UInt8;
+  user @1 :Data;
+  keys @2 :KeyRange;
 }

@@ -10,6 +10,7 @@ using Admin = import "admin.capnp";
 struct JoinRequest {
   clusterId @0 :UInt64;  # zero: any cluster
   request @1 :Admin.AdminRequest;  # addServer or moveServer
+  featureLevel @2 :UInt64 = 1;  # the newest that the server knows
 }
 
 struct JoinReply {

@@ -5,6 +5,7 @@ using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("anchor::proto");
 
 using Admin = import "admin.capnp";
+using Command = import "command.capnp";
 using Record = import "record.capnp";
 
 struct Message {
@@ -77,6 +78,7 @@ struct Message {
         admin @37 :Admin.AdminRequest;
         query @65 :Data;
       }
+      caller @67 :Command.Caller;  # null: anonymous
     }
     forwardReply :group {
       requesterBoot @32 :UInt64;
@@ -118,4 +120,5 @@ enum ForwardOutcome {
   overloaded @2;
   unknown @3;
   shortOfDisk @4;
+  denied @5;  # feature level 2
 }

@@ -18,6 +18,10 @@ struct Hello {
   startNumber @6 :UInt64;
   startTerm @7 :UInt64;
   startIndex @8 :UInt64;
+  # The newest feature level that the server knows.
+  featureLevel @9 :UInt64 = 1;
+  # The server's peer port refuses plain connections.
+  requiresTls @10 :Bool;
 }
 
 # Why a process is refused although its server is a member of the cluster.

@@ -1,6 +1,6 @@
 @0xddfb4dbf3c75f791;
 # Snapshot files: one frame for the header, one for each block, one for the footer. The blocks of
-# items come first, then those of changes, of leases, and of sessions.
+# items come first, then those of changes, of leases, of sessions, and of users and roles.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("anchor::proto");
@@ -44,6 +44,7 @@ struct SnapshotBlock {
     changes @2 :List(Change);
     sessions @3 :List(Command.KeyValue);
     leases @4 :List(Command.KeyValue);
+    access @5 :List(Command.KeyValue);  # format 4
   }
 }
 

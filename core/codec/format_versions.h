@@ -6,13 +6,14 @@
 // number must rise, and which release wrote which.
 namespace anchor::codec {
 
-// The data directory as a whole, stored in raft.db under "formatVersion". Released servers refuse a
-// directory with a higher number.
-inline constexpr std::uint64_t kDirectoryFormat = 1;
+// The data directory as a whole has the number of its cluster's feature level (kv::kFeatureLevel is
+// the newest). raft.db stores it under "formatVersion"; servers refuse a number they do not know.
+inline constexpr std::uint64_t kFirstDirectoryFormat = 1;
 // The file "hardstate" in the data directory.
 inline constexpr std::uint32_t kHardStateFormat = 1;
 // Snapshot files, which members also send to each other.
-inline constexpr std::uint32_t kSnapshotFormat = 3;
+inline constexpr std::uint32_t kFirstSnapshotFormat = 3;
+inline constexpr std::uint32_t kSnapshotFormat = 4;  // from feature level 2 on
 // The connections between servers. Servers with different numbers refuse each other.
 inline constexpr std::uint32_t kPeerProtocol = 1;
 

@@ -21,7 +21,8 @@ Result<JoinRequest> read_join_request(proto::JoinRequest::Reader from) {
   if (add == nullptr && !std::holds_alternative<raft::MoveServer>(*request)) {
     return failure("a request to join contains another kind of request");
   }
-  return JoinRequest{raft::ClusterId(from.getClusterId()), std::move(*request)};
+  return JoinRequest{raft::ClusterId(from.getClusterId()), std::move(*request),
+                     from.getFeatureLevel()};
 }
 
 Result<JoinReply> read_join_reply(proto::JoinReply::Reader from) {
@@ -53,6 +54,7 @@ Result<JoinToken> read_token(proto::JoinToken::Reader from) {
 Bytes encode_join_request(const JoinRequest& request) {
   return encode_frame<proto::JoinRequest>(kSmallBodyBytes, [&](auto to) {
     to.setClusterId(request.cluster_id.value());
+    to.setFeatureLevel(request.feature_level);
     write_admin_request(to.initRequest(), request.request);
   });
 }

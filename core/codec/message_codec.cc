@@ -3,6 +3,7 @@
 #include "core/codec/admin_codec.h"
 #include "core/codec/entry_codec.h"
 #include "core/codec/frame.h"
+#include "core/kv/access_codec.h"
 #include "proto/message.capnp.h"
 
 namespace anchor::codec {
@@ -128,6 +129,7 @@ struct Writer {
     to.setSequence(request.sequence);
     to.setLeaderBoot(request.leader_boot.value());
     to.setLeaderTerm(request.leader_term.value());
+    if (request.caller != Caller()) kv::write_caller(to.initCaller(), request.caller);
     if (const auto* command = std::get_if<raft::Command>(&request.proposal)) {
       to.getBody().setCommand(wire::as_data(command->payload.view()));
     } else if (const auto* query = std::get_if<raft::Query>(&request.proposal)) {
@@ -167,6 +169,8 @@ struct Writer {
         return proto::ForwardOutcome::NOT_APPLIED;
       case raft::ForwardOutcome::kOverloaded:
         return proto::ForwardOutcome::OVERLOADED;
+      case raft::ForwardOutcome::kDenied:
+        return proto::ForwardOutcome::DENIED;
       case raft::ForwardOutcome::kShortOfDisk:
         return proto::ForwardOutcome::SHORT_OF_DISK;
       case raft::ForwardOutcome::kUnknown:
@@ -232,6 +236,8 @@ Result<raft::ForwardOutcome> read_outcome(proto::ForwardOutcome outcome) {
       return raft::ForwardOutcome::kNotApplied;
     case proto::ForwardOutcome::OVERLOADED:
       return raft::ForwardOutcome::kOverloaded;
+    case proto::ForwardOutcome::DENIED:
+      return raft::ForwardOutcome::kDenied;
     case proto::ForwardOutcome::SHORT_OF_DISK:
       return raft::ForwardOutcome::kShortOfDisk;
     case proto::ForwardOutcome::UNKNOWN:
@@ -244,7 +250,8 @@ Result<raft::MessageBody> read_forward_request(Body::ForwardRequest::Reader from
                                                const Bytes& buffer) {
   raft::ForwardRequest request{.sequence = from.getSequence(),
                                .leader_boot = raft::Boot(from.getLeaderBoot()),
-                               .leader_term = raft::Term(from.getLeaderTerm())};
+                               .leader_term = raft::Term(from.getLeaderTerm()),
+                               .caller = kv::read_caller(from.getCaller())};
   switch (from.getBody().which()) {
     case Body::ForwardRequest::Body::COMMAND:
       request.proposal = raft::Command{slice_of(buffer, from.getBody().getCommand())};

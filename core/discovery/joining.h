@@ -24,6 +24,8 @@ struct JoinRequest {
   // Zero if the member that is asked may belong to any cluster.
   raft::ClusterId cluster_id;
   raft::AdminRequest request;
+  // The newest feature level that the server knows.
+  std::uint64_t feature_level = 1;
 
   friend bool operator==(const JoinRequest&, const JoinRequest&) = default;
 };

@@ -40,6 +40,7 @@ struct CommandSize {
   std::size_t operator()(const CloseSession&) const { return 0; }
   std::size_t operator()(const ExpireSessions& expire) const { return 16 * expire.sessions.size(); }
   std::size_t operator()(const ChangeSettings& change) const { return 64 * change.values.size(); }
+  std::size_t operator()(const ChangeAccess&) const { return 512; }
   std::size_t operator()(const CheckDigest&) const { return 0; }
   std::size_t operator()(const JudgeDigest&) const { return 32; }
 };

@@ -11,6 +11,7 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
+#include "core/kv/access.h"
 #include "core/kv/item.h"
 #include "core/kv/key_range.h"
 #include "core/kv/kv_types.h"
@@ -133,9 +134,9 @@ struct JudgeDigest {
   friend bool operator==(const JudgeDigest&, const JudgeDigest&) = default;
 };
 
-using CommandBody =
-    std::variant<Put, Delete, DeleteRange, Transaction, OpenSession, CloseSession, ExpireSessions,
-                 ChangeSettings, CheckDigest, JudgeDigest, GrantLease, RevokeLease, ExpireLeases>;
+using CommandBody = std::variant<Put, Delete, DeleteRange, Transaction, OpenSession, CloseSession,
+                                 ExpireSessions, ChangeSettings, CheckDigest, JudgeDigest,
+                                 GrantLease, RevokeLease, ExpireLeases, ChangeAccess>;
 
 // Returns whether the command may increase the amount of data that clients store.
 bool may_grow(const CommandBody& body);
@@ -159,6 +160,8 @@ struct Command {
   CommandBody body;
   // Allowed only for commands that change keys.
   std::optional<SessionWrite> session;
+  // In a request to the replica, ClientRequest::caller replaces this field.
+  Caller caller;
 
   friend bool operator==(const Command&, const Command&) = default;
 };
@@ -255,7 +258,7 @@ using CommandResult =
                  SessionClosed, SessionsExpired, SettingsChanged, DigestNoted, DigestJudged,
                  OverQuota, SessionUnknown, SessionExpired, SessionOutOfOrder, SessionsFull,
                  ResultTooLarge, InvalidCommand, LeaseGranted, LeaseRevoked, LeasesExpired,
-                 LeaseUnknown, LeasesFull>;
+                 LeaseUnknown, LeasesFull, AccessChanged, ChangeRefused, Denied>;
 
 // Returns whether both answers have the same encoding.
 bool operator==(const CommandResult& a, const CommandResult& b);
@@ -264,7 +267,10 @@ bool operator==(const CommandResult& a, const CommandResult& b);
 
 // Encoded with Cap'n Proto (proto/command.capnp). Decoding accepts untrusted input; errors say what
 // is wrong. Values in a decoded command share the buffer that they were decoded from.
-Bytes encode_command(const Command& command);
+Bytes encode_command(const Command& command, const Caller& caller);
+inline Bytes encode_command(const Command& command) {
+  return encode_command(command, command.caller);
+}
 // Returns the approximate encoded size of the body without the command's fixed part. The estimate
 // is seldom too low.
 std::size_t command_bytes(const CommandBody& body);
@@ -272,6 +278,10 @@ Result<Command> decode_command(const Bytes& bytes);
 // Returns whether only the leader proposes such commands. Clients may not request them.
 bool only_leaders_propose(const CommandBody& body);
 bool only_leaders_propose(const Bytes& command);
+// Returns whether the command is a ChangeAccess.
+bool changes_access(const Bytes& command);
+// Returns the feature level that the command sets; 1 if it sets none.
+std::uint64_t feature_level_set_by(const Bytes& command);
 Bytes encode_result(const CommandResult& result);
 // Returns the approximate encoded size without the fixed part. The estimate is seldom too low.
 std::size_t result_bytes(const CommandResult& result);

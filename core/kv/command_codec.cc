@@ -1,5 +1,6 @@
 #include "core/kv/command.h"
 
+#include "core/kv/access_codec.h"
 #include "core/kv/item_codec.h"
 #include "core/wire/flat_message.h"
 #include "proto/command.capnp.h"
@@ -23,15 +24,6 @@ struct ConditionWriter {
     builder.setIfModRevision(condition.revision.value());
   }
 };
-
-void write_range(proto::KeyRange::Builder to, const KeyRange& range) {
-  to.setStart(wire::as_data(range.start));
-  if (range.end) {
-    to.setEnd(wire::as_data(*range.end));
-  } else {
-    to.setUnbounded();
-  }
-}
 
 void write_compare(proto::Compare::Builder to, const Compare& compare) {
   to.setKey(wire::as_data(compare.key));
@@ -123,6 +115,9 @@ struct CommandWriter {
       to[i].setValue(change.values[i].value);
     }
   }
+  void operator()(const ChangeAccess& change) {
+    write_access_change(builder.initChangeAccess(), change);
+  }
   void operator()(const CheckDigest& check) { builder.setCheckDigest(check.number); }
   void operator()(const JudgeDigest& judge) {
     auto to = builder.initJudgeDigest();
@@ -139,10 +134,6 @@ struct CommandWriter {
 
 Duration duration_of(std::uint64_t microseconds) {
   return Duration(static_cast<Duration::rep>(microseconds));
-}
-
-std::string as_string(capnp::Data::Reader data) {
-  return std::string(anchor::as_text(wire::as_view(data)));
 }
 
 Bytes as_slice(capnp::Data::Reader data, const Bytes& buffer) {
@@ -163,18 +154,6 @@ Result<Condition> read_condition(proto::Condition::Reader from) {
       return IfModRevision{Revision(from.getIfModRevision())};
   }
   return failure("this version does not support this kind of condition");
-}
-
-Result<KeyRange> read_range(proto::KeyRange::Reader from) {
-  KeyRange range{.start = as_string(from.getStart()), .end = {}};
-  switch (from.which()) {
-    case proto::KeyRange::UNBOUNDED:
-      return range;
-    case proto::KeyRange::END:
-      range.end = as_string(from.getEnd());
-      return range;
-  }
-  return failure("this version does not support this kind of range end");
 }
 
 Result<Compare> read_compare(proto::Compare::Reader from, const Bytes& buffer) {
@@ -318,6 +297,11 @@ Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) 
     }
     case proto::Command::CHANGE_SETTINGS:
       return ChangeSettings{read_setting_values(from.getChangeSettings())};
+    case proto::Command::CHANGE_ACCESS: {
+      auto change = read_access_change(from.getChangeAccess());
+      if (!change) return std::unexpected(change.error());
+      return *std::move(change);
+    }
     case proto::Command::CHECK_DIGEST:
       return CheckDigest{from.getCheckDigest()};
     case proto::Command::JUDGE_DIGEST:
@@ -330,6 +314,7 @@ Result<Command> read_command(proto::Command::Reader from, const Bytes& buffer) {
   auto body = read_body(from, buffer);
   if (!body) return std::unexpected(body.error());
   Command command(*std::move(body));
+  if (from.hasCaller()) command.caller = read_caller(from.getCaller());
   if (from.hasSession()) {
     const auto write = from.getSession();
     command.session = SessionWrite{SessionId(write.getSession()), write.getSequence()};
@@ -339,11 +324,12 @@ Result<Command> read_command(proto::Command::Reader from, const Bytes& buffer) {
 
 }  // namespace
 
-Bytes encode_command(const Command& command) {
-  constexpr std::size_t kFixed = 112;
+Bytes encode_command(const Command& command, const Caller& caller) {
+  constexpr std::size_t kFixed = 144;
   wire::FlatBuilder builder(0, kFixed + command_bytes(command.body));
   auto root = builder.init_root<proto::Command>();
   std::visit(CommandWriter{root}, command.body);
+  if (caller != Caller()) write_caller(root.initCaller(), caller);
   if (command.session) {
     auto to = root.initSession();
     to.setSession(command.session->session.value());
@@ -363,6 +349,22 @@ bool only_leaders_propose(const Bytes& command) {
   };
   const auto only_leaders = wire::read_flat<proto::Command>(command, read);
   return only_leaders && *only_leaders;
+}
+
+bool changes_access(const Bytes& command) {
+  const auto read = [](proto::Command::Reader from, const Bytes& /*buffer*/) -> Result<bool> {
+    return from.isChangeAccess();
+  };
+  return wire::read_flat<proto::Command>(command, read).value_or(false);
+}
+
+std::uint64_t feature_level_set_by(const Bytes& command) {
+  const auto read = [](proto::Command::Reader from,
+                       const Bytes& /*buffer*/) -> Result<std::uint64_t> {
+    return from.isChangeSettings() ? feature_level_in(read_setting_values(from.getChangeSettings()))
+                                   : 1;
+  };
+  return wire::read_flat<proto::Command>(command, read).value_or(1);
 }
 
 }  // namespace anchor::kv

@@ -57,4 +57,29 @@ Result<Settings> read_settings(capnp::List<proto::SettingValue>::Reader from) {
   return settings;
 }
 
+void write_range(proto::KeyRange::Builder to, const KeyRange& range) {
+  to.setStart(wire::as_data(range.start));
+  if (range.end) {
+    to.setEnd(wire::as_data(*range.end));
+  } else {
+    to.setUnbounded();
+  }
+}
+
+Result<KeyRange> read_range(proto::KeyRange::Reader from) {
+  KeyRange range{.start = as_string(from.getStart()), .end = {}};
+  switch (from.which()) {
+    case proto::KeyRange::UNBOUNDED:
+      return range;
+    case proto::KeyRange::END:
+      range.end = as_string(from.getEnd());
+      return range;
+  }
+  return failure("this version does not support this kind of range end");
+}
+
+std::string as_string(capnp::Data::Reader data) {
+  return std::string(anchor::as_text(wire::as_view(data)));
+}
+
 }  // namespace anchor::kv

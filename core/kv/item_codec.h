@@ -4,6 +4,7 @@
 
 #include "core/base/result.h"
 #include "core/kv/item.h"
+#include "core/kv/key_range.h"
 #include "core/kv/settings.h"
 #include "proto/command.capnp.h"
 
@@ -32,5 +33,10 @@ std::vector<SettingValue> read_setting_values(capnp::List<proto::SettingValue>::
 void write_settings(capnp::List<proto::SettingValue>::Builder to, const Settings& settings);
 // Returns an error if the settings are not exactly those that this version knows.
 Result<Settings> read_settings(capnp::List<proto::SettingValue>::Reader from);
+
+void write_range(proto::KeyRange::Builder to, const KeyRange& range);
+Result<KeyRange> read_range(proto::KeyRange::Reader from);
+
+std::string as_string(capnp::Data::Reader data);
 
 }  // namespace anchor::kv

@@ -37,6 +37,8 @@ struct KeyRange {
   bool contains(std::string_view key) const { return key >= start && (!end || key < *end); }
   // Returns whether the range can contain no key.
   bool empty() const { return end && *end <= start; }
+  // Returns whether the range consists of all keys that begin with `start`.
+  bool is_prefix() const { return *this == of_prefix(start); }
   bool overlaps(const KeyRange& other) const;
 
   friend bool operator==(const KeyRange&, const KeyRange&) = default;

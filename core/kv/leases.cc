@@ -17,11 +17,11 @@ std::string place_of(LeaseId id, std::string_view key) {
 
 }  // namespace
 
-LeaseId Leases::grant(Duration ttl, bool of_key) {
+LeaseId Leases::grant(Duration ttl, bool of_key, UserId owner) {
   std::string value;
   append_number(value, static_cast<std::uint64_t>(ttl.count()));
   value.push_back(of_key ? '\1' : '\0');
-  return LeaseId(table_.add(value));
+  return LeaseId(table_.add(value, owner));
 }
 
 std::optional<Lease> Leases::lease_of(const Item& item) {
@@ -30,7 +30,8 @@ std::optional<Lease> Leases::lease_of(const Item& item) {
   if (value.back() != '\0' && value.back() != '\1') return std::nullopt;
   return Lease{.id = LeaseId(NumberedTable::number_of(item)),
                .ttl = Duration(static_cast<Duration::rep>(number_at(value))),
-               .of_key = value.back() == '\1'};
+               .of_key = value.back() == '\1',
+               .owner = Ownership::of(item).owner};
 }
 
 std::optional<Lease> Leases::find(LeaseId id) const {

@@ -21,6 +21,7 @@ struct Lease {
   Duration ttl{};
   // The lease was granted for one key. It ends when that key leaves it, and accepts no other keys.
   bool of_key = false;
+  UserId owner{};
 };
 
 // The leases that have been granted and have not ended, with the keys attached to each.
@@ -33,7 +34,7 @@ class Leases {
   // The id of the next lease. Leases with lower ids that are not in the table have ended.
   LeaseId next_id() const { return LeaseId(table_.next()); }
 
-  LeaseId grant(Duration ttl, bool of_key);
+  LeaseId grant(Duration ttl, bool of_key, UserId owner = {});
   // Returns nullopt if the lease does not exist.
   std::optional<Lease> find(LeaseId id) const;
   // key_count() returns the number of attached keys; keys() returns up to `most` of them in order,

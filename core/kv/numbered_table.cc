@@ -29,8 +29,8 @@ std::uint64_t number_at(std::string_view from) {
   return number;
 }
 
-std::uint64_t NumberedTable::add(std::string_view value) {
-  set(next_, value);
+std::uint64_t NumberedTable::add(std::string_view value, UserId owner) {
+  set(next_, value, {owner});
   return next_++;
 }
 
@@ -42,8 +42,8 @@ Tree::Cursor NumberedTable::from(std::uint64_t number) const {
   return tree_.lower_bound(key_of(number));
 }
 
-void NumberedTable::set(std::uint64_t number, std::string_view value) {
-  ItemRef item = Item::create(key_of(number), as_bytes(value), {});
+void NumberedTable::set(std::uint64_t number, std::string_view value, Ownership ownership) {
+  ItemRef item = Item::create(key_of(number), as_bytes(value), ownership.fields());
   hashes_ += hash_item(*item);
   size_bytes_ += item_bytes(*item);
   const ItemRef previous = tree_.put(std::move(item));
@@ -61,7 +61,8 @@ bool NumberedTable::erase(std::uint64_t number) {
 }
 
 bool NumberedTable::restore(ItemRef item) {
-  if (item->key().size() != kNumberBytes || item->fields() != Item::Fields()) return false;
+  if (item->key().size() != kNumberBytes || item->fields() != Ownership::of(*item).fields())
+    return false;
   const std::uint64_t number = number_of(*item);
   if (number == 0 || number >= next_ || tree_.find(item->key()) != nullptr) return false;
   hashes_ += hash_item(*item);

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/caller.h"
 #include "core/kv/item.h"
 #include "core/kv/tree.h"
 
@@ -16,6 +17,21 @@ inline constexpr std::size_t kNumberBytes = 8;
 void append_number(std::string& to, std::uint64_t number);
 // Returns the number at the beginning of `from`. Requires: `from` has at least kNumberBytes.
 std::uint64_t number_at(std::string_view from);
+
+// The users of a session or lease; zero while access control is off. They are stored in fields that
+// the record's item has anyway, so records without users are the same as at feature level 1.
+struct Ownership {
+  UserId owner{};
+  UserId last_writer{};  // of a session
+
+  static Ownership of(const Item& item) {
+    return {UserId(item.create_revision().value()), UserId(item.mod_revision().value())};
+  }
+  Item::Fields fields() const {
+    return {.create_revision = Revision(owner.value()),
+            .mod_revision = Revision(last_writer.value())};
+  }
+};
 
 // Replicated records with numbers: sessions and leases. Numbers are assigned in ascending order
 // from one and never reused. Each record is an item of a tree, so it is copied, hashed and stored
@@ -29,11 +45,11 @@ class NumberedTable {
   std::uint64_t next() const { return next_; }
 
   // Adds a record and returns its number.
-  std::uint64_t add(std::string_view value);
+  std::uint64_t add(std::string_view value, UserId owner);
   // Returns null if there is no such record. The reference is valid until the table is changed.
   const ItemRef* find(std::uint64_t number) const;
   // Requires: the number was assigned.
-  void set(std::uint64_t number, std::string_view value);
+  void set(std::uint64_t number, std::string_view value, Ownership ownership);
   // Returns false if there was no such record.
   bool erase(std::uint64_t number);
 

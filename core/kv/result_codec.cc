@@ -100,6 +100,23 @@ struct ResultWriter {
   void operator()(const DigestJudged& judged) {
     builder.setDigestJudged(static_cast<proto::DigestVerdict>(judged.verdict));
   }
+  void operator()(const AccessChanged& changed) {
+    auto to = builder.initAccessChanged();
+    to.setName(wire::as_data(changed.name));
+    to.setTokenNumber(changed.token_number);
+    to.setEnabled(changed.enabled);
+  }
+  void operator()(const ChangeRefused& refused) {
+    auto to = builder.initChangeRefused();
+    to.setReason(std::to_underlying(refused.reason));
+    to.setMessage(wire::as_data(refused.message));
+  }
+  void operator()(const Denied& denied) {
+    auto to = builder.initDenied();
+    to.setRight(std::to_underlying(denied.right));
+    to.setUser(wire::as_data(denied.user));
+    write_range(to.initKeys(), denied.keys);
+  }
   void operator()(const OverQuota& over) { builder.setOverQuota(over.revision.value()); }
   void operator()(const SessionUnknown&) { builder.setSessionUnknown(); }
   void operator()(const SessionExpired&) { builder.setSessionExpired(); }
@@ -231,14 +248,34 @@ CommandResult read_session_result(proto::CommandResult::Reader from) {
   }
 }
 
+// Requires: `from` is an answer about users, roles or rights.
+Result<CommandResult> read_access_result(proto::CommandResult::Reader from) {
+  if (from.isAccessChanged()) {
+    const auto changed = from.getAccessChanged();
+    return AccessChanged{as_string(changed.getName()), changed.getTokenNumber(),
+                         changed.getEnabled()};
+  }
+  if (from.isDenied()) {
+    const Right right{from.getDenied().getRight()};
+    const auto keys = read_range(from.getDenied().getKeys());
+    if (keys && right <= Right::kRoot)
+      return Denied{right, as_string(from.getDenied().getUser()), *keys};
+  } else if (const ChangeRefused::Reason reason{from.getChangeRefused().getReason()};
+             reason <= ChangeRefused::Reason::kLevelUnknown) {
+    return ChangeRefused{reason, as_string(from.getChangeRefused().getMessage())};
+  }
+  return failure("this version does not support this kind of refusal");
+}
+
+PutDone read_put_done(proto::CommandResult::PutDone::Reader done) {
+  return {Revision(done.getRevision()),
+          done.hasPrevious() ? read_item(done.getPrevious()) : ItemRef(), LeaseId(done.getLease())};
+}
+
 Result<CommandResult> read_result(proto::CommandResult::Reader from) {
   switch (from.which()) {
-    case proto::CommandResult::PUT_DONE: {
-      const auto done = from.getPutDone();
-      return PutDone{Revision(done.getRevision()),
-                     done.hasPrevious() ? read_item(done.getPrevious()) : ItemRef(),
-                     LeaseId(done.getLease())};
-    }
+    case proto::CommandResult::PUT_DONE:
+      return read_put_done(from.getPutDone());
     case proto::CommandResult::DELETE_DONE: {
       const auto done = from.getDeleteDone();
       return DeleteDone{.revision = Revision(done.getRevision()),
@@ -280,6 +317,10 @@ Result<CommandResult> read_result(proto::CommandResult::Reader from) {
     }
     case proto::CommandResult::DIGEST_JUDGED:
       return read_digest_judged(from);
+    case proto::CommandResult::ACCESS_CHANGED:
+    case proto::CommandResult::CHANGE_REFUSED:
+    case proto::CommandResult::DENIED:
+      return read_access_result(from);
     case proto::CommandResult::OVER_QUOTA:
       return OverQuota{Revision(from.getOverQuota())};
     case proto::CommandResult::RESULT_TOO_LARGE:

@@ -21,8 +21,8 @@ std::string value_of(Duration ttl, std::uint64_t last_sequence, ByteView answer)
 
 }  // namespace
 
-SessionId Sessions::open(Duration ttl) {
-  return SessionId(table_.add(value_of(ttl, 0, {})));
+SessionId Sessions::open(Duration ttl, UserId owner) {
+  return SessionId(table_.add(value_of(ttl, 0, {}), owner));
 }
 
 std::optional<Session> Sessions::session_of(const Item& item) {
@@ -31,7 +31,8 @@ std::optional<Session> Sessions::session_of(const Item& item) {
   return Session{.id = SessionId(NumberedTable::number_of(item)),
                  .ttl = Duration(static_cast<Duration::rep>(number_at(value))),
                  .last_sequence = number_at(value.substr(kNumberBytes)),
-                 .answer = item.value().subspan(kFixedBytes)};
+                 .answer = item.value().subspan(kFixedBytes),
+                 .ownership = Ownership::of(item)};
 }
 
 std::optional<Session> Sessions::find(SessionId id) const {
@@ -39,10 +40,11 @@ std::optional<Session> Sessions::find(SessionId id) const {
   return item == nullptr ? std::nullopt : session_of(**item);
 }
 
-void Sessions::record(SessionId id, std::uint64_t sequence, ByteView answer) {
+void Sessions::record(SessionId id, std::uint64_t sequence, ByteView answer, UserId writer) {
   const auto session = find(id);
   ANCHOR_ASSERT(session.has_value());
-  table_.set(id.value(), value_of(session->ttl, sequence, answer));
+  table_.set(id.value(), value_of(session->ttl, sequence, answer),
+             {session->ownership.owner, writer});
 }
 
 bool Sessions::restore(ItemRef item) {

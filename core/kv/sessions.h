@@ -19,6 +19,7 @@ struct Session {
   std::uint64_t last_sequence = 0;  // zero: no write yet
   // The encoded answer (command.h), valid until the session table is changed.
   ByteView answer{};
+  Ownership ownership{};
 };
 
 // The open sessions.
@@ -30,11 +31,11 @@ class Sessions {
   // The id of the next session. Sessions with lower ids that are not open have ended.
   SessionId next_id() const { return SessionId(table_.next()); }
 
-  SessionId open(Duration ttl);
+  SessionId open(Duration ttl, UserId owner = {});
   // Returns nullopt if the session is not open.
   std::optional<Session> find(SessionId id) const;
   // Records the last write and its answer. Requires: the session is open.
-  void record(SessionId id, std::uint64_t sequence, ByteView answer);
+  void record(SessionId id, std::uint64_t sequence, ByteView answer, UserId writer = {});
   // Returns false if the session was not open.
   bool close(SessionId id) { return table_.erase(id.value()); }
 

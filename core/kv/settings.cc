@@ -22,6 +22,12 @@ bool change(Settings& settings, const std::vector<SettingValue>& values) {
   return true;
 }
 
+std::uint64_t feature_level_in(const std::vector<SettingValue>& values) {
+  Settings settings;
+  change(settings, values);
+  return settings.feature_level;
+}
+
 std::uint64_t hash_settings(const Settings& settings) {
   std::uint64_t hash = 0;
   for (const Setting& setting : kSettings) hash = mix64(hash ^ settings.*setting.value);

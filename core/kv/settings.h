@@ -36,7 +36,9 @@ struct Setting {
 };
 
 // The newest level that this version knows.
-inline constexpr std::uint64_t kFeatureLevel = 1;
+inline constexpr std::uint64_t kFeatureLevel = 2;
+// The level that users and roles need.
+inline constexpr std::uint64_t kAccessControlLevel = 2;
 
 // All settings, in the order in which they are shown and stored.
 inline constexpr auto kSettings = std::to_array<Setting>({
@@ -59,6 +61,9 @@ struct SettingValue {
 // Changes settings. Returns false and changes nothing if a name is unknown or repeated, or if a
 // value is not allowed.
 bool change(Settings& settings, const std::vector<SettingValue>& values);
+
+// Returns the feature level that the values set; 1 if they set none or are invalid.
+std::uint64_t feature_level_in(const std::vector<SettingValue>& values);
 
 std::uint64_t hash_settings(const Settings& settings);
 

@@ -60,21 +60,24 @@ CommandResult Store::apply(const Bytes& command) {
 }
 
 CommandResult Store::apply(const Command& command) {
-  if (!command.session) return run(command.body);
-  return run_in_session(*command.session, command.body);
+  if (auto denied = check_rights(command)) return *std::move(denied);
+  const UserId user = access_.enabled() ? command.caller.user : UserId();
+  if (!command.session) return run(command.body, user);
+  return run_in_session(*command.session, command.body, user);
 }
 
-CommandResult Store::run(const CommandBody& body) {
+CommandResult Store::run(const CommandBody& body, UserId user) {
   struct Run {
     Store& store;
-    CommandResult operator()(const Put& command) { return store.put(command); }
+    UserId user;
+    CommandResult operator()(const Put& command) { return store.put(command, user); }
     CommandResult operator()(const Delete& command) { return store.erase(command); }
     CommandResult operator()(const DeleteRange& command) { return store.erase_range(command); }
     CommandResult operator()(const Transaction& command) { return store.transact(command); }
-    CommandResult operator()(const GrantLease& command) { return store.grant_lease(command); }
+    CommandResult operator()(const GrantLease& command) { return store.grant_lease(command, user); }
     CommandResult operator()(const RevokeLease& command) { return store.revoke_lease(command); }
     CommandResult operator()(const ExpireLeases& command) { return store.expire_leases(command); }
-    CommandResult operator()(const OpenSession&) { return store.open_session(); }
+    CommandResult operator()(const OpenSession&) { return store.open_session(user); }
     CommandResult operator()(const CloseSession& command) { return store.close_session(command); }
     CommandResult operator()(const ExpireSessions& command) {
       return store.expire_sessions(command);
@@ -82,13 +85,14 @@ CommandResult Store::run(const CommandBody& body) {
     CommandResult operator()(const ChangeSettings& command) {
       return store.change_settings(command);
     }
+    CommandResult operator()(const ChangeAccess& command) { return store.change_access(command); }
     CommandResult operator()(const CheckDigest& command) { return store.check_digest(command); }
     CommandResult operator()(const JudgeDigest& command) { return store.judge_digest(command); }
   };
-  return std::visit(Run{*this}, body);
+  return std::visit(Run{*this, user}, body);
 }
 
-CommandResult Store::put(const Put& command) {
+CommandResult Store::put(const Put& command, UserId user) {
   const bool own_lease = command.ttl != Duration();
   if (!valid_key(command.key) || command.value.size() > kValueBytes ||
       (own_lease && (!valid_ttl(command.ttl) || command.lease != LeaseId()))) {
@@ -104,7 +108,7 @@ CommandResult Store::put(const Put& command) {
   const bool one_more = own_lease && !has_own_lease(command.key);
   if (one_more && leases_.size() >= settings_.lease_count) return LeasesFull{};
   if (!has_room(growth_of(command))) return OverQuota{revision_};
-  const LeaseId lease = own_lease ? leases_.grant(command.ttl, true) : command.lease;
+  const LeaseId lease = own_lease ? leases_.grant(command.ttl, true, user) : command.lease;
   Writing writing(*this);
   ItemRef previous = writing.put(command.key, command.value.view(), lease);
   return PutDone{.revision = writing.finish(),
@@ -138,6 +142,14 @@ CommandResult Store::change_settings(const ChangeSettings& command) {
   return SettingsChanged{settings_};
 }
 
+CommandResult Store::change_access(const ChangeAccess& command) {
+  // Servers that know only a lower level give the same answer.
+  if (settings_.feature_level < kAccessControlLevel) return InvalidCommand{};
+  auto changed = access_.apply(command);
+  if (!changed) return std::move(changed.error());
+  return *std::move(changed);
+}
+
 // Writes that do not need more space are allowed above the quota too. Otherwise clients could not
 // reduce the amount of data.
 bool Store::has_room(const Growth& growth) const {
@@ -147,11 +159,11 @@ bool Store::has_room(const Growth& growth) const {
 
 // --- Leases -------------------------------------------------------------------------------------
 
-CommandResult Store::grant_lease(const GrantLease& command) {
+CommandResult Store::grant_lease(const GrantLease& command, UserId user) {
   if (!valid_ttl(command.ttl)) return InvalidCommand{};
   if (leases_.size() >= settings_.lease_count) return LeasesFull{};
   if (!has_room({.before = 0, .after = Leases::lease_bytes()})) return OverQuota{revision_};
-  return LeaseGranted{leases_.grant(command.ttl, false), command.ttl};
+  return LeaseGranted{leases_.grant(command.ttl, false, user), command.ttl};
 }
 
 bool Store::takes_keys(LeaseId id) const {
@@ -188,7 +200,8 @@ std::uint64_t Store::end_lease(Writing& writing, LeaseId id) {
 
 // --- Sessions -----------------------------------------------------------------------------------
 
-CommandResult Store::run_in_session(const SessionWrite& write, const CommandBody& body) {
+CommandResult Store::run_in_session(const SessionWrite& write, const CommandBody& body,
+                                    UserId user) {
   if (!changes_keys(body)) return InvalidCommand{};
   if (write.session == SessionId() || write.session >= sessions_.next_id()) {
     return SessionUnknown{};
@@ -208,13 +221,13 @@ CommandResult Store::run_in_session(const SessionWrite& write, const CommandBody
   Growth growth = growth_in_session(body);
   growth.before += session->answer.size() + kSmall;
   if (!has_room(growth)) return OverQuota{revision_};
-  CommandResult result = run(body);
+  CommandResult result = run(body, user);
   // A refused write is not recorded, so that the client can try it again.
   const bool refused =
       std::holds_alternative<OverQuota>(result) || std::holds_alternative<ResultTooLarge>(result) ||
       std::holds_alternative<LeaseUnknown>(result) || std::holds_alternative<LeasesFull>(result) ||
       std::holds_alternative<InvalidCommand>(result);
-  if (!refused) sessions_.record(write.session, write.sequence, encode_result(result).view());
+  if (!refused) sessions_.record(write.session, write.sequence, encode_result(result).view(), user);
   return result;
 }
 
@@ -237,12 +250,12 @@ Store::Growth Store::growth_in_session(const CommandBody& body) const {
   return growth;
 }
 
-CommandResult Store::open_session() {
+CommandResult Store::open_session(UserId user) {
   if (sessions_.size() >= settings_.session_count) return SessionsFull{};
   if (size_bytes() >= settings_.quota_bytes) return OverQuota{revision_};
   const auto ttl =
       Duration(std::chrono::milliseconds(static_cast<Duration::rep>(settings_.session_ttl_ms)));
-  return SessionOpened{sessions_.open(ttl), ttl};
+  return SessionOpened{sessions_.open(ttl, user), ttl};
 }
 
 CommandResult Store::close_session(const CloseSession& command) {
@@ -303,6 +316,7 @@ struct Parts {
   std::uint64_t leases = 0;
   std::uint64_t sessions = 0;
   std::uint64_t settings = 0;
+  std::uint64_t access = 0;
   DigestCheck check;
 };
 
@@ -314,6 +328,8 @@ std::uint64_t digest_of(const Parts& parts) {
   digest = mix64(digest ^ parts.leases);
   digest = mix64(digest ^ parts.sessions);
   digest = mix64(digest ^ parts.settings);
+  // Without users and roles, the digest is the same as at feature level 1.
+  if (parts.access != 0) digest = mix64(digest ^ parts.access);
   digest = mix64(digest ^ parts.check.number);
   return mix64(digest ^ parts.check.digest);
 }
@@ -340,6 +356,7 @@ std::uint64_t Store::digest() const {
                     .leases = leases_.table().digest(),
                     .sessions = sessions_.table().digest(),
                     .settings = hash_settings(settings_),
+                    .access = access_.digest(),
                     .check = digest_check_});
 }
 
@@ -355,6 +372,7 @@ std::uint64_t Store::recomputed_digest() const {
                     .leases = leases_.table().recomputed_digest(),
                     .sessions = sessions_.table().recomputed_digest(),
                     .settings = hash_settings(settings_),
+                    .access = access_.recomputed_digest(),
                     .check = digest_check_});
 }
 

@@ -37,14 +37,16 @@ struct DigestCheck {
   friend bool operator==(const DigestCheck&, const DigestCheck&) = default;
 };
 
-// The replicated state: keys with revisions as in etcd, their history, leases, sessions and
-// settings. Apply is total and deterministic, and depends on nothing outside this class.
+// The replicated state: keys with revisions as in etcd, their history, leases, sessions, settings,
+// users and roles. Apply is total and deterministic, and depends on nothing outside this class.
 class Store {
  public:
   // Applies a log entry's command. Bytes that are not a valid command get an answer too and change
   // nothing.
   CommandResult apply(const Bytes& command);
   CommandResult apply(const Command& command);
+  // Returns the first right that the command's caller lacks for it; nullopt if there is none.
+  std::optional<Denied> check_rights(const Command& command) const;
 
   // Returns null if the key does not exist.
   ItemRef find(std::string_view key) const;
@@ -58,6 +60,7 @@ class Store {
   const History& history() const { return history_; }
   const Leases& leases() const { return leases_; }
   const Sessions& sessions() const { return sessions_; }
+  const Access& access() const { return access_; }
   const Settings& settings() const { return settings_; }
   // The bytes that the quota limits: keys, values, leases and sessions with their overhead.
   std::uint64_t size_bytes() const {
@@ -88,23 +91,25 @@ class Store {
   // A group of changes that take place at one revision.
   class Writing;
 
-  CommandResult run(const CommandBody& body);
-  CommandResult run_in_session(const SessionWrite& write, const CommandBody& body);
-  CommandResult put(const Put& command);
+  // `user` becomes the owner of new sessions and leases.
+  CommandResult run(const CommandBody& body, UserId user);
+  CommandResult run_in_session(const SessionWrite& write, const CommandBody& body, UserId user);
+  CommandResult put(const Put& command, UserId user);
   CommandResult erase(const Delete& command);
   CommandResult erase_range(const DeleteRange& command);
   CommandResult transact(const Transaction& transaction);
-  CommandResult grant_lease(const GrantLease& command);
+  CommandResult grant_lease(const GrantLease& command, UserId user);
   CommandResult revoke_lease(const RevokeLease& command);
   CommandResult expire_leases(const ExpireLeases& command);
   // Deletes the lease and its keys. Returns the number of keys.
   std::uint64_t end_lease(Writing& writing, LeaseId id);
   // Returns whether the lease exists and accepts keys.
   bool takes_keys(LeaseId id) const;
-  CommandResult open_session();
+  CommandResult open_session(UserId user);
   CommandResult close_session(const CloseSession& command);
   CommandResult expire_sessions(const ExpireSessions& command);
   CommandResult change_settings(const ChangeSettings& command);
+  CommandResult change_access(const ChangeAccess& command);
   CommandResult check_digest(const CheckDigest& command);
   CommandResult judge_digest(const JudgeDigest& command) const;
 
@@ -135,6 +140,7 @@ class Store {
   Leases leases_;
   Sessions sessions_;
   Settings settings_;
+  Access access_;
   DigestCheck digest_check_;
 };
 
@@ -157,6 +163,7 @@ class Store::Restorer {
   Result<void> add(Change change);
   Result<void> add_lease(ItemRef lease);
   Result<void> add_session(ItemRef session);
+  void add_access_record(ItemRef record) { access_records_.push_back(std::move(record)); }
 
   // Returns the store; its digest is that of the added elements. Call once.
   Result<Store> finish();
@@ -164,6 +171,7 @@ class Store::Restorer {
  private:
   Store store_;
   ItemRef last_;
+  std::vector<ItemRef> access_records_;
   // The item that the newest change of each key left. The key's next change shares it.
   std::map<std::string_view, ItemRef> left_;
 };

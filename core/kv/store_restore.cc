@@ -95,6 +95,9 @@ Result<Store> Store::Restorer::finish() {
   if (!store_.history_.find_trees(store_.tree_, store_.settings_.history_bytes)) {
     return failure("its changes do not result in its keys");
   }
+  Result<Access> access = Access::restore(access_records_);
+  if (!access) return std::unexpected(access.error());
+  store_.access_ = *std::move(access);
   left_.clear();
   return std::move(store_);
 }

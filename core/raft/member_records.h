@@ -31,6 +31,8 @@ struct ServerStart {
   // The term and the last log index with which the process started.
   Term term;
   Index last_index;
+  // The newest feature level that the process knows (core/replica/features.h).
+  std::uint64_t feature_level = 1;
 
   friend bool operator==(const ServerStart&, const ServerStart&) = default;
 };

@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/caller.h"
 #include "core/base/time.h"
 #include "core/raft/admin.h"
 #include "core/raft/member_records.h"
@@ -179,6 +180,8 @@ struct ForwardRequest {
   Boot leader_boot;
   Term leader_term;
   Proposal proposal{};
+  // The caller of a query or an administrator's request. A command contains its own.
+  Caller caller{};
 
   friend bool operator==(const ForwardRequest&, const ForwardRequest&) = default;
 };
@@ -198,6 +201,7 @@ enum class ForwardOutcome : std::uint8_t {
   kOverloaded,   // never applied: the leader is overloaded
   kShortOfDisk,  // never applied: too many disks are nearly full
   kUnknown,      // may or may not be applied
+  kDenied,       // the caller lacks a right; `result` names it
 };
 
 struct ForwardReply {

@@ -423,6 +423,7 @@ Output Raft::finish_step() {
   compact(state_, role_);
   PersistBatch batch{.id = state_.next_write};
   bool anything = state_.log.take_unwritten(batch);
+  anything |= std::exchange(state_.write_requested, false);
   if (std::exchange(state_.hard_state_changed, false)) {
     batch.hard_state = state_.hard_state;
     anything = true;

@@ -114,6 +114,8 @@ class Raft {
   // Writes the commit index at the end of this step, even if nothing else is written. Call when the
   // process is about to stop.
   void store_commit_index() { state_.commit_index_due = state_.now; }
+  // Makes this step write a batch, so that the layer above can add to it.
+  void request_write() { state_.write_requested = true; }
   // Returns whether a new snapshot is needed, and clears the request.
   bool take_snapshot_wanted() { return std::exchange(state_.snapshot_wanted, false); }
   // Call when the first `received_bytes` of the leader's snapshot are written.

@@ -56,6 +56,7 @@ struct State {
   // The batch that holds `hard_state`; zero if that was durable at the start.
   WriteId hard_state_write;
   bool hard_state_changed = false;
+  bool write_requested = false;  // Raft::request_write()
 
   // The snapshots on disk, the newest last. Invariant: if the log's base is not zero, at least one
   // snapshot is not before it.

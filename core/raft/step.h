@@ -12,6 +12,15 @@
 
 namespace anchor::raft {
 
+// What a server must know about its cluster's features at its next start, before it has applied its
+// log (core/replica/features.h).
+struct FeatureNote {
+  std::uint64_t level = 1;
+  // An applied index at or after the last change of users and roles; zero if access control is off.
+  Index access_index{};
+  friend bool operator==(const FeatureNote&, const FeatureNote&) = default;
+};
+
 // One atomic batch for the disk. Batches are written in the order of their ids. First the log is
 // cut from `truncate_from` on. Entries up to `compact_to` are obsolete and may be deleted lazily.
 // If `resets_log` is set, a snapshot has replaced the log, and this batch must delete all stored
@@ -32,6 +41,8 @@ struct PersistBatch {
   std::optional<bool> contradicted{};
   // The disk is nearly full: the log's file should return its unused space to the file system.
   bool shrink = false;
+  // Replaces the stored value of Recovered::features.
+  std::optional<FeatureNote> features{};
 };
 
 // A message that must not be sent before the batch `after`, and so every earlier one, is durable.
@@ -201,6 +212,7 @@ struct Recovered {
   Index commit_index{};
   // An earlier process found that a leader's log contradicts this one (HistoriesContradict).
   bool contradicted = false;
+  FeatureNote features{};
 };
 
 }  // namespace anchor::raft

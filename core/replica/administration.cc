@@ -80,4 +80,16 @@ std::vector<Settled> Administration::step_ended(const raft::Raft& raft) {
   return settled;
 }
 
+std::optional<Outcome> refuse_administrator(const ReplicaState& replica, const Caller& caller) {
+  if (caller.is_server()) return std::nullopt;
+  const raft::Log& log = replica.raft.log();
+  for (raft::Index index = replica.applied_index.next(); index <= log.last().index; ++index) {
+    const auto* command = std::get_if<raft::Command>(&log.at(index).payload);
+    if (command == nullptr || !kv::changes_access(command->payload)) continue;
+    return AdminDone{raft::AdminRefused{raft::AdminRefusal::kChangeInProgress,
+                                        "a change of users or roles is in progress; try again"}};
+  }
+  return replica.store.access().check(caller, kv::Right::kOperate);
+}
+
 }  // namespace anchor

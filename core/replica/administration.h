@@ -46,4 +46,8 @@ class Administration {
   std::vector<Transfer> transfers_;
 };
 
+// Returns why the leader must not begin an administrator's request for this caller now; nullopt if
+// it may. A configuration takes effect when it is appended, so rights cannot be checked at apply.
+std::optional<Outcome> refuse_administrator(const ReplicaState& replica, const Caller& caller);
+
 }  // namespace anchor

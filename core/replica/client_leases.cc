@@ -129,14 +129,15 @@ void ClientLeases::applied(const ReplicaState& replica, const kv::Command& comma
 }
 
 std::optional<Outcome> ClientLeases::add_query(const ReplicaState& replica,
-                                               const Proposer& proposer, const raft::Query& query) {
+                                               const Proposer& proposer, const raft::Query& query,
+                                               const Caller& caller) {
   const auto decoded = kv::decode_lease_query(query.payload);
   if (!decoded) return OutcomeUnknown{};
   if (queries_.size() >= 2 * replica.options.waiting_requests) {
     return NotApplied{Refusal::kOverloaded};
   }
   const RequestId id(++last_query_);
-  queries_.emplace_hint(queries_.end(), id, Query{proposer, *decoded});
+  queries_.emplace_hint(queries_.end(), id, Query{proposer, *decoded, caller});
   unconfirmed_.add(id);
   return std::nullopt;
 }
@@ -159,25 +160,32 @@ std::vector<Settled> ClientLeases::take_answers(const ReplicaState& replica,
     }
     auto query = queries_.extract(id);
     Outcome outcome = OutcomeUnknown{};
-    if (replica.serves()) outcome = LeaseQueryDone{answer_to(query.mapped().query, replica)};
+    if (replica.serves()) outcome = answer_to(query.mapped().query, query.mapped().caller, replica);
     answers.push_back({std::move(query.mapped().proposer), std::move(outcome)});
   }
   return answers;
 }
 
-kv::LeaseAnswer ClientLeases::answer_to(const kv::LeaseQuery& query, const ReplicaState& replica) {
+Outcome ClientLeases::answer_to(const kv::LeaseQuery& query, const Caller& caller,
+                                const ReplicaState& replica) {
   // Maximum keys in an answer. With the longest keys that is 4 MB, half of the limit for a message
   // between servers.
   constexpr std::size_t kMostKeys = 1000;
   const kv::Leases& leases = replica.store.leases();
   const auto lease = leases.find(query.id);
-  if (!lease) return std::nullopt;
+  const kv::Access& access = replica.store.access();
+  if (auto denied = access.check_use(caller, lease ? lease->owner : UserId()))
+    return *std::move(denied);
+  if (!lease) return LeaseQueryDone{};
   if (query.keep_alive) expiry_.renewed(query.id, lease->ttl, replica.now);
   kv::LeaseStatus status{.ttl = lease->ttl, .remaining = expiry_.remaining(*lease, replica.now)};
-  if (query.keep_alive) return status;
+  if (query.keep_alive) return LeaseQueryDone{status};
   status.keys = leases.keys(query.id, {}, kMostKeys);
   status.more_keys = leases.key_count(query.id) > status.keys.size();
-  return status;
+  std::erase_if(status.keys, [&](const std::string& key) {
+    return access.check(caller, kv::Right::kRead, key).has_value();
+  });
+  return LeaseQueryDone{std::move(status)};
 }
 
 // --- Deletion of expired leases -----------------------------------------------------------------

@@ -106,7 +106,7 @@ class ClientLeases {
   // Accepts a query, which may renew its lease. Returns the outcome if it is refused; otherwise
   // take_answers() returns it later. Requires: this server leads.
   std::optional<Outcome> add_query(const ReplicaState& replica, const Proposer& proposer,
-                                   const raft::Query& query);
+                                   const raft::Query& query, const Caller& caller);
   // Starts to confirm this server's leadership, if queries wait for that.
   void confirm_leadership(ReplicaState& replica) { unconfirmed_.ask_leader(replica, false); }
   // Returns whether queries wait for confirm_leadership().
@@ -125,10 +125,11 @@ class ClientLeases {
   struct Query {
     Proposer proposer;
     kv::LeaseQuery query;
+    Caller caller;
   };
 
   std::optional<Instant> expiry_due(const ReplicaState& replica) const;
-  kv::LeaseAnswer answer_to(const kv::LeaseQuery& query, const ReplicaState& replica);
+  Outcome answer_to(const kv::LeaseQuery& query, const Caller& caller, const ReplicaState& replica);
 
   LeaseExpiry expiry_;
   // Queries of this server's clients and of other servers. The keys come from `last_query_` and are

@@ -25,6 +25,17 @@ bool finds_nothing(const Outcome& outcome) {
   return done != nullptr && !done->item;
 }
 
+// The current rights apply also to reads of past revisions.
+std::optional<kv::Denied> check_read(const kv::Access& access, const Read& read,
+                                     const Caller& caller) {
+  if (const auto* key = std::get_if<std::string>(&read.of))
+    return access.check(caller, kv::Right::kRead, *key);
+  if (const auto* range = std::get_if<kv::KeyRange>(&read.of))
+    return access.check(caller, kv::Right::kRead, *range);
+  const auto* state = std::get_if<AccessState>(&read.of);
+  return access.check(caller, state != nullptr ? state->right : kv::Right::kUser);
+}
+
 }  // namespace
 
 // --- Read indexes -------------------------------------------------------------------------------
@@ -122,10 +133,7 @@ void ClientReads::serve_confirmed(const ReplicaState& replica, ClientRequests& r
       const ClientRequests::Request* request = requests.find(id);
       if (request == nullptr) continue;
       const Read& read = std::get<Read>(request->body);
-      const kv::Revision revision = replica.store.revision();
-      Outcome outcome = RevisionInFuture{revision, replica.applied_index};
-      if (revision >= newest_wanted(read)) outcome = result_of(replica, read);
-      requests.answer(id, std::move(outcome), replica.now);
+      requests.answer(id, result_of(replica, read, request->caller), replica.now);
     }
   }
 }
@@ -141,7 +149,7 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
       linearizable_.add(id);
       continue;
     }
-    Outcome outcome = result_of(replica, read);
+    Outcome outcome = result_of(replica, read, request->caller);
     // Until a leader has reported its commit index, the state may lack writes that this server
     // acknowledged before it restarted. So "not found" is unreliable, unless the read names a
     // revision, which was checked above.
@@ -156,18 +164,26 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
   }
 }
 
-Outcome ClientReads::result_of(const ReplicaState& replica, const Read& read) const {
+Outcome ClientReads::result_of(const ReplicaState& replica, const Read& read,
+                               const Caller& caller) const {
   const bool stale = read.consistency == Consistency::kStale;
   const std::optional<Duration> age = stale ? age_.at(replica.now) : std::nullopt;
   const kv::Store& store = replica.store;
   const raft::Index applied_index = replica.applied_index;
   const kv::Revision revision = store.revision();
+  if (auto denied = check_read(store.access(), read, caller)) return *std::move(denied);
+  if (revision < newest_wanted(read)) return RevisionInFuture{revision, applied_index};
   const kv::Revision at = read.at_revision.value_or(revision);
   const auto compacted = [&](const kv::Compacted& what) {
     return RevisionCompacted{what.oldest, revision, applied_index, age};
   };
   if (std::holds_alternative<AllLeases>(read.of)) {
-    return LeasesRead{store.leases(), revision, applied_index};
+    const bool sees_all = !store.access().check(caller, kv::Right::kRoot);
+    return LeasesRead{store.leases(), revision, applied_index,
+                      sees_all ? std::nullopt : std::optional(caller.user)};
+  }
+  if (std::holds_alternative<AccessState>(read.of)) {
+    return AccessRead{store.access(), store.settings().feature_level, caller};
   }
   if (const auto* range = std::get_if<kv::KeyRange>(&read.of)) {
     auto view = store.view(*range, at);

@@ -123,7 +123,7 @@ class ClientReads {
   void forget_answered(const ClientRequests& requests);
 
  private:
-  Outcome result_of(const ReplicaState& replica, const Read& read) const;
+  Outcome result_of(const ReplicaState& replica, const Read& read, const Caller& caller) const;
 
   PendingReads linearizable_;
   PendingReads by_lease_;

@@ -1,4 +1,5 @@
 #include "core/replica/client_requests.h"
+#include "core/replica/features.h"
 
 #include <algorithm>
 #include <iterator>
@@ -17,12 +18,19 @@ bool writes(const ClientRequests::Request& request) {
 }
 
 // Returns what is proposed to the leader for a request that is not a read.
-raft::Proposal proposal_for(const RequestBody& body) {
+raft::Proposal proposal_for(const RequestBody& body, const Caller& caller) {
   if (const auto* admin = std::get_if<raft::AdminRequest>(&body)) return *admin;
   if (const auto* query = std::get_if<kv::LeaseQuery>(&body)) {
     return raft::Query{kv::encode_lease_query(*query)};
   }
-  return raft::Command{kv::encode_command(std::get<kv::Command>(body))};
+  return raft::Command{kv::encode_command(std::get<kv::Command>(body), caller)};
+}
+
+std::uint64_t feature_level_requested(const RequestBody& body) {
+  const auto* command = std::get_if<kv::Command>(&body);
+  const auto* change =
+      command == nullptr ? nullptr : std::get_if<kv::ChangeSettings>(&command->body);
+  return change == nullptr ? 1 : kv::feature_level_in(change->values);
 }
 
 }  // namespace
@@ -57,23 +65,27 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
   if (!replica.serves() && !std::holds_alternative<raft::AdminRequest>(input.body)) {
     return refuse(Refusal::kStateDistrusted);
   }
+  if (auto refused = refuse_feature_level(replica, feature_level_requested(input.body))) {
+    reply(input.id, WriteApplied{*std::move(refused)}, now);
+    return false;
+  }
   const auto* acquire = std::get_if<AcquireLock>(&input.body);
   const auto* release = std::get_if<ReleaseLock>(&input.body);
   if (acquire != nullptr || release != nullptr) {
     // Lock requests have a limit of their own, which also limits the requests that `locks_` makes.
     if (locks_.size() >= replica.options.waiting_requests) return refuse(Refusal::kOverloaded);
-    if (acquire != nullptr) locks_.take(input.id, *acquire, input.deadline, now);
-    if (release != nullptr) locks_.take(input.id, *release, input.deadline);
+    if (acquire != nullptr) locks_.take(input.id, *acquire, input.deadline, now, input.caller);
+    if (release != nullptr) locks_.take(input.id, *release, input.deadline, input.caller);
     return false;
   }
   const bool for_lock = Locks::is_internal_request(input.id);
   if (!for_lock && !has_room_for(replica.options, input.body)) return refuse(Refusal::kOverloaded);
 
-  Request request{.deadline = input.deadline};
+  Request request{.deadline = input.deadline, .caller = input.caller};
   if (const auto* read = std::get_if<Read>(&input.body)) {
     request.body = *read;
   } else {
-    request.body = proposal_for(input.body);
+    request.body = proposal_for(input.body, input.caller);
     (writes(request) ? unsent_writes_ : unsent_others_).push_back(input.id);
   }
   const bool delayed = writes(request) && replica.writes_delayed_until();
@@ -104,7 +116,7 @@ std::optional<ClientRequests::Unsent> ClientRequests::take_unsent(const ReplicaS
     Request& request = found->second;
     request.handed_over = true;
     set_expiry(found->first, request, request.deadline);
-    return Unsent{found->first, std::get<raft::Proposal>(request.body)};
+    return Unsent{found->first, std::get<raft::Proposal>(request.body), request.caller};
   }
   return std::nullopt;
 }

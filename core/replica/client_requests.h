@@ -28,6 +28,7 @@ class ClientRequests {
     // A proposal for the leader, or a read.
     std::variant<raft::Proposal, Read> body{};
     Instant deadline{};
+    Caller caller{};
     // When the request is given up and answered; never after `deadline`.
     Instant expires{};
     // Whether the proposal may be in a log. If so, a timeout is reported as OutcomeUnknown.
@@ -41,6 +42,7 @@ class ClientRequests {
   struct Unsent {
     RequestId id;
     raft::Proposal proposal;
+    Caller caller;
   };
 
   explicit ClientRequests(std::uint64_t seed) : locks_(seed) {}

@@ -14,6 +14,11 @@ namespace {
 Outcome outcome_in(const raft::ForwardReply& reply, const raft::Proposal& proposal) {
   if (reply.outcome == raft::ForwardOutcome::kOverloaded) return NotApplied{Refusal::kOverloaded};
   if (reply.outcome == raft::ForwardOutcome::kShortOfDisk) return NotApplied{Refusal::kShortOfDisk};
+  if (reply.outcome == raft::ForwardOutcome::kDenied &&
+      std::holds_alternative<Bytes>(reply.result)) {
+    const auto result = kv::decode_result(std::get<Bytes>(reply.result));
+    if (result && std::holds_alternative<kv::Denied>(*result)) return std::get<kv::Denied>(*result);
+  }
   if (reply.outcome != raft::ForwardOutcome::kApplied) return OutcomeUnknown{};
   const bool administers = std::holds_alternative<raft::AdminRequest>(proposal);
   const auto* answer = std::get_if<raft::AdminAnswer>(&reply.result);
@@ -100,10 +105,13 @@ void LeaderContact::forward(ReplicaState& replica, ClientRequests::Unsent reques
   const raft::Term term = replica.raft.term();
   const std::uint64_t sequence = ++last_sequence_;
   forwarded_.emplace_hint(forwarded_.end(), sequence, Forwarded{request.id, leader, term});
-  replica.raft.send(leader.peer, raft::ForwardRequest{.sequence = sequence,
-                                                      .leader_boot = leader.boot,
-                                                      .leader_term = term,
-                                                      .proposal = std::move(request.proposal)});
+  const bool command = std::holds_alternative<raft::Command>(request.proposal);
+  replica.raft.send(leader.peer,
+                    raft::ForwardRequest{.sequence = sequence,
+                                         .leader_boot = leader.boot,
+                                         .leader_term = term,
+                                         .proposal = std::move(request.proposal),
+                                         .caller = command ? Caller() : request.caller});
 }
 
 void LeaderContact::receive(const ReplicaState& replica, ClientRequests& requests,
@@ -145,6 +153,9 @@ void reply_to_forward(ReplicaState& replica, const ForwardedFrom& origin,
     reply.result = kv::encode_lease_answer(told->answer);
   } else if (const auto* done = std::get_if<AdminDone>(&*outcome)) {
     reply.result = done->answer;
+  } else if (const auto* denied = std::get_if<kv::Denied>(&*outcome)) {
+    reply.outcome = raft::ForwardOutcome::kDenied;
+    reply.result = kv::encode_result(*denied);
   } else if (const auto* refused = std::get_if<NotApplied>(&*outcome)) {
     const bool disk = refused->reason == Refusal::kShortOfDisk;
     reply.outcome = disk ? raft::ForwardOutcome::kShortOfDisk : raft::ForwardOutcome::kOverloaded;
@@ -209,7 +220,7 @@ std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
   const bool command = std::holds_alternative<raft::Command>(request.proposal);
   // A command queues behind those that have waited longer.
   if (!must_wait(replica, request.proposal) && (!command || held_.empty())) {
-    return Received{origin, request.proposal};
+    return Received{origin, request.proposal, request.caller};
   }
   // Queries and administrators' requests have a higher limit than commands, because a membership
   // change may end the delay.
@@ -220,7 +231,7 @@ std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
     return std::nullopt;
   }
   held_bytes_ += raft::command_bytes(request.proposal);
-  held_.push_back({{origin, request.proposal}, replica.now + options.leader_wait});
+  held_.push_back({{origin, request.proposal, request.caller}, replica.now + options.leader_wait});
   return std::nullopt;
 }
 

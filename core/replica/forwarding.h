@@ -131,6 +131,7 @@ class ReceivedForwards {
   struct Received {
     ForwardedFrom origin;
     raft::Proposal proposal;
+    Caller caller;
   };
 
   // Call when this server becomes the leader.

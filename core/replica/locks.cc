@@ -44,6 +44,11 @@ std::vector<kv::Revision> tokens_in(const kv::RangeView& view) {
   return tokens;
 }
 
+Caller for_lock(Caller caller) {
+  if (!caller.is_server()) caller.kind = Caller::Kind::kLock;
+  return caller;
+}
+
 }  // namespace
 
 std::string Locks::line_of(std::string_view name) {
@@ -59,17 +64,20 @@ std::optional<std::string_view> Locks::name_of(std::string_view key) {
 
 // --- Clients' requests --------------------------------------------------------------------------
 
-void Locks::take(RequestId id, AcquireLock request, Instant deadline, Instant now) {
+void Locks::take(RequestId id, AcquireLock request, Instant deadline, Instant now, Caller caller) {
   const Instant gives_up = now + request.wait;
-  const auto [waiter, added] = waiters_.emplace(
-      id, Waiter{.request = std::move(request), .deadline = deadline, .gives_up = gives_up});
+  const auto [waiter, added] = waiters_.emplace(id, Waiter{.request = std::move(request),
+                                                           .deadline = deadline,
+                                                           .gives_up = gives_up,
+                                                           .caller = for_lock(caller)});
   enter(id, waiter->second, now);
 }
 
-void Locks::take(RequestId id, ReleaseLock request, Instant deadline) {
+void Locks::take(RequestId id, ReleaseLock request, Instant deadline, Caller caller) {
   Read read{.of = kv::KeyRange::of_prefix(line_of(request.name))};
-  releases_.emplace(id, Release{.request = std::move(request), .deadline = deadline});
-  ask(id, std::move(read), deadline);
+  releases_.emplace(
+      id, Release{.request = std::move(request), .deadline = deadline, .caller = for_lock(caller)});
+  ask(id, std::move(read), deadline, for_lock(caller));
 }
 
 void Locks::abandon(RequestId id, Instant now) {
@@ -81,10 +89,10 @@ void Locks::abandon(RequestId id, Instant now) {
 
 // --- Requests to the replica --------------------------------------------------------------------
 
-RequestId Locks::ask(RequestId client, RequestBody body, Instant deadline) {
+RequestId Locks::ask(RequestId client, RequestBody body, Instant deadline, const Caller& caller) {
   const RequestId own(kOwn | ++last_own_);
   asked_.emplace_hint(asked_.end(), own, client);
-  requests_.push_back({.id = own, .deadline = deadline, .body = std::move(body)});
+  requests_.push_back({.id = own, .deadline = deadline, .body = std::move(body), .caller = caller});
   return own;
 }
 
@@ -94,22 +102,26 @@ void Locks::enter(RequestId id, Waiter& waiter, Instant now) {
   waiter.renewed_at = now;
   kv::Put put{.key = waiter.key, .value = {}, .condition = kv::IfAbsent{}};
   put.ttl = waiter.request.ttl;
-  waiter.asked = ask(id, kv::Command(std::move(put)), waiter.deadline - waiter.request.wait);
+  waiter.asked =
+      ask(id, kv::Command(std::move(put)), waiter.deadline - waiter.request.wait, waiter.caller);
 }
 
 void Locks::keep_alive(RequestId id, Waiter& waiter, Instant now) {
   waiter.asked_at = now;
-  waiter.asked = ask(id, kv::LeaseQuery{.id = waiter.lease, .keep_alive = true},
-                     std::min(waiter.deadline, now + keep_alive_interval(waiter.request)));
+  waiter.asked =
+      ask(id, kv::LeaseQuery{.id = waiter.lease, .keep_alive = true},
+          std::min(waiter.deadline, now + keep_alive_interval(waiter.request)), waiter.caller);
 }
 
+// The server deletes the key in its own name, because the client may have lost its rights.
 void Locks::leave(RequestId id, Waiter& waiter, Instant now) {
   waiter.leaving = true;
-  waiter.asked = ask(id, kv::Command(kv::Delete{waiter.key, kv::Always{}}), now + kLeavingTime);
+  waiter.asked = ask(id, kv::Command(kv::Delete{waiter.key, kv::Always{}}), now + kLeavingTime,
+                     Caller::server());
 }
 
-void Locks::give_up(RequestId id, Waiter& waiter, Instant now) {
-  if (!std::exchange(waiter.answered, true)) replies_.push_back({id, OutcomeUnknown{}});
+void Locks::give_up(RequestId id, Waiter& waiter, Instant now, const Outcome& outcome) {
+  if (!std::exchange(waiter.answered, true)) replies_.push_back({id, outcome});
   if (!waiter.leaving) leave(id, waiter, now);
   set_timer(id, waiter);
 }
@@ -135,6 +147,11 @@ void Locks::answered(RequestId own, const Outcome& outcome, Instant now) {
 
 void Locks::entered(RequestId id, Waiter& waiter, const Outcome& outcome, Instant now) {
   if (std::holds_alternative<OutcomeUnknown>(outcome)) return give_up(id, waiter, now);
+  if (const kv::Denied* denied = denial_in(outcome)) {
+    // Names the queue instead of the random key.
+    return finish(id, kv::Denied{denied->right, denied->user,
+                                 kv::KeyRange::of_prefix(line_of(waiter.request.name))});
+  }
   const auto* applied = std::get_if<WriteApplied>(&outcome);
   if (applied == nullptr) return finish(id, outcome);
   if (std::holds_alternative<kv::ConditionFailed>(applied->result)) return enter(id, waiter, now);
@@ -150,6 +167,7 @@ void Locks::entered(RequestId id, Waiter& waiter, const Outcome& outcome, Instan
 
 // A request whose lease has ended has lost its place in the queue.
 void Locks::on_renewal_reply(RequestId id, Waiter& waiter, const Outcome& outcome, Instant now) {
+  if (denial_in(outcome) != nullptr) return give_up(id, waiter, now, outcome);
   const auto* told = std::get_if<LeaseQueryDone>(&outcome);
   if (told != nullptr && !told->answer) return finish(id, LockAnswer(LockBusy{}));
   if (told != nullptr) {
@@ -173,6 +191,7 @@ void Locks::left(RequestId id, Waiter& waiter, const Outcome& outcome, Instant n
 }
 
 void Locks::answered(RequestId id, Release& release, const Outcome& outcome) {
+  if (denial_in(outcome) != nullptr) return finish(id, outcome);
   if (const auto* line = std::get_if<RangeRead>(&outcome)) {
     std::optional<std::string> key;
     visit_line(line->view, [&](const kv::Item& item) {
@@ -180,7 +199,8 @@ void Locks::answered(RequestId id, Release& release, const Outcome& outcome) {
     });
     if (!key) return finish(id, LockAnswer(LockNotHeld{}));
     release.deleting = true;
-    ask(id, kv::Command(kv::Delete{*std::move(key), kv::Always{}}), release.deadline);
+    ask(id, kv::Command(kv::Delete{*std::move(key), kv::Always{}}), release.deadline,
+        release.caller);
   } else if (const auto* applied = std::get_if<WriteApplied>(&outcome)) {
     const auto* done = std::get_if<kv::DeleteDone>(&applied->result);
     const bool released = done != nullptr && done->deleted;
@@ -209,12 +229,16 @@ void Locks::advance(const kv::Store& store, Instant now) {
     const auto line = lines_.find(name);
     if (line == lines_.end()) continue;
     const kv::RangeView view = store.view(kv::KeyRange::of_prefix(line_of(name)));
+    check_rights(line->second, view.range(), store, now);
     judge(Line(line->second), tokens_in(view), store.revision(), now);
   }
   while (due() && *due() <= now) consider(timers_.first(), waiters_.at(timers_.first()), now);
 }
 
 void Locks::notice(const kv::Store& store) {
+  if (std::exchange(seen_access_version_, store.access().version()) != store.access().version()) {
+    for (const auto& [name, line] : lines_) moved_.insert(name);
+  }
   if (seen_ == store.revision()) return;
   if (store.revision() < seen_) seen_ = {};  // a wrong state has been replaced
   const kv::History& history = store.history();
@@ -227,6 +251,18 @@ void Locks::notice(const kv::Store& store) {
     }
   }
   seen_ = std::max(seen_, store.revision());
+}
+
+// Skips requests whose keys are not in this state yet: their rights may be newer than the state.
+void Locks::check_rights(const Line& line, const kv::KeyRange& queue, const kv::Store& store,
+                         Instant now) {
+  if (!store.access().enabled()) return;
+  for (const auto& [token, id] : line) {
+    if (token > store.revision()) break;
+    Waiter& waiter = waiters_.at(id);
+    const auto denied = store.access().check(waiter.caller, kv::Right::kWrite, queue);
+    if (denied) give_up(id, waiter, now, *denied);
+  }
 }
 
 // Tokens only grow, so no key is ever inserted before an existing one: a key that is the first in

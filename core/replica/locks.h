@@ -40,8 +40,8 @@ class Locks {
 
   // Accepts a client's request, which is answered by `deadline`. Requires, for AcquireLock:
   // `deadline` is after `now + request.wait`.
-  void take(RequestId id, AcquireLock request, Instant deadline, Instant now);
-  void take(RequestId id, ReleaseLock request, Instant deadline);
+  void take(RequestId id, AcquireLock request, Instant deadline, Instant now, Caller caller = {});
+  void take(RequestId id, ReleaseLock request, Instant deadline, Caller caller = {});
   // Call when the client has disconnected. Its place in the queue is given up; the request is still
   // answered.
   void abandon(RequestId id, Instant now);
@@ -74,6 +74,7 @@ class Locks {
     AcquireLock request;
     Instant deadline;
     Instant gives_up;
+    Caller caller;
     std::string key{};
     // The revision that created the key; zero until the key is in the queue.
     kv::Revision token{};
@@ -91,28 +92,33 @@ class Locks {
     bool first = false;
     bool leaving = false;
     bool abandoned = false;
-    // The client was told that the outcome is unknown. The key must still be deleted, however long
-    // that takes, because no other client can get the lock until then or until the lease ends.
+    // The client was told that the outcome is unknown, or that it lacks the right. The key must
+    // still be deleted, however long that takes, because no other client can get the lock until
+    // then or until the lease ends.
     bool answered = false;
   };
   struct Release {
     ReleaseLock request;
     Instant deadline;
+    Caller caller;
     bool deleting = false;
   };
   // Requests by token, which is the order of the queue.
   using Line = std::map<kv::Revision, RequestId>;
 
-  RequestId ask(RequestId client, RequestBody body, Instant deadline);
+  RequestId ask(RequestId client, RequestBody body, Instant deadline, const Caller& caller);
   void enter(RequestId id, Waiter& waiter, Instant now);
   void keep_alive(RequestId id, Waiter& waiter, Instant now);
   void leave(RequestId id, Waiter& waiter, Instant now);
-  void give_up(RequestId id, Waiter& waiter, Instant now);
+  void give_up(RequestId id, Waiter& waiter, Instant now,
+               const Outcome& outcome = OutcomeUnknown{});
   void entered(RequestId id, Waiter& waiter, const Outcome& outcome, Instant now);
   void on_renewal_reply(RequestId id, Waiter& waiter, const Outcome& outcome, Instant now);
   void left(RequestId id, Waiter& waiter, const Outcome& outcome, Instant now);
   void answered(RequestId id, Release& release, const Outcome& outcome);
   void notice(const kv::Store& store);
+  void check_rights(const Line& line, const kv::KeyRange& queue, const kv::Store& store,
+                    Instant now);
   void judge(const Line& line, const std::vector<kv::Revision>& tokens, kv::Revision applied,
              Instant now);
   void consider(RequestId id, Waiter& waiter, Instant now);
@@ -132,6 +138,7 @@ class Locks {
   Deadlines<RequestId> timers_;
   // The newest revision of the store whose changes were processed.
   kv::Revision seen_;
+  std::uint64_t seen_access_version_ = 0;
 
   std::vector<ClientRequest> requests_;
   std::vector<Reply> replies_;

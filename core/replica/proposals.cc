@@ -1,4 +1,5 @@
 #include "core/replica/proposals.h"
+#include "core/replica/features.h"
 
 namespace anchor {
 
@@ -6,11 +7,17 @@ std::optional<Outcome> Proposals::append(ReplicaState& replica, SessionExpiry& s
                                          const Proposer& proposer, const Bytes& command) {
   const bool own_client = std::holds_alternative<RequestId>(proposer);
   if (!own_client && kv::only_leaders_propose(command)) return WriteApplied{kv::InvalidCommand{}};
+  if (replica.store.settings().feature_level < kv::kFeatureLevel) {
+    auto refused = refuse_feature_level(replica, kv::feature_level_set_by(command));
+    if (refused) return WriteApplied{*std::move(refused)};
+  }
   if (replica.raft.quorum_short_of_disk()) {
     const auto decoded = kv::decode_command(command);
     if (decoded && kv::may_grow(decoded->body)) {
       // Sessions must not expire because of refused writes.
-      sessions.used_by(*decoded, replica.store.sessions(), replica.now);
+      if (!replica.store.check_rights(*decoded)) {
+        sessions.used_by(*decoded, replica.store.sessions(), replica.now);
+      }
       return NotApplied{Refusal::kShortOfDisk};
     }
   }

@@ -28,7 +28,8 @@ std::uint64_t cost_of(const kv::CommandResult& result) {
 }  // namespace
 
 Replica::Replica(Options options, raft::Recovered recovered, kv::Store store)
-    : state_(std::move(options), std::move(recovered), std::move(store)),
+    : features_(recovered.features),
+      state_(std::move(options), std::move(recovered), std::move(store)),
       requests_(state_.options.seed),
       leases_(state_.options),
       sessions_(state_.options.raft.max_clock_drift_ppm),
@@ -55,7 +56,9 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   leader_contact_.forget_answered(requests_);
   reads_.forget_answered(requests_);
 
+  features_.note_state(state_);
   Output output{state_.raft.finish_step(), requests_.take_replies(), snapshots_.take_due(state_)};
+  if (output.persist) features_.add_to(*output.persist);
   std::ranges::move(std::exchange(state_.events, {}), std::back_inserter(output.events));
   if (invariants) {
     check_invariants(state_.raft);
@@ -109,7 +112,7 @@ void Replica::take(const PeerMessage& input) {
   if (const auto* request = std::get_if<raft::ForwardRequest>(&message.body)) {
     if (!raft.accepts(message)) return;
     const auto received = received_forwards_.receive(state_, message, *request);
-    if (received) propose(received->origin, received->proposal);
+    if (received) propose(received->origin, received->proposal, received->caller);
   } else if (const auto* reply = std::get_if<raft::ForwardReply>(&message.body)) {
     if (raft.accepts(message)) leader_contact_.receive(state_, requests_, message, *reply);
   } else if (const auto* report = std::get_if<raft::DigestReport>(&message.body)) {
@@ -128,7 +131,8 @@ void Replica::take(const PeerMessage& input) {
 void Replica::take(const ClientRequest& input) {
   const bool accepted = requests_.add(state_, input, leader_contact_.leader_answers(state_));
   const auto* read = std::get_if<Read>(&input.body);
-  if (accepted && read != nullptr) reads_.add(input.id, read->consistency);
+  if (!accepted || read == nullptr) return;
+  reads_.add(input.id, rights_known() ? read->consistency : Consistency::kLinearizable);
 }
 
 void Replica::take(const PeerUnreachable& input) {
@@ -159,6 +163,7 @@ void Replica::take(const SnapshotReceived& input) {
   state_.applied_index = input.file.position.index;
   update_trust(served);
   snapshots_.installed(state_.store);
+  requests_.advance_locks(state_);
   answer(proposals_.replaced(state_.applied_index));
   answer(administration_.replaced(state_.applied_index));
 }
@@ -186,7 +191,7 @@ void Replica::hand_over_requests() {
     auto unsent = requests_.take_unsent(state_);
     if (!unsent) return;
     if (state_.raft.is_leader()) {
-      propose(unsent->id, unsent->proposal);
+      propose(unsent->id, unsent->proposal, unsent->caller);
     } else {
       leader_contact_.forward(state_, *std::move(unsent));
     }
@@ -195,20 +200,22 @@ void Replica::hand_over_requests() {
 
 void Replica::propose_held_forwards() {
   while (const auto next = received_forwards_.take_next(state_)) {
-    propose(next->origin, next->proposal);
+    propose(next->origin, next->proposal, next->caller);
   }
 }
 
 // Requires: this server is the leader and does not transfer leadership.
-void Replica::propose(const Proposer& proposer, const raft::Proposal& proposal) {
+void Replica::propose(const Proposer& proposer, const raft::Proposal& proposal,
+                      const Caller& caller) {
   std::optional<Outcome> outcome;
   if (const auto* request = std::get_if<raft::AdminRequest>(&proposal)) {
-    auto done = administration_.begin(state_.raft, proposer, *request);
+    outcome = refuse_administrator(state_, caller);
+    auto done = outcome ? std::nullopt : administration_.begin(state_.raft, proposer, *request);
     if (done) outcome = AdminDone{*std::move(done)};
   } else if (!serves()) {
     outcome = NotApplied{Refusal::kOverloaded};
   } else if (const auto* query = std::get_if<raft::Query>(&proposal)) {
-    outcome = leases_.add_query(state_, proposer, *query);
+    outcome = leases_.add_query(state_, proposer, *query, caller);
   } else {
     const Bytes& command = std::get<raft::Command>(proposal).payload;
     outcome = proposals_.append(state_, sessions_, proposer, command);
@@ -243,6 +250,7 @@ kv::CommandResult Replica::apply(const Bytes& payload, raft::Term term) {
   kv::CommandResult result = state_.store.apply(*command);
   leases_.applied(state_, *command, result);
   sessions_.applied(state_, *command, result);
+  if (std::holds_alternative<kv::AccessChanged>(result)) requests_.advance_locks(state_);
   if (const auto* judged = std::get_if<kv::DigestJudged>(&result)) {
     const bool served = serves();
     apply_verdict(state_, *judged);

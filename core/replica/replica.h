@@ -13,6 +13,7 @@
 #include "core/replica/client_reads.h"
 #include "core/replica/client_requests.h"
 #include "core/replica/digest_agreement.h"
+#include "core/replica/features.h"
 #include "core/replica/forwarding.h"
 #include "core/replica/proposals.h"
 #include "core/replica/replica_io.h"
@@ -53,6 +54,10 @@ class Replica {
   // Returns whether this replica's state is right, as far as is known. While it may be wrong,
   // clients' requests other than administrators' are refused.
   bool serves() const { return state_.serves(); }
+  // Returns the feature level that other servers must know to be accepted.
+  std::uint64_t feature_level() const { return features_.level(); }
+  // Returns whether requests may be judged by the rights in store() (FeatureNotes::rights_known).
+  bool rights_known() const { return features_.rights_known(state_); }
   // Returns whether a snapshot of this replica's state is being saved.
   bool saves_snapshot() const { return snapshots_.saving(); }
   // Returns the current state to save as a snapshot. If saving `Output::snapshot_save` has failed,
@@ -81,7 +86,7 @@ class Replica {
   void update_leader();
   void hand_over_requests();
   void propose_held_forwards();
-  void propose(const Proposer& proposer, const raft::Proposal& proposal);
+  void propose(const Proposer& proposer, const raft::Proposal& proposal, const Caller& caller);
   void apply_committed();
   kv::CommandResult apply(const Bytes& payload, raft::Term term);
   void update_trust(bool served);
@@ -89,6 +94,7 @@ class Replica {
   void answer(const Proposer& proposer, const std::optional<Outcome>& outcome);
   void answer(const std::vector<Settled>& settled);
 
+  FeatureNotes features_;
   ReplicaState state_;
   ClientRequests requests_;
   LeaderContact leader_contact_;

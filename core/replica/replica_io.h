@@ -36,10 +36,14 @@ struct PeerMessage {
 enum class Consistency : std::uint8_t { kLinearizable, kLease, kStale };
 
 struct AllLeases {};
+// The users and roles. The caller needs `right`.
+struct AccessState {
+  kv::Right right = kv::Right::kRoot;
+};
 
 struct Read {
-  // A key, a range of keys, or all leases.
-  std::variant<std::string, kv::KeyRange, AllLeases> of;
+  // A key, a range of keys, the caller's leases, or the users and roles.
+  std::variant<std::string, kv::KeyRange, AllLeases, AccessState> of;
   Consistency consistency = Consistency::kLinearizable;
   // For a stale read: if the data may be older than this, the read is served as a linearizable one.
   std::optional<Duration> max_staleness{};
@@ -58,6 +62,7 @@ struct ClientRequest {
   RequestId id;
   Instant deadline;
   RequestBody body;
+  Caller caller{};
 };
 
 // The client of this request has disconnected. The request is still answered, but no lock is
@@ -151,6 +156,14 @@ struct LeasesRead {
   kv::Leases leases;
   kv::Revision revision;
   raft::Index applied_index;
+  // If set, only the leases of this user may be shown.
+  std::optional<UserId> owner{};
+};
+
+struct AccessRead {
+  kv::Access access;
+  std::uint64_t feature_level = 0;
+  Caller caller;
 };
 // The requested revision was compacted.
 struct RevisionCompacted {
@@ -187,9 +200,16 @@ struct LeaseQueryDone {
 struct AdminDone {
   raft::AdminAnswer answer;
 };
-using Outcome =
-    std::variant<WriteApplied, ReadDone, RangeRead, LeasesRead, RevisionCompacted, RevisionInFuture,
-                 LeaseQueryDone, LockAnswer, NotApplied, OutcomeUnknown, AdminDone>;
+using Outcome = std::variant<WriteApplied, ReadDone, RangeRead, LeasesRead, RevisionCompacted,
+                             RevisionInFuture, LeaseQueryDone, LockAnswer, NotApplied,
+                             OutcomeUnknown, AdminDone, AccessRead, kv::Denied>;
+
+// Returns the right that the request's caller lacks; null if the outcome is not such a refusal.
+inline const kv::Denied* denial_in(const Outcome& outcome) {
+  const auto* applied = std::get_if<WriteApplied>(&outcome);
+  return applied != nullptr ? std::get_if<kv::Denied>(&applied->result)
+                            : std::get_if<kv::Denied>(&outcome);
+}
 
 struct Reply {
   RequestId id;

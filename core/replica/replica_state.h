@@ -62,7 +62,7 @@ struct ReplicaState {
   bool accepts_writes() const { return !raft.transferring() && serves(); }
   // Proposes a command of the leader itself. Returns whether it is in the log now.
   bool propose(const kv::Command& command) {
-    return raft.propose(kv::encode_command(command)).has_value();
+    return raft.propose(kv::encode_command(command, Caller::server())).has_value();
   }
 
   // Returns until when this leader delays writes, because its log is nearly full; nullopt if it

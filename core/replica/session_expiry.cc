@@ -20,6 +20,7 @@ void SessionExpiry::applied(const ReplicaState& replica, const kv::Command& comm
                             const kv::CommandResult& result) {
   const auto* opened = std::get_if<kv::SessionOpened>(&result);
   if (opened != nullptr) return used(opened->id, opened->ttl, replica.now);
+  if (std::holds_alternative<kv::Denied>(result)) return;
   used_by(command, replica.store.sessions(), replica.now);
 }
 

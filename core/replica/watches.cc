@@ -8,13 +8,13 @@
 namespace anchor {
 
 // A new watch is due until a read has found that there is nothing to return.
-WatchId Watches::open(WatchedKeys keys, kv::Revision from) {
+WatchId Watches::open(WatchedKeys keys, kv::Revision from, const Caller& caller) {
   const WatchId id = ++last_id_;
   (keys.prefix ? of_prefix_ : of_key_)[keys.key].insert(id);
   if (keys.prefix) ++prefix_lengths_[keys.key.size()];
   // Revision 1 is that of the empty store.
   const kv::Revision next = std::max(from, kv::Revision(2));
-  watches_.emplace(id, Watch{.keys = std::move(keys), .next = next, .due = true});
+  watches_.emplace(id, Watch{.keys = std::move(keys), .next = next, .due = true, .caller = caller});
   return id;
 }
 
@@ -32,6 +32,24 @@ void Watches::close(WatchId id) {
 }
 
 std::vector<WatchId> Watches::notice(const kv::Store& store) {
+  std::vector<WatchId> due = notice_changes(store);
+  const kv::Access& access = store.access();
+  if (std::exchange(seen_access_version_, access.version()) == access.version()) return due;
+  for (auto& [id, watch] : watches_) {
+    if (!watch.due && check_rights(watch, access)) due.push_back(id);
+  }
+  std::ranges::sort(due);
+  return due;
+}
+
+std::optional<kv::Denied> Watches::check_rights(Watch& watch, const kv::Access& access) {
+  if (watch.checked_version == access.version()) return std::nullopt;
+  auto denied = access.check(watch.caller, kv::Right::kRead, watch.keys.range());
+  if (!denied) watch.checked_version = access.version();
+  return denied;
+}
+
+std::vector<WatchId> Watches::notice_changes(const kv::Store& store) {
   std::vector<WatchId> due;
   if (seen_ == store.revision()) return due;
   // A wrong state was replaced by one with a lower revision.
@@ -86,11 +104,16 @@ void Watches::note(const Ids& ids, const Place& place, std::vector<WatchId>& due
   }
 }
 
-std::variant<Watches::Events, Watches::Resync> Watches::read(WatchId id, const kv::Store& store,
-                                                             std::size_t bytes_most) {
+std::variant<Watches::Events, Watches::Resync, kv::Denied> Watches::read(WatchId id,
+                                                                         const kv::Store& store,
+                                                                         std::size_t bytes_most) {
   Watch& watch = watches_.at(id);
   const kv::History& history = store.history();
   ANCHOR_ASSERT(seen_ == store.revision());
+  if (auto denied = check_rights(watch, store.access())) {
+    close(id);
+    return *std::move(denied);
+  }
   if (watch.due && watch.next <= history.compacted()) {
     close(id);
     return Resync{history.compacted(), store.revision()};

@@ -26,6 +26,9 @@ struct WatchedKeys {
   bool contains(std::string_view other) const {
     return prefix ? other.starts_with(key) : other == key;
   }
+  kv::KeyRange range() const {
+    return prefix ? kv::KeyRange::of_prefix(key) : kv::KeyRange::of_key(key);
+  }
   friend bool operator==(const WatchedKeys&, const WatchedKeys&) = default;
 };
 
@@ -60,7 +63,7 @@ class Watches {
 
   // Opens a watch for changes from revision `from` on, which may be a future one. Call read() to
   // find out whether there are events already.
-  WatchId open(WatchedKeys keys, kv::Revision from);
+  WatchId open(WatchedKeys keys, kv::Revision from, const Caller& caller = {});
   void close(WatchId id);
   std::size_t size() const { return watches_.size(); }
 
@@ -68,9 +71,10 @@ class Watches {
   // nothing to read before this call and may have events now, in the order of their ids.
   std::vector<WatchId> notice(const kv::Store& store);
   // Returns the next events, up to about `bytes_most` bytes; a long history is searched in several
-  // reads. A revision may be split between two reads. Requires: the watch is open, and notice() has
-  // seen the current store.
-  std::variant<Events, Resync> read(WatchId id, const kv::Store& store, std::size_t bytes_most);
+  // reads. A revision may be split between two reads. If the watch's caller may not read its keys,
+  // the watch is closed. Requires: the watch is open, and notice() has seen the current store.
+  std::variant<Events, Resync, kv::Denied> read(WatchId id, const kv::Store& store,
+                                                std::size_t bytes_most);
 
  private:
   // The position of a change in the history: its revision, and its number within that, from zero.
@@ -91,9 +95,14 @@ class Watches {
     // The newest watched change, after which no search is needed; nullopt if it is unknown.
     std::optional<Place> newest{};
     bool due = false;
+    Caller caller{};
+    // The kv::Access::version() at which the caller last had the right to read the keys.
+    std::uint64_t checked_version = 0;
   };
   using Ids = std::set<WatchId>;
 
+  std::vector<WatchId> notice_changes(const kv::Store& store);
+  static std::optional<kv::Denied> check_rights(Watch& watch, const kv::Access& access);
   void read_on(Watch& watch, const kv::History& history, std::size_t bytes_most,
                Events& read) const;
   void note(std::string_view key, const Place& place, std::vector<WatchId>& due);
@@ -108,6 +117,7 @@ class Watches {
   std::map<std::size_t, std::size_t> prefix_lengths_;
   // The newest revision of the store whose changes were processed.
   kv::Revision seen_;
+  std::uint64_t seen_access_version_ = 0;
 };
 
 }  // namespace anchor

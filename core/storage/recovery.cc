@@ -147,6 +147,7 @@ Result<RecoveredMember> recover_log(const StoredMember& stored, SnapshotFiles& s
   member.raft.boot = state->boot.next();
   member.raft.hard_state = state->hard_state;
   member.raft.contradicted = stored.contradicted;
+  member.raft.features = stored.features;
   member.raft.snapshots.assign(found->files.rbegin(), found->files.rend());
   member.damaged_snapshots = std::move(found->damaged);
   // If the records are damaged, the leader's will replace them.

@@ -30,7 +30,8 @@ struct StoredMember {
   // From the database. Nullopt if an older release wrote the directory, or nothing was committed
   // yet.
   std::optional<Bytes> commit_index{};
-  bool contradicted = false;          // raft::Recovered::contradicted
+  bool contradicted = false;  // raft::Recovered::contradicted
+  raft::FeatureNote features{};
   std::vector<StoredRecord> records;  // in the database's order
 };
 

@@ -30,7 +30,8 @@ SnapshotWriter::SnapshotWriter(SnapshotMeta meta, kv::Store store)
       store_(std::move(store)),
       item_(store_.tree().begin()),
       lease_(store_.leases().table().tree().begin()),
-      session_(store_.sessions().table().tree().begin()) {
+      session_(store_.sessions().table().tree().begin()),
+      access_(store_.access().records().begin()) {
   ANCHOR_ASSERT(meta_.configuration != nullptr);
 }
 
@@ -90,6 +91,8 @@ std::optional<Bytes> SnapshotWriter::block() {
     block.content = SnapshotLeases{take_items(lease_)};
   } else if (session_.valid()) {
     block.content = SnapshotSessions{take_items(session_)};
+  } else if (access_.valid()) {
+    block.content = SnapshotAccess{take_items(access_)};
   } else {
     return std::nullopt;
   }
@@ -209,6 +212,11 @@ Result<void> SnapshotReader::take_content(SnapshotSessions& block) {
   for (kv::ItemRef& session : block.sessions) {
     if (Result<void> added = begun_->restorer.add_session(std::move(session)); !added) return added;
   }
+  return {};
+}
+
+Result<void> SnapshotReader::take_content(SnapshotAccess& block) {
+  for (kv::ItemRef& record : block.records) begun_->restorer.add_access_record(std::move(record));
   return {};
 }
 

@@ -64,6 +64,7 @@ class SnapshotWriter {
   std::size_t change_ = 0;
   kv::Tree::Cursor lease_;
   kv::Tree::Cursor session_;
+  kv::Tree::Cursor access_;
   Part part_ = Part::kHeader;
   std::uint64_t block_count_ = 0;
   std::uint64_t frames_hash_ = 0;
@@ -96,6 +97,7 @@ class SnapshotReader {
   Result<void> take_content(SnapshotChanges& block);
   Result<void> take_content(SnapshotLeases& block);
   Result<void> take_content(SnapshotSessions& block);
+  Result<void> take_content(SnapshotAccess& block);
   Result<void> take_part(const SnapshotFooter& footer);
 
   codec::FrameGatherer frames_{kSnapshotFrameBytes};

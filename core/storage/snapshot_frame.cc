@@ -40,6 +40,10 @@ struct ContentWriter {
     const auto size = static_cast<unsigned>(block.sessions.size());
     kv::write_items(to.initSessions(size), block.sessions);
   }
+  void operator()(const SnapshotAccess& block) {
+    const auto size = static_cast<unsigned>(block.records.size());
+    kv::write_items(to.initAccess(size), block.records);
+  }
 };
 
 struct PartWriter {
@@ -47,7 +51,8 @@ struct PartWriter {
 
   void operator()(const SnapshotHeader& header) {
     auto builder = to.initHeader();
-    builder.setFormatVersion(codec::kSnapshotFormat);
+    const bool first_level = header.state.settings.feature_level == 1;
+    builder.setFormatVersion(first_level ? codec::kFirstSnapshotFormat : codec::kSnapshotFormat);
     builder.setConfigurationIndex(header.configuration_index.value());
     codec::write_configuration(builder.initConfiguration(), *header.configuration);
     builder.setRevision(header.state.revision.value());
@@ -88,6 +93,7 @@ struct PartSize {
   std::size_t operator()(const SnapshotItems& block) const { return of(block.items); }
   std::size_t operator()(const SnapshotLeases& block) const { return of(block.leases); }
   std::size_t operator()(const SnapshotSessions& block) const { return of(block.sessions); }
+  std::size_t operator()(const SnapshotAccess& block) const { return of(block.records); }
   std::size_t operator()(const SnapshotChanges& block) const {
     std::size_t size = 0;
     for (const kv::Change& change : block.changes) size += snapshot_change_bytes(change);
@@ -104,7 +110,8 @@ struct PartSize {
 // --- From bytes ---------------------------------------------------------------------------------
 
 Result<SnapshotPart> read_header(proto::SnapshotHeader::Reader from) {
-  if (from.getFormatVersion() != codec::kSnapshotFormat) {
+  if (from.getFormatVersion() < codec::kFirstSnapshotFormat ||
+      from.getFormatVersion() > codec::kSnapshotFormat) {
     return failure("unsupported format version " + std::to_string(from.getFormatVersion()) +
                    "; this version of anchor uses " + std::to_string(codec::kSnapshotFormat));
   }
@@ -145,6 +152,8 @@ Result<SnapshotPart> read_block(proto::SnapshotBlock::Reader from) {
       return SnapshotBlock{from.getOrdinal(), SnapshotLeases{kv::read_items(from.getLeases())}};
     case proto::SnapshotBlock::SESSIONS:
       return SnapshotBlock{from.getOrdinal(), SnapshotSessions{kv::read_items(from.getSessions())}};
+    case proto::SnapshotBlock::ACCESS:
+      return SnapshotBlock{from.getOrdinal(), SnapshotAccess{kv::read_items(from.getAccess())}};
   }
   return failure("this version does not support this kind of block");
 }

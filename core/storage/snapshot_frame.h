@@ -15,8 +15,8 @@
 namespace anchor::storage {
 
 // A snapshot file is a sequence of frames (frame.h) of proto/snapshot.capnp: the header, then
-// blocks with the items in the order of their keys, the changes, the leases and the sessions, then
-// the footer.
+// blocks with the items in the order of their keys, the changes, the leases, the sessions, and the
+// users and roles, then the footer.
 
 struct SnapshotHeader {
   // The configuration in force at the snapshot's position, not null, and the index of its entry.
@@ -39,9 +39,13 @@ struct SnapshotSessions {
   std::vector<kv::ItemRef> sessions{};
 };
 
+struct SnapshotAccess {
+  std::vector<kv::ItemRef> records{};  // kv::Access::records()
+};
 struct SnapshotBlock {
   std::uint64_t ordinal = 0;  // starts at zero
-  std::variant<SnapshotItems, SnapshotChanges, SnapshotLeases, SnapshotSessions> content{};
+  std::variant<SnapshotItems, SnapshotChanges, SnapshotLeases, SnapshotSessions, SnapshotAccess>
+      content{};
 };
 
 struct SnapshotFooter {

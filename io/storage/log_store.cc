@@ -37,6 +37,8 @@ constexpr std::string_view kMemberRecordsKey = "memberRecords";
 constexpr std::string_view kCommitIndexKey = "commitIndex";
 // Exists, with an empty value, after a leader's log has contradicted this one.
 constexpr std::string_view kContradictedKey = "contradicted";
+// raft::FeatureNote::access_index. Absent or zero while access control is off.
+constexpr std::string_view kAccessControlKey = "accessControl";
 
 // Big-endian, so that the bytes sort like the numbers.
 using NumberBytes = std::array<std::byte, 8>;
@@ -66,6 +68,15 @@ Result<void> put_contradicted(const LmdbTransaction& transaction, const raft::Pe
   return {};
 }
 
+Result<void> put_features(const LmdbTransaction& transaction, const raft::PersistBatch& batch) {
+  if (!batch.features) return {};
+  LmdbBucket stable = transaction.bucket(kStable);
+  Result<void> done = stable.put(as_bytes(kFormatVersionKey), to_big_endian(batch.features->level));
+  if (!done) return done;
+  return stable.put(as_bytes(kAccessControlKey),
+                    to_big_endian(batch.features->access_index.value()));
+}
+
 Result<void> append_entry(LmdbBucket& logs, raft::ClusterId cluster_id, const raft::Entry& entry) {
   return logs.append(to_big_endian(entry.index.value()),
                      codec::encode_log_record(cluster_id, entry).view());
@@ -84,17 +95,26 @@ Result<void> truncate(const LmdbBucket& logs, raft::Index from) {
   }
 }
 
-Result<void> check_format_version(const LmdbTransaction& transaction) {
+// Fails if this version does not know the format.
+Result<raft::FeatureNote> read_features(const LmdbTransaction& transaction) {
   const Result<std::optional<ByteView>> version =
       transaction.bucket(kStable).get(as_bytes(kFormatVersionKey));
   if (!version) return std::unexpected(version.error());
-  if (!*version || (*version)->size() != sizeof(codec::kDirectoryFormat)) {
+  if (!*version || (*version)->size() != sizeof(NumberBytes)) {
     return storage::refusal("the format version is missing");
   }
   const std::uint64_t number = from_big_endian(**version);
-  if (number == codec::kDirectoryFormat) return {};
-  return failure("raft.db has the unsupported format version " + std::to_string(number) +
-                 "; this server supports version " + std::to_string(codec::kDirectoryFormat));
+  if (number < codec::kFirstDirectoryFormat || number > kv::kFeatureLevel) {
+    return failure("raft.db has the unsupported format version " + std::to_string(number) +
+                   "; this server supports versions up to " + std::to_string(kv::kFeatureLevel));
+  }
+  const Result<std::optional<ByteView>> index =
+      transaction.bucket(kStable).get(as_bytes(kAccessControlKey));
+  if (!index) return std::unexpected(index.error());
+  if (!*index) return raft::FeatureNote{number};
+  if ((*index)->size() != sizeof(NumberBytes))
+    return storage::refusal("the note on access control is damaged");
+  return raft::FeatureNote{number, raft::Index(from_big_endian(**index))};
 }
 
 Result<void> read_records(const LmdbBucket& logs, std::vector<storage::StoredRecord>& records) {
@@ -117,8 +137,9 @@ Result<storage::StoredMember> read_member(const fs::path& directory, const Lmdb&
   if (!file) return std::unexpected(file.error());
   stored.hard_state_file = *std::move(file);
   const Result<void> viewed = database.view([&](const LmdbTransaction& transaction) {
-    Result<void> read = check_format_version(transaction);
-    if (!read) return read;
+    const Result<raft::FeatureNote> features = read_features(transaction);
+    if (!features) return Result<void>(std::unexpected(features.error()));
+    stored.features = *features;
     std::optional<Bytes> contradicted;
     for (const auto& [key, value] :
          {std::pair(kStateKey, &stored.stable_state), std::pair(kMembershipKey, &stored.membership),
@@ -210,8 +231,8 @@ Result<void> write_new_database(const DataDirectory& directory, const codec::Sta
   Result<Lmdb> database = open_database(directory.path(), kNewDatabaseFile, Lmdb::Mode::kCreate);
   if (!database) return std::unexpected(database.error());
   return database->update([&](const LmdbTransaction& transaction) {
-    Result<void> done = transaction.bucket(kStable).put(as_bytes(kFormatVersionKey),
-                                                        to_big_endian(codec::kDirectoryFormat));
+    Result<void> done = transaction.bucket(kStable).put(
+        as_bytes(kFormatVersionKey), to_big_endian(codec::kFirstDirectoryFormat));
     if (done) done = put_stable_state(transaction, initial);
     if (done) done = fill(transaction);
     return done;
@@ -388,6 +409,7 @@ Result<void> LogStore::write(std::span<const raft::PersistBatch> batches) {
         for (const raft::PersistBatch& batch : batches) {
           if (Result<void> done = write_batch(logs, batch); !done) return done;
           if (Result<void> done = put_contradicted(transaction, batch); !done) return done;
+          if (Result<void> done = put_features(transaction, batch); !done) return done;
         }
         if (Result<void> done = write_member_records(transaction, batches); !done) return done;
         std::size_t appended = 0;

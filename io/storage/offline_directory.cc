@@ -106,6 +106,8 @@ Result<void> write_data_directory(const std::string& directory, raft::ClusterId 
   constexpr raft::LogPosition kStart{raft::Index(2), raft::Term(1)};
   const auto locked = DataDirectory::open(directory);
   if (!locked) return as_error(locked.error());
+  const raft::PersistBatch note{.id = {},
+                                .features = raft::FeatureNote{store.settings().feature_level}};
   Result<void> saved = save_snapshot(directory,
                                      {.cluster_id = cluster_id,
                                       .position = kStart,
@@ -122,7 +124,7 @@ Result<void> write_data_directory(const std::string& directory, raft::ClusterId 
                                         .hard_state = {.term = kStart.term, .vote = {}}},
                                        {});
   if (!opened) return std::unexpected(opened.error());
-  if (opened->damaged_snapshots.empty()) return {};
+  if (opened->damaged_snapshots.empty()) return opened->store->commit(std::span(&note, 1));
   return failure("the written snapshot cannot be read back: " +
                  opened->damaged_snapshots.front().reason);
 }

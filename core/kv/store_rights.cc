@@ -1,0 +1,125 @@
+// The rights that each command needs. They never depend on whether a key exists, so a refusal
+// reveals nothing about the keys.
+
+#include "core/kv/store.h"
+
+namespace anchor::kv {
+namespace {
+
+// Checks the parts of a command, and keeps the first right that the caller lacks.
+struct RightsCheck {
+  const Store& store;
+  const Caller& caller;
+  std::optional<Denied> denied{};
+
+  template <typename... What>
+  void need(const What&... what) {
+    if (!denied) denied = store.access().check(caller, what...);
+  }
+  void need_use(UserId owner) {
+    if (!denied) denied = store.access().check_use(caller, owner);
+  }
+  void need_lease(LeaseId id) {
+    if (id == LeaseId()) return;
+    if (const auto lease = store.leases().find(id)) need_use(lease->owner);
+  }
+  template <typename Keys>
+  void need_write(const Keys& keys, bool also_reads) {
+    need(Right::kWrite, keys);
+    if (also_reads) need(Right::kRead, keys);
+  }
+
+  // --- Keys ---
+
+  void operator()(const Put& put) {
+    need_write(put.key, put.want_previous || !std::holds_alternative<Always>(put.condition));
+    need_lease(put.lease);
+  }
+  void operator()(const Delete& erase) {
+    need_write(erase.key, erase.want_previous || !std::holds_alternative<Always>(erase.condition));
+  }
+  void operator()(const DeleteRange& erase) { need(Right::kWrite, erase.range); }
+  void operator()(const Transaction& transaction) {
+    need(Right::kUser);
+    for (const Compare& compare : transaction.compare) need(Right::kRead, compare.key);
+    for (const Operation& operation : transaction.success) std::visit(*this, operation);
+    for (const Operation& operation : transaction.failure) std::visit(*this, operation);
+  }
+  void operator()(const PutOperation& put) {
+    need_write(put.key, put.want_previous);
+    need_lease(put.lease);
+  }
+  void operator()(const DeleteOperation& erase) { need_write(erase.range, erase.want_previous); }
+  void operator()(const GetOperation& get) { need(Right::kRead, get.range); }
+
+  // --- Other commands ---
+
+  void operator()(const GrantLease&) { need(Right::kUser); }
+  void operator()(const OpenSession&) { need(Right::kUser); }
+  void operator()(const RevokeLease& revoke) {
+    const auto lease = store.leases().find(revoke.id);
+    denied = store.access().check_end(caller, lease ? lease->owner : caller.user);
+  }
+  void operator()(const CloseSession& close) {
+    const auto session = store.sessions().find(close.id);
+    denied = store.access().check_end(caller, session ? session->ownership.owner : caller.user);
+  }
+  void operator()(const ChangeSettings&) { need(Right::kOperate); }
+  void operator()(const ChangeAccess& change) { need(change); }
+
+  void operator()(const ExpireLeases&) { need_server(); }
+  void operator()(const ExpireSessions&) { need_server(); }
+  void operator()(const CheckDigest&) { need_server(); }
+  void operator()(const JudgeDigest&) { need_server(); }
+  void need_server() {
+    if (!caller.is_server()) denied = Denied();
+  }
+
+  // --- Sessions ---
+
+  // A repeated sequence number returns the stored answer, whatever the command is now. So the
+  // answer must be the caller's own, and the caller must still be allowed to read its keys.
+  void need_session(const SessionWrite& write) {
+    const auto session = store.sessions().find(write.session);
+    if (!session) return;
+    need_use(session->ownership.owner);
+    if (write.sequence != session->last_sequence) return;
+    need_use(session->ownership.last_writer);
+    if (denied) return;
+    if (const auto answer = decode_result(Bytes::copy_of(session->answer))) need_answer(*answer);
+  }
+  void need_answer(const CommandResult& answer) {
+    if (const auto* put = std::get_if<PutDone>(&answer)) need_items({put->previous});
+    if (const auto* erase = std::get_if<DeleteDone>(&answer)) need_items({erase->previous});
+    const auto* done = std::get_if<TransactionDone>(&answer);
+    if (done == nullptr) return;
+    for (const OperationResult& result : done->results) {
+      if (const auto* put = std::get_if<PutResult>(&result)) need_items({put->previous});
+      if (const auto* erase = std::get_if<DeleteResult>(&result)) need_items(erase->previous);
+      if (const auto* get = std::get_if<GetResult>(&result)) need_items(get->items);
+    }
+  }
+  // The refusal does not name the key, since that would show that it exists.
+  void need_items(const std::vector<ItemRef>& items) {
+    for (const ItemRef& item : items) {
+      if (item && store.access().check(caller, Right::kRead, item->key()))
+        return need(Right::kOwner);
+    }
+  }
+};
+
+}  // namespace
+
+std::optional<Denied> Store::check_rights(const Command& command) const {
+  if (!access_.enabled()) {
+    const auto* change = std::get_if<ChangeAccess>(&command.body);
+    if (change == nullptr || settings_.feature_level < kAccessControlLevel) return std::nullopt;
+    return access_.check(command.caller, *change);
+  }
+  RightsCheck check{*this, command.caller};
+  std::visit(check, command.body);
+  if (command.session) check.need_session(*command.session);
+  return std::move(check.denied);
+}
+
+}  // namespace anchor::kv

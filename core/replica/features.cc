@@ -1,0 +1,48 @@
+#include "core/replica/features.h"
+
+#include <algorithm>
+#include <string>
+
+namespace anchor {
+
+std::optional<kv::ChangeRefused> refuse_feature_level(const ReplicaState& replica,
+                                                      std::uint64_t level) {
+  if (level <= replica.store.settings().feature_level) return std::nullopt;
+  const raft::State& state = replica.raft.state();
+  std::string others;
+  for (const raft::Member& member : state.configuration().members) {
+    // Only a running process counts: a stopped server may return with another version.
+    const raft::ServerStart* process = raft::connected_process(state, member.peer());
+    if (member.peer() == state.self || (process != nullptr && process->feature_level >= level))
+      continue;
+    others += (others.empty() ? "" : ", ") + member.id.name() +
+              (process == nullptr ? " (not connected)" : " (older version)");
+  }
+  if (others.empty()) return std::nullopt;
+  return kv::ChangeRefused{kv::ChangeRefused::Reason::kLevelUnknown,
+                           "these members have not reported feature level " +
+                               std::to_string(level) + ": " + others +
+                               "; upgrade, start or remove them first"};
+}
+
+void FeatureNotes::note_state(ReplicaState& replica) {
+  const kv::Access& access = replica.store.access();
+  note_.level = std::max(note_.level, replica.store.settings().feature_level);
+  if (rights_known(replica) &&
+      std::exchange(access_version_, access.version()) != access.version()) {
+    note_.access_index = access.enabled() ? replica.applied_index : raft::Index();
+  }
+  if (note_ != stored_) replica.raft.request_write();
+}
+
+void FeatureNotes::add_to(raft::PersistBatch& batch) {
+  for (const raft::Entry& entry : batch.entries) {
+    if (note_.level == kv::kFeatureLevel) break;
+    const auto* command = std::get_if<raft::Command>(&entry.payload);
+    if (command != nullptr)
+      note_.level = std::max(note_.level, kv::feature_level_set_by(command->payload));
+  }
+  if (std::exchange(stored_, note_) != note_) batch.features = note_;
+}
+
+}  // namespace anchor

@@ -1,0 +1,45 @@
+#pragma once
+
+// The feature level says which commands and formats a cluster uses. A server that applied a command
+// it does not know would diverge, so the level rises only when every member knows the new one.
+
+#include <cstdint>
+#include <optional>
+
+#include "core/replica/replica_state.h"
+
+namespace anchor {
+
+// Returns why the level may not be set to `level` now; nullopt if it may. Both the server that
+// receives the request and the leader check this, since an older leader would not.
+std::optional<kv::ChangeRefused> refuse_feature_level(const ReplicaState& replica,
+                                                      std::uint64_t level);
+
+// Keeps a note of the feature level and of access control on this server's disk.
+class FeatureNotes {
+ public:
+  explicit FeatureNotes(raft::FeatureNote stored) : note_(stored), stored_(stored) {}
+
+  // Returns the highest level in this server's state or log, committed or not. Versions that do not
+  // know it must neither open the data directory nor get the log.
+  std::uint64_t level() const { return note_.level; }
+
+  // Returns whether the state has all changes of users and roles that this server had applied
+  // before its restart. Until then, the state might allow what is already forbidden.
+  bool rights_known(const ReplicaState& replica) const {
+    return replica.applied_index >= note_.access_index;
+  }
+
+  // Notes what the step has applied, and requests a write if the note has changed. Call before
+  // Raft::finish_step().
+  void note_state(ReplicaState& replica);
+  // Notes the batch's entries, and adds the note to the batch if it has changed.
+  void add_to(raft::PersistBatch& batch);
+
+ private:
+  raft::FeatureNote note_;
+  raft::FeatureNote stored_;          // on disk, or in a batch
+  std::uint64_t access_version_ = 0;  // kv::Access::version() when it was last noted
+};
+
+}  // namespace anchor
