@@ -90,4 +90,13 @@ std::string to_text(const sockaddr_storage& address) {
   return to_text(HostPort{host.data(), port_of(address)});
 }
 
+std::string peer_address(const uv_tcp_t& tcp) {
+  sockaddr_storage address{};
+  int size = sizeof(address);
+  if (uv_tcp_getpeername(&tcp, reinterpret_cast<sockaddr*>(&address), &size) != 0) {
+    return "a closed connection";
+  }
+  return to_text(address);
+}
+
 }  // namespace anchor::io

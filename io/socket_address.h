@@ -33,4 +33,7 @@ std::uint16_t local_port(int socket);
 // Returns a text such as "127.0.0.1:80" or "[::1]:80".
 std::string to_text(const sockaddr_storage& address);
 
+// Returns such a text for the other side of a connection, or says that the connection is closed.
+std::string peer_address(const uv_tcp_t& tcp);
+
 }  // namespace anchor::io

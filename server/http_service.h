@@ -10,6 +10,7 @@
 
 #include "core/base/time.h"
 #include "io/http/http_server.h"
+#include "server/access/authenticator.h"
 #include "server/api/event_routes.h"
 #include "server/api/request_times.h"
 #include "server/api/routes.h"
@@ -28,21 +29,36 @@ class HttpService final : public io::HttpHandler {
     std::function<std::vector<HealthCheck>()> health;
     // Adds the metrics of this process.
     std::function<void(Metrics&)> collect;
+    // Returns what /status says about TLS.
+    std::function<std::optional<NodeStatus::Tls>()> tls;
   };
   // `loop` and `log` must outlive this object.
   HttpService(uv_loop_t* loop, const io::HttpServerOptions& options, WebOrigins web_origins,
-              std::string id, Log& log, Handlers handlers);
+              ClientAuth client_auth, std::string id, Log& log, Handlers handlers);
 
   io::HttpServer& http() { return http_; }
   // Sets the node once this server is a member of a cluster. It must outlive all requests.
-  void set_node(Node& node) { node_ = &node; }
+  void set_node(Node& node) {
+    node_ = &node;
+    authenticator_.set_node(node);
+  }
+  // Logs that the replica has refused a request.
+  void report_denied(io::HttpTicket ticket, const kv::Denied& denied) {
+    audit_.refused({ticket.connection, denied.user}, access_denied(denied));
+  }
   // Sends the output of a turn of the loop.
   void turn(Instant now);
   // Refuses new requests, and ends the streams of events. Each answer closes its connection.
   void begin_drain();
+  // Aborts all connections. Calls `closed` when the loop holds no handle of the HTTP server.
+  void close(std::function<void()> closed) {
+    passwords_.stop();
+    http_.close(std::move(closed));
+  }
 
  private:
   // io::HttpHandler:
+  bool admit(const io::HttpRequest& request, std::uint64_t connection) override;
   void handle(const io::HttpRequest& request, io::HttpTicket ticket) override;
   void abandoned(io::HttpTicket ticket) override {
     if (node_ != nullptr) node_->abandon(ticket);
@@ -73,7 +89,11 @@ class HttpService final : public io::HttpHandler {
   void answer(const HealthRequest& request, io::HttpTicket ticket);
   void answer(MetricsRequest request, io::HttpTicket ticket);
   void answer(const SnapshotRequest& request, io::HttpTicket ticket);
+  void answer(const AccessRequest& request, io::HttpTicket ticket);
   void answer(io::HttpResponse response, io::HttpTicket ticket);
+  // Returns the caller of the request that is being handled. Valid only during handle().
+  Caller caller() const { return std::get<Caller>(admitted_); }
+  void audit(const io::HttpRequest& request, const ParsedRequest& parsed, io::HttpTicket ticket);
   std::optional<ApiError> takes_no_requests() const;
   std::optional<LeaderInfo> leader() const { return node_ ? node_->leader() : std::nullopt; }
 
@@ -88,6 +108,11 @@ class HttpService final : public io::HttpHandler {
   // Outlives the answers that http_ holds.
   std::optional<EventStreams> events_;
   io::HttpServer http_;
+  Passwords passwords_;
+  AuditLog audit_{log_, http_};
+  Authenticator authenticator_;
+  // Passed from admit() to handle().
+  Authenticator::Verdict admitted_;
 };
 
 }  // namespace anchor::server

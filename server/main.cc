@@ -67,12 +67,17 @@ int run(anchor::server::Options options, const anchor::server::RunHooks& hooks) 
   options.ends_with_terminal = ends_with_terminal();
   auto begun = server::start_up(options);
   if (!begun) return ends(begun.error(), options);
+  auto certificates = server::CertificateFiles::load(options, begun->id);
+  if (!certificates) {
+    return ends({server::kExitUsage, "anchor: TLS: " + certificates.error().message + "\n"},
+                options);
+  }
   if (hooks.begun) hooks.begun();
   server::Log log(options.log_level, options.log_format, begun->id);
   for (const std::string& name : options.unknown_variables) {
     log.warn(name + " in the environment is not an option: see anchor --help");
   }
-  server::Server process(options, std::move(*begun), log);
+  server::Server process(options, std::move(*begun), *std::move(certificates), log);
   return process.run(hooks.listening);
 }
 

@@ -181,6 +181,20 @@ Result<void> set_log_format(Options& options, std::string_view text) {
                                                              {"json", LogFormat::kJson}}});
 }
 
+Result<void> set_client_auth(Options& options, std::string_view text) {
+  return set_choice(
+      options.tls.client_auth, text,
+      std::array<std::pair<std::string_view, ClientAuth>, 3>{{{"none", ClientAuth::kNone},
+                                                              {"request", ClientAuth::kRequest},
+                                                              {"require", ClientAuth::kRequire}}});
+}
+
+Result<void> set_switch(bool& target, std::string_view text) {
+  if (text != "true" && text != "false") return set_yes_or_no(target, text);
+  target = text == "true";
+  return {};
+}
+
 // The defaults that are text are also in Options, and a test compares them. Options are applied in
 // this order: a port comes before the host, which may include the port.
 constexpr auto kOptions = std::to_array<Option>({
@@ -215,6 +229,22 @@ constexpr auto kOptions = std::to_array<Option>({
     {"cors-origin", "ORIGIN,...",
      "origins of web pages that may use this server from a browser, such as https://example.com",
      [](Options& o, std::string_view text) { return set_web_origins(o.cors_origins, text); }},
+    {"tls-cert", "FILE",
+     "this server's certificate in PEM; with --tls-key and --tls-ca, both ports use TLS",
+     [](Options& o, std::string_view text) { return set_text(o.tls.cert, text); }},
+    {"tls-key", "FILE", "the private key of --tls-cert",
+     [](Options& o, std::string_view text) { return set_text(o.tls.key, text); }},
+    {"tls-ca", "FILE", "the CAs that sign the servers' certificates",
+     [](Options& o, std::string_view text) { return set_text(o.tls.ca, text); }},
+    {"tls-client-ca", "FILE",
+     "the CAs that sign the clients' certificates, if they differ from --tls-ca",
+     [](Options& o, std::string_view text) { return set_text(o.tls.client_ca, text); }},
+    {"tls-client-auth", "MODE",
+     "whether HTTP clients present a certificate: none, request or require", set_client_auth,
+     "none"},
+    {"tls-transition", kSwitch,
+     "accept plain connections too, while a running cluster changes to TLS",
+     [](Options& o, std::string_view text) { return set_switch(o.tls.transition, text); }, "no"},
     {"dir", "DIR", "the data directory",
      [](Options& o, std::string_view text) {
        const std::size_t end = text.find_last_not_of('/');  // "/" stays
@@ -286,6 +316,11 @@ constexpr auto kOptions = std::to_array<Option>({
 
 std::span<const Option> option_table() {
   return kOptions;
+}
+
+bool is_switch(std::string_view name) {
+  const auto* option = std::ranges::find(kOptions, name, &Option::name);
+  return option != kOptions.end() && option->placeholder == kSwitch;
 }
 
 }  // namespace anchor::server

@@ -23,4 +23,8 @@ struct Option {
 
 std::span<const Option> option_table();
 
+// The placeholder of a switch. Its flag needs no value, and it also accepts true and false.
+inline constexpr std::string_view kSwitch = "[yes|no]";
+bool is_switch(std::string_view name);
+
 }  // namespace anchor::server

@@ -49,8 +49,9 @@ Environment without_services(Environment environment) {
 std::vector<std::string> unknown_variables(const Environment& environment) {
   // All but the first belong to anchorctl.
   std::set<std::string, std::less<>> known{
-      "ANCHOR_CONFIG",     "ANCHOR_ENDPOINTS", "ANCHOR_LOCK_NAME",     "ANCHOR_LOCK_TOKEN",
-      "ANCHOR_EVENT_TYPE", "ANCHOR_EVENT_KEY", "ANCHOR_EVENT_REVISION"};
+      "ANCHOR_CONFIG",     "ANCHOR_ENDPOINTS", "ANCHOR_LOCK_NAME",      "ANCHOR_LOCK_TOKEN",
+      "ANCHOR_EVENT_TYPE", "ANCHOR_EVENT_KEY", "ANCHOR_EVENT_REVISION", "ANCHOR_TOKEN",
+      "ANCHOR_USER",       "ANCHOR_PASSWORD"};
   for (const Option& option : option_table()) known.insert(environment_name(option.name));
   std::vector<std::string> unknown;
   for (const auto& [name, unused] : environment) {
@@ -91,6 +92,22 @@ Result<void> complete_addresses(Options& options) {
   return {};
 }
 
+// A server must not run without TLS when the operator has asked for any part of it.
+Result<void> check_tls(const TlsOptions& tls) {
+  const bool wanted = tls.enabled() || !tls.key.empty() || !tls.ca.empty() ||
+                      !tls.client_ca.empty() || tls.client_auth != ClientAuth::kNone ||
+                      tls.transition;
+  for (const auto& [name, path] :
+       {std::pair("--tls-cert", &tls.cert), std::pair("--tls-key", &tls.key),
+        std::pair("--tls-ca", &tls.ca)}) {
+    if (!wanted || !path->empty()) continue;
+    return failure(std::string(name) +
+                   " is missing: TLS needs --tls-cert, --tls-key and --tls-ca. To run without TLS, "
+                   "remove all its options and the variables ANCHOR_TLS_*");
+  }
+  return {};
+}
+
 Result<void> complete(Options& options) {
   if (options.id.empty()) {
     std::array<char, 256> name{};
@@ -108,6 +125,7 @@ Result<void> complete(Options& options) {
   }
   if (options.http_port == options.port) return failure("--http-port and --port are the same");
   if (auto completed = complete_addresses(options); !completed) return completed;
+  if (auto checked = check_tls(options.tls); !checked) return checked;
   if (options.dir.empty()) options.dir = "./data/" + options.id;
   if (options.heartbeat_interval * 3 >= options.election_timeout) {
     return failure("--heartbeat-interval: it must be below a third of --election-timeout");
@@ -133,6 +151,24 @@ std::string help_of(const Option& option) {
   return help;
 }
 
+// Returns the arguments in reverse order, as CLI11 takes them, with a value for each option.
+std::vector<std::string> words_for_parser(const std::vector<std::string>& arguments) {
+  std::vector<std::string> words;
+  for (std::size_t i = 1; i < arguments.size(); ++i) {
+    const std::string& word = arguments[i];
+    words.push_back(word);
+    if (!word.starts_with("--")) continue;
+    const bool has_value = i + 1 < arguments.size() && !arguments[i + 1].starts_with('-');
+    if (!has_value && is_switch(word.substr(2))) words.emplace_back("yes");
+    // After "--name=", CLI11 would take the next word as the value.
+    if (word.find('=') != word.size() - 1) continue;
+    words.back().pop_back();
+    words.emplace_back();
+  }
+  std::ranges::reverse(words);
+  return words;
+}
+
 std::expected<CommandLine, Exit> read_command_line(const std::vector<std::string>& arguments) {
   CLI::App app("anchor: a distributed key-value store on Raft", "anchor");
   std::map<std::string, std::string, std::less<>> flags;
@@ -154,16 +190,7 @@ std::expected<CommandLine, Exit> read_command_line(const std::vector<std::string
   app.add_flag("--version", version, "print the versions of anchor and its libraries");
 
   try {
-    std::vector<std::string> words;
-    for (const std::string& word : std::span(arguments).subspan(1)) {
-      words.push_back(word);
-      // CLI11 would take the next word as the value.
-      if (!word.starts_with("--") || word.find('=') != word.size() - 1) continue;
-      words.back().pop_back();
-      words.emplace_back();
-    }
-    std::ranges::reverse(words);
-    app.parse(std::move(words));
+    app.parse(words_for_parser(arguments));
   } catch (const CLI::CallForHelp&) {
     return std::unexpected(Exit{0, app.help()});
   } catch (const CLI::ParseError& error) {

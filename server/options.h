@@ -16,6 +16,21 @@ namespace anchor::server {
 
 enum class LogLevel : std::uint8_t { kDebug, kInfo, kWarn, kError };
 enum class LogFormat : std::uint8_t { kAuto, kLogfmt, kJson };
+// Whether HTTP clients present a certificate.
+enum class ClientAuth : std::uint8_t { kNone, kRequest, kRequire };
+
+// TLS is on if the paths are set (docs/tls.md).
+struct TlsOptions {
+  std::string cert;
+  std::string key;
+  std::string ca;
+  std::string client_ca;  // default: ca
+  ClientAuth client_auth = ClientAuth::kNone;
+  // Whether plain connections are accepted too.
+  bool transition = false;
+
+  bool enabled() const { return !cert.empty(); }
+};
 
 // The options of `anchor`. Flags override environment variables, which override the configuration
 // file, which overrides the defaults.
@@ -34,6 +49,8 @@ struct Options {
   Duration http_idle_timeout = 120s;
   // Origins of web pages that may use this server from a browser (web_origins.h).
   std::vector<std::string> cors_origins;
+
+  TlsOptions tls;
 
   std::string dir;  // default: ./data/<id>
   std::vector<std::string> peers;

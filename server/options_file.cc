@@ -138,6 +138,7 @@ Result<GivenOptions> read_options_file(const std::string& path,
       }
       std::string place = place_text(node.source().begin);
       auto value = toml_text(node);
+      if (node.is_boolean() && is_switch(name)) value = node.value_or(false) ? "yes" : "no";
       if (!value) return failure(path + ": " + place + ": " + name + ": " + value.error().message);
       given[name] = {std::move(*value), std::move(place)};
     }

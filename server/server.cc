@@ -22,7 +22,7 @@ namespace {
 using io::as_uv_handle;
 
 // Limits for log lines about connections that were cut off: clients can cause any number of them.
-constexpr std::uint64_t kCutOffLines = 5;
+constexpr std::uint64_t kCutOffLines = 20;
 constexpr Duration kCutOffPeriod = 10s;
 constexpr Duration kAcceptFailurePeriod = 60s;
 
@@ -94,7 +94,7 @@ LogSizes fitting_log_sizes(const Options& options, Log& log) {
 
 }  // namespace
 
-Server::Server(const Options& options, StartUp start_up, Log& log)
+Server::Server(const Options& options, StartUp start_up, CertificateFiles certificates, Log& log)
     : options_(options),
       id_(start_up.id),
       log_(log),
@@ -104,6 +104,7 @@ Server::Server(const Options& options, StartUp start_up, Log& log)
       strangers_(1, kStrangerPeriod),
       descriptor_limit_(raise_descriptor_limit()),
       directory_(std::move(start_up.directory)),
+      certificates_(std::move(certificates)),
       beginning_(std::move(start_up.beginning)) {
   ANCHOR_ASSERT(uv_loop_init(&loop_) == 0);
   port_.emplace(&loop_);
@@ -114,8 +115,10 @@ Server::Server(const Options& options, StartUp start_up, Log& log)
           .limits = {.idle_timeout = options.http_idle_timeout},
           .connection_count = http_connection_count(descriptor_limit_),
           .accept_failed = [this](const Error& error) { on_accept_failed(error); },
-          .full = [this] { on_connections_full(); }},
-      web_origins_of(options), id_, log_,
+          .full = [this] { on_connections_full(); },
+          .tls_refused = [this](const auto& address,
+                                const auto& reason) { on_cut_off(address, reason); }},
+      web_origins_of(options), options.tls.client_auth, id_, log_,
       HttpService::Handlers{
           .health = [this] { return health(); },
           .collect =
@@ -125,7 +128,9 @@ Server::Server(const Options& options, StartUp start_up, Log& log)
                                "time for which the event loop was busy before it checked for new "
                                "input")
                     .add(loop_lag_);
-              }});
+                certificates_.collect(metrics);
+              },
+          .tls = [this] { return tls_status(); }});
   uv_prepare_init(&loop_, &prepare_);
   uv_check_init(&loop_, &check_);
   uv_idle_init(&loop_, &again_);
@@ -133,9 +138,11 @@ Server::Server(const Options& options, StartUp start_up, Log& log)
   uv_signal_init(&loop_, &interrupt_);
   uv_signal_init(&loop_, &hangup_);
   uv_timer_init(&loop_, &drain_timer_);
-  for (uv_handle_t* handle : {as_uv_handle(prepare_), as_uv_handle(check_), as_uv_handle(again_),
-                              as_uv_handle(terminate_), as_uv_handle(interrupt_),
-                              as_uv_handle(hangup_), as_uv_handle(drain_timer_)}) {
+  uv_timer_init(&loop_, &certificate_timer_);
+  for (uv_handle_t* handle :
+       {as_uv_handle(prepare_), as_uv_handle(check_), as_uv_handle(again_),
+        as_uv_handle(terminate_), as_uv_handle(interrupt_), as_uv_handle(hangup_),
+        as_uv_handle(certificate_timer_), as_uv_handle(drain_timer_)}) {
     handle->data = this;
   }
 }
@@ -178,6 +185,7 @@ int Server::run(const std::function<void()>& listening) {
 
 void Server::begin() {
   watch_signals();
+  watch_certificates();
   Beginning beginning = std::move(*std::exchange(beginning_, std::nullopt));
   if (auto* resume = std::get_if<ResumeMember>(&beginning)) {
     become_member(std::move(resume->opened));
@@ -208,6 +216,39 @@ bool Server::listen() {
   fields.add("http_address", options_.http_advertise);
   log_.info("started", fields);
   return true;
+}
+
+// --- Certificates ---
+
+// Requires: the loop has not run yet, so no connection has been accepted.
+void Server::watch_certificates() {
+  if (!options_.tls.enabled()) return;
+  use_certificates();
+  certificates_.warn_of_missing_hosts(log_);
+  if (options_.tls.transition)
+    log_.warn(
+        "--tls-transition accepts plain connections: remove it when all servers and clients use "
+        "TLS");
+  uv_timer_start(
+      &certificate_timer_, [](uv_timer_t* timer) { Server::of(timer)->reload_certificates(false); },
+      0, ceil_ms(CertificateFiles::kCheckInterval));
+}
+
+void Server::reload_certificates(bool requested) {
+  if (certificates_.reload(log_, requested)) use_certificates();
+  certificates_.warn_of_expiry(log_, loop_now());
+}
+
+void Server::use_certificates() {
+  transport_->set_tls(certificates_.for_peers());
+  clients_->http().set_tls(certificates_.for_clients());
+}
+
+std::optional<NodeStatus::Tls> Server::tls_status() {
+  constexpr std::size_t kListedClients = 100;
+  if (!options_.tls.enabled()) return std::nullopt;
+  return NodeStatus::Tls{options_.tls.transition, transport_->plain_peers(),
+                         clients_->http().plain_hosts(kListedClients)};
 }
 
 // --- Founder, joiner and member ---
@@ -282,7 +323,8 @@ void Server::register_address() {
                   .request = raft::MoveServer{.member = state.self,
                                               .address = options_.advertise,
                                               .http_address = options_.http_advertise,
-                                              .start_number = state.start.number}},
+                                              .start_number = state.start.number},
+                  .feature_level = kv::kFeatureLevel},
       .peers = {},
       .seed = fresh_seed()};
   for (const raft::Member& member : state.configuration().members) {
@@ -319,6 +361,11 @@ void Server::become_member(io::OpenedLogStore opened) {
   if (const auto stored = forget_other_histories(options_, opened, log_); !stored)
     fail(kExitStorage, stored.error().message);
   log_recovery(opened, log_);
+  if (opened.recovered.features.access_index != raft::Index() && !options_.tls.enabled()) {
+    log_.warn(
+        "access control is on, but without TLS anyone who reaches the peer port can read and "
+        "change everything");
+  }
   const LogSizes log = fitting_log_sizes(options_, log_);
   const Node::Options options{
       .replica = {.raft = {.election_timeout = options_.election_timeout,
@@ -344,7 +391,9 @@ void Server::become_member(io::OpenedLogStore opened) {
                 fail(kExitMemory,
                      "the data in memory is damaged: start the server again, and test the "
                      "machine's memory");
-              }});
+              },
+          .denied = [this](io::HttpTicket ticket,
+                           const kv::Denied& denied) { clients_->report_denied(ticket, denied); }});
   clients_->set_node(*node_);
   if (const auto warning = lone_server_warning(options_, node_->raft().configuration())) {
     log_.warn(*warning);

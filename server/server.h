@@ -13,6 +13,7 @@
 #include "io/peer/kj_event_port.h"
 #include "io/peer/peer_transport.h"
 #include "io/storage/data_directory.h"
+#include "server/access/certificate_files.h"
 #include "server/api/status_routes.h"
 #include "server/founder.h"
 #include "server/http_service.h"
@@ -29,7 +30,7 @@ namespace anchor::server {
 // directory it starts as a founder or a joiner. Then it runs a node, until it drains and exits.
 class Server final : public io::PeerTransportHandler {
  public:
-  Server(const Options& options, StartUp start_up, Log& log);
+  Server(const Options& options, StartUp start_up, CertificateFiles certificates, Log& log);
   ~Server() override;
 
   // Runs the server until a signal ends it. Calls `listening` once peers and clients can connect.
@@ -62,6 +63,12 @@ class Server final : public io::PeerTransportHandler {
 
   // --- For clients ---
   std::vector<HealthCheck> health() const;
+  std::optional<NodeStatus::Tls> tls_status();
+
+  // --- Certificates ---
+  void watch_certificates();
+  void reload_certificates(bool requested);
+  void use_certificates();
 
   bool listen();
   void begin();
@@ -82,7 +89,7 @@ class Server final : public io::PeerTransportHandler {
 
   void on_signal(int signal);
   void on_hangup();
-  void end_with_terminal();
+  void end_or_reload();
   // Begins the shutdown: refuses new requests, but keeps listening for a grace period.
   void begin_drain();
   void hand_over();
@@ -104,6 +111,7 @@ class Server final : public io::PeerTransportHandler {
   const std::size_t descriptor_limit_;
   uv_loop_t loop_{};
   io::DataDirectory directory_;
+  CertificateFiles certificates_;
   std::optional<Beginning> beginning_;
 
   std::optional<io::KjEventPort> port_;
@@ -128,6 +136,7 @@ class Server final : public io::PeerTransportHandler {
   uv_signal_t interrupt_{};
   uv_signal_t hangup_{};
   uv_timer_t drain_timer_{};
+  uv_timer_t certificate_timer_{};
   bool draining_ = false;
   // When a member first and last refused this process because another one runs with its id.
   struct DuplicateSeen {

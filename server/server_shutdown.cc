@@ -5,6 +5,7 @@
 
 #include "io/controlling_terminal.h"
 #include "io/uv_support.h"
+#include "server/access/root_token.h"
 #include "server/server.h"
 #include "server/system.h"
 
@@ -47,15 +48,18 @@ void Server::on_hangup() {
   // A terminal that closes sends more than one SIGHUP.
   if (draining_) return;
   uv_timer_start(
-      &drain_timer_, [](uv_timer_t* timer) { Server::of(timer)->end_with_terminal(); },
+      &drain_timer_, [](uv_timer_t* timer) { Server::of(timer)->end_or_reload(); },
       options_.ends_with_terminal ? ceil_ms(kTerminalCloses) : 0, 0);
 }
 
-void Server::end_with_terminal() {
+void Server::end_or_reload() {
   if (options_.ends_with_terminal && io::has_controlling_terminal() == false) {
     log_.info("shutting down: the terminal of this server has closed");
     return begin_drain();
   }
+  const bool has_token = node_ && install_root_token(options_.dir, *node_, log_);
+  if (options_.tls.enabled()) return reload_certificates(true);
+  if (has_token) return;
   log_.warn("received SIGHUP: nothing was reloaded; restart this server to apply new options");
 }
 
@@ -84,7 +88,7 @@ void Server::begin_drain() {
 void Server::hand_over() {
   if (!node_ || !node_->raft().is_leader()) return;
   handing_over_ = true;
-  node_->take(raft::TransferLeadership{}, [this](const Outcome& outcome) {
+  node_->submit(raft::TransferLeadership{}, Caller::server(), [this](const Outcome& outcome) {
     handing_over_ = false;
     const auto* done = std::get_if<AdminDone>(&outcome);
     if (done != nullptr) {
@@ -127,7 +131,7 @@ void Server::close_all() {
   if (uv_is_closing(as_uv_handle(drain_timer_)) != 0) return;
   for (uv_handle_t* handle :
        {as_uv_handle(terminate_), as_uv_handle(interrupt_), as_uv_handle(hangup_),
-        as_uv_handle(drain_timer_), as_uv_handle(again_)}) {
+        as_uv_handle(certificate_timer_), as_uv_handle(drain_timer_), as_uv_handle(again_)}) {
     uv_close(handle, nullptr);
   }
   // If there is a node, the founder was closed before.
@@ -135,7 +139,7 @@ void Server::close_all() {
   if (joiner_) joiner_->close();
   if (finder_) finder_->close();
   const auto close_shell = [this] {
-    clients_->http().close([this] {
+    clients_->close([this] {
       transport_->close([this] {
         uv_close(as_uv_handle(prepare_), nullptr);
         uv_close(as_uv_handle(check_), nullptr);

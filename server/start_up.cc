@@ -68,9 +68,10 @@ std::expected<JoinCluster, Exit> join_with(const Options& options, const JoinTok
                                 .address = options.advertise,
                                 .http_address = options.http_advertise,
                                 .join_token = token.token};
-  return JoinCluster{{.request = {.cluster_id = {}, .request = request},
-                      .peers = std::move(peers),
-                      .seed = fresh_seed()}};
+  return JoinCluster{
+      {.request = {.cluster_id = {}, .request = request, .feature_level = kv::kFeatureLevel},
+       .peers = std::move(peers),
+       .seed = fresh_seed()}};
 }
 
 // Continues to join with the same token, by which the members know this server.

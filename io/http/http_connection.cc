@@ -64,6 +64,16 @@ void HttpConnection::end_of_input() {
   accepts_ = false;
 }
 
+void HttpConnection::proceed(Instant now) {
+  awaits_admission_ = false;
+  take_waiting(now);
+}
+
+void HttpConnection::reject(const HttpRefusal& refusal) {
+  take(refusal);
+  serialise();
+}
+
 void HttpConnection::abandon() {
   for (std::size_t i = 0; i < slots_.size(); ++i) {
     if (!slots_[i].interim && !slots_[i].response) handler_.abandoned({id_, first_sequence_ + i});
@@ -156,6 +166,8 @@ void HttpConnection::take_requests(Instant now, std::string_view& input) {
   while (accepts_ && !full()) {
     if (next_) {
       if (next_waits()) break;
+      awaits_admission_ = !handler_.admit(*next_, id_);
+      if (awaits_admission_) break;
       take(now, *std::exchange(next_, std::nullopt));
       since_ = now;
       serialise();
@@ -180,6 +192,7 @@ void HttpConnection::take_requests(Instant now, std::string_view& input) {
 }
 
 bool HttpConnection::next_waits() const {
+  if (awaits_admission_) return true;
   if (unanswered_ == 0) return false;
   const HttpOverlap overlap = handler_.overlap_of(*next_);
   return overlap == HttpOverlap::kNone || overlap != overlap_;

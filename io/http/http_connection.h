@@ -27,6 +27,10 @@ struct HttpTicket {
 class HttpHandler {
  public:
   virtual ~HttpHandler() = default;
+  // Called when it is the request's turn. If the result is true, handle() follows immediately.
+  // Otherwise the request and all later ones of its connection wait for HttpServer::proceed(), and
+  // then this function is called again.
+  virtual bool admit(const HttpRequest& /*request*/, std::uint64_t /*connection*/) { return true; }
 
   // Handles a request, which must be answered exactly once under `ticket`, during this call or
   // later. The views in `request` are valid only during this call, and only until the answer.
@@ -71,6 +75,10 @@ class HttpConnection {
   void receive(Instant now, std::string_view bytes);
   // Call when the client has closed its side. It may still be reading. Requires: reads().
   void end_of_input();
+  // Offers the request that the handler has not admitted yet again.
+  void proceed(Instant now);
+  // Answers with this refusal instead of reading a request, and ends the connection.
+  void reject(const HttpRefusal& refusal);
   // Describes an answered request.
   struct Answered {
     std::size_t kind = 0;  // HttpHandler::kind_of
@@ -167,6 +175,7 @@ class HttpConnection {
   HttpOverlap overlap_{};             // of all unanswered requests
   // The request after the slots. It views the codec, so nothing is parsed until it is taken.
   std::optional<HttpRequest> next_;
+  bool awaits_admission_ = false;
   // Bytes that arrived while there was no room, or after next_.
   std::string unparsed_;
   HttpOutput output_;

@@ -27,6 +27,7 @@ std::string_view reason_phrase(int status) {
       {304, "Not Modified"},
       {307, "Temporary Redirect"},
       {400, "Bad Request"},
+      {401, "Unauthorized"},
       {403, "Forbidden"},
       {404, "Not Found"},
       {405, "Method Not Allowed"},
@@ -95,7 +96,7 @@ void HttpOutput::collect(std::size_t skip_bytes, std::vector<ByteView>& pieces) 
 
 void HttpOutput::clear() {
   if (text_.capacity() > kKeptBufferBytes) {
-    text_ = {};
+    std::string().swap(text_);
   } else {
     text_.clear();
   }

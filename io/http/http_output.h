@@ -18,6 +18,8 @@ class HttpOutput {
  public:
   void append(std::string_view text) { text_.append(text); }
   void append_value(kv::ItemRef item);
+  // Exchanges the text for another one. Requires: this object holds no values.
+  void swap_text(std::string& text) { text_.swap(text); }
 
   bool empty() const { return size_bytes_without_text_ == 0 && text_.empty(); }
   std::size_t size_bytes() const { return size_bytes_without_text_ + text_.size(); }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "io/socket_address.h"
 #include "io/tcp_liveness.h"
 
 namespace anchor::io {
@@ -26,7 +27,21 @@ struct HttpServer::Connection {
   // Returns how many more bytes may be read from this connection in this turn.
   unsigned share_of_turn() {
     if (std::exchange(turn, server.turn_) != server.turn_) share = server.share_of_turn();
-    return share;
+    const bool may_shake_hands = !received_any || awaits_handshake();
+    return may_shake_hands && server.handshakes_in_turn_ >= kHandshakesPerTurn ? 0 : share;
+  }
+
+  bool awaits_handshake() const {
+    return tls ? !tls->established() : !received_any && !server.tls_.allows_plain;
+  }
+  bool has_output() const { return http.has_output() || (tls && !tls->output().empty()); }
+
+  // Tries once to send the last bytes of TLS, which are an alert.
+  void send_alert() {
+    const uv_buf_t buffer =
+        uv_buf_init(tls->output().data(), static_cast<unsigned>(tls->output().size()));
+    if (buffer.len > 0) uv_try_write(as_uv_stream(tcp), &buffer, 1);
+    tls->output().clear();
   }
 
   HttpServer& server;
@@ -37,6 +52,10 @@ struct HttpServer::Connection {
   uv_write_t write_request{};
   uv_shutdown_t shutdown_request{};
   HttpConnection http;
+  const Instant accepted = server.now();
+  HttpPeer peer;
+  std::unique_ptr<TlsEngine> tls;  // null for a plain connection
+  bool received_any = false;
   HttpOutput writing;          // empty unless a write is in flight
   std::size_t held_bytes = 0;  // as counted by the server
   bool dirty = false;
@@ -58,6 +77,7 @@ HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHa
   uv_check_start(&check_, [](uv_check_t* check) {
     auto& server = *static_cast<HttpServer*>(check->data);
     ++server.turn_;
+    server.handshakes_in_turn_ = 0;
     server.make_parts();
     server.flush();
   });
@@ -98,6 +118,7 @@ void HttpServer::accept(const TcpAccept& into) {
   if (into(connection.tcp) != 0) return close_connection(connection);
   uv_tcp_nodelay(&connection.tcp, 1);
   probe_when_idle(connection.tcp);
+  connection.peer.address = peer_address(connection.tcp);
   const std::size_t served = served_count();
   if (served > options_.connection_count) take_as_surplus(connection);
   // The last places are for one request each, so that clients take turns.
@@ -139,6 +160,18 @@ void HttpServer::respond(HttpTicket ticket, HttpResponse response) {
   handler_.answered(kind, status, exact_now() - arrived);
   count_held(connection);
   mark_dirty(connection);
+}
+
+void HttpServer::proceed(std::uint64_t connection) {
+  Connection* waiting = find({connection});
+  if (waiting == nullptr) return;
+  waiting->http.proceed(exact_now());
+  after_progress(*waiting);
+}
+
+const HttpPeer* HttpServer::peer_of(std::uint64_t connection) const {
+  const auto found = connections_.find(connection);
+  return found == connections_.end() ? nullptr : &found->second->peer;
 }
 
 void HttpServer::resume(HttpTicket ticket) {
@@ -190,8 +223,10 @@ void HttpServer::make_room() {
 void HttpServer::write(Connection& connection) {
   if (connection.closing || !connection.writing.empty()) return;
   if (connection.http.part_due()) return await_part(connection);
-  if (connection.http.has_output()) {
+  if (connection.has_output()) {
     connection.http.take_output(now(), connection.writing);
+    if (connection.tls) encrypt(connection);
+    if (connection.closing) return;
     connection.writing.collect(0, pieces_);
     to_uv_buffers(pieces_, buffers_);
     uv_stream_t* stream = as_uv_stream(connection.tcp);
@@ -258,10 +293,15 @@ void HttpServer::make_parts() {
 // Does what the connection's new state requires.
 void HttpServer::after_progress(Connection& connection) {
   if (connection.closing) return;
+  // The end of TLS may arrive together with requests that must wait for their turn.
+  if (connection.tls && connection.tls->input_ended() && connection.http.reads() &&
+      !std::exchange(connection.input_ended, true)) {
+    connection.http.end_of_input();
+  }
   count_held(connection);
   if (connection.http.part_due()) {
     await_part(connection);
-  } else if (connection.http.has_output()) {
+  } else if (connection.has_output()) {
     mark_dirty(connection);
   }
 
@@ -283,6 +323,10 @@ void HttpServer::after_progress(Connection& connection) {
   connection.reading = reads;
 
   if (!connection.http.finished()) return;
+  if (connection.tls && !connection.shut_down) {
+    connection.tls->close();
+    connection.send_alert();
+  }
   if (connection.input_ended) return close_connection(connection);
   if (connection.shut_down) return;
   connection.shut_down = true;
@@ -309,8 +353,13 @@ void HttpServer::received(Connection& connection, ssize_t size_or_error) {
   } else {
     connection.share -= static_cast<unsigned>(size_or_error);
     if (served_count() < options_.connection_count) end_surplus(connection);
-    connection.http.receive(exact_now(),
-                            {read_buffer_.data(), static_cast<std::size_t>(size_or_error)});
+    const std::string_view bytes(read_buffer_.data(), static_cast<std::size_t>(size_or_error));
+    if (!std::exchange(connection.received_any, true)) detect_tls(connection, bytes.front());
+    if (connection.tls) {
+      decrypt(connection, bytes);
+    } else {
+      connection.http.receive(exact_now(), bytes);
+    }
   }
   after_progress(connection);
 }
@@ -322,7 +371,9 @@ void HttpServer::sweep() {
     if (connection->closing) continue;
     // Nothing is read from a client that has closed its side, so a reset is noticed only here.
     const bool checks = connection->input_ended || (id + sweep_count_) % kSweepsPerCheck == 0;
-    if (connection->http.expire(now()) || (checks && has_lost_peer(connection->tcp))) {
+    const bool stalls = connection->awaits_handshake() &&
+                        now() - connection->accepted >= options_.limits.head_timeout;
+    if (stalls || connection->http.expire(now()) || (checks && has_lost_peer(connection->tcp))) {
       close_connection(*connection);
     } else {
       const bool unread = checks && !connection->http.reads();
@@ -396,6 +447,64 @@ void HttpServer::close_handle(Handle& handle) {
   uv_close(as_uv_handle(handle), [](uv_handle_t* closed) {
     static_cast<HttpServer*>(closed->data)->open_handles_.remove();
   });
+}
+
+// --- TLS ----------------------------------------------------------------------------------------
+
+void HttpServer::detect_tls(Connection& connection, char first) {
+  if (begins_tls(first) && tls_.context) {
+    connection.tls = std::make_unique<TlsEngine>(*tls_.context);
+    connection.peer.uses_tls = true;
+  } else if (begins_tls(first)) {
+    report_tls(
+        connection,
+        "TLS handshake on a plain HTTP port: use http://, or start this server with --tls-cert");
+  } else if (!tls_.allows_plain) {
+    report_tls(connection, "plain request to an HTTP port that requires TLS");
+    connection.http.reject({400, "tls_required", "this port uses TLS: use https://"});
+  }
+}
+
+void HttpServer::decrypt(Connection& connection, std::string_view bytes) {
+  // Input after the last answer is read only to be discarded.
+  if (connection.shut_down) return;
+  const bool shakes_hands = connection.awaits_handshake();
+  handshakes_in_turn_ += shakes_hands ? 1 : 0;
+  decrypted_.clear();
+  if (const Result<void> received = connection.tls->receive(bytes, decrypted_); !received) {
+    report_tls(connection, "TLS: " + received.error().message);
+    connection.send_alert();
+    return close_connection(connection);
+  }
+  // A client that does not read could make TLS produce alerts without end.
+  if (connection.tls->output().size() > options_.limits.output_bytes)
+    return close_connection(connection);
+  if (shakes_hands) connection.peer.certificate = connection.tls->certificate();
+  if (!decrypted_.empty()) connection.http.receive(exact_now(), decrypted_);
+}
+
+// Replaces the output that is about to be written by its encrypted form.
+void HttpServer::encrypt(Connection& connection) {
+  connection.writing.collect(0, pieces_);
+  for (const ByteView piece : pieces_) connection.tls->send(as_text(piece));
+  connection.writing.clear();
+  connection.writing.swap_text(connection.tls->output());
+  if (connection.tls->failed()) close_connection(connection);
+}
+
+void HttpServer::report_tls(const Connection& connection, const std::string& reason) const {
+  if (options_.tls_refused) options_.tls_refused(connection.peer.address, reason);
+}
+
+std::set<std::string> HttpServer::plain_hosts(std::size_t limit) const {
+  std::set<std::string> hosts;
+  for (const auto& [id, connection] : connections_) {
+    if (!tls_.allows_plain || hosts.size() == limit) break;
+    const std::string& address = connection->peer.address;
+    if (connection->received_any && !connection->tls)
+      hosts.insert(address.substr(0, address.rfind(':')));
+  }
+  return hosts;
 }
 
 }  // namespace anchor::io

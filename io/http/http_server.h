@@ -8,6 +8,8 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -19,6 +21,7 @@
 #include "io/http/http_message.h"
 #include "io/http/http_output.h"
 #include "io/tcp_listener.h"
+#include "io/tls/tls_engine.h"
 #include "io/uv_support.h"
 
 namespace anchor::io {
@@ -40,6 +43,15 @@ struct HttpServerOptions {
   std::function<void(const Error&)> accept_failed{};
   // Called when a connection was accepted beyond `connection_count`. May be empty.
   std::function<void()> full{};
+  // Called when a connection is refused because of TLS, or its lack. May be empty.
+  std::function<void(const std::string& address, const std::string& reason)> tls_refused{};
+};
+
+// The other side of a connection.
+struct HttpPeer {
+  std::string address{};  // "host:port"
+  bool uses_tls = false;
+  std::optional<Certificate> certificate{};  // verified when it was first presented
 };
 
 // An HTTP server over TCP on a libuv loop. Everything happens on the loop's thread. All answers of
@@ -58,6 +70,15 @@ class HttpServer {
   // Returns the port that the server listens on; zero before listen().
   std::uint16_t port() const { return port_; }
 
+  // Sets how new connections use TLS.
+  void set_tls(TlsPolicy policy) { tls_ = std::move(policy); }
+  // Returns the client of a connection; null if the connection is closed.
+  const HttpPeer* peer_of(std::uint64_t connection) const;
+  // Returns up to `limit` hosts that have plain connections.
+  std::set<std::string> plain_hosts(std::size_t limit) const;
+
+  // Continues with a request that the handler has not admitted. Calls the handler.
+  void proceed(std::uint64_t connection);
   // Answers a request. The answer is dropped if the connection is gone.
   void respond(HttpTicket ticket, HttpResponse response);
   // Continues a paused answer in parts: call when its next part is ready. No effect if the
@@ -100,6 +121,10 @@ class HttpServer {
   void end_surplus(Connection& connection);
   unsigned share_of_turn() const;
   void received(Connection& connection, ssize_t size_or_error);
+  void detect_tls(Connection& connection, char first);
+  void decrypt(Connection& connection, std::string_view bytes);
+  void encrypt(Connection& connection);
+  void report_tls(const Connection& connection, const std::string& reason) const;
   void write(Connection& connection);
   void write_done(Connection& connection, int status);
   void await_part(Connection& connection);
@@ -148,6 +173,12 @@ class HttpServer {
   static constexpr unsigned kReadBufferBytes = 64 << 10;
   std::uint64_t turn_ = 1;
   std::array<char, kReadBufferBytes> read_buffer_;
+  TlsPolicy tls_;
+  std::string decrypted_;
+  // Maximum reads for TLS handshakes in one turn. Each takes up to a millisecond, and a thousand
+  // clients that connect together must not delay heartbeats.
+  static constexpr unsigned kHandshakesPerTurn = 16;
+  unsigned handshakes_in_turn_ = 0;
   std::vector<ByteView> pieces_;
   std::vector<uv_buf_t> buffers_;
 

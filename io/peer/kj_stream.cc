@@ -110,6 +110,7 @@ KjStream::KjStream(KjEventPort& port, UvSocketPointer socket)
 KjStream::~KjStream() noexcept(false) {
   if (read_ != nullptr) read_->release();
   if (!output_.empty() && socket_->writing.empty() && broken_ == nullptr) {
+    encrypt_output();
     uv_buf_t buffer = uv_buf_init(output_.data(), static_cast<unsigned>(output_.size()));
     uv_try_write(as_uv_stream(socket_->tcp), &buffer, 1);
   }
@@ -142,6 +143,7 @@ void KjStream::stop_reading() {
 }
 
 uv_buf_t KjStream::room() {
+  if (tls_) return uv_buf_init(buffer_.data(), kBufferBytes);
   // A large message is read directly into KJ's buffer.
   if (read_ != nullptr && read_->room().len >= kBufferBytes) return read_->room();
   // Moves the rest to the front; otherwise reads would shrink to the space at the buffer's end.
@@ -156,6 +158,7 @@ void KjStream::received(ssize_t size_or_error, const uv_buf_t& where) {
   if (size_or_error == 0) return;
   if (size_or_error == UV_EOF) {
     input_ended_ = true;
+    end_handshake_unless_established();
     stop_reading();
     if (read_ != nullptr) read_->finish();
     return;
@@ -170,7 +173,13 @@ void KjStream::received(ssize_t size_or_error, const uv_buf_t& where) {
 
   const bool direct = where.base < buffer_.data() || where.base >= buffer_.data() + kBufferBytes;
   if (direct) return read_->filled(size);
-  end_ += size;
+  if (!received_any_ && !check_first_byte(*where.base)) return;
+  received_any_ = true;
+  if (tls_) {
+    decrypt({where.base, size});
+  } else {
+    end_ += size;
+  }
   if (read_ != nullptr) {
     const uv_buf_t room = read_->room();
     read_->filled(take(room.base, room.len));
@@ -180,7 +189,7 @@ void KjStream::received(ssize_t size_or_error, const uv_buf_t& where) {
 
 std::size_t KjStream::take(char* to, std::size_t max_bytes) {
   const std::size_t size = std::min(max_bytes, end_ - begin_);
-  std::copy_n(buffer_.data() + begin_, size, to);
+  std::copy_n((tls_ ? decrypted_.data() : buffer_.data()) + begin_, size, to);
   begin_ += size;
   return size;
 }
@@ -209,7 +218,7 @@ kj::Promise<void> KjStream::write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte
   KJ_IF_MAYBE (reason, broken_) {
     return kj::cp(*reason);
   }
-  for (const auto& piece : pieces) output_.insert(output_.end(), piece.begin(), piece.end());
+  for (const auto& piece : pieces) output_.append(piece.asChars().begin(), piece.size());
   mark_dirty();
   if (output_.size() + socket_->writing.size() <= kOutputBytes) return kj::READY_NOW;
   auto pair = kj::newPromiseAndFulfiller<void>();
@@ -219,6 +228,7 @@ kj::Promise<void> KjStream::write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte
 
 void KjStream::flush() {
   if (broken_ != nullptr || !socket_->writing.empty()) return;
+  encrypt_output();
   if (!output_.empty()) {
     uv_buf_t buffer = uv_buf_init(output_.data(), static_cast<unsigned>(output_.size()));
     const int written = uv_try_write(as_uv_stream(socket_->tcp), &buffer, 1);
@@ -232,7 +242,7 @@ void KjStream::flush() {
 }
 
 void KjStream::write_rest(std::size_t written_bytes) {
-  std::vector<char>& writing = socket_->writing;
+  std::string& writing = socket_->writing;
   if (written_bytes == output_.size()) {
     output_.clear();
     // Frees the memory of a large message.
@@ -245,11 +255,11 @@ void KjStream::write_rest(std::size_t written_bytes) {
   const int error = uv_write(&socket_->write_request, as_uv_stream(socket_->tcp), &buffer, 1,
                              [](uv_write_t* request, int status) {
                                auto& socket = *static_cast<UvSocket*>(request->data);
-                               socket.writing = {};
+                               std::string().swap(socket.writing);
                                if (socket.stream != nullptr) socket.stream->write_done(status);
                              });
   if (error != 0) {
-    writing = {};
+    writing.clear();
     broken_by_socket_ = true;
     break_off(disconnected(uv_strerror(error)));
   }
@@ -260,7 +270,7 @@ void KjStream::write_done(int status) {
     broken_by_socket_ = true;
     return break_off(disconnected(uv_strerror(status)));
   }
-  if (!output_.empty()) mark_dirty();
+  if (!output_.empty() || (tls_ && !tls_->output().empty())) mark_dirty();
   output_progressed();
 }
 
@@ -300,6 +310,7 @@ void KjStream::break_off(kj::Exception&& reason) {
   stop_reading();
   output_.clear();
   broken_ = kj::cp(reason);
+  end_handshake_unless_established();
   if (read_ != nullptr) read_->reject(kj::cp(reason));
   KJ_IF_MAYBE (writer, writer_) {
     (*writer)->reject(kj::cp(reason));
@@ -309,12 +320,72 @@ void KjStream::break_off(kj::Exception&& reason) {
 }
 
 std::string KjStream::peer_name() const {
-  sockaddr_storage address{};
-  int size = sizeof(address);
-  if (uv_tcp_getpeername(&socket_->tcp, reinterpret_cast<sockaddr*>(&address), &size) != 0) {
-    return "a closed connection";
+  return peer_address(socket_->tcp);
+}
+
+// --- TLS --------------------------------------------------------------------------------------
+
+kj::Promise<bool> KjStream::connect_tls(const TlsContext& context, const std::string& host) {
+  tls_ = std::make_unique<TlsEngine>(context, host);
+  mark_dirty();
+  auto pair = kj::newPromiseAndFulfiller<bool>();
+  handshake_ = kj::mv(pair.fulfiller);
+  return kj::mv(pair.promise);
+}
+
+// Returns whether the connection may continue.
+bool KjStream::check_first_byte(char first) {
+  using std::string_literals::operator""s;
+  const std::optional<TlsPolicy> policy = std::exchange(undecided_, std::nullopt);
+  if (tls_ && !begins_tls(first)) {
+    fail_tls("the other side does not use TLS", {});
+  } else if (policy && begins_tls(first) && policy->context) {
+    tls_ = std::make_unique<TlsEngine>(*policy->context);
+  } else if (policy && begins_tls(first)) {
+    fail_tls(
+        "TLS handshake on a plain connection: the other side uses TLS; this server needs "
+        "--tls-cert, --tls-key and --tls-ca for that",
+        {});
+  } else if (policy && !policy->allows_plain) {
+    // The alert "unexpected message" (RFC 8446, section 6) shows that this port uses TLS.
+    fail_tls("plain connection to a port that requires TLS", "\x15\x03\x03\x00\x02\x02\x0a"s);
   }
-  return to_text(address);
+  return broken_ == nullptr;
+}
+
+void KjStream::decrypt(std::string_view bytes) {
+  decrypted_.erase(0, std::exchange(begin_, 0));
+  const Result<void> received = tls_->receive(bytes, decrypted_);
+  end_ = decrypted_.size();
+  if (!received) return fail_tls("TLS: " + received.error().message, tls_->output());
+  if (!tls_->output().empty()) mark_dirty();
+  if (handshake_.get() != nullptr && tls_->established())
+    std::exchange(handshake_, nullptr)->fulfill(true);
+}
+
+// Replaces the output by its encrypted form, which the caller must then write completely.
+void KjStream::encrypt_output() {
+  if (!tls_) return;
+  tls_->send(output_);
+  output_.clear();
+  output_.swap(tls_->output());
+}
+
+// Call when the connection has ended.
+void KjStream::end_handshake_unless_established() {
+  auto waiting = std::exchange(handshake_, nullptr);
+  if (waiting.get() == nullptr) return;
+  if (!received_any_) return waiting->fulfill(false);
+  waiting->reject(disconnected(tls_problem_.empty()
+                                   ? "the connection ended during the TLS handshake"
+                                   : tls_problem_.c_str()));
+}
+
+void KjStream::fail_tls(const std::string& problem, std::string alert) {
+  tls_problem_ = problem;
+  const uv_buf_t buffer = uv_buf_init(alert.data(), static_cast<unsigned>(alert.size()));
+  if (!alert.empty()) uv_try_write(as_uv_stream(socket_->tcp), &buffer, 1);
+  break_off(disconnected(problem.c_str()));
 }
 
 }  // namespace anchor::io

@@ -9,11 +9,12 @@
 #include <functional>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <string>
-#include <vector>
 
 #include "io/peer/kj_event_port.h"
 #include "io/tcp_listener.h"
+#include "io/tls/tls_engine.h"
 #include "io/uv_support.h"
 
 namespace anchor::io {
@@ -32,7 +33,7 @@ struct UvSocket {
   KjStream* stream = nullptr;  // null after the stream is destroyed
   uv_write_t write_request{};
   uv_shutdown_t shutdown_request{};
-  std::vector<char> writing;  // empty unless a write is in flight
+  std::string writing;  // empty unless a write is in flight
 };
 using UvSocketPointer = std::unique_ptr<UvSocket, CloseHandle<UvSocket>>;
 
@@ -52,6 +53,17 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   KjStream(KjEventPort& port, UvSocketPointer socket);
   // Tries once to write the remaining output.
   ~KjStream() noexcept(false);
+
+  // Lets the first byte that arrives decide whether the connection uses TLS, and breaks it off if
+  // the policy does not allow that. Call this or connect_tls() before anything else.
+  void detect_tls(const TlsPolicy& policy) { undecided_ = policy; }
+  // Makes a TLS handshake with the server at `host`. The result is false if the server has closed
+  // the connection without a TLS answer. Any other failure rejects the promise.
+  kj::Promise<bool> connect_tls(const TlsContext& context, const std::string& host);
+  // Returns null for a plain connection.
+  const TlsEngine* tls() const { return tls_.get(); }
+  // Returns why the connection was broken off because of TLS; empty if it was not.
+  const std::string& tls_problem() const { return tls_problem_; }
 
   // Breaks the connection off if more than `bytes` arrive before the limit is lifted.
   void limit_input(std::size_t bytes) { input_limit_bytes_ = bytes; }
@@ -81,10 +93,15 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   void flush() override;
   void start_reading();
   void stop_reading();
-  bool has_room() const { return kBufferBytes - (end_ - begin_) >= kLeastRoomBytes; }
+  bool has_room() const { return end_ - begin_ + kLeastRoomBytes <= kBufferBytes; }
   uv_buf_t room();
   void received(ssize_t size_or_error, const uv_buf_t& where);
   std::size_t take(char* to, std::size_t max_bytes);
+  bool check_first_byte(char first);
+  void decrypt(std::string_view bytes);
+  void encrypt_output();
+  void end_handshake_unless_established();
+  void fail_tls(const std::string& problem, std::string alert);
   void write_rest(std::size_t written_bytes);
   void write_done(int status);
   void shut_down_if_flushed();
@@ -93,8 +110,16 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
 
   UvSocketPointer socket_;
 
-  // Bytes that arrived and were not read yet: [begin_, end_) of the buffer.
+  std::optional<TlsPolicy> undecided_;
+  std::unique_ptr<TlsEngine> tls_;
+  kj::Own<kj::PromiseFulfiller<bool>> handshake_;  // null unless connect_tls() waits
+  bool received_any_ = false;
+  std::string tls_problem_;
+
+  // Bytes that arrived and were not read yet: [begin_, end_) of `buffer_`, or with TLS, of
+  // `decrypted_`.
   std::array<char, kBufferBytes> buffer_;
+  std::string decrypted_;
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   bool reading_ = false;
@@ -102,7 +127,7 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   std::size_t input_limit_bytes_ = kNoLimit;
   Read* read_ = nullptr;  // the read that waits, or null
 
-  std::vector<char> output_;
+  std::string output_;
   kj::Maybe<kj::Own<kj::PromiseFulfiller<void>>> writer_;  // waits for room
   bool muted_ = false;
   bool shut_down_wanted_ = false;

@@ -13,6 +13,7 @@
 #include "core/base/time.h"
 #include "core/raft/message.h"
 #include "io/peer/kj_event_port.h"
+#include "io/tls/tls_engine.h"
 #include "io/uv_support.h"
 
 namespace anchor::io {
@@ -53,13 +54,16 @@ struct PeerHello {
   std::uint64_t start_number = 0;
   raft::Term start_term;
   raft::Index start_index;
+  std::uint64_t feature_level = 1;  // the newest that the server knows
+  bool requires_tls = false;        // its peer port refuses plain connections
 
   raft::ServerStart start() const {
     return {.peer = peer,
             .boot = boot,
             .number = start_number,
             .term = start_term,
-            .last_index = start_index};
+            .last_index = start_index,
+            .feature_level = feature_level};
   }
 };
 
@@ -119,6 +123,7 @@ struct PeerMembership {
   raft::ClusterId cluster_id;
   raft::ServerStart start;
   std::string address;
+  bool requires_tls = false;
 
   const raft::Peer& self() const { return start.peer; }
 };
@@ -130,6 +135,9 @@ struct PeerContext {
   PeerTransportHandler& handler;
   Random random;
   std::optional<PeerMembership> membership{};
+  TlsPolicy tls{};
+  // Servers that do not know this feature level are refused.
+  std::uint64_t required_level = 1;
   HandleCount open_handles{};
   // Set by close(). The handler is not called after that.
   bool closing = false;

@@ -8,7 +8,6 @@
 #include "core/codec/format_versions.h"
 #include "core/wire/flat_message.h"
 #include "io/peer/peer_wire.h"
-#include "io/tcp_dialer.h"
 
 namespace anchor::io {
 namespace {
@@ -34,6 +33,11 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
 
   // Returns whether the expected server has answered and accepts us.
   kj::Promise<bool> handshake() {
+    if (const std::string wrong = certificate_mismatch(gate_.stream(), link_.peer_, "");
+        !wrong.empty()) {
+      link_.failed(wrong);
+      return false;
+    }
     auto request = gate_.gate().handshakeRequest();
     write_hello(*link_.context_.membership, request.initHello());
     request.setReceiver(link_.peer_.name().c_str());
@@ -42,12 +46,17 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
         refused(response, reason);
         return false;
       }
+      feature_level_ = response.getWelcome().getFeatureLevel();
       peer_ = response.getPeer();
       gate_.lift_input_limit();
       return true;
     });
   }
   kj::Promise<void> until_broken() { return kj::mv(until_broken_); }
+
+  bool plain() const { return gate_.stream().tls() == nullptr; }
+  // The cluster's level may have risen since the handshake.
+  bool knows_level() const { return feature_level_ >= link_.context_.required_level; }
 
   bool has_room() const {
     const PeerTransportOptions& options = link_.context_.options;
@@ -76,7 +85,9 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     if (response.getRefusal().size() > 0) {
       return std::string(wire::as_text(response.getRefusal()));
     }
-    return impostor(read_hello(response.getWelcome()));
+    const PeerHello hello = read_hello(response.getWelcome());
+    const std::string wrong = impostor(hello);
+    return wrong.empty() ? level_mismatch(link_.context_, link_.peer_, hello.feature_level) : wrong;
   }
 
   // Returns why the other side is not the expected server; an empty text if it is.
@@ -115,6 +126,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   proto::Peer::Client peer_;
   kj::Own<kj::PromiseFulfiller<void>> call_failed_;
   kj::Promise<void> until_broken_ = nullptr;
+  std::uint64_t feature_level_ = 1;
   std::size_t call_count_ = 0;
   std::size_t bytes_in_flight_ = 0;
   kj::TaskSet calls_;
@@ -143,9 +155,7 @@ kj::Promise<void> PeerLink::keep_connected() {
 
 kj::Promise<void> PeerLink::connect_once() {
   kj::Timer& timer = context_.port.timer();
-  return timer
-      .timeoutAfter(to_kj(context_.options.connect_timeout),
-                    dial_tcp(context_.port, context_.open_handles, address_))
+  return timer.timeoutAfter(to_kj(context_.options.connect_timeout), dial_peer(context_, address_))
       .then([this](kj::Own<KjStream>&& stream) {
         auto connection = kj::heap<Connection>(*this, kj::mv(stream));
         Connection& it = *connection;
@@ -185,7 +195,12 @@ Duration PeerLink::next_backoff() {
   return context_.random.between(longest / 2, longest + 1us);
 }
 
+bool PeerLink::connected_without_tls() const {
+  return connection_ != nullptr && connection_->plain();
+}
+
 void PeerLink::send(Bytes frame) {
+  if (connection_ != nullptr && !connection_->knows_level()) return;
   const std::size_t in_flight_bytes = connection_ ? connection_->bytes_in_flight() : 0;
   queued_bytes_ += frame.size();
   queue_.push_back(std::move(frame));

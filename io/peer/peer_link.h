@@ -26,6 +26,7 @@ class PeerLink final : private Flushable {
 
   const std::string& address() const { return address_; }
   bool connected() const { return connection_ != nullptr; }
+  bool connected_without_tls() const;
   // How long messages took until the peer acknowledged them.
   const DurationHistogram& round_trips() const { return round_trips_; }
   // Queues a message.

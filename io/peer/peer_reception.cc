@@ -6,6 +6,8 @@
 
 #include "core/base/assert.h"
 #include "core/codec/format_versions.h"
+#include "core/codec/founding_codec.h"
+#include "core/codec/joining_codec.h"
 #include "core/codec/message_codec.h"
 #include "core/wire/flat_message.h"
 #include "io/peer/peer_wire.h"
@@ -71,13 +73,21 @@ class PeerReception::Gate final : public proto::Gate::Server {
   kj::Promise<void> found(FoundContext context) override {
     PeerReception& reception = owner_->get();
     const Bytes message = Bytes::copy_of(wire::as_view(context.getParams().getMessage()));
-    const Bytes reply = reception.context_.handler.on_founding_message(message);
+    const std::string refusal = reception.check_founder(message);
+    const Bytes reply = refusal.empty() ? reception.context_.handler.on_founding_message(message)
+                                        : codec::encode_founding_reply(FoundingRefused{refusal});
     context.getResults().setReply(wire::as_data(reply.view()));
     return kj::READY_NOW;
   }
 
   kj::Promise<void> join(JoinContext context) override {
     PeerReception& reception = owner_->get();
+    const Bytes request = Bytes::copy_of(wire::as_view(context.getParams().getRequest()));
+    if (const std::string refusal = reception.check_joiner(request); !refusal.empty()) {
+      const Bytes reply = codec::encode_join_reply({{}, NotNow{refusal}});
+      context.getResults().setReply(wire::as_data(reply.view()));
+      return kj::READY_NOW;
+    }
     if (std::exchange(reception.joining_, true)) {
       reception.cut_off("a second request to join before the first one was answered");
       return kj::READY_NOW;
@@ -87,8 +97,7 @@ class PeerReception::Gate final : public proto::Gate::Server {
     auto pair = kj::newPromiseAndFulfiller<Bytes>();
     auto fulfiller = std::make_shared<kj::Own<kj::PromiseFulfiller<Bytes>>>(kj::mv(pair.fulfiller));
     reception.context_.handler.on_join_message(
-        Bytes::copy_of(wire::as_view(context.getParams().getRequest())),
-        [fulfiller](Bytes reply) { (*fulfiller)->fulfill(std::move(reply)); });
+        request, [fulfiller](Bytes reply) { (*fulfiller)->fulfill(std::move(reply)); });
     return pair.promise.then([context, owner = kj::addRef(*owner_)](Bytes&& reply) mutable {
       if (owner->reception != nullptr) owner->reception->joining_ = false;
       context.getResults().setReply(wire::as_data(reply.view()));
@@ -110,6 +119,7 @@ PeerReception::PeerReception(PeerContext& context, kj::Own<KjStream> stream)
       system_(capnp::makeRpcServer(network_,
                                    proto::Gate::Client(kj::heap<Gate>(kj::addRef(*owner_))))) {
   owner_->reception = this;
+  stream_->detect_tls(context_.tls);
   stream_->limit_input(kBytesBeforeHandshake);
   auto pair = kj::newPromiseAndFulfiller<void>();
   end_ = kj::mv(pair.fulfiller);
@@ -126,6 +136,7 @@ PeerReception::~PeerReception() noexcept(false) {
 
 kj::Promise<void> PeerReception::until_ended() {
   auto broken = network_.onDisconnect().then([this] {
+    if (!stream_->tls_problem().empty()) return cut_off(stream_->tls_problem());
     if (!stream_->ended_by_peer()) cut_off("received data of another protocol");
   });
   return when_ended_.exclusiveJoin(kj::mv(broken)).exclusiveJoin(await_handshake());
@@ -176,8 +187,40 @@ std::optional<PeerRefusal> PeerReception::objection(const PeerHello& hello,
                        "; this server uses version " + std::to_string(codec::kPeerProtocol)};
   }
   if (hello.peer.id.empty()) return PeerRefusal{"the handshake has no server id"};
+  std::string refusal = check_claim(hello.peer.id, hello.address, hello.feature_level);
+  if (!refusal.empty()) return PeerRefusal{std::move(refusal)};
   if (!context_.membership) return PeerRefusal{"the receiver is not in a cluster yet"};
   return context_.handler.refuse(hello, receiver);
+}
+
+std::string PeerReception::check_claim(const raft::ServerId& id, const std::string& address,
+                                       std::uint64_t level) {
+  std::string refusal = certificate_mismatch(*stream_, id, address);
+  if (refusal.empty()) refusal = level_mismatch(context_, id, level);
+  if (!refusal.empty()) context_.handler.on_cut_off(address_, refusal);
+  return refusal;
+}
+
+// The handler answers malformed messages. Founders report their feature level when they are
+// members.
+std::string PeerReception::check_founder(const Bytes& message) {
+  const auto request = codec::decode_founding_request(message);
+  if (!request || std::holds_alternative<OutcomeQuery>(*request)) return {};
+  if (const auto* hello = std::get_if<FoundingHello>(&*request)) {
+    return check_claim(hello->founder.id, hello->founder.address, context_.required_level);
+  }
+  return check_claim(std::get<FoundingProposal>(*request).coordinator(), "",
+                     context_.required_level);
+}
+
+std::string PeerReception::check_joiner(const Bytes& message) {
+  const auto join = codec::decode_join_request(message);
+  if (!join) return {};
+  if (const auto* add = std::get_if<raft::AddServer>(&join->request)) {
+    return check_claim(add->id, add->address, join->feature_level);
+  }
+  const auto& move = std::get<raft::MoveServer>(join->request);
+  return check_claim(move.member.id, move.address, join->feature_level);
 }
 
 void PeerReception::end_earlier_connections(const raft::ServerId& sender) {

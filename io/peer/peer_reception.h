@@ -28,6 +28,7 @@ class PeerReception {
   kj::Promise<void> until_ended();
   // Returns who the sender is; nullopt until its handshake was accepted.
   const std::optional<PeerHello>& sender() const { return sender_; }
+  bool plain() const { return stream_->tls() == nullptr; }
   // Ends the connection, and tells the handler why.
   void cut_off(const std::string& reason);
   // Ends the connection. Later input is ignored.
@@ -45,6 +46,13 @@ class PeerReception {
   // Both return why the sender is refused; nullopt if it is accepted. welcome() then registers it.
   std::optional<PeerRefusal> welcome(const PeerHello& hello, const raft::ServerId& receiver);
   std::optional<PeerRefusal> objection(const PeerHello& hello, const raft::ServerId& receiver);
+  // These functions check what a server says about itself against its certificate and the cluster's
+  // feature level. They return the reason for a refusal, and tell the handler; empty if it is
+  // accepted.
+  std::string check_claim(const raft::ServerId& id, const std::string& address,
+                          std::uint64_t level);
+  std::string check_founder(const Bytes& message);
+  std::string check_joiner(const Bytes& message);
   // Cuts the connection off if no handshake comes in time.
   kj::Promise<void> await_handshake();
   void take_in(proto::Peer::DeliverParams::Reader call);

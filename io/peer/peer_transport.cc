@@ -1,5 +1,6 @@
 #include "io/peer/peer_transport.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -9,7 +10,6 @@
 #include "io/peer/peer_link.h"
 #include "io/peer/peer_reception.h"
 #include "io/peer/peer_wire.h"
-#include "io/tcp_dialer.h"
 
 namespace anchor::io {
 namespace {
@@ -57,7 +57,32 @@ Result<void> PeerTransport::listen(const std::string& host, std::uint16_t port) 
 void PeerTransport::join_cluster(raft::ClusterId cluster_id, raft::ServerStart start,
                                  std::string address) {
   ANCHOR_ASSERT(!context_.membership);
-  context_.membership = PeerMembership{cluster_id, std::move(start), std::move(address)};
+  context_.membership =
+      PeerMembership{cluster_id, std::move(start), std::move(address), !context_.tls.allows_plain};
+}
+
+bool PeerTransport::requires_tls(const raft::Peer& member) const {
+  if (member == context_.membership->self()) return !context_.tls.allows_plain;
+  return std::ranges::any_of(context_.receptions, [&](const PeerReception* reception) {
+    const auto& sender = reception->sender();
+    return sender && sender->peer == member && sender->requires_tls;
+  });
+}
+
+std::set<std::string> PeerTransport::plain_peers() const {
+  std::set<std::string> ids;
+  for (const PeerReception* reception : context_.receptions) {
+    if (reception->sender() && reception->plain()) ids.insert(reception->sender()->peer.id.name());
+  }
+  for (const auto& [id, link] : links_) {
+    if (link->connected_without_tls()) ids.insert(id.name());
+  }
+  return ids;
+}
+
+void PeerTransport::require_feature_level(std::uint64_t level) {
+  if (std::exchange(context_.required_level, level) == level) return;
+  end_connections([level](const PeerHello& hello) { return hello.feature_level < level; });
 }
 
 void PeerTransport::set_peers(const std::map<raft::ServerId, std::string>& addresses) {
@@ -117,7 +142,7 @@ void PeerTransport::call(const std::string& address, Bytes message, Duration tim
       [this, answered = std::move(answered)](Result<Bytes> result) {
         if (!context_.closing) answered(std::move(result));
       });
-  auto answer = dial_tcp(context_.port, context_.open_handles, address)
+  auto answer = dial_peer(context_, address)
                     .then([this, ask, message = std::move(message)](kj::Own<KjStream>&& stream) {
                       auto connection = kj::heap<GateConnection>(kj::mv(stream), context_.options);
                       auto reply = ask(*connection, message);

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,18 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   Result<void> listen(const std::string& host, std::uint16_t port);
   // Returns the port that the transport listens on. Requires: listening.
   std::uint16_t port() const { return listener_->port(); }
+
+  // Sets how new connections use TLS. Requires: the context expects server certificates, and
+  // `allows_plain` does not change after join_cluster().
+  void set_tls(TlsPolicy policy) { context_.tls = std::move(policy); }
+  // Returns whether the peer port of this member, which may be this server, is known to refuse
+  // plain connections.
+  bool requires_tls(const raft::Peer& member) const;
+  // Returns the ids of the servers that have a plain connection from or to this one.
+  std::set<std::string> plain_peers() const;
+
+  // Stops all messages from and to servers that do not know this feature level.
+  void require_feature_level(std::uint64_t level);
 
   // Sets who this server is, and where others reach it. Call only once.
   void join_cluster(raft::ClusterId cluster_id, raft::ServerStart start, std::string address);

@@ -2,8 +2,11 @@
 
 #include <string_view>
 
+#include "core/base/text.h"
 #include "core/codec/format_versions.h"
 #include "core/wire/flat_message.h"
+#include "io/host_port.h"
+#include "io/tcp_dialer.h"
 
 namespace anchor::io {
 namespace {
@@ -11,6 +14,13 @@ namespace {
 // Maximum size of what RPC adds to a call or an answer.
 constexpr std::size_t kEnvelopeBytes = 64 << 10;
 constexpr int kNestingLimit = 16;
+
+kj::Promise<kj::Own<KjStream>> dial_plain(PeerContext& context, const std::string& address) {
+  return dial_tcp(context.port, context.open_handles, address).then([](kj::Own<KjStream>&& stream) {
+    stream->detect_tls({});
+    return kj::mv(stream);
+  });
+}
 
 }  // namespace
 
@@ -32,6 +42,8 @@ void write_hello(const PeerMembership& membership, proto::Hello::Builder hello) 
   hello.setAddress(membership.address.c_str());
   hello.setStartNumber(membership.start.number);
   hello.setStartTerm(membership.start.term.value());
+  hello.setFeatureLevel(membership.start.feature_level);
+  hello.setRequiresTls(membership.requires_tls);
   hello.setStartIndex(membership.start.last_index.value());
 }
 
@@ -44,7 +56,9 @@ PeerHello read_hello(proto::Hello::Reader hello) {
           .address = std::string(wire::as_text(hello.getAddress())),
           .start_number = hello.getStartNumber(),
           .start_term = raft::Term(hello.getStartTerm()),
-          .start_index = raft::Index(hello.getStartIndex())};
+          .start_index = raft::Index(hello.getStartIndex()),
+          .feature_level = hello.getFeatureLevel(),
+          .requires_tls = hello.getRequiresTls()};
 }
 
 proto::StartRefusal as_proto(raft::StartRefusal::Kind kind) {
@@ -65,6 +79,45 @@ std::string describe(const kj::Exception& exception) {
   std::string text = wire::describe_exception(exception);
   if (!text.contains(kHttpAsSegmentCount)) return text;
   return "that is an HTTP port; name the port for other servers (--port, 9001 by default)";
+}
+
+kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string& address) {
+  if (!context.tls.context) return dial_plain(context, address);
+  const auto secure = [&context, address](kj::Own<KjStream>&& stream) {
+    auto handshake = stream->connect_tls(*context.tls.context, parse_host_port(address)->host);
+    return handshake.then([&context, address, stream = kj::mv(stream)](
+                              bool answered) mutable -> kj::Promise<kj::Own<KjStream>> {
+      if (answered) return kj::mv(stream);
+      if (context.tls.allows_plain) return dial_plain(context, address);
+      return kj::Exception(kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__,
+                           kj::str("no answer to the TLS handshake; while some servers have no "
+                                   "TLS, the others need --tls-transition"));
+    });
+  };
+  return dial_tcp(context.port, context.open_handles, address).then(secure);
+}
+
+std::string certificate_mismatch(const KjStream& stream, const raft::ServerId& id,
+                                 const std::string& address) {
+  if (stream.tls() == nullptr) return {};
+  const std::string certified =
+      stream.tls()->certificate().value_or(Certificate()).server_id.value_or("");
+  if (certified != id.name()) {
+    return "TLS: the certificate is for the server " + in_quotes(certified) + ", not for " +
+           in_quotes(id.name());
+  }
+  const Result<HostPort> parsed = parse_host_port(address);
+  if (address.empty() || (parsed && stream.tls()->certificate_covers(parsed->host))) return {};
+  return "TLS: the certificate of " + id.name() +
+         " is for another host than its advertised address " + in_quotes(address);
+}
+
+std::string level_mismatch(const PeerContext& context, const raft::ServerId& id,
+                           std::uint64_t level) {
+  if (level >= context.required_level) return {};
+  return "the cluster uses feature level " + std::to_string(context.required_level) +
+         ", but the server " + in_quotes(id.name()) + " knows only level " + std::to_string(level) +
+         ": upgrade that server";
 }
 
 GateConnection::GateConnection(kj::Own<KjStream> stream, const PeerTransportOptions& options)

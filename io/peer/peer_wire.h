@@ -26,6 +26,19 @@ std::optional<raft::StartRefusal::Kind> read_start_refusal(proto::StartRefusal r
 // Describes an exception of Cap'n Proto or KJ for people.
 std::string describe(const kj::Exception& exception);
 
+// Connects to the peer port at `address`, with TLS if this server has it. There is no time limit.
+kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string& address);
+
+// Returns why the certificate of the other side does not belong to the server with this id and
+// address. Returns an empty text if it does, or if the connection is plain. An empty address is not
+// checked.
+std::string certificate_mismatch(const KjStream& stream, const raft::ServerId& id,
+                                 const std::string& address);
+
+// Returns why a server that knows only this feature level is refused; empty if it is not.
+std::string level_mismatch(const PeerContext& context, const raft::ServerId& id,
+                           std::uint64_t level);
+
 // An outgoing connection, and the gate at its other end.
 class GateConnection {
  public:
@@ -33,6 +46,7 @@ class GateConnection {
   ~GateConnection() noexcept(false);
 
   proto::Gate::Client gate();
+  const KjStream& stream() const { return *stream_; }
   // Call when the handshake is done.
   void lift_input_limit() { stream_->lift_input_limit(); }
   kj::Promise<void> when_disconnected() { return network_.onDisconnect(); }

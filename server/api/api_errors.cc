@@ -1,8 +1,10 @@
 #include "server/api/api_errors.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/kv/limits.h"
 
 namespace anchor::server {
@@ -47,6 +49,28 @@ ApiError too_many(std::string message) {
 ApiError unavailable(std::string_view code, std::string message) {
   return {
       .status = 503, .code = code, .message = std::move(message), .retry_after_ms = kRetryAfterMs};
+}
+
+// Returns the key in quotes, with percent-encoding for bytes that do not belong into a line of
+// text.
+std::string shown_key(std::string_view key) {
+  const std::string quoted = in_quotes(key);
+  const bool is_text = valid_utf8(quoted);
+  std::string shown;
+  for (const char c : quoted) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool printable = byte >= ' ' && (byte < 0x7f || (is_text && byte > 0x7f));
+    shown += printable ? std::string(1, c) : "%" + hexadecimal(as_bytes(std::string_view(&c, 1)));
+  }
+  return shown;
+}
+
+std::string describe_keys(const kv::KeyRange& keys) {
+  if (keys == kv::KeyRange()) return "all keys";
+  if (keys == kv::KeyRange::of_key(keys.start)) return "the key " + shown_key(keys.start);
+  if (keys.is_prefix()) return "the prefix " + shown_key(keys.start);
+  return "the keys from " + shown_key(keys.start) + " to " +
+         (keys.end ? shown_key(*keys.end) : "the end");
 }
 
 // Returns a stream of Server-Sent Events that has no event.
@@ -106,6 +130,10 @@ io::HttpResponse render_error(const ApiError& error, ErrorStyle style,
   } else {
     response.add_header("Content-Type", "text/plain; charset=utf-8");
     response.body = std::string(error.code) + ": " + error.message + "\n";
+  }
+  if (error.status == 401) {
+    response.add_header("WWW-Authenticate", R"(Bearer realm="anchor")");
+    response.add_header("WWW-Authenticate", R"(Basic realm="anchor", charset="UTF-8")");
   }
   if (is_cacheable(error.status)) response.add_header("Cache-Control", "no-store");
   if (error.retry_after_ms) {
@@ -360,6 +388,94 @@ ApiError snapshot_unreadable() {
   return unavailable("not_ready",
                      "the newest snapshot is damaged or cannot be read, and a new one is being "
                      "taken; see this server's log for details");
+}
+
+// --- Credentials, rights, users and roles -------------------------------------------------------
+
+ApiError unauthenticated(std::string message) {
+  return {.status = 401, .code = "unauthenticated", .message = std::move(message)};
+}
+
+ApiError access_denied(const kv::Denied& denied) {
+  if (denied.right == kv::Right::kUser)
+    return unauthenticated("the request has no credentials, or they were revoked");
+  std::string message = "the user " + in_quotes(denied.user);
+  message += denied.right == kv::Right::kOwner
+                 ? " does not own this lease, session or stored answer, and lacks the right root"
+                 : " lacks the right " + std::string(right_name(denied.right));
+  if (denied.right == kv::Right::kRead || denied.right == kv::Right::kWrite)
+    message += " on " + describe_keys(denied.keys);
+  return {.status = 403, .code = "forbidden", .message = std::move(message)};
+}
+
+ApiError credentials_unconfirmed(const std::string& why) {
+  return unavailable(
+      "not_ready", why +
+                       ", but this server may lack the newest users, because it has not caught up "
+                       "with a leader: check the credentials, try again, or ask another server");
+}
+
+ApiError rights_unknown() {
+  return unavailable(
+      "not_ready",
+      "this server has not loaded its users and roles yet; the request was not applied");
+}
+
+ApiError too_many_attempts(std::uint64_t wait_ms) {
+  return {.status = 429,
+          .code = "too_many_attempts",
+          .message = "too many wrong passwords from this address: wait, or use a token",
+          .retry_after_ms = wait_ms};
+}
+
+ApiError passwords_busy() {
+  return unavailable("overloaded",
+                     "this server cannot process more passwords now; the request was not applied");
+}
+
+ApiError change_refused(const kv::ChangeRefused& refused) {
+  const auto conflict = [&](std::string_view code) {
+    return ApiError{.status = 409, .code = code, .message = refused.message};
+  };
+  switch (refused.reason) {
+    case kv::ChangeRefused::Reason::kNotFound:
+      return not_found(refused.message);
+    case kv::ChangeRefused::Reason::kExists:
+      return conflict("already_exists");
+    case kv::ChangeRefused::Reason::kLastRoot:
+      return conflict("last_root");
+    case kv::ChangeRefused::Reason::kLimit:
+      return conflict("limit_reached");
+    case kv::ChangeRefused::Reason::kLevelUnknown:
+      return conflict("feature_level");
+    case kv::ChangeRefused::Reason::kInvalid:
+      break;
+  }
+  return bad_request(refused.message);
+}
+
+ApiError feature_level_too_low() {
+  return {.status = 409,
+          .code = "feature_level",
+          .message =
+              "users and roles need feature level 2: upgrade all servers, then run 'anchorctl "
+              "settings feature_level=2', which cannot be undone"};
+}
+
+ApiError insecure_peers(const std::vector<raft::ServerId>& members) {
+  return {.status = 409,
+          .code = "insecure_peers",
+          .message =
+              "these members accept plain connections on their peer ports, or are not connected: " +
+              raft::names_of(members) +
+              ". Anyone who reaches such a port can read and change everything. Set up TLS, or "
+              "accept this with --insecure-peers (in JSON: insecure_peers)"};
+}
+
+std::string_view right_name(kv::Right right) {
+  constexpr auto kNames = std::to_array<std::string_view>(
+      {"user", "owner", "read", "write", "monitor", "operate", "backup", "root"});
+  return kNames.at(std::to_underlying(right));
 }
 
 }  // namespace anchor::server

@@ -116,4 +116,22 @@ ApiError nothing_committed();
 ApiError snapshot_not_saved();
 ApiError snapshot_unreadable();
 
+// --- Credentials, rights, users and roles -------------------------------------------------------
+
+ApiError unauthenticated(std::string message);
+// Returns 401 or 403.
+ApiError access_denied(const kv::Denied& denied);
+// This server does not know the credentials, but they may be newer than its data.
+ApiError credentials_unconfirmed(const std::string& why);
+ApiError rights_unknown();
+ApiError too_many_attempts(std::uint64_t wait_ms);
+ApiError passwords_busy();
+ApiError change_refused(const kv::ChangeRefused& refused);
+ApiError feature_level_too_low();
+// `members` are those whose peer ports may accept plain connections.
+ApiError insecure_peers(const std::vector<raft::ServerId>& members);
+
+// Returns the name that the API uses for the right.
+std::string_view right_name(kv::Right right);
+
 }  // namespace anchor::server

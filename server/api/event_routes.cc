@@ -55,6 +55,7 @@ class EventStreams::Body {
   std::optional<std::string> next() {
     const RecentEvents& events = owner_.events_;
     Stream& stream = owner_.streams_.at(id_);
+    if (stream.denied) return std::nullopt;
     std::string part;
     stream.next_id = std::max(stream.next_id, events.first_id());
     // As in a watch, a client that is cut off before the first event can continue from this id.
@@ -75,10 +76,10 @@ class EventStreams::Body {
   std::uint64_t id_;
 };
 
-void EventStreams::open(const EventsRequest& request, io::HttpTicket ticket) {
+void EventStreams::open(const EventsRequest& request, io::HttpTicket ticket, const Caller& caller) {
   const std::uint64_t id = ++last_stream_;
   const std::uint64_t from = request.from ? events_.from(*request.from) : events_.next_id();
-  streams_.emplace(id, Stream{.ticket = ticket, .next_id = from});
+  streams_.emplace(id, Stream{.ticket = ticket, .caller = caller, .next_id = from});
   http_.respond(ticket,
                 event_stream([body = std::make_unique<Body>(*this, id)] { return body->next(); }));
 }
@@ -97,6 +98,15 @@ void EventStreams::turn(Instant now) {
 void EventStreams::end() {
   for (auto& [id, stream] : streams_) {
     stream.ended = true;
+    http_.resume(stream.ticket);
+  }
+}
+
+void EventStreams::check_rights(const kv::Access& access) {
+  if (std::exchange(checked_version_, access.version()) == access.version()) return;
+  for (auto& [id, stream] : streams_) {
+    if (!access.check(stream.caller, kv::Right::kMonitor)) continue;
+    stream.denied = true;
     http_.resume(stream.ticket);
   }
 }

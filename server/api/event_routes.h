@@ -42,19 +42,23 @@ class EventStreams {
   EventStreams(const EventStreams&) = delete;
   EventStreams& operator=(const EventStreams&) = delete;
 
-  void open(const EventsRequest& request, io::HttpTicket ticket);
+  void open(const EventsRequest& request, io::HttpTicket ticket, const Caller& caller);
   // Sends new events and due heartbeats. Call in each turn of the loop.
   void turn(Instant now);
   // Ends all streams, each after it has sent the events that the client lacks.
   void end();
+  // Ends the streams whose callers no longer have the right `monitor`. Call before turn().
+  void check_rights(const kv::Access& access);
 
  private:
   struct Stream {
     io::HttpTicket ticket;
+    Caller caller;
     std::uint64_t next_id = 0;
     bool begun = false;
     bool heartbeat_due = false;
     bool ended = false;
+    bool denied = false;
   };
   // The body of one stream. Its destructor removes the stream.
   class Body;
@@ -64,6 +68,7 @@ class EventStreams {
   std::map<std::uint64_t, Stream> streams_;
   std::uint64_t last_stream_ = 0;
   std::uint64_t shown_up_to_ = 0;
+  std::uint64_t checked_version_ = 0;
   Instant last_heartbeat_{};
 };
 

@@ -80,27 +80,37 @@ io::HttpResponse render_lease(kv::LeaseId id, const kv::LeaseStatus& lease) {
 
 class LeaseList {
  public:
-  explicit LeaseList(kv::Leases leases)
-      : leases_(std::move(leases)), at_(leases_.table().tree().begin()) {}
+  explicit LeaseList(const LeasesRead& read)
+      : leases_(read.leases), owner_(read.owner), at_(leases_.table().tree().begin()) {}
 
   std::optional<std::string> next() {
     if (ended_) return std::nullopt;
-    std::string part = begun_ ? "" : "{\"leases\":[";
-    for (; at_.valid() && part.size() < io::kPartBytes; at_.next()) {
-      if (std::exchange(begun_, true)) part.push_back(',');
+    std::string part = std::exchange(begun_, true) ? "" : "{\"leases\":[";
+    // Other users' leases take time too.
+    std::size_t skips_left = 16384;
+    for (; at_.valid() && part.size() < io::kPartBytes && skips_left > 0; at_.next()) {
       const auto lease = kv::Leases::lease_of(*at_.item());
+      if (owner_ && lease->owner != *owner_) {
+        --skips_left;
+        continue;
+      }
+      if (std::exchange(listed_any_, true)) part.push_back(',');
       append_head(part, lease->id, lease->ttl);
       part.push_back('}');
     }
     ended_ = !at_.valid();
     if (ended_) part.append("]}\n");
+    // An empty part would pause the answer.
+    if (part.empty()) part.push_back(' ');
     return part;
   }
 
  private:
   const kv::Leases leases_;
+  const std::optional<UserId> owner_;
   kv::Tree::Cursor at_;
   bool begun_ = false;
+  bool listed_any_ = false;
   bool ended_ = false;
 };
 
@@ -163,7 +173,7 @@ io::HttpResponse render(const LeasesRead& read, const AnswerOptions& /*options*/
   response.add_header("Content-Type", "application/json");
   response.add_header("Cache-Control", "no-cache");
   add_read_headers(read.revision, read.applied_index, {}, response);
-  response.body = [list = std::make_unique<LeaseList>(read.leases)] { return list->next(); };
+  response.body = [list = std::make_unique<LeaseList>(read)] { return list->next(); };
   return response;
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "server/api/access_routes.h"
 #include "server/api/key_ranges.h"
 #include "server/api/key_routes.h"
 #include "server/api/lease_routes.h"
@@ -56,7 +57,15 @@ struct OutcomeRenderer {
   io::HttpResponse operator()(const kv::ResultTooLarge&) const {
     return error(previous_values_too_large());
   }
-  io::HttpResponse operator()(const kv::InvalidCommand&) const { return error(command_refused()); }
+  io::HttpResponse operator()(const kv::InvalidCommand&) const {
+    return error(options.access ? feature_level_too_low() : command_refused());
+  }
+  io::HttpResponse operator()(const kv::Denied& denied) const {
+    return error(access_denied(denied));
+  }
+  io::HttpResponse operator()(const kv::ChangeRefused& refused) const {
+    return error(change_refused(refused));
+  }
   // Only leaders propose the commands that have these results.
   io::HttpResponse operator()(const kv::LeasesExpired&) const { return error(command_refused()); }
   io::HttpResponse operator()(const kv::DigestNoted&) const { return error(command_refused()); }
@@ -102,14 +111,15 @@ io::HttpResponse render(const Outcome& outcome, const AnswerOptions& options,
 }
 
 io::HttpResponse render_redirect(const ReplicaRequest& request,
-                                 const std::optional<LeaderInfo>& leader) {
+                                 const std::optional<LeaderInfo>& leader, bool uses_tls) {
   ANCHOR_ASSERT(request.redirect_target);
   if (!leader || leader->http_address.empty()) {
     return render_error(no_leader(), request.answer.error_style, leader);
   }
   io::HttpResponse response{.status = 307};
   response.add_header("Content-Type", "text/plain; charset=utf-8");
-  response.add_header("Location", "http://" + leader->http_address + *request.redirect_target);
+  response.add_header("Location", (uses_tls ? "https://" : "http://") + leader->http_address +
+                                      *request.redirect_target);
   response.add_header("X-Raft-Leader", leader->id);
   response.body = "the leader is " + leader->id + "\n";
   return response;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -21,6 +22,14 @@ struct PageOptions {
   bool reverse = false;
 };
 
+// What the answer to a request under /auth shows.
+struct AccessAnswer {
+  enum class Subject : std::uint8_t { kStatus, kUsers, kRoles, kChange };
+  Subject subject{};
+  std::string name{};   // of one user or role; empty for all
+  std::string token{};  // a new token, which only this answer contains
+};
+
 // What the rendering of an outcome needs to know about the request.
 struct AnswerOptions {
   bool writes = false;  // the request may change the store
@@ -35,6 +44,7 @@ struct AnswerOptions {
   bool compares_tags = false;
   kv::LeaseId lease{};  // the one asked about, or the one that such a write gives the key
   PageOptions page{};
+  std::shared_ptr<const AccessAnswer> access{};
 };
 
 // A request for the replica: to read or write keys, leases, locks, sessions or settings.
@@ -55,6 +65,6 @@ io::HttpResponse render(const Outcome& outcome, const AnswerOptions& options,
                         const std::optional<LeaderInfo>& leader);
 // Renders the answer to a request with a redirect_target on a server that is not the leader.
 io::HttpResponse render_redirect(const ReplicaRequest& request,
-                                 const std::optional<LeaderInfo>& leader);
+                                 const std::optional<LeaderInfo>& leader, bool uses_tls = false);
 
 }  // namespace anchor::server

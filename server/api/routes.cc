@@ -55,6 +55,7 @@ constexpr std::string_view kAnyParameter = "*";
 struct Route {
   std::string_view pattern;  // "/lease/{id}": any text may replace the braces
   MethodSet methods;
+  Needs needs;
   Parsed (*parse)(const io::HttpRequest&, const HttpTarget&);
   Rules rules{};
 };
@@ -77,41 +78,65 @@ Parsed parse_settings(const io::HttpRequest& request, const HttpTarget& target) 
   return by<parse_change_settings>(request, target);
 }
 
+template <auto change_parser>
+Parsed read_or(const io::HttpRequest& request, const HttpTarget& target) {
+  const bool reads = (kReads & set_of(request.method)) != 0;
+  return reads ? by<parse_access_read>(request, target) : by<change_parser>(request, target);
+}
+
+constexpr Rules kAdminRules{.with_body = kPost, .administers = true};
+constexpr Rules kHealthRules{.parameter = "exclude", .answered_when_full = true};
+constexpr Rules kJsonRules{.with_body = kPut | kPost};
 constexpr Rules kKeyRules{.with_body = kAll, .with_session = kAll, .parameter = kAnyParameter};
+using enum Needs;
+
+// All routes, and the right that each needs. The first pattern that fits a path counts.
 constexpr auto kRoutes = std::to_array<Route>({
-    {"/kv/", kAll, by<parse_key_request>, kKeyRules},
-    {"/kv/{key}", kAll, by<parse_key_request>, kKeyRules},
-    {"/txn", kPost, by<parse_transaction>, {.with_body = kPost, .with_session = kPost}},
-    {"/watch", kGet, by<parse_watch_request>, {.parameter = kAnyParameter}},
-    {"/lease", kReads | kPost, by<parse_leases>, {.parameter = "ttl"}},
-    {"/lease/{id}/keepalive", kPost, by<parse_keep_alive>},
-    {"/lease/{id}", kReads | kDelete, by<parse_one_lease>},
-    {"/lock/{name}", kPost | kDelete, by<parse_lock_request>, {.parameter = kAnyParameter}},
-    {"/session", kPost, by<parse_open_session>},
-    {"/session/{id}", kDelete, by<parse_close_session>},
-    {"/settings", kReads | kPut, parse_settings, {.with_body = kPut}},
-    {"/join", kPost, by<parse_join>, {.with_body = kPost, .administers = true}},
-    {"/remove", kPost, by<parse_remove>, {.with_body = kPost, .administers = true}},
-    {"/promote", kPost, by<parse_promote>, {.with_body = kPost, .administers = true}},
-    {"/transfer", kPost, by<parse_transfer>, {.with_body = kPost, .administers = true}},
-    {"/members", kReads, always<MembersRequest{}>},
-    {"/snapshot", kPost, always<SnapshotRequest{}>},
-    {"/backup", kGet, always<SnapshotRequest{.wants_file = true}>},
-    {"/status", kReads, always<StatusRequest{}>, {.answered_when_full = true}},
-    {"/metrics", kReads, always<MetricsRequest{}>, {.answered_when_full = true}},
-    {"/events", kGet, by<parse_events_request>, {.parameter = "from"}},
-    {"/livez", kReads, by<parse_health>, {.parameter = "exclude", .answered_when_full = true}},
-    {"/readyz", kReads, by<parse_health>, {.parameter = "exclude", .answered_when_full = true}},
-    {"/health", kReads, by<parse_health>, {.parameter = "exclude", .answered_when_full = true}},
+    {"/kv/", kAll, kKeys, by<parse_key_request>, kKeyRules},
+    {"/kv/{key}", kAll, kKeys, by<parse_key_request>, kKeyRules},
+    {"/txn", kPost, kKeys, by<parse_transaction>, {.with_body = kPost, .with_session = kPost}},
+    {"/watch", kGet, kKeys, by<parse_watch_request>, {.parameter = kAnyParameter}},
+    {"/lease", kReads | kPost, kUser, by<parse_leases>, {.parameter = "ttl"}},
+    {"/lease/{id}/keepalive", kPost, kOwner, by<parse_keep_alive>},
+    {"/lease/{id}", kReads | kDelete, kOwner, by<parse_one_lease>},
+    {"/lock/{name}", kPost | kDelete, kKeys, by<parse_lock_request>, {.parameter = kAnyParameter}},
+    {"/session", kPost, kUser, by<parse_open_session>},
+    {"/session/{id}", kDelete, kOwner, by<parse_close_session>},
+    {"/settings", kReads | kPut, kOperate, parse_settings, {.with_body = kPut}},
+    {"/join", kPost, kOperate, by<parse_join>, kAdminRules},
+    {"/remove", kPost, kOperate, by<parse_remove>, kAdminRules},
+    {"/promote", kPost, kOperate, by<parse_promote>, kAdminRules},
+    {"/transfer", kPost, kOperate, by<parse_transfer>, kAdminRules},
+    {"/members", kReads, kUser, always<MembersRequest{}>},
+    {"/snapshot", kPost, kOperate, always<SnapshotRequest{}>},
+    {"/backup", kGet, kBackup, always<SnapshotRequest{.wants_file = true}>},
+    {"/auth", kReads, kUser, by<parse_access_read>},
+    {"/auth/enable", kPost, kRootEvenIfOff, by<parse_access_switch>, kJsonRules},
+    {"/auth/disable", kPost, kRoot, by<parse_access_switch>, kJsonRules},
+    {"/auth/users", kReads, kRoot, by<parse_access_read>},
+    {"/auth/users/{name}/tokens", kPost, kRoot, by<parse_token_change>},
+    {"/auth/users/{name}/tokens/{id}", kDelete, kRoot, by<parse_token_change>},
+    {"/auth/users/{name}", kAll, kRoot, read_or<parse_user_change>, kJsonRules},
+    {"/auth/roles", kReads, kRoot, by<parse_access_read>},
+    {"/auth/roles/{name}", kReads | kPut | kDelete, kRoot, read_or<parse_role_change>, kJsonRules},
+    {"/status", kReads, kMonitor, always<StatusRequest{}>, {.answered_when_full = true}},
+    {"/metrics", kReads, kMonitor, always<MetricsRequest{}>, {.answered_when_full = true}},
+    {"/events", kGet, kMonitor, by<parse_events_request>, {.parameter = "from"}},
+    {"/livez", kReads, kNothing, by<parse_health>, kHealthRules},
+    {"/readyz", kReads, kNothing, by<parse_health>, kHealthRules},
+    {"/health", kReads, kNothing, by<parse_health>, kHealthRules},
 });
 // The target of "OPTIONS *": the server as a whole, which has no content.
-constexpr Route kServer{"*", kAll, nullptr};
+constexpr Route kServer{"*", kAll, kNothing, nullptr};
 
 bool fits(const Route& route, std::string_view path) {
   const std::size_t brace = route.pattern.find('{');
   if (brace == std::string_view::npos) return path == route.pattern;
   const std::string_view ending = route.pattern.substr(route.pattern.find('}') + 1);
-  return path.starts_with(route.pattern.substr(0, brace)) && path.substr(brace).ends_with(ending);
+  if (!path.starts_with(route.pattern.substr(0, brace))) return false;
+  // A second pair of braces ends its pattern.
+  if (ending.ends_with('}')) return path.substr(brace).contains(ending.substr(0, ending.find('{')));
+  return path.substr(brace).ends_with(ending);
 }
 
 // Returns null if the target has no route.
@@ -199,6 +224,34 @@ ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& or
   return *std::move(parsed);
 }
 
+Needs needs_of(const io::HttpRequest& request) {
+  // No route has such a method, and browsers send their preflights without credentials.
+  if (request.method == HttpMethod::kOther) return Needs::kNothing;
+  const Route* route = find_route(request.target);
+  return route == nullptr ? Needs::kUser : route->needs;
+}
+
+kv::Right right_for(Needs needs) {
+  switch (needs) {
+    case Needs::kNothing:
+    case Needs::kUser:
+    case Needs::kKeys:
+    case Needs::kOwner:
+      return kv::Right::kUser;
+    case Needs::kMonitor:
+      return kv::Right::kMonitor;
+    case Needs::kOperate:
+      return kv::Right::kOperate;
+    case Needs::kBackup:
+      return kv::Right::kBackup;
+    case Needs::kUnspecified:
+    case Needs::kRoot:
+    case Needs::kRootEvenIfOff:
+      break;
+  }
+  return kv::Right::kRoot;
+}
+
 bool is_answered_when_full(const io::HttpRequest& request) {
   const Route* route = find_route(request.target);
   return route != nullptr && route->rules.answered_when_full;
@@ -223,7 +276,8 @@ std::size_t kind_of(const io::HttpRequest& request) {
 std::vector<RequestKind> request_kinds() {
   std::vector<RequestKind> kinds;
   for (std::size_t i = 0; i <= kRoutes.size(); ++i) {
-    const Route route = i < kRoutes.size() ? kRoutes[i] : Route{"other", kNone, nullptr};
+    const Route route =
+        i < kRoutes.size() ? kRoutes[i] : Route{"other", kNone, Needs::kUser, nullptr};
     for (const HttpMethod method : kMethods) {
       // The routes that write keys are those that allow sessions.
       const bool of_keys = (route.rules.with_session & set_of(method)) != 0;
@@ -231,7 +285,9 @@ std::vector<RequestKind> request_kinds() {
       kinds.push_back({.route = route.pattern,
                        .method = io::method_name(method),
                        .reads_keys = of_keys && reads,
-                       .writes_keys = of_keys && !reads});
+                       .writes_keys = of_keys && !reads,
+                       .allowed = (route.methods & set_of(method)) != 0,
+                       .needs = route.needs});
     }
   }
   return kinds;
@@ -245,6 +301,10 @@ HttpResponse render_refusal(const io::HttpRefusal& refusal, const io::HttpReques
   }
   if (partial == nullptr) return render_error(error, ErrorStyle::kLine);
   return refused(error, find_route(partial->target), *partial);
+}
+
+HttpResponse render_refusal(const ApiError& error, const io::HttpRequest& request) {
+  return refused(error, find_route(request.target), request);
 }
 
 }  // namespace anchor::server

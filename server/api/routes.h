@@ -7,6 +7,7 @@
 
 #include "core/raft/admin.h"
 #include "io/http/http_message.h"
+#include "server/api/access_routes.h"
 #include "server/api/event_routes.h"
 #include "server/api/member_routes.h"
 #include "server/api/metrics.h"
@@ -21,9 +22,27 @@ namespace anchor::server {
 
 // What a client asks for. The last alternative is the answer itself, such as the error for an
 // invalid request.
-using ParsedRequest = std::variant<ReplicaRequest, WatchRequest, EventsRequest, raft::AdminRequest,
-                                   MembersRequest, StatusRequest, SettingsRequest, HealthRequest,
-                                   MetricsRequest, SnapshotRequest, io::HttpResponse>;
+using ParsedRequest =
+    std::variant<ReplicaRequest, WatchRequest, EventsRequest, raft::AdminRequest, MembersRequest,
+                 StatusRequest, SettingsRequest, HealthRequest, MetricsRequest, SnapshotRequest,
+                 AccessRequest, io::HttpResponse>;
+
+// What a route requires of its caller while access control is on.
+enum class Needs : std::uint8_t {
+  kUnspecified,  // a mistake in the table of routes
+  kNothing,
+  kUser,
+  kKeys,   // a user with the rights on the request's keys, which the replica checks
+  kOwner,  // the user who owns the session or lease, which the replica checks
+  kMonitor,
+  kOperate,
+  kBackup,
+  kRoot,
+  kRootEvenIfOff,
+};
+Needs needs_of(const io::HttpRequest& request);
+// Returns the right that is checked when the request arrives.
+kv::Right right_for(Needs needs);
 
 // Finds the route of a request, and parses the request with it. Has no side effects.
 ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& origins = {});
@@ -39,6 +58,8 @@ struct RequestKind {
   std::string_view method;
   bool reads_keys = false;
   bool writes_keys = false;
+  bool allowed = false;  // the route has this method
+  Needs needs{};
 };
 // Returns the index in request_kinds() of the request's kind.
 std::size_t kind_of(const io::HttpRequest& request);
@@ -46,5 +67,8 @@ std::vector<RequestKind> request_kinds();
 
 // Renders the answer to a malformed request. `partial` is the part that could be parsed, or null.
 io::HttpResponse render_refusal(const io::HttpRefusal& refusal, const io::HttpRequest* partial);
+
+// Renders an error in the form that the request and its route expect.
+io::HttpResponse render_refusal(const ApiError& error, const io::HttpRequest& request);
 
 }  // namespace anchor::server

@@ -12,12 +12,13 @@ namespace anchor::server {
 // more than these two are in memory.
 class SnapshotRequests::Sending : public std::enable_shared_from_this<Sending> {
  public:
-  Sending(SnapshotRequests& owner, std::shared_ptr<const io::Backup> backup, io::HttpTicket ticket)
-      : owner_(owner), backup_(std::move(backup)), ticket_(ticket) {}
+  Sending(SnapshotRequests& owner, std::shared_ptr<const io::Backup> backup, const Waiting& request)
+      : owner_(owner), backup_(std::move(backup)), request_(request) {}
 
-  // Returns the next piece: empty if it is not there yet, nullopt if the file cannot be read.
+  // Returns the next piece: empty if it is not there yet, nullopt if the file cannot be read or the
+  // client has lost its right.
   std::optional<std::string> next() {
-    if (failed_) return std::nullopt;
+    if (failed_ || owner_.check_rights(request_)) return std::nullopt;
     if (piece_.empty() && reading_) return "";
     std::string part = std::exchange(piece_, {});
     read();
@@ -40,12 +41,12 @@ class SnapshotRequests::Sending : public std::enable_shared_from_this<Sending> {
     if (!piece) owner_.log_.error("a backup was interrupted: " + piece.error().message);
     if (!failed_) piece_ = *std::move(piece);
     offset_ += piece_.size();
-    owner_.http_.resume(ticket_);
+    owner_.http_.resume(request_.ticket);
   }
 
   SnapshotRequests& owner_;
   std::shared_ptr<const io::Backup> backup_;
-  io::HttpTicket ticket_;
+  Waiting request_;
   std::uint64_t offset_ = 0;
   std::string piece_;
   bool reading_ = false;
@@ -61,9 +62,11 @@ SnapshotRequests::SnapshotRequests(uv_loop_t* loop, const io::SnapshotFiles& fil
       handlers_(std::move(handlers)),
       backups_(loop, files) {}
 
-void SnapshotRequests::take(const SnapshotRequest& request, io::HttpTicket ticket) {
-  const Waiting waiting{request, ticket, replica_.raft().commit_index()};
+void SnapshotRequests::take(const SnapshotRequest& request, io::HttpTicket ticket,
+                            const Caller& caller) {
+  const Waiting waiting{request, ticket, caller, replica_.raft().commit_index()};
   if (ended_) return refuse(waiting, shutting_down());
+  if (const auto denied = check_rights(waiting)) return refuse(waiting, access_denied(*denied));
   const bool busy = replica_.saves_snapshot() || !waiting_.empty();
   if (busy && !request.wants_file) {
     return refuse(waiting, obstacle().value_or(snapshot_in_progress()));
@@ -116,6 +119,7 @@ void SnapshotRequests::opened(const Waiting& waiting, const io::SnapshotBackups:
 }
 
 void SnapshotRequests::answer(const Waiting& waiting, std::shared_ptr<const io::Backup> backup) {
+  if (const auto denied = check_rights(waiting)) return refuse(waiting, access_denied(*denied));
   const storage::SnapshotSummary& summary = backup->summary;
   io::HttpResponse response;
   if (waiting.request.wants_file) {
@@ -123,7 +127,7 @@ void SnapshotRequests::answer(const Waiting& waiting, std::shared_ptr<const io::
     response.add_header("Anchor-Revision", summary.revision.value());
     response.add_header("Anchor-Digest", hex16(summary.digest));
     response.parts_bytes = summary.file.size_bytes;
-    auto sending = std::make_shared<Sending>(*this, std::move(backup), waiting.ticket);
+    auto sending = std::make_shared<Sending>(*this, std::move(backup), waiting);
     response.body = io::HttpParts([sending] { return sending->next(); });
   } else {
     response = json_answer({{"index", summary.file.position.index.value()},
@@ -139,6 +143,11 @@ void SnapshotRequests::answer(const Waiting& waiting, std::shared_ptr<const io::
 std::optional<ApiError> SnapshotRequests::obstacle() const {
   if (!handlers_.has_room()) return no_room_for_snapshot();
   return handlers_.fails() ? std::optional(snapshot_not_saved()) : std::nullopt;
+}
+
+std::optional<kv::Denied> SnapshotRequests::check_rights(const Waiting& waiting) const {
+  return replica_.store().access().check(
+      waiting.caller, waiting.request.wants_file ? kv::Right::kBackup : kv::Right::kOperate);
 }
 
 void SnapshotRequests::refuse(const Waiting& waiting, const ApiError& error) {

@@ -37,7 +37,7 @@ class SnapshotRequests {
   SnapshotRequests(uv_loop_t* loop, const io::SnapshotFiles& files, const Replica& replica,
                    io::HttpServer& http, Log& log, Handlers handlers);
 
-  void take(const SnapshotRequest& request, io::HttpTicket ticket);
+  void take(const SnapshotRequest& request, io::HttpTicket ticket, const Caller& caller);
   // Checks for a new snapshot. Call after each step.
   void turn();
   // Refuses all waiting and future requests. Snapshots that are being sent are sent to the end.
@@ -49,6 +49,7 @@ class SnapshotRequests {
   struct Waiting {
     SnapshotRequest request;
     io::HttpTicket ticket;
+    Caller caller;
     raft::Index committed;  // the commit index when the request came
   };
   // A snapshot on its way to a client.
@@ -59,6 +60,8 @@ class SnapshotRequests {
   void answer(const Waiting& waiting, std::shared_ptr<const io::Backup> backup);
   // Returns why no new snapshot can be expected now; nullopt if one can.
   std::optional<ApiError> obstacle() const;
+  // Rights may change while a request waits, and while its file is sent.
+  std::optional<kv::Denied> check_rights(const Waiting& waiting) const;
   void refuse(const Waiting& waiting, const ApiError& error);
   void refuse_all(const ApiError& error);
 

@@ -110,6 +110,11 @@ io::HttpResponse render_status(const NodeStatus& status) {
   json["version"] = status.version;
   json["cluster_id"] = hex16(status.cluster_id);
   json["boot"] = status.boot;
+  if (const auto& tls = status.tls) {
+    json["tls"] = {{"transition", tls->transition},
+                   {"plain_peers", tls->plain_peers},
+                   {"plain_clients", tls->plain_clients}};
+  }
 
   io::HttpResponse response = json_answer(json);
   response.add_header("Cache-Control", "no-store");

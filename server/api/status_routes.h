@@ -4,6 +4,7 @@
 #include <expected>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -57,6 +58,12 @@ struct NodeStatus {
     std::vector<std::string> missing_votes{};
   };
 
+  struct Tls {
+    bool transition = false;
+    std::set<std::string> plain_peers{};    // ids
+    std::set<std::string> plain_clients{};  // hosts
+  };
+
   std::string node_id{};
   Role role = Role::kFollower;
   std::uint64_t term = 0;
@@ -90,6 +97,7 @@ struct NodeStatus {
   std::string version{};
   std::uint64_t cluster_id = 0;
   std::uint64_t boot = 0;
+  std::optional<Tls> tls{};  // nullopt without TLS
 };
 
 std::string_view role_name(NodeStatus::Role role);

@@ -135,6 +135,10 @@ class WatchStreams::Body {
     if (streams_->store == nullptr || stream.ended) return std::nullopt;
     std::string part;
     const auto read = streams_->watches.read(id_, *streams_->store, io::kPartBytes);
+    if (std::holds_alternative<kv::Denied>(read)) {
+      stream.ended = true;
+      return ": the right to watch these keys has ended\n\n";
+    }
     if (const auto* resync = std::get_if<Watches::Resync>(&read)) {
       append_resync(part, *resync);
       stream.ended = true;
@@ -168,10 +172,11 @@ class WatchStreams::Body {
 WatchStreams::WatchStreams(const kv::Store& store, io::HttpServer& http)
     : http_(http), streams_(std::make_shared<Streams>(&store)) {}
 
-void WatchStreams::open(const WatchRequest& request, kv::Revision from, io::HttpTicket ticket) {
+void WatchStreams::open(const WatchRequest& request, kv::Revision from, io::HttpTicket ticket,
+                        const Caller& caller) {
   // Otherwise the new watch would be notified of earlier changes.
   send_changes();
-  const WatchId id = streams_->watches.open(request.keys, from);
+  const WatchId id = streams_->watches.open(request.keys, from, caller);
   // No change is older than revision 2: revision 1 is that of the empty store.
   streams_->of.emplace(id, Stream{.ticket = ticket,
                                   .position = std::max(from, kv::Revision(2)).previous(),

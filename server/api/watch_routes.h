@@ -66,7 +66,8 @@ class WatchStreams {
   WatchStreams& operator=(const WatchStreams&) = delete;
 
   // Answers the request with a stream of changes from revision `from` on.
-  void open(const WatchRequest& request, kv::Revision from, io::HttpTicket ticket);
+  void open(const WatchRequest& request, kv::Revision from, io::HttpTicket ticket,
+            const Caller& caller);
   // Call when the store may have changed.
   void send_changes();
   // Sends heartbeats on some of the silent streams. Each stream gets its turn.

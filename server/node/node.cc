@@ -45,6 +45,7 @@ Replica::Options seeded(Replica::Options options) {
 Node::Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
            io::PeerTransport& transport, io::HttpServer& http, Log& log, const Handlers& handlers)
     : options_(options),
+      handlers_(handlers),
       transport_(transport),
       http_(http),
       log_(log),
@@ -95,7 +96,9 @@ Node::Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
                               .writing = [this] { return snapshots_.writing(); },
                               .changed = [this](const io::DiskRoomFound& found) { take(found); }});
   const raft::State& state = raft().state();
-  transport_.join_cluster(state.cluster_id, state.start, options_.advertise);
+  raft::ServerStart start = state.start;
+  start.feature_level = kv::kFeatureLevel;
+  transport_.join_cluster(state.cluster_id, start, options_.advertise);
   follow_configuration(boottime_now());
 }
 
@@ -116,9 +119,10 @@ std::optional<LeaderInfo> Node::address_of(const raft::ServerId& id) const {
 
 // --- Inputs -------------------------------------------------------------------------------------
 
-void Node::take(ReplicaRequest request, io::HttpTicket ticket) {
+void Node::take(ReplicaRequest request, io::HttpTicket ticket, const Caller& caller) {
   if (request.redirect_target && !raft().is_leader()) {
-    return http_.respond(ticket, render_redirect(request, leader()));
+    const bool uses_tls = http_.peer_of(ticket.connection)->uses_tls;
+    return http_.respond(ticket, render_redirect(request, leader(), uses_tls));
   }
   const RequestId id(++last_request_);
   Instant deadline = boottime_now() + options_.request_timeout;
@@ -127,10 +131,11 @@ void Node::take(ReplicaRequest request, io::HttpTicket ticket) {
     deadline += acquire->wait;
     locking_.emplace(ticket, id);
   }
-  waiting_.emplace(id.value(), Waiting{ticket, std::move(request.answer), {}, acquire != nullptr});
+  waiting_.emplace(id.value(),
+                   Waiting{ticket, caller, std::move(request.answer), {}, acquire != nullptr});
   inputs_.emplace_back(
       std::in_place_type<ClientRequest>, id, deadline,
-      std::visit([](auto& body) { return RequestBody(std::move(body)); }, request.body));
+      std::visit([](auto& body) { return RequestBody(std::move(body)); }, request.body), caller);
 }
 
 void Node::abandon(io::HttpTicket ticket) {
@@ -145,34 +150,41 @@ void Node::end_waits() {
   for (const auto& [ticket, id] : locking_) inputs_.emplace_back(ClientGone{id});
 }
 
-// A watch without a start revision begins after the revision that a read finds now.
-void Node::take(const WatchRequest& request, io::HttpTicket ticket) {
-  if (request.from) return watches_.open(request, *request.from, ticket);
+// A watch without a start revision begins after the revision that a read finds now. A watch that
+// seems forbidden reads first too, since the right may be new.
+void Node::take(const WatchRequest& request, io::HttpTicket ticket, const Caller& caller) {
+  if (request.from && !access().check(caller, kv::Right::kRead, request.keys.range())) {
+    return watches_.open(request, *request.from, ticket, caller);
+  }
   const RequestId id(++last_request_);
   const AnswerOptions answer{.error_style = request.error_style};
-  waiting_.emplace(id.value(), Waiting{ticket, answer, request});
+  waiting_.emplace(id.value(), Waiting{ticket, caller, answer, request});
   inputs_.emplace_back(std::in_place_type<ClientRequest>, id,
                        boottime_now() + options_.request_timeout,
-                       RequestBody(Read{.of = request.keys.key}));
+                       RequestBody(Read{.of = request.keys.range()}), caller);
 }
 
 // Reads first: then this server has everything that was acknowledged before, on any server. Without
 // a quorum the read fails, and the snapshot has what this server knows.
-void Node::take(const SnapshotRequest& request, io::HttpTicket ticket) {
-  const RequestId id(++last_request_);
-  administering_.emplace(id.value(), [this, request, ticket](const Outcome& /*read*/) {
-    snapshots_.requests().take(request, ticket);
-  });
-  inputs_.emplace_back(std::in_place_type<ClientRequest>, id,
-                       boottime_now() + options_.request_timeout,
-                       RequestBody(Read{.of = std::string()}));
+void Node::take(const SnapshotRequest& request, io::HttpTicket ticket, const Caller& caller) {
+  submit(Read{.of = std::string()}, Caller::server(),
+         [this, request, ticket, caller](const Outcome& /*read*/) {
+           snapshots_.requests().take(request, ticket, caller);
+         });
 }
 
-void Node::take(raft::AdminRequest request, AdminCallback answered) {
+void Node::submit(RequestBody body, const Caller& caller, AdminCallback answered) {
   const RequestId id(++last_request_);
   administering_.emplace(id.value(), std::move(answered));
   inputs_.emplace_back(std::in_place_type<ClientRequest>, id,
-                       boottime_now() + options_.request_timeout, std::move(request));
+                       boottime_now() + options_.request_timeout, std::move(body), caller);
+}
+
+void Node::catch_up(std::function<void(bool)> done) {
+  submit(Read{.of = std::string()}, Caller::server(),
+         [done = std::move(done)](const Outcome& read) {
+           done(std::holds_alternative<ReadDone>(read));
+         });
 }
 
 void Node::take(JoinRequest request, std::function<void(JoinReply)> answered) {
@@ -188,10 +200,10 @@ void Node::take(JoinRequest request, std::function<void(JoinReply)> answered) {
     return not_now("does not accept this address: " + sound.error().message);
   }
   if (removed()) return not_now("was removed from its cluster");
-  take(std::move(request.request),
-       [cluster_id = state.cluster_id, answered = std::move(answered)](const Outcome& outcome) {
-         answered({cluster_id, as_join_answer(outcome)});
-       });
+  submit(std::move(request.request), Caller::server(),
+         [cluster_id = state.cluster_id, answered = std::move(answered)](const Outcome& outcome) {
+           answered({cluster_id, as_join_answer(outcome)});
+         });
 }
 
 void Node::take_removal(const io::PeerHello& peer, raft::Index configuration_index) {
@@ -311,6 +323,7 @@ void Node::answer(const Reply& reply, const std::optional<LeaderInfo>& known_lea
 void Node::answer(Waiting waiting, const Outcome& outcome,
                   const std::optional<LeaderInfo>& known_leader) {
   if (waiting.locks) locking_.erase(waiting.ticket);
+  if (const kv::Denied* denied = denial_in(outcome)) return deny(waiting, *denied);
   const auto* lock = std::get_if<LockAnswer>(&outcome);
   const bool held = lock != nullptr && std::holds_alternative<LockBusy>(*lock);
   const auto* acquired = lock == nullptr ? nullptr : std::get_if<LockAcquired>(lock);
@@ -323,9 +336,10 @@ void Node::answer(Waiting waiting, const Outcome& outcome,
     // The client should wait for the lock, or watch, on another server.
     return http_.respond(waiting.ticket, render_error(shutting_down(), waiting.answer.error_style));
   }
-  const auto* read = std::get_if<ReadDone>(&outcome);
+  const auto* read = std::get_if<RangeRead>(&outcome);
   if (waiting.watch && read != nullptr) {
-    return watches_.open(*waiting.watch, read->revision.next(), waiting.ticket);
+    return watches_.open(*waiting.watch, waiting.watch->from.value_or(read->revision.next()),
+                         waiting.ticket, waiting.caller);
   }
   io::HttpResponse response = render(outcome, waiting.answer, known_leader);
   const bool failed = response.status == 429 || response.status >= 500;
@@ -333,17 +347,21 @@ void Node::answer(Waiting waiting, const Outcome& outcome,
   http_.respond(waiting.ticket, std::move(response));
 }
 
+void Node::deny(const Waiting& waiting, const kv::Denied& denied) {
+  handlers_.denied(waiting.ticket, denied);
+  const ApiError error =
+      waiting.caller == kUnrecognisedCaller ? rights_unknown() : access_denied(denied);
+  http_.respond(waiting.ticket, render_error(error, waiting.answer.error_style));
+}
+
 // Revokes the lease, so that the next client in the queue gets the lock. If that fails, the lease
 // expires by itself.
 void Node::end_lease(kv::LeaseId lease) {
-  const RequestId id(++last_request_);
-  administering_.emplace(id.value(), [](const Outcome&) {});
-  inputs_.emplace_back(std::in_place_type<ClientRequest>, id,
-                       boottime_now() + options_.request_timeout,
-                       RequestBody(kv::Command(kv::RevokeLease{lease})));
+  submit(kv::Command(kv::RevokeLease{lease}), Caller::server(), [](const Outcome&) {});
 }
 
 void Node::follow_configuration(Instant now) {
+  transport_.require_feature_level(replica_.feature_level());
   const bool changed = peers_.follow(raft(), now);
   if (changed) transport_.set_peers(peers_.addresses());
   // A removed member still gets answers for a while, from which it may learn of its removal. Then

@@ -36,6 +36,11 @@ namespace anchor::server {
 // Receives the outcome of an administrative request.
 using AdminCallback = std::function<void(const Outcome&)>;
 
+// A client whose credentials this server does not know, while access control seems to be off. It
+// has no more rights than an anonymous one. If it is refused, this server was behind, so the client
+// is told to try again.
+inline constexpr Caller kUnrecognisedCaller{.credential = 1};
+
 // A member of a cluster: runs the replica and carries out its output. All inputs of one turn of the
 // event loop form one step.
 class Node {
@@ -57,6 +62,8 @@ class Node {
     std::function<void(const Error&)> disk_failed;
     // The state in memory does not match its digest. The process must end.
     std::function<void()> memory_damaged;
+    // The replica has refused a client's request for lack of a right.
+    std::function<void(io::HttpTicket, const kv::Denied&)> denied;
   };
 
   // Joins the transport to the member's cluster. All references must outlive the node.
@@ -85,13 +92,16 @@ class Node {
   }
   // Takes the report of `peer` that this server was removed from the cluster.
   void take_removal(const io::PeerHello& peer, raft::Index configuration_index);
-  void take(ReplicaRequest request, io::HttpTicket ticket);
-  void take(const WatchRequest& request, io::HttpTicket ticket);
-  void take(const SnapshotRequest& request, io::HttpTicket ticket);
+  void take(ReplicaRequest request, io::HttpTicket ticket, const Caller& caller);
+  void take(const WatchRequest& request, io::HttpTicket ticket, const Caller& caller);
+  void take(const SnapshotRequest& request, io::HttpTicket ticket, const Caller& caller);
   // Gives up the wait for a lock, if the request is one, since its client has disconnected.
   void abandon(io::HttpTicket ticket);
   // Calls `answered` once, in a later turn.
-  void take(raft::AdminRequest request, AdminCallback answered);
+  void submit(RequestBody body, const Caller& caller, AdminCallback answered);
+  // Calls `done` in a later turn, with true if this server then has all writes that were
+  // acknowledged before this call.
+  void catch_up(std::function<void(bool)> done);
   // Takes another server's request to join the cluster or to register a new address. Calls
   // `answered` once: immediately if the request is refused, otherwise in a later turn.
   void take(JoinRequest request, std::function<void(JoinReply)> answered);
@@ -119,6 +129,10 @@ class Node {
   ClusterMembers members() const;
   // Returns the replicated settings that this server has applied.
   const kv::Settings& settings() const { return replica_.store().settings(); }
+  const kv::Access& access() const { return replica_.store().access(); }
+  bool rights_known() const { return replica_.rights_known(); }
+  // Returns the members whose peer ports are not known to refuse plain connections.
+  std::vector<raft::ServerId> insecure_members() const;
   bool serves() const { return replica_.serves(); }
   // Returns whether a client may have stored anything here, even if it was deleted since.
   bool held_data() const;
@@ -139,6 +153,7 @@ class Node {
  private:
   struct Waiting {
     io::HttpTicket ticket;
+    Caller caller;
     AnswerOptions answer;
     // Set if the request only finds the revision at which this watch begins.
     std::optional<WatchRequest> watch{};
@@ -152,6 +167,7 @@ class Node {
   void carry_out(Output output);
   void answer(Waiting waiting, const Outcome& outcome, const std::optional<LeaderInfo>& leader);
   void answer(const Reply& reply, const std::optional<LeaderInfo>& known_leader);
+  void deny(const Waiting& waiting, const kv::Denied& denied);
   void end_lease(kv::LeaseId lease);
   void follow_configuration(Instant now);
   bool was_removed(const io::PeerHello& hello) const;
@@ -170,6 +186,7 @@ class Node {
   void collect_store(Metrics& metrics) const;
 
   const Options options_;
+  const Handlers handlers_;
   io::PeerTransport& transport_;
   io::HttpServer& http_;
   Log& log_;

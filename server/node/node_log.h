@@ -24,6 +24,10 @@ inline constexpr std::string_view kWritesDelayed = "writes_delayed";
 inline constexpr std::string_view kWritesRefused = "writes_refused";
 inline constexpr std::string_view kLeadershipLost = "leadership_lost";
 inline constexpr std::string_view kRemoved = "removed";
+inline constexpr std::string_view kRootToken = "root_token";
+inline constexpr std::string_view kCertificateExpires = "certificate_expires";
+inline constexpr std::string_view kCertificatesLoaded = "certificates_loaded";
+inline constexpr std::string_view kCertificatesNotLoaded = "certificates_not_loaded";
 }  // namespace log_event
 
 // Adds the field `event` to the fields of a log line, if its subject is one of the above.

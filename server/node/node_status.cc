@@ -188,6 +188,14 @@ ClusterMembers Node::members() const {
   return members;
 }
 
+std::vector<raft::ServerId> Node::insecure_members() const {
+  std::vector<raft::ServerId> ids;
+  for (const raft::Member& member : raft().configuration().members) {
+    if (!transport_.requires_tls(member.peer())) ids.push_back(member.id);
+  }
+  return ids;
+}
+
 std::vector<HealthCheck> Node::health() const {
   std::vector<HealthCheck> checks{{.name = "leader"},
                                   {.name = "log"},
@@ -231,7 +239,7 @@ bool Node::held_data() const {
   const kv::Store& store = replica_.store();
   return replica_.applied_index() < raft().log().last().index ||
          store.revision() > kv::Revision(1) || store.leases().size() > 0 ||
-         store.sessions().size() > 0;
+         store.sessions().size() > 0 || store.access().version() > 0;
 }
 
 std::optional<raft::NoLeader> Node::no_leader() const {

@@ -1,0 +1,75 @@
+#include "server/access/audit_log.h"
+
+namespace anchor::server {
+
+void AuditLog::authenticated(const Who& who, std::uint64_t credential, std::string_view kind) {
+  if (!logged_in_.insert(credential).second || !logins_.limit.admits(now_)) return;
+  log_.info(std::string(who.user) + " logged in with a " + std::string(kind),
+            fields_of(logins_, who).add("credential", credential));
+}
+
+void AuditLog::refused(const Who& who, const ApiError& error) {
+  if (!refusals_.limit.admits(now_)) return;
+  log_.warn("refused a request: " + error.message,
+            fields_of(refusals_, who).add("code", error.code));
+}
+
+void AuditLog::administers(const Who& who, const std::string& what) {
+  if (!requests_.limit.admits(now_)) return;
+  log_.info(std::string(who.user.empty() ? "an anonymous client" : who.user) + " requests " + what,
+            fields_of(requests_, who));
+}
+
+void AuditLog::turn(Instant now) {
+  now_ = now;
+  if (now - period_began_ >= std::chrono::minutes(5)) {
+    period_began_ = now;
+    logged_in_.clear();
+  }
+  for (Subject* subject : {&logins_, &refusals_, &requests_}) {
+    const std::uint64_t count = subject->limit.take_left_out(now);
+    if (count > 0)
+      log_.warn("left out audit lines beyond the limit",
+                fields_of(*subject, {}).add("count", count));
+  }
+}
+
+Fields AuditLog::fields_of(const Subject& subject, const Who& who) const {
+  Fields fields;
+  fields.add("event", subject.event);
+  if (!who.user.empty()) fields.add("user", who.user);
+  if (const io::HttpPeer* peer = http_.peer_of(who.connection)) fields.add("client", peer->address);
+  return fields;
+}
+
+std::optional<std::string> administrative_details(const ParsedRequest& request) {
+  std::string details;
+  const auto describe = [&](const auto& change) {
+    if constexpr (requires { change.id; }) details += " id=" + change.id.name();
+    if constexpr (requires { change.roles; }) {
+      const std::optional<std::vector<std::string>>& roles = change.roles;
+      for (std::size_t i = 0; roles && i < std::min(roles->size(), kv::kMaxRolesPerUser); ++i)
+        details += " role=" + (*roles)[i];
+    }
+    if constexpr (requires { change.role; }) {
+      for (const kv::Right right : change.role.rights)
+        details.append(" right=").append(right_name(right));
+    }
+  };
+  const auto* write = std::get_if<ReplicaRequest>(&request);
+  const auto* command = write == nullptr ? nullptr : std::get_if<kv::Command>(&write->body);
+  if (const auto* members = std::get_if<raft::AdminRequest>(&request)) {
+    std::visit(describe, *members);
+  } else if (const auto* access = std::get_if<AccessRequest>(&request)) {
+    std::visit(describe, access->command.change);
+    if (access->password) details += " with a new password";
+  } else if (command != nullptr && std::holds_alternative<kv::ChangeSettings>(command->body)) {
+    for (const auto& [name, value] : std::get<kv::ChangeSettings>(command->body).values)
+      details += " " + name + "=" + std::to_string(value);
+  } else if (!std::holds_alternative<SnapshotRequest>(request)) {
+    return std::nullopt;
+  }
+  return details;
+}
+
+}  // namespace anchor::server

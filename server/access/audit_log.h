@@ -1,0 +1,57 @@
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "io/http/http_server.h"
+#include "server/api/api_errors.h"
+#include "server/api/routes.h"
+#include "server/server_log.h"
+
+namespace anchor::server {
+
+// Logs who has logged in, was refused, or administers the cluster. Each kind of line has its own
+// rate limit, so that a flood of refusals cannot hide an administrator's request.
+class AuditLog {
+ public:
+  struct Who {
+    std::uint64_t connection = 0;
+    std::string_view user{};  // empty if unknown
+  };
+
+  // Both must outlive this object.
+  AuditLog(Log& log, const io::HttpServer& http) : log_(log), http_(http) {}
+
+  // Call for each authenticated request. Logs a credential once in five minutes.
+  void authenticated(const Who& who, std::uint64_t credential, std::string_view kind);
+  void refused(const Who& who, const ApiError& error);
+  void administers(const Who& who, const std::string& what);
+  // Logs how many lines were left out. Call in each turn of the loop.
+  void turn(Instant now);
+
+ private:
+  struct Subject {
+    std::string_view event;
+    LogLimit limit;
+  };
+
+  Fields fields_of(const Subject& subject, const Who& who) const;
+
+  Log& log_;
+  const io::HttpServer& http_;
+  Instant now_{};
+  Subject logins_{"login", {10, 10s}};
+  Subject refusals_{"access_refused", {10, 10s}};
+  Subject requests_{"admin_request", {100, 10s}};
+  // The credentials that were used since `period_began_`.
+  std::set<std::uint64_t> logged_in_;
+  Instant period_began_{};
+};
+
+// Returns what the audit log adds to the method and path of an administrative request, which may be
+// nothing. Returns nullopt for other requests.
+std::optional<std::string> administrative_details(const ParsedRequest& request);
+
+}  // namespace anchor::server

@@ -1,0 +1,83 @@
+#pragma once
+
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "core/base/caller.h"
+#include "io/http/http_server.h"
+#include "server/access/audit_log.h"
+#include "server/access/passwords.h"
+#include "server/node/node.h"
+
+namespace anchor::server {
+
+// Finds out who has sent a request, and checks the right that its route needs. Rights on keys,
+// sessions and leases are checked later, by the replica.
+//
+// This server's users may be older than the client's credentials. So before it refuses a request,
+// the server catches up with the leader and looks again. Meanwhile, and while a password is
+// verified, the request stays in its connection, which keeps the order of pipelined requests.
+class Authenticator {
+ public:
+  // The request must wait until this class calls io::HttpServer::proceed().
+  struct Wait {};
+  using Verdict = std::variant<Wait, Caller, ApiError>;
+
+  // All references must outlive this object.
+  Authenticator(io::HttpServer& http, Passwords& passwords, AuditLog& audit,
+                bool requires_certificate)
+      : http_(http),
+        passwords_(passwords),
+        audit_(audit),
+        requires_certificate_(requires_certificate) {}
+
+  void set_node(Node& node) { node_ = &node; }
+  Verdict admit(const io::HttpRequest& request, std::uint64_t connection);
+
+ private:
+  // What was found out about a request while it waited.
+  struct Attempt {
+    std::uint64_t connection = 0;
+    // Whether a request without valid credentials is refused.
+    bool strict = false;
+    // Whether this server has caught up since the request arrived; nullopt if it has not tried.
+    std::optional<bool> caught_up{};
+    // Whether the password has been counted as a wrong one.
+    bool counted = false;
+    // The result of verifying the password: anonymous if it is wrong.
+    std::optional<Result<Caller>> verified{};
+    // For the audit log. Only existing users are named, since the name may be a mistyped password.
+    std::string user{};
+  };
+
+  Verdict judge(const io::HttpRequest& request, Attempt& attempt);
+  Verdict identify(const io::HttpRequest& request, Attempt& attempt);
+  Verdict by_certificate(Attempt& attempt);
+  Verdict by_password(const UserPassword& given, Attempt& attempt);
+  Verdict verify(const UserPassword& given, const Caller& caller, const kv::Credential& stored,
+                 Attempt attempt);
+  Verdict accept(const Caller& caller, std::string_view kind, Attempt& attempt);
+  Verdict reject(const std::string& why, Attempt& attempt);
+  // Returns the connection's client certificate; null if it has none that may stand for a user now.
+  const io::Certificate* certificate_of(std::uint64_t connection) const;
+
+  // Returns whether the request now waits for this server to catch up.
+  bool catches_up(Attempt& attempt);
+  void begin_catching_up();
+  void resume(const Attempt& attempt);
+
+  io::HttpServer& http_;
+  Passwords& passwords_;
+  AuditLog& audit_;
+  const bool requires_certificate_;
+  Node* node_ = nullptr;
+  GuessLimit guesses_;
+  // One read serves all requests that arrived before it, so strangers cannot overload the replica.
+  std::vector<Attempt> catching_up_;
+  std::vector<Attempt> awaiting_next_read_;
+  // Set only while proceed() offers this attempt's request again.
+  std::optional<Attempt> resumed_;
+};
+
+}  // namespace anchor::server

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <array>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/tls/tls_engine.h"
+#include "server/api/metrics.h"
+#include "server/options.h"
+#include "server/server_log.h"
+
+namespace anchor::server {
+
+// The certificates of a server: loads them, notices when their files change, and warns before they
+// expire.
+class CertificateFiles {
+ public:
+  // The interval at which to call reload() and warn_of_expiry().
+  static constexpr Duration kCheckInterval = 5s;
+
+  // Fails if the files cannot be used by the server with this id. Without TLS there is nothing to
+  // load, and the result allows plain connections.
+  static Result<CertificateFiles> load(const Options& options, const std::string& id);
+
+  io::TlsPolicy for_peers() const { return policy(loaded_.peers); }
+  io::TlsPolicy for_clients() const { return policy(loaded_.clients); }
+
+  // Loads the files if they have changed, and returns whether new certificates are in use. Logs a
+  // problem once, and the outcome always if an operator has `requested` this.
+  bool reload(Log& log, bool requested);
+  // Logs the advertised hosts that are missing in this server's certificate.
+  void warn_of_missing_hosts(Log& log) const;
+  // Logs once a day which certificates expire within 30 days.
+  void warn_of_expiry(Log& log, Instant now);
+  void collect(Metrics& metrics) const;
+
+ private:
+  // The certificate, its key, the CAs, and the clients' CAs.
+  using Files = std::array<io::PemFile, 4>;
+  struct Listed {
+    std::string file;  // "cert", "ca" or "client_ca"
+    std::string path;
+    io::Certificate certificate;
+  };
+  struct Loaded {
+    Files files{};
+    std::optional<io::TlsContext> peers{};
+    std::optional<io::TlsContext> clients{};
+    std::vector<Listed> certificates{};  // this server's own first
+  };
+
+  io::TlsPolicy policy(const std::optional<io::TlsContext>& context) const {
+    return {context, !context || options_.transition};
+  }
+  // Returns whether the files have changed. After an error, the old certificates stay in use.
+  Result<bool> update();
+  Result<Loaded> parse(const Files& files) const;
+  Result<void> check_own(const io::TlsContext& context, const io::Certificate& own) const;
+
+  TlsOptions options_;
+  std::string id_;
+  std::vector<std::string> advertised_hosts_;
+  Loaded loaded_;
+  std::string logged_problem_;
+  Instant next_warning_{};
+};
+
+}  // namespace anchor::server

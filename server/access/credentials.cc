@@ -1,0 +1,50 @@
+#include "server/access/credentials.h"
+
+#include <algorithm>
+#include <array>
+
+#include "core/base/text.h"
+#include "server/api/request_parts.h"
+
+namespace anchor::server {
+namespace {
+
+Result<Credentials> parse_basic(std::string_view encoded) {
+  const std::string decoded = base64_decoded(encoded).value_or("");
+  const std::size_t colon = decoded.find(':');
+  if (colon == std::string::npos || decoded.size() - colon - 1 > kMaxSecretBytes) {
+    return failure(
+        "Basic credentials must be USER:PASSWORD in base64, with a password of at most 1024 bytes");
+  }
+  return UserPassword{decoded.substr(0, colon), decoded.substr(colon + 1)};
+}
+
+}  // namespace
+
+bool well_formed_token(std::string_view token) {
+  // With a table, the time does not depend on which characters a token has.
+  static constexpr auto kAllowed = [] {
+    std::array<bool, 256> allowed{};
+    for (const unsigned char c :
+         std::string_view("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/="))
+      allowed[c] = true;
+    return allowed;
+  }();
+  return !token.empty() && token.size() <= kMaxSecretBytes &&
+         std::ranges::all_of(token, [](unsigned char c) { return kAllowed[c]; });
+}
+
+Result<Credentials> credentials_of(const io::HttpRequest& request) {
+  const auto header = single_header(request, "Authorization");
+  if (!header) return failure(header.error().message);
+  if (!*header) return NoCredentials();
+  const std::string_view scheme = (*header)->substr(0, (*header)->find(' '));
+  const std::string_view value = trimmed((*header)->substr(scheme.size()));
+  if (io::equals_ignoring_case(scheme, "Basic")) return parse_basic(value);
+  if (!io::equals_ignoring_case(scheme, "Bearer"))
+    return failure("the header Authorization must begin with Bearer or Basic");
+  if (well_formed_token(value)) return BearerToken{value};
+  return failure("the token is empty, is too long, or has characters such as spaces or quotes");
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,287 @@
+#include "server/api/access_routes.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "core/base/text.h"
+#include "io/http/percent_encoding.h"
+#include "io/secrets.h"
+#include "server/access/credentials.h"
+#include "server/api/answer_parts.h"
+#include "server/api/json_body.h"
+
+namespace anchor::server {
+namespace {
+
+using OrderedJson = nlohmann::ordered_json;
+using ParsedChange = std::expected<AccessRequest, ApiError>;
+
+// --- Requests -----------------------------------------------------------------------------------
+
+// The length of "/auth/users/" and of "/auth/roles/".
+constexpr std::size_t kNameOffset = 12;
+
+// Errors do not quote the path, where a token may stand by mistake.
+std::expected<std::string, ApiError> name_in_path(std::string_view path) {
+  std::string name = io::percent_decoded(path.substr(kNameOffset)).value_or("");
+  if (kv::valid_name(name)) return name;
+  return std::unexpected(
+      bad_request("the name of a user or role has 1 to 64 letters, digits and ._@- and begins with "
+                  "a letter or digit"));
+}
+
+std::vector<std::string> read_names(JsonFields& fields, const char* list) {
+  std::vector<std::string> names;
+  for (const io::JsonValue& element : fields.array(list)) {
+    const auto* text = std::get_if<std::string_view>(&element.content);
+    if (text == nullptr || !kv::valid_name(*text) || names.size() == kv::kMaxRoles) {
+      fields.check(list, failure("it must be a short list of valid names"));
+      break;
+    }
+    names.emplace_back(*text);
+  }
+  return names;
+}
+
+// Reads {"prefix":...} or {"from":...,"to":...}.
+kv::KeyRange read_key_range(JsonFields& fields) {
+  const std::string encoding = fields.optional_text("key_encoding");
+  if (!encoding.empty() && encoding != "base64")
+    fields.check("key_encoding", failure("it must be base64"));
+  const auto key = [&](const char* name) {
+    const std::string text = fields.text(name);
+    const std::optional<std::string> bytes = encoding.empty() ? text : base64_decoded(text);
+    if (!bytes) fields.check(name, failure("it is not base64"));
+    return bytes.value_or("");
+  };
+  if (!fields.has("from")) return kv::KeyRange::of_prefix(key("prefix"));
+  kv::KeyRange range{.start = key("from")};
+  if (fields.has("to")) range.end = key("to");
+  if (range.empty()) fields.check("to", failure("the end of a range must come after its start"));
+  return range;
+}
+
+std::vector<kv::KeyRange> read_key_ranges(JsonFields& fields, const char* list) {
+  std::vector<kv::KeyRange> ranges;
+  for (const io::JsonValue& element : fields.array(list)) {
+    JsonFields inner(element, list + ("[" + std::to_string(ranges.size()) + "]."));
+    ranges.push_back(read_key_range(inner));
+    if (const auto error = inner.error()) fields.fail(error->message);
+  }
+  return ranges;
+}
+
+std::vector<kv::Right> read_rights(JsonFields& fields) {
+  constexpr std::array kRights{kv::Right::kMonitor, kv::Right::kOperate, kv::Right::kBackup,
+                               kv::Right::kRoot};
+  std::vector<kv::Right> rights;
+  for (const std::string& name : read_names(fields, "rights")) {
+    const auto* right = std::ranges::find(kRights, name, right_name);
+    if (right != kRights.end()) {
+      rights.push_back(*right);
+    } else {
+      fields.check("rights",
+                   failure(in_quotes(name) + " is not one of monitor, operate, backup and root"));
+    }
+  }
+  return rights;
+}
+
+// Returns nullopt if the body is invalid.
+std::optional<AccessRequest> read_user_body(JsonFields& fields, const std::string& name,
+                                            bool creates) {
+  AccessRequest parsed;
+  std::optional<std::vector<std::string>> roles;
+  if (fields.has("roles")) roles = read_names(fields, "roles");
+  if (fields.has("password")) parsed.password = fields.text("password");
+  if (parsed.password && (parsed.password->empty() || parsed.password->size() > kMaxSecretBytes))
+    return std::nullopt;
+  if (creates) {
+    parsed.wants_token = fields.has("token") ? fields.flag("token") : !parsed.password;
+    parsed.command = {kv::AddUser{name, roles.value_or(std::vector<std::string>())}};
+  } else if (fields.flag("remove_password")) {
+    if (parsed.password) return std::nullopt;
+    parsed.command = {kv::ChangeUser{name, roles, ""}};
+  } else {
+    if (!roles && !parsed.password) return std::nullopt;
+    parsed.command = {kv::ChangeUser{name, roles}};
+  }
+  if (fields.error()) return std::nullopt;
+  return parsed;
+}
+
+// --- Answers ------------------------------------------------------------------------------------
+
+io::HttpResponse uncached(const OrderedJson& json) {
+  io::HttpResponse response = json_answer(json);
+  response.add_header("Cache-Control", "no-store");
+  return response;
+}
+
+OrderedJson access_json(const std::vector<kv::KeyRange>& ranges) {
+  OrderedJson list = OrderedJson::array();
+  for (const kv::KeyRange& range : ranges) {
+    const bool has_end = range.end && !range.is_prefix();
+    const bool text = valid_utf8(range.start) && (!has_end || valid_utf8(*range.end));
+    const auto encoded = [text](const std::string& key) {
+      return text ? key : base64(as_bytes(key));
+    };
+    OrderedJson json{{range.is_prefix() ? "prefix" : "from", encoded(range.start)}};
+    if (has_end) json["to"] = encoded(*range.end);
+    if (!text) json["key_encoding"] = "base64";
+    list.push_back(std::move(json));
+  }
+  return list;
+}
+
+OrderedJson access_json(const kv::Role& role) {
+  OrderedJson rights = OrderedJson::array();
+  for (const kv::Right right : role.rights) rights.push_back(right_name(right));
+  return {{"name", role.name},
+          {"rights", rights},
+          {"read", access_json(role.read)},
+          {"write", access_json(role.write)}};
+}
+
+OrderedJson access_json(const kv::User& user) {
+  OrderedJson ids = OrderedJson::array();
+  for (const kv::Credential& token : user.tokens) ids.push_back(token.number);
+  return {{"name", user.name},
+          {"roles", user.roles},
+          {"token_ids", ids},
+          {"has_password", user.password.has_value()}};
+}
+
+// Renders the user or role with this name, or all of them if the name is empty.
+template <typename T>
+io::HttpResponse render_named(const kv::Access::ByName<T>& all, const std::string& kind,
+                              const std::string& name) {
+  if (const auto found = all.find(name); found != all.end())
+    return uncached(access_json(*found->second));
+  if (!name.empty()) {
+    return render_error(change_refused({kv::ChangeRefused::Reason::kNotFound,
+                                        "there is no " + kind + " " + in_quotes(name)}),
+                        ErrorStyle::kJson);
+  }
+  OrderedJson list = OrderedJson::array();
+  for (const auto& each : all) list.push_back(access_json(*each.second));
+  return uncached({{kind + "s", std::move(list)}});
+}
+
+}  // namespace
+
+std::expected<ReplicaRequest, ApiError> parse_access_read(const io::HttpRequest& /*request*/,
+                                                          const HttpTarget& target) {
+  AccessAnswer answer{AccessAnswer::Subject::kStatus};
+  if (target.path.starts_with("/auth/users")) answer.subject = AccessAnswer::Subject::kUsers;
+  if (target.path.starts_with("/auth/roles")) answer.subject = AccessAnswer::Subject::kRoles;
+  if (target.path.size() >= kNameOffset) {
+    const auto name = name_in_path(target.path);
+    if (!name) return std::unexpected(name.error());
+    answer.name = *name;
+  }
+  const bool status = answer.subject == AccessAnswer::Subject::kStatus;
+  ReplicaRequest parsed;
+  parsed.body = Read{.of = AccessState{status ? kv::Right::kUser : kv::Right::kRoot}};
+  parsed.answer = {.large = !status,
+                   .error_style = ErrorStyle::kJson,
+                   .access = std::make_shared<AccessAnswer>(answer)};
+  return parsed;
+}
+
+ParsedChange parse_access_switch(const io::HttpRequest& request, const HttpTarget& target) {
+  auto fields = read_json_body(request);
+  if (!fields) return std::unexpected(std::move(fields.error()));
+  const bool enables = target.path == "/auth/enable";
+  AccessRequest parsed{.command = {kv::SwitchAccess{enables}},
+                       .needs_secure_peers = enables && !fields->flag("insecure_peers")};
+  if (auto error = fields->error()) return std::unexpected(*std::move(error));
+  return parsed;
+}
+
+ParsedChange parse_user_change(const io::HttpRequest& request, const HttpTarget& target) {
+  const auto name = name_in_path(target.path);
+  if (!name) return std::unexpected(name.error());
+  if (request.method == io::HttpMethod::kDelete) return AccessRequest{{kv::RemoveUser{*name}}};
+  const bool creates = request.method == io::HttpMethod::kPost;
+  auto fields = read_json_body(request);
+  if (!fields && fields.error().status == 415) return std::unexpected(std::move(fields.error()));
+  if (auto parsed = fields ? read_user_body(*fields, *name, creates) : std::nullopt)
+    return *std::move(parsed);
+  // The parser's own errors quote the body, which may contain a password.
+  return std::unexpected(bad_request(
+      std::string("the body must be a JSON object with ") + (creates ? "any" : "at least one") +
+      " of these fields: roles (a list of valid names), password (a string of 1 to 1024 bytes), " +
+      (creates ? "token (true or false)" : "remove_password (true, instead of password)")));
+}
+
+ParsedChange parse_token_change(const io::HttpRequest& request, const HttpTarget& target) {
+  const std::size_t end = target.path.find("/tokens", kNameOffset);
+  const auto name = name_in_path(target.path.substr(0, end));
+  if (!name) return std::unexpected(name.error());
+  const std::string_view rest = target.path.substr(end + std::string_view("/tokens").size());
+  if (rest.empty()) return AccessRequest{.command = {kv::AddToken{*name, {}}}, .wants_token = true};
+  const auto id = parse_number(rest.substr(1), 1, io::kLastNumber);
+  if (id && request.method == io::HttpMethod::kDelete)
+    return AccessRequest{{kv::RevokeToken{*name, *id}}};
+  return std::unexpected(bad_request("a token is revoked by its id, " + number_from(1)));
+}
+
+ParsedChange parse_role_change(const io::HttpRequest& request, const HttpTarget& target) {
+  // Room for the largest role, even if each byte of its keys is escaped.
+  constexpr std::size_t kMaxBodyBytes = 16 * kv::kMaxRoleBytes;
+  const auto name = name_in_path(target.path);
+  if (!name) return std::unexpected(name.error());
+  if (request.method == io::HttpMethod::kDelete) return AccessRequest{{kv::RemoveRole{*name}}};
+  if (request.body.size() > kMaxBodyBytes)
+    return std::unexpected(too_large("the JSON of a role has at most 256 KiB"));
+  auto fields = read_json_body(request);
+  if (!fields) return std::unexpected(std::move(fields.error()));
+  if (fields->has("name") && fields->text("name") != *name)
+    fields->check("name", failure("it differs from the name in the path"));
+  kv::Role role{*name, read_rights(*fields), read_key_ranges(*fields, "read"),
+                read_key_ranges(*fields, "write")};
+  if (auto error = fields->error()) return std::unexpected(*std::move(error));
+  return AccessRequest{{kv::SetRole{std::move(role)}}};
+}
+
+ReplicaRequest with_secrets(AccessRequest request, const std::string& password_hash) {
+  const std::string token = request.wants_token ? io::new_token() : "";
+  const std::string token_hash = request.wants_token ? io::sha256(token) : "";
+  auto& change = request.command.change;
+  if (auto* user = std::get_if<kv::AddUser>(&change)) {
+    user->token_hash = token_hash;
+    user->password_hash = password_hash;
+  } else if (auto* added = std::get_if<kv::AddToken>(&change)) {
+    added->hash = token_hash;
+  } else if (request.password) {
+    std::get<kv::ChangeUser>(change).password_hash = password_hash;
+  }
+  ReplicaRequest write = json_write(std::move(request.command));
+  write.answer.access = std::make_shared<AccessAnswer>(
+      AccessAnswer{.subject = AccessAnswer::Subject::kChange, .token = token});
+  return write;
+}
+
+io::HttpResponse render(const AccessRead& read, const AnswerOptions& options) {
+  const AccessAnswer& wanted = *options.access;
+  if (wanted.subject == AccessAnswer::Subject::kUsers)
+    return render_named(read.access.users(), "user", wanted.name);
+  if (wanted.subject == AccessAnswer::Subject::kRoles)
+    return render_named(read.access.roles(), "role", wanted.name);
+  const kv::User* user = read.access.user_of(read.caller);
+  return uncached({{"enabled", read.access.enabled()},
+                   {"feature_level", read.feature_level},
+                   {"user", user != nullptr ? OrderedJson(user->name) : OrderedJson()},
+                   {"roles", user != nullptr ? user->roles : std::vector<std::string>()}});
+}
+
+io::HttpResponse render(const kv::AccessChanged& changed, const AnswerOptions& options) {
+  if (changed.name.empty()) return uncached({{"enabled", changed.enabled}});
+  if (changed.token_number == 0 || !options.access) return uncached({{"name", changed.name}});
+  return uncached({{"name", changed.name},
+                   {"token", options.access->token},
+                   {"token_id", changed.token_number}});
+}
+
+}  // namespace anchor::server

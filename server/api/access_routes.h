@@ -1,0 +1,42 @@
+#pragma once
+
+// The routes under /auth: users, roles, tokens, and the switch of access control.
+
+#include <expected>
+#include <optional>
+#include <string>
+
+#include "core/kv/access.h"
+#include "server/api/replica_request.h"
+#include "server/api/request_parts.h"
+
+namespace anchor::server {
+
+// A change whose command still lacks the hashes of its secrets.
+struct AccessRequest {
+  kv::ChangeAccess command;
+  std::optional<std::string> password{};
+  bool wants_token = false;
+  // The change switches access control on, and the client has not accepted plain peer ports.
+  bool needs_secure_peers = false;
+};
+
+// Parses GET /auth and all reads below it.
+std::expected<ReplicaRequest, ApiError> parse_access_read(const io::HttpRequest& request,
+                                                          const HttpTarget& target);
+std::expected<AccessRequest, ApiError> parse_access_switch(const io::HttpRequest& request,
+                                                           const HttpTarget& target);
+std::expected<AccessRequest, ApiError> parse_user_change(const io::HttpRequest& request,
+                                                         const HttpTarget& target);
+std::expected<AccessRequest, ApiError> parse_token_change(const io::HttpRequest& request,
+                                                          const HttpTarget& target);
+std::expected<AccessRequest, ApiError> parse_role_change(const io::HttpRequest& request,
+                                                         const HttpTarget& target);
+
+// Completes the command with a new token if one is wanted, and with the hash of its password.
+ReplicaRequest with_secrets(AccessRequest request, const std::string& password_hash);
+
+io::HttpResponse render(const AccessRead& read, const AnswerOptions& options);
+io::HttpResponse render(const kv::AccessChanged& changed, const AnswerOptions& options);
+
+}  // namespace anchor::server
