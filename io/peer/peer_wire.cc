@@ -83,7 +83,7 @@ std::string describe(const kj::Exception& exception) {
 
 kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string& address) {
   if (!context.tls.context) return dial_plain(context, address);
-  const auto secure = [&context, address](kj::Own<KjStream>&& stream) {
+  auto secure = [&context, address](kj::Own<KjStream>&& stream) {
     auto handshake = stream->connect_tls(*context.tls.context, parse_host_port(address)->host);
     return handshake.then([&context, address, stream = kj::mv(stream)](
                               bool answered) mutable -> kj::Promise<kj::Own<KjStream>> {
@@ -94,7 +94,7 @@ kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string
                                    "TLS, the others need --tls-transition"));
     });
   };
-  return dial_tcp(context.port, context.open_handles, address).then(secure);
+  return dial_tcp(context.port, context.open_handles, address).then(kj::mv(secure));
 }
 
 std::string certificate_mismatch(const KjStream& stream, const raft::ServerId& id,
