@@ -19,11 +19,35 @@
 namespace anchor::server {
 namespace {
 
-constexpr const char* kTargets[] = {
-    "/kv/",        "/kv/?",    "/kv/a?",  "/txn",         "/session",    "/session/",
-    "/settings",   "/join",    "/remove", "/promote",     "/transfer",   "/members",
-    "/status",     "/readyz?", "/",       "/livez",       "/health?",    "/lease",
-    "/lease?ttl=", "/lease/",  "/lock/",  "/lock/a?ttl=", "/watch?key=", "/watch?prefix="};
+constexpr const char* kTargets[] = {"/kv/",
+                                    "/kv/?",
+                                    "/kv/a?",
+                                    "/txn",
+                                    "/session",
+                                    "/session/",
+                                    "/settings",
+                                    "/join",
+                                    "/remove",
+                                    "/promote",
+                                    "/transfer",
+                                    "/members",
+                                    "/status",
+                                    "/readyz?",
+                                    "/",
+                                    "/livez",
+                                    "/health?",
+                                    "/lease",
+                                    "/lease?ttl=",
+                                    "/lease/",
+                                    "/lock/",
+                                    "/lock/a?ttl=",
+                                    "/watch?key=",
+                                    "/watch?prefix=",
+                                    "/auth",
+                                    "/auth/enable",
+                                    "/auth/users/",
+                                    "/auth/users/a/tokens",
+                                    "/auth/roles/"};
 constexpr const char* kHeaders[] = {"Anchor-Session", "Anchor-Sequence", "If-Match",
                                     "If-None-Match",  "X-Consistency",   "Accept",
                                     "Content-Type"};
@@ -130,6 +154,8 @@ void route(fuzz::Decisions decisions) {
     check_accepted(*request, target);
   } else if (const auto* watch = std::get_if<WatchRequest>(&parsed)) {
     check_accepted(*watch);
+  } else if (const auto* access = std::get_if<AccessRequest>(&parsed)) {
+    check_accepted(with_secrets(*access, "hash"), target);
   }
 }
 

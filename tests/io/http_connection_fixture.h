@@ -26,6 +26,9 @@ class Asked : public HttpHandler {
     std::uint64_t sequence = 0;
   };
 
+  bool admit(const HttpRequest& request, std::uint64_t /*connection*/) override {
+    return request.target != held_target;
+  }
   void handle(const HttpRequest& request, HttpTicket ticket) override {
     EXPECT_EQ(ticket.connection, 7U);
     requests.push_back({std::string(request.target), request.body, ticket.sequence});
@@ -48,6 +51,7 @@ class Asked : public HttpHandler {
   std::vector<std::uint64_t> gone;
   HttpConnection* answer_immediately = nullptr;
   std::string lines;
+  std::string held_target;
 };
 
 class HttpConnectionTest : public testing::Test {

@@ -387,5 +387,21 @@ TEST_F(HttpConnectionTest, FinishedConnectionWaitsForClientToClose) {
   EXPECT_TRUE(connection_.expire(now_));
 }
 
+TEST_F(HttpConnectionTest, LaterRequestsWaitBehindOneThatIsNotAdmitted) {
+  asked_.held_target = "/b";
+  for (const std::string target : {"/a", "/b", "/c"})
+    receive("GET " + target + " HTTP/1.1\r\nHost: h\r\n\r\n");
+  asked_.held_target.clear();
+  answer(0, "a");
+  EXPECT_EQ(written(), ok("a"));
+  EXPECT_EQ(asked_.requests.size(), 1U);
+  EXPECT_FALSE(connection_.reads());
+
+  connection_.proceed(now_);
+  ASSERT_EQ(asked_.requests.size(), 3U);
+  EXPECT_EQ(asked_.requests[1].target, "/b");
+  EXPECT_TRUE(connection_.reads());
+}
+
 }  // namespace
 }  // namespace anchor::io::http_connection_test

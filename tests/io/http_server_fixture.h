@@ -62,6 +62,12 @@ class Client {
     return received_;
   }
 
+  // Returns the next bytes; none if the server has closed the connection.
+  std::string receive_some() {
+    receive_more();
+    return std::exchange(received_, {});
+  }
+
  private:
   bool receive_more() {
     char buffer[64 << 10];
@@ -135,6 +141,7 @@ class HttpServerTest : public testing::Test {
     uv_loop_init(&loop);
     {
       Echo echo(&loop, options);
+      echo.server.set_tls(tls_);
       ASSERT_TRUE(echo.server.listen("127.0.0.1", 0));
       uv_async_init(&loop, &client_done_, [](uv_async_t* done) {
         auto& finished = *static_cast<Echo*>(done->data);
@@ -166,6 +173,7 @@ class HttpServerTest : public testing::Test {
   }
   void ask_to_drain() { uv_async_send(&drain_); }
 
+  TlsPolicy tls_;
   uv_async_t client_done_{};
   uv_async_t drain_{};
   std::size_t handled_ = 0;

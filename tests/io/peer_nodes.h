@@ -69,7 +69,9 @@ class Node final : public PeerTransportHandler {
   }
   void on_cut_off(const std::string&, const std::string& why) override { cut_off.push_back(why); }
   void on_accept_failed(const Error&) override {}
-  void on_connect_failed(const raft::ServerId&, const Error&) override {}
+  void on_connect_failed(const raft::ServerId&, const Error& error) override {
+    connect_failures.push_back(error.message);
+  }
   Bytes on_founding_message(const Bytes& message) override {
     return Bytes::copy_of("re: " + std::string(message.text()));
   }
@@ -113,6 +115,7 @@ class Node final : public PeerTransportHandler {
   std::function<void()> on_received;
   std::vector<std::string> unreachable;
   std::vector<std::string> refusals;
+  std::vector<std::string> connect_failures;
   std::function<void()> on_refusal;
   std::vector<std::string> cut_off;
 

@@ -410,5 +410,23 @@ TEST(LogSizes, KeepLogSmallerThanMapOfItsFile) {
   EXPECT_LT(3 * sizes.log_bytes, io::kLmdbMapBytes);
 }
 
+TEST(TlsOptions, IncompleteSetIsRefused) {
+  EXPECT_TRUE(refusal({"--tls-cert", "c", "--tls-key", "k"}).contains("--tls-ca is missing"));
+  EXPECT_TRUE(refusal({"--tls-client-auth", "require"}).contains("--tls-cert is missing"));
+  EXPECT_TRUE(refusal({"--tls-transition"}).contains("--tls-cert is missing"));
+}
+
+TEST(TlsOptions, TransitionIsSwitch) {
+  const Environment files{
+      {"ANCHOR_TLS_CERT", "c"}, {"ANCHOR_TLS_KEY", "k"}, {"ANCHOR_TLS_CA", "a"}};
+  const io::TemporaryDirectory directory;
+  std::ofstream(directory.path_of("anchor.toml")) << "tls-transition = true\n";
+  EXPECT_TRUE(parse({"--config", directory.path_of("anchor.toml")}, files).value().tls.transition);
+  EXPECT_TRUE(parse({"--tls-transition", "--id", "a"}, files).value().tls.transition);
+  EXPECT_FALSE(parse({"--tls-transition", "no"}, files).value().tls.transition);
+  EXPECT_FALSE(parse({"--tls-transition=false"}, files).value().tls.transition);
+  EXPECT_FALSE(parse({"--tls-transition="}, files));
+}
+
 }  // namespace
 }  // namespace anchor::server::options_test

@@ -1,0 +1,115 @@
+// Which servers accept each other, depending on their certificates and feature levels.
+
+#include "core/codec/joining_codec.h"
+#include "tests/io/peer_nodes.h"
+#include "tests/io/test_authority.h"
+
+namespace anchor::io::peer_tls_test {
+namespace {
+
+class PeerTls : public PeerTransportTest {
+ protected:
+  Node& start_with(const std::string& name, const CertifiedKey& certificate,
+                   bool transition = false) {
+    Node& node = start(name);
+    node.transport.set_tls({ca_.context(certificate), transition});
+    node.transport.join_cluster(kCluster, node.start(), name + ":1");
+    return node;
+  }
+  Node& start_secure(const std::string& name, bool transition = false) {
+    return start_with(name, ca_.server(name), transition);
+  }
+
+  void expect_report(const std::vector<std::string>& reports, std::string_view text) {
+    ASSERT_TRUE(run_until([&] { return !reports.empty(); })) << text;
+    EXPECT_TRUE(reports.front().contains(text)) << reports.front();
+  }
+
+  TestAuthority ca_;
+};
+
+TEST_F(PeerTls, CarriesLargeAndSmallMessagesInOrder) {
+  Node& a = start_secure("a");
+  Node& b = start_secure("b");
+  ASSERT_TRUE(connect(a, b));
+  std::vector<raft::Message> sent;
+  for (std::uint64_t i = 0; i < 24; ++i) {
+    a.transport.send(
+        sent.emplace_back(a.message(b, i, std::string(i % 3 == 0 ? 3 << 20 : i, 'x'))));
+  }
+  ASSERT_TRUE(run_until([&] { return b.received.size() == sent.size(); }));
+  EXPECT_TRUE(b.received == sent);
+  EXPECT_TRUE(b.transport.requires_tls(a.self));
+  EXPECT_TRUE(b.transport.plain_peers().empty());
+}
+
+TEST_F(PeerTls, TransitionConnectsToBothKindsOfServers) {
+  Node& plain = start_member("plain");
+  Node& both = start_secure("both", true);
+  Node& secure = start_secure("secure");
+  introduce_all();
+  for (Node* other : {&plain, &secure}) {
+    ASSERT_TRUE(run_until([&] {
+      return both.transport.connected(other->self.id) && other->transport.connected(both.self.id);
+    }));
+    EXPECT_TRUE(goes_through(both, *other) && goes_through(*other, both));
+  }
+  EXPECT_EQ(both.transport.plain_peers(), std::set<std::string>{"plain"});
+  EXPECT_FALSE(secure.transport.requires_tls(both.self));
+  expect_report(secure.cut_off, "plain connection to a port that requires TLS");
+  expect_report(secure.connect_failures, "--tls-transition");
+  expect_report(plain.cut_off, "TLS handshake on a plain connection");
+  expect_report(plain.connect_failures, "the other side uses TLS");
+}
+
+TEST_F(PeerTls, TransitionDoesNotUsePlainAfterCertificateError) {
+  Node& a = start_secure("a", true);
+  Node& b = start_with("b", TestAuthority().server("b"), true);
+  introduce_all();
+  expect_report(a.connect_failures, "is not signed by a trusted CA");
+  ASSERT_TRUE(
+      run_until([&] { return a.connect_failures.size() > 2 && b.connect_failures.size() > 2; }));
+  EXPECT_TRUE(a.connections.empty() && b.connections.empty());
+}
+
+TEST_F(PeerTls, RefusesCertificateOfAnotherServerInBothDirections) {
+  Node& a = start_with("a", ca_.server("c"));
+  Node& b = start_secure("b");
+  introduce_all();
+  expect_report(a.refusals, "the certificate is for the server 'c', not for 'a'");
+  expect_report(b.connect_failures, "the certificate is for the server 'c', not for 'a'");
+  EXPECT_TRUE(a.connections.empty() && b.connections.empty());
+}
+
+TEST_F(PeerTls, JoinRequestMustMatchCertificateAndFeatureLevel) {
+  Node& a = start_secure("a");
+  Node& b = start_secure("b");
+  b.transport.require_feature_level(2);
+  const auto expect_refusal = [&](const JoinRequest& request, std::string_view text) {
+    std::vector<std::string> reasons;
+    a.transport.call_join(
+        b.address(), codec::encode_join_request(request), 10s, [&](const Result<Bytes>& reply) {
+          reasons.push_back(
+              std::get<NotNow>(codec::decode_join_reply(reply.value())->answer).reason);
+        });
+    expect_report(reasons, text);
+  };
+  expect_refusal({{}, raft::AddServer{id("c"), "a:1", "a:2", 1}, 2}, "not for 'c'");
+  expect_refusal({{}, raft::MoveServer{b.self, "a:1", "a:2"}, 2}, "not for 'b'");
+  expect_refusal({{}, raft::AddServer{id("a"), "c:1", "c:2", 1}, 2}, "another host");
+  expect_refusal({{}, raft::AddServer{id("a"), "a:1", "a:2", 1}, 1}, "knows only level 1");
+  EXPECT_TRUE(b.joining.empty());
+}
+
+TEST_F(PeerTls, RaisedFeatureLevelCutsOlderServerOff) {
+  Node& old = start_member("old");
+  Node& b = start_member("b");
+  ASSERT_TRUE(connect(old, b) && connect(b, old));
+  b.transport.require_feature_level(2);
+  b.send(old, 1);
+  expect_report(old.refusals, "the cluster uses feature level 2");
+  EXPECT_TRUE(old.received.empty());
+}
+
+}  // namespace
+}  // namespace anchor::io::peer_tls_test

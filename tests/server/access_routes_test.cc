@@ -1,0 +1,122 @@
+#include <fstream>
+#include <set>
+
+#include "core/base/text.h"
+#include "io/secrets.h"
+#include "server/access/credentials.h"
+#include "tests/paths.h"
+#include "tests/server/routes_fixture.h"
+
+namespace anchor::server::access_routes_test {
+namespace {
+
+const Headers kJson{{"Content-Type", "application/json"}};
+
+TEST(RouteRights, EveryRouteHasOneAndOnlyHealthChecksAreOpen) {
+  std::set<std::string_view> open;
+  for (const RequestKind& kind : request_kinds()) {
+    EXPECT_NE(kind.needs, Needs::kUnspecified) << kind.route;
+    // needs_of() relies on this.
+    EXPECT_FALSE(kind.allowed && kind.method == "other") << kind.route;
+    if (kind.needs == Needs::kNothing) open.insert(kind.route);
+  }
+  EXPECT_EQ(open, (std::set<std::string_view>{"/health", "/livez", "/readyz"}));
+}
+
+// A test over real servers checks the rights of every operation in that document.
+TEST(RouteRights, EveryRouteIsInOpenApiDocument) {
+  std::ifstream document(source_path("docs/openapi.yaml"));
+  std::set<std::string> operations;
+  for (std::string line, path; std::getline(document, line);) {
+    if (line.starts_with("  /")) path = line;
+    operations.insert(path + line);
+  }
+  for (const RequestKind& kind : request_kinds()) {
+    // "/kv/" accepts PUT and POST only to explain that the key is missing.
+    const bool lacks_key = kind.route == "/kv/" && kind.method.starts_with('P');
+    if (!kind.allowed || kind.method == "HEAD" || lacks_key) continue;
+    EXPECT_TRUE(operations.contains("  " + std::string(kind.route) + ":    " +
+                                    lower_case(kind.method) + ":"))
+        << kind.method << " " << kind.route;
+  }
+}
+
+Result<Credentials> credentials(std::string_view header) {
+  return credentials_of({.headers = Headers{{"authorization", header}}});
+}
+
+TEST(AuthorizationHeader, HasTokenOrPassword) {
+  EXPECT_EQ(std::get<BearerToken>(credentials("bearer   a_b=").value()).token, "a_b=");
+  const auto basic =
+      std::get<UserPassword>(credentials("BASIC " + base64(as_bytes("anna:a:b"))).value());
+  EXPECT_EQ(basic.user, "anna");
+  EXPECT_EQ(basic.password, "a:b");
+}
+
+TEST(AuthorizationHeader, ErrorsDoNotQuoteIt) {
+  for (const char* header : {"", "Bearer", "hunter2", "Bearer 'hunter2'", "Basic hunter2",
+                             "Basic YQ==", "Token hunter2"}) {
+    ASSERT_FALSE(credentials(header)) << header;
+    EXPECT_FALSE(credentials(header).error().message.contains("hunter2"));
+  }
+  EXPECT_FALSE(credentials_of({.headers = Headers(2, {"Authorization", "Bearer a"})}));
+}
+
+TEST(AccessRoutes, ErrorsDoNotQuotePasswords) {
+  for (const char* body :
+       {R"({"password":"hunter2)", R"({"password":hunter2})", R"({"password":["hunter2"]})",
+        R"("hunter2")", R"({"hunter2":1})", R"({"password":""})"}) {
+    const std::string refused = refusal(kPost, "/auth/users/anna", kJson, body);
+    EXPECT_TRUE(refused.starts_with("400 ") && !refused.contains("hunter2")) << refused;
+  }
+}
+
+TEST(AccessRoutes, CommandContainsOnlyHashOfToken) {
+  const ReplicaRequest request =
+      with_secrets(std::get<AccessRequest>(parse(kPost, "/auth/users/tokens/tokens")), "");
+  const kv::ChangeAccess expected{kv::AddToken{"tokens", io::sha256(request.answer.access->token)}};
+  EXPECT_EQ(std::get<kv::Command>(request.body), kv::Command(expected));
+}
+
+TEST(AccessRoutes, RoleIsShownAsItWasSet) {
+  const std::string role =
+      R"({"name":"app","rights":["monitor"],"read":[{"prefix":""},{"from":"a","to":"c"},)"
+      R"({"from":"x"}],"write":[{"from":"YQ==","to":"/w==","key_encoding":"base64"}]})";
+  AccessRead read;
+  ASSERT_TRUE(read.access.apply(
+      std::get<AccessRequest>(parse(kPut, "/auth/roles/app", kJson, role)).command));
+  EXPECT_EQ(body_of(answer(kGet, "/auth/roles/app", read)), role + "\n");
+  expect_error(answer(kGet, "/auth/roles/other", read), 404, "not_found");
+}
+
+TEST(AccessRoutes, IncompleteRangeNeverGrantsAllKeys) {
+  for (const std::string keys :
+       {"{}", "null", R"("a")", R"({"prefx":"a"})", R"({"to":"a"})", R"({"from":"a","to":""})",
+        R"({"from":"a","prefix":"a"})", R"({"prefix":"!","key_encoding":"base64"})"}) {
+    EXPECT_TRUE(
+        refusal(kPut, "/auth/roles/app", kJson, "{\"read\":[" + keys + "]}").starts_with("400 "))
+        << keys;
+  }
+}
+
+TEST(AccessRoutes, RefusalNamesUserRightAndKeyOnOneLine) {
+  EXPECT_EQ(body_of(answer(kGet, "/kv/a",
+                           kv::Denied{kv::Right::kRead, "anna", kv::KeyRange::of_key("a\n")})),
+            "forbidden: the user 'anna' lacks the right read on the key 'a%0a'\n");
+}
+
+TEST(AccessRoutes, LeaseListSkipsAnyNumberOfOtherUsersLeases) {
+  LeasesRead read;
+  read.owner = UserId(2);
+  for (int i = 1; i <= 50'000; ++i) read.leases.grant(1s, false, UserId(i == 40'000 ? 2 : 1));
+  HttpResponse response = answer(kGet, "/lease", read);
+  std::string body;
+  while (const auto part = std::get<io::HttpParts>(response.body)()) {
+    EXPECT_FALSE(part->empty());
+    body += *part;
+  }
+  EXPECT_EQ(nlohmann::json::parse(body).dump(), R"({"leases":[{"id":40000,"ttl_ms":1000}]})");
+}
+
+}  // namespace
+}  // namespace anchor::server::access_routes_test
