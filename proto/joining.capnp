@@ -19,6 +19,7 @@ struct JoinReply {
     answer @1 :Admin.AdminAnswer;
     notNow @2 :Text;  # the reason
   }
+  accessControl @3 :Bool;
 }
 
 # The file "joining". A joining server stores it to repeat the same request after a restart.

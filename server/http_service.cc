@@ -48,6 +48,12 @@ void HttpService::handle(const io::HttpRequest& request, io::HttpTicket ticket) 
   std::visit([&](auto& kind) { answer(std::move(kind), ticket); }, parsed);
 }
 
+ApiError HttpService::deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied) {
+  ApiError error = caller == kUnrecognisedCaller ? rights_unknown() : access_denied(denied);
+  audit_.refused({ticket.connection, denied.user}, error);
+  return error;
+}
+
 void HttpService::audit(const io::HttpRequest& request, const ParsedRequest& parsed,
                         io::HttpTicket ticket) {
   if (node_ == nullptr) return;
@@ -106,8 +112,10 @@ void HttpService::answer(const raft::AdminRequest& request, io::HttpTicket ticke
   if (const auto error = takes_no_requests()) {
     return http_.respond(ticket, render_admin_error(*error, leader()));
   }
-  node_->submit(request, caller(), [this, request, ticket](const Outcome& outcome) {
-    if (const kv::Denied* denied = denial_in(outcome)) report_denied(ticket, *denied);
+  node_->submit(request, caller(), [this, request, ticket, by = caller()](const Outcome& outcome) {
+    if (const kv::Denied* denied = denial_in(outcome)) {
+      return http_.respond(ticket, render_admin_error(deny(ticket, by, *denied)));
+    }
     auto known = leader();
     if (const auto* done = std::get_if<AdminDone>(&outcome)) {
       const auto* to = std::get_if<raft::LeadershipTransferred>(&done->answer);

@@ -42,10 +42,8 @@ class HttpService final : public io::HttpHandler {
     node_ = &node;
     authenticator_.set_node(node);
   }
-  // Logs that the replica has refused a request.
-  void report_denied(io::HttpTicket ticket, const kv::Denied& denied) {
-    audit_.refused({ticket.connection, denied.user}, access_denied(denied));
-  }
+  // Logs that the replica has refused a request, and returns the error for the client.
+  ApiError deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied);
   // Sends the output of a turn of the loop.
   void turn(Instant now);
   // Refuses new requests, and ends the streams of events. Each answer closes its connection.

@@ -392,8 +392,7 @@ void Server::become_member(io::OpenedLogStore opened) {
                      "the data in memory is damaged: start the server again, and test the "
                      "machine's memory");
               },
-          .denied = [this](io::HttpTicket ticket,
-                           const kv::Denied& denied) { clients_->report_denied(ticket, denied); }});
+          .denied = std::bind_front(&HttpService::deny, &*clients_)});
   clients_->set_node(*node_);
   if (const auto warning = lone_server_warning(options_, node_->raft().configuration())) {
     log_.warn(*warning);

@@ -6,6 +6,7 @@
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
 #include "core/raft/configuration.h"
+#include "server/access/certificate_files.h"
 #include "server/system.h"
 
 namespace anchor::server {
@@ -100,6 +101,10 @@ std::expected<Beginning, Exit> begin_empty(const Options& options,
     if (*stored) return resume(options, directory.path_of(file), **stored);
   }
   if (!options.peers.empty() && !options.bootstrap_expect) {
+    // Joining stores the id for good, so an id that the certificate contradicts must fail before.
+    if (const auto certificates = CertificateFiles::load(options, options.id); !certificates) {
+      return std::unexpected(refused(kExitUsage, "TLS: " + certificates.error().message));
+    }
     return begin_joining(options, directory);
   }
   return FoundCluster{.options = founding_options(options), .accepted = {}};
@@ -188,7 +193,8 @@ Result<io::OpenedLogStore> store_joiner(const io::DataDirectory& directory, cons
   auto opened = io::LogStore::create_joiner(
       directory,
       {.cluster_id = joined.cluster_id, .self = joined.self, .boot = {}, .hard_state = {}},
-      *joined.configuration);
+      *joined.configuration,
+      {joined.access_index == raft::Index() ? 1 : kv::kAccessControlLevel, joined.access_index});
   if (!opened) return opened;
   if (auto removed = directory.remove_file(kJoiningFile); !removed) {
     return std::unexpected(removed.error());

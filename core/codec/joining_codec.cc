@@ -26,7 +26,9 @@ Result<JoinRequest> read_join_request(proto::JoinRequest::Reader from) {
 }
 
 Result<JoinReply> read_join_reply(proto::JoinReply::Reader from) {
-  JoinReply reply{.cluster_id = raft::ClusterId(from.getClusterId()), .answer = {}};
+  JoinReply reply{.cluster_id = raft::ClusterId(from.getClusterId()),
+                  .answer = {},
+                  .access_control = from.getAccessControl()};
   switch (from.which()) {
     case proto::JoinReply::ANSWER: {
       auto answer = read_admin_answer(from.getAnswer());
@@ -66,6 +68,7 @@ Result<JoinRequest> decode_join_request(const Bytes& frame) {
 Bytes encode_join_reply(const JoinReply& reply) {
   return encode_frame<proto::JoinReply>(kSmallBodyBytes, [&](auto to) {
     to.setClusterId(reply.cluster_id.value());
+    to.setAccessControl(reply.access_control);
     if (const auto* answer = std::get_if<raft::AdminAnswer>(&reply.answer)) {
       write_admin_answer(to.initAnswer(), *answer);
     } else {

@@ -110,7 +110,8 @@ void Joining::take_configuration(const JoinReply& reply, const raft::Configurati
     return note("the membership changed, but does not include this server; asking again", output);
   }
   over_ = true;
-  output.joined = Joined{reply.cluster_id, member->peer(), changed.configuration};
+  output.joined = Joined{reply.cluster_id, member->peer(), changed.configuration,
+                         reply.access_control ? changed.index : raft::Index()};
 }
 
 void Joining::note(const std::string& text, Output& output) {

@@ -42,6 +42,7 @@ struct JoinReply {
   // The cluster of the server that answers; zero if it belongs to none.
   raft::ClusterId cluster_id;
   std::variant<raft::AdminAnswer, NotNow> answer;
+  bool access_control = false;  // is on in the cluster
 
   friend bool operator==(const JoinReply&, const JoinReply&) = default;
 };
@@ -60,6 +61,9 @@ struct Joined {
   raft::ClusterId cluster_id;
   raft::Peer self;
   raft::SharedConfiguration configuration;
+  // Zero if access control is off. Otherwise the server must apply the log up to here before it
+  // serves clients: earlier states may have no access control, or users that were removed since.
+  raft::Index access_index{};
 };
 
 // Asks the members one at a time. It has no clock and does no I/O.

@@ -65,6 +65,11 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots) {
   const bool diverged = found.hard_state.distrusted > snapshot;
   if (diverged) damage.emplace(damage.begin(), "its data differed from the majority's");
   if (found.contradicted) damage.emplace_back("a leader's log contradicted its committed writes");
+  if (found.base.index + found.entries.size() < found.features.access_index) {
+    damage.emplace_back(
+        "changes of users and roles are lost, so access control may be off, or revoked credentials "
+        "may work: check 'anchorctl auth status' and 'anchorctl user list'");
+  }
   return Salvaged{
       .cluster_id = found.cluster_id,
       .id = found.self.id,

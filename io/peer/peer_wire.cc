@@ -89,9 +89,10 @@ kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string
                               bool answered) mutable -> kj::Promise<kj::Own<KjStream>> {
       if (answered) return kj::mv(stream);
       if (context.tls.allows_plain) return dial_plain(context, address);
-      return kj::Exception(kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__,
-                           kj::str("no answer to the TLS handshake; while some servers have no "
-                                   "TLS, the others need --tls-transition"));
+      return kj::Exception(
+          kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__,
+          kj::str("no answer to the TLS handshake: is that a server's --port? While some servers "
+                  "have no TLS, the others need --tls-transition"));
     });
   };
   return dial_tcp(context.port, context.open_handles, address).then(kj::mv(secure));

@@ -377,10 +377,13 @@ Result<OpenedLogStore> LogStore::create(const DataDirectory& directory,
 
 Result<OpenedLogStore> LogStore::create_joiner(const DataDirectory& directory,
                                                const codec::StableState& initial,
-                                               const raft::Configuration& members) {
+                                               const raft::Configuration& members,
+                                               const raft::FeatureNote& features) {
   ANCHOR_ASSERT(members.has(initial.self) && initial.hard_state == raft::HardState());
   const Result<void> made =
       make_member(directory, initial, [&](const LmdbTransaction& transaction) {
+        if (Result<void> done = put_features(transaction, {.id = {}, .features = features}); !done)
+          return done;
         const Bytes record = codec::encode_membership(initial.cluster_id, members);
         return transaction.bucket(kStable).put(as_bytes(kMembershipKey), record.view());
       });

@@ -64,7 +64,8 @@ class LogStore {
   // members that it was told of. Requires: it is one of them.
   static Result<OpenedLogStore> create_joiner(const DataDirectory& directory,
                                               const codec::StableState& initial,
-                                              const raft::Configuration& members);
+                                              const raft::Configuration& members,
+                                              const raft::FeatureNote& features = {});
 
   // Writes the batches in order and atomically: after a crash, all are present or none. After an
   // error the contents of the disk are unknown, and the process must end.

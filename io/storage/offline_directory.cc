@@ -106,8 +106,10 @@ Result<void> write_data_directory(const std::string& directory, raft::ClusterId 
   constexpr raft::LogPosition kStart{raft::Index(2), raft::Term(1)};
   const auto locked = DataDirectory::open(directory);
   if (!locked) return as_error(locked.error());
-  const raft::PersistBatch note{.id = {},
-                                .features = raft::FeatureNote{store.settings().feature_level}};
+  const raft::PersistBatch note{
+      .id = {},
+      .features = raft::FeatureNote{store.settings().feature_level,
+                                    store.access().enabled() ? kStart.index : raft::Index()}};
   Result<void> saved = save_snapshot(directory,
                                      {.cluster_id = cluster_id,
                                       .position = kStart,

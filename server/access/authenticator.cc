@@ -106,6 +106,8 @@ Authenticator::Verdict Authenticator::by_password(const UserPassword& given, Att
 Authenticator::Verdict Authenticator::verify(const UserPassword& given, const Caller& caller,
                                              const kv::Credential& stored, Attempt attempt) {
   const std::string address = http_.peer_of(attempt.connection)->address;
+  // A pool of connections with one outdated password makes only one guess.
+  attempt.counted |= passwords_.is_verifying(given, stored);
   const auto done = [=, this](const Result<bool>& correct) mutable {
     if (correct == true) passwords_.remember(given, stored, boottime_now());
     if (correct == false && !attempt.counted) guesses_.count_failure(address, boottime_now());

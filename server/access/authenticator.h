@@ -12,6 +12,11 @@
 
 namespace anchor::server {
 
+// A client whose credentials this server does not know, while access control seems to be off. It
+// has no more rights than an anonymous one. If it is refused, this server was behind, so the client
+// is told to try again.
+inline constexpr Caller kUnrecognisedCaller{.credential = 1};
+
 // Finds out who has sent a request, and checks the right that its route needs. Rights on keys,
 // sessions and leases are checked later, by the replica.
 //

@@ -52,6 +52,10 @@ class Passwords {
   bool verify(const UserPassword& given, const kv::Credential& stored, Verified done);
   bool hash(std::string password, std::function<void(Result<std::string>)> done);
 
+  bool is_verifying(const UserPassword& given, const kv::Credential& stored) const {
+    return verifying_.contains(fingerprint_of(given, stored));
+  }
+
   // Drops the waiting work. Requires: the loop runs until it is idle before this object is
   // destroyed.
   void stop() {

@@ -49,7 +49,7 @@ bool install_root_token(const std::string& directory, Node& node, Log& log) {
     std::error_code error;
     std::filesystem::remove(path, error);
     if (error) log.error("cannot delete " + path + ": " + error.message(), fields);
-    log.warn("the user " + changed->name + " has got the token in " + path + ", with the id " +
+    log.warn("added the token in " + path + " to the user " + changed->name + ", with the id " +
                  std::to_string(changed->token_number) +
                  "; revoke lost tokens with 'anchorctl user token " + changed->name +
                  " --revoke ID'",

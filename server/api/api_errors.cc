@@ -401,7 +401,7 @@ ApiError access_denied(const kv::Denied& denied) {
     return unauthenticated("the request has no credentials, or they were revoked");
   std::string message = "the user " + in_quotes(denied.user);
   message += denied.right == kv::Right::kOwner
-                 ? " does not own this lease, session or stored answer, and lacks the right root"
+                 ? " does not own this lease or session, or may not read the session's last answer"
                  : " lacks the right " + std::string(right_name(denied.right));
   if (denied.right == kv::Right::kRead || denied.right == kv::Right::kWrite)
     message += " on " + describe_keys(denied.keys);

@@ -138,8 +138,7 @@ io::HttpResponse render_admin(const raft::AdminRequest& request, const Outcome& 
   if (const auto* refused = std::get_if<NotApplied>(&outcome)) {
     return render_admin_error(change_not_applied(refused->reason), leader);
   }
-  if (const kv::Denied* denied = denial_in(outcome))
-    return render_admin_error(access_denied(*denied));
+
   const auto* done = std::get_if<AdminDone>(&outcome);
   if (done == nullptr) return render_admin_error(change_outcome_unknown(), leader);
   if (const auto* refused = std::get_if<raft::AdminRefused>(&done->answer)) {

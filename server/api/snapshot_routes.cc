@@ -66,7 +66,7 @@ void SnapshotRequests::take(const SnapshotRequest& request, io::HttpTicket ticke
                             const Caller& caller) {
   const Waiting waiting{request, ticket, caller, replica_.raft().commit_index()};
   if (ended_) return refuse(waiting, shutting_down());
-  if (const auto denied = check_rights(waiting)) return refuse(waiting, access_denied(*denied));
+
   const bool busy = replica_.saves_snapshot() || !waiting_.empty();
   if (busy && !request.wants_file) {
     return refuse(waiting, obstacle().value_or(snapshot_in_progress()));
@@ -146,8 +146,7 @@ std::optional<ApiError> SnapshotRequests::obstacle() const {
 }
 
 std::optional<kv::Denied> SnapshotRequests::check_rights(const Waiting& waiting) const {
-  return replica_.store().access().check(
-      waiting.caller, waiting.request.wants_file ? kv::Right::kBackup : kv::Right::kOperate);
+  return replica_.store().access().check(waiting.caller, waiting.request.right());
 }
 
 void SnapshotRequests::refuse(const Waiting& waiting, const ApiError& error) {

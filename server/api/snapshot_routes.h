@@ -19,6 +19,7 @@ namespace anchor::server {
 // POST /snapshot and GET /backup: both need a snapshot of the state at the time of the request.
 struct SnapshotRequest {
   bool wants_file = false;  // if false, only its description
+  kv::Right right() const { return wants_file ? kv::Right::kBackup : kv::Right::kOperate; }
 };
 
 // Serves these requests. A request waits until there is a snapshot that is new enough. The

@@ -169,7 +169,10 @@ void Node::take(const WatchRequest& request, io::HttpTicket ticket, const Caller
 void Node::take(const SnapshotRequest& request, io::HttpTicket ticket, const Caller& caller) {
   submit(Read{.of = std::string()}, Caller::server(),
          [this, request, ticket, caller](const Outcome& /*read*/) {
-           snapshots_.requests().take(request, ticket, caller);
+           const auto denied = access().check(caller, request.right());
+           if (!denied) return snapshots_.requests().take(request, ticket, caller);
+           http_.respond(
+               ticket, render_error(handlers_.denied(ticket, caller, *denied), ErrorStyle::kJson));
          });
 }
 
@@ -201,8 +204,9 @@ void Node::take(JoinRequest request, std::function<void(JoinReply)> answered) {
   }
   if (removed()) return not_now("was removed from its cluster");
   submit(std::move(request.request), Caller::server(),
-         [cluster_id = state.cluster_id, answered = std::move(answered)](const Outcome& outcome) {
-           answered({cluster_id, as_join_answer(outcome)});
+         [this, cluster_id = state.cluster_id,
+          answered = std::move(answered)](const Outcome& outcome) {
+           answered({cluster_id, as_join_answer(outcome), access().enabled() || !rights_known()});
          });
 }
 
@@ -323,7 +327,10 @@ void Node::answer(const Reply& reply, const std::optional<LeaderInfo>& known_lea
 void Node::answer(Waiting waiting, const Outcome& outcome,
                   const std::optional<LeaderInfo>& known_leader) {
   if (waiting.locks) locking_.erase(waiting.ticket);
-  if (const kv::Denied* denied = denial_in(outcome)) return deny(waiting, *denied);
+  if (const kv::Denied* denied = denial_in(outcome)) {
+    const ApiError error = handlers_.denied(waiting.ticket, waiting.caller, *denied);
+    return http_.respond(waiting.ticket, render_error(error, waiting.answer.error_style));
+  }
   const auto* lock = std::get_if<LockAnswer>(&outcome);
   const bool held = lock != nullptr && std::holds_alternative<LockBusy>(*lock);
   const auto* acquired = lock == nullptr ? nullptr : std::get_if<LockAcquired>(lock);
@@ -345,13 +352,6 @@ void Node::answer(Waiting waiting, const Outcome& outcome,
   const bool failed = response.status == 429 || response.status >= 500;
   if (failed && waiting.writes()) ++failed_writes_;
   http_.respond(waiting.ticket, std::move(response));
-}
-
-void Node::deny(const Waiting& waiting, const kv::Denied& denied) {
-  handlers_.denied(waiting.ticket, denied);
-  const ApiError error =
-      waiting.caller == kUnrecognisedCaller ? rights_unknown() : access_denied(denied);
-  http_.respond(waiting.ticket, render_error(error, waiting.answer.error_style));
 }
 
 // Revokes the lease, so that the next client in the queue gets the lock. If that fails, the lease

@@ -36,11 +36,6 @@ namespace anchor::server {
 // Receives the outcome of an administrative request.
 using AdminCallback = std::function<void(const Outcome&)>;
 
-// A client whose credentials this server does not know, while access control seems to be off. It
-// has no more rights than an anonymous one. If it is refused, this server was behind, so the client
-// is told to try again.
-inline constexpr Caller kUnrecognisedCaller{.credential = 1};
-
 // A member of a cluster: runs the replica and carries out its output. All inputs of one turn of the
 // event loop form one step.
 class Node {
@@ -62,8 +57,8 @@ class Node {
     std::function<void(const Error&)> disk_failed;
     // The state in memory does not match its digest. The process must end.
     std::function<void()> memory_damaged;
-    // The replica has refused a client's request for lack of a right.
-    std::function<void(io::HttpTicket, const kv::Denied&)> denied;
+    // The replica has refused a client's request for lack of a right. Returns the error to send.
+    std::function<ApiError(io::HttpTicket, const Caller&, const kv::Denied&)> denied;
   };
 
   // Joins the transport to the member's cluster. All references must outlive the node.
@@ -167,7 +162,7 @@ class Node {
   void carry_out(Output output);
   void answer(Waiting waiting, const Outcome& outcome, const std::optional<LeaderInfo>& leader);
   void answer(const Reply& reply, const std::optional<LeaderInfo>& known_leader);
-  void deny(const Waiting& waiting, const kv::Denied& denied);
+
   void end_lease(kv::LeaseId lease);
   void follow_configuration(Instant now);
   bool was_removed(const io::PeerHello& hello) const;
