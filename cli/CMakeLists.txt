@@ -3,6 +3,7 @@ find_package(CURL REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_path(PROTOZERO protozero/pbf_reader.hpp REQUIRED)
 pkg_check_modules(NCURSESW REQUIRED IMPORTED_TARGET ncursesw)
+pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus)
 find_library(UNISTRING unistring REQUIRED)
 
 # A library with everything except main(), which the program and its tests link.
@@ -12,7 +13,8 @@ add_library(anchor_cli STATIC ${sources})
 target_compile_definitions(anchor_cli PRIVATE ANCHOR_VERSION="${PROJECT_VERSION}")
 target_link_libraries(anchor_cli
   PUBLIC anchor_io CURL::libcurl nlohmann_json::nlohmann_json
-  PRIVATE CLI11::CLI11 OpenSSL::Crypto PkgConfig::NCURSESW ${UNISTRING} anchor_warnings)
+  PRIVATE CLI11::CLI11 OpenSSL::Crypto PkgConfig::NCURSESW PkgConfig::TOML ${UNISTRING}
+    anchor_warnings)
 anchor_compile_together(anchor_cli)
 
 add_executable(anchorctl main.cc)

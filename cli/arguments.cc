@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "core/kv/access.h"
 
 namespace anchor::cli {
 namespace {
@@ -51,6 +52,11 @@ const Argument& Argument::required() const {
 
 const Argument& Argument::excludes(const char* other) const {
   option_.excludes(verb_.get_option(other));
+  return *this;
+}
+
+const Argument& Argument::sets(bool& given) const {
+  option_.each([&given](const std::string&) { given = true; });
   return *this;
 }
 
@@ -100,6 +106,31 @@ Argument Arguments::flag(const char* name, const char* help, bool& target) {
   return {verb_, *verb_.add_flag(name, target, help)};
 }
 
+Argument Arguments::list(const char* name, const char* kind, const char* help, Take take) {
+  const Argument argument =
+      add(name, kind, help, [take = std::move(take)](const std::string& text) -> Result<void> {
+        for (const auto& part : text | std::views::split(',')) {
+          const std::string value(trimmed({part.begin(), part.end()}));
+          if (value.empty()) continue;
+          if (auto taken = take(value); !taken) return taken;
+        }
+        return {};
+      });
+  values_.back().option->take_all();
+  return argument;
+}
+
+Argument Arguments::ranges(const char* name, const char* help, Ranges& target) {
+  const CLI::callback_t take = [&target](const CLI::results_t& words) {
+    for (std::string& word : target.emplace_back(words)) {
+      if (word.ends_with('\0')) word.pop_back();
+    }
+    return true;
+  };
+  CLI::Option* const option = verb_.add_option(name, take, help);
+  return {verb_, *option->type_name("PREFIX|START END")->expected(1, 2)->trigger_on_parse()};
+}
+
 Argument Arguments::number(const char* name, const char* help, Range range, std::uint64_t& target) {
   return add(name, "N", help, [&target, range](const std::string& text) -> Result<void> {
     return store(parse_number(text, range.low, range.high), target);
@@ -136,12 +167,27 @@ Argument Arguments::key(std::string& target) {
       .required();
 }
 
+Argument Arguments::access_name(const char* kind, const char* help, std::string& target) {
+  const auto take = [&target](const std::string& text) {
+    target = text;
+    return check_access_name(text);
+  };
+  return add("name", kind, help, take).required();
+}
+
 Argument Arguments::consistency(std::string& target) {
   return choice(
       "--consistency", "linearizable|lease|stale",
       "linearizable (default): includes every acknowledged write; lease: the same, if clocks "
       "are accurate; stale: the data of the server that answers, which may be old",
       target);
+}
+
+Result<void> check_access_name(const std::string& name) {
+  if (kv::valid_name(name)) return {};
+  return failure(
+      "invalid name of a user or role: use 1 to 64 letters, digits and ._@-, beginning with a "
+      "letter or digit");
 }
 
 std::string in_one_unit(Duration duration) {

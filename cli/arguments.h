@@ -28,6 +28,8 @@ class Argument {
   const Argument& required() const;
   // The flag cannot be combined with `other`, which must have been declared before.
   const Argument& excludes(const char* other) const;
+  // Sets `given` if the flag is on the command line.
+  const Argument& sets(bool& given) const;
 
  private:
   CLI::App& verb_;
@@ -55,6 +57,11 @@ class Arguments {
   Argument words(const char* name, const char* kind, const char* help,
                  std::vector<std::string>& target);
   Argument flag(const char* name, const char* help, bool& target);
+  // Declares a repeatable flag whose values are separated by commas. Empty values are skipped.
+  Argument list(const char* name, const char* kind, const char* help, Take take);
+  // Declares a repeatable flag that takes a prefix, or the start and the end of a range of keys.
+  using Ranges = std::vector<std::vector<std::string>>;
+  Argument ranges(const char* name, const char* help, Ranges& target);
 
   struct Range {
     std::uint64_t low = 0;
@@ -72,6 +79,8 @@ class Arguments {
 
   // Declares the required positional `key`, which must not be empty.
   Argument key(std::string& target);
+  // Declares the required positional `name`, of a user or a role.
+  Argument access_name(const char* kind, const char* help, std::string& target);
   // Declares --consistency, for reads.
   Argument consistency(std::string& target);
 
@@ -94,6 +103,9 @@ class Arguments {
   CLI::App& verb_;
   std::deque<Value> values_;
 };
+
+// Checks whether the text may be the name of a user or a role.
+Result<void> check_access_name(const std::string& name);
 
 // Returns the duration in a single unit, for example "90m" for an hour and a half. Every released
 // server accepts this format.

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "cli/connection_options.h"
 #include "cli/http/client.h"
 #include "cli/http/endpoint.h"
 #include "cli/verbs/verbs.h"
@@ -19,7 +20,8 @@ namespace {
 constexpr const char* kFooter =
     "Exit codes: 0 ok; 1 failed; 2 usage; 3 not found; 4 condition failed; 5 no leader or "
     "quorum;\n"
-    "6 unreachable, not applied; 7 outcome unknown; 9 unhealthy; 10 local file; 130 interrupted.\n"
+    "6 unreachable, not applied; 7 outcome unknown; 8 access denied; 9 unhealthy; 10 local file;\n"
+    "130 interrupted.\n"
     "Put -- before a key or a value that begins with '-'.";
 
 constexpr const char* kGlobalFlags =
@@ -82,17 +84,14 @@ std::vector<std::string> flags_of(const CLI::App& verb) {
   return flags;
 }
 
-// Returns "member promote" for "promote"; nullopt unless exactly one group has such a verb.
+// Returns "member promote" for "promote", from the first group that has such a verb.
 std::optional<std::string> verb_of_a_group(const std::vector<const CLI::App*>& groups,
                                            const std::string& word) {
-  std::optional<std::string> found;
   for (const CLI::App* group : groups) {
     const auto names = names_of(all_verbs(*group));
-    if (std::ranges::find(names, word) == names.end()) continue;
-    if (found) return std::nullopt;
-    found = group->get_name() + " " + word;
+    if (std::ranges::find(names, word) != names.end()) return group->get_name() + " " + word;
   }
-  return found;
+  return std::nullopt;
 }
 
 // Returns the verb that corresponds to a word from other programs. Similarity alone would suggest
@@ -122,10 +121,18 @@ std::optional<std::string> synonym(const std::vector<std::string>& verbs, std::s
 // Returns the verb of `group` that was probably meant.
 std::optional<std::string> verb_like(const CLI::App& group, const std::string& word) {
   const auto verbs = all_verbs(group);
-  if (auto found = verb_of_a_group(verbs, word)) return found;
   const auto names = names_of(verbs);
   if (auto found = synonym(names, word)) return found;
+  if (auto found = verb_of_a_group(verbs, word)) return found;
   return similar_word(word, names);
+}
+
+constexpr const char* kPasswordTakesNoValue =
+    "--password takes no value: it asks at the terminal; scripts use --password-file";
+
+bool was_given(const CLI::App& verb, const char* flag) {
+  const CLI::Option* const option = verb.get_option_no_throw(flag);
+  return option != nullptr && option->count() > 0;
 }
 
 std::string suggestion(const std::optional<std::string>& meant) {
@@ -154,21 +161,31 @@ ExitCode run(const std::vector<std::string>& arguments, const Environment& envir
     return none.code;
   }
   GlobalOptions options = invocation->options;
+  if (invocation->verb.needs_credentials()) {
+    if (!options.exposed_config.empty()) {
+      console.error << "warning: other users have access to the configuration file; run: chmod 600 "
+                    << printable(options.exposed_config) << "\n";
+    }
+    const auto prepared = prepare_security(options.security, console);
+    if (!prepared) return report(prepared.error(), console, options.quiet);
+  }
   if (options.default_endpoints && invocation->verb.asks_servers()) {
-    options.endpoints = first_that_listens(options.endpoints);
+    options.endpoints = first_that_listens(options.endpoints, options.security);
   }
   Client client(options, console);
   return invocation->verb.run({options, console, client});
 }
 
 CommandLine::CommandLine(const Environment& environment)
-    : environment_(environment),
-      app_(std::make_unique<CLI::App>(
+    : app_(std::make_unique<CLI::App>(
           "anchorctl: the command line of anchor, a distributed key-value store", kProgram)) {
+  global_.environment = environment;
   app_->formatter(std::make_shared<HelpFormatter>());
   app_->get_formatter()->label("SUBCOMMAND", "VERB");
   app_->require_subcommand(1, 1);
-  app_->footer(kFooter);
+  app_->footer(
+      std::string("~/.config/anchor/config.toml may set the options --endpoints to --user.\n") +
+      kFooter);
   app_->set_help_flag("-h,--help", "print this help");
   app_->set_version_flag("--version", std::string(ANCHOR_VERSION),
                          "print the version, like the verb version");
@@ -210,10 +227,13 @@ void CommandLine::declare(std::unique_ptr<Verb> verb, const char* title) {
 
 void CommandLine::declare_global_flags() {
   Arguments& flags = global_arguments_;
-  flags.text("--endpoints", "HOST:PORT,...",
-             "HTTP addresses of the nodes to ask, in this order (default: ANCHOR_ENDPOINTS, or "
-             "else 127.0.0.1:8001 or :10001)",
-             endpoints_);
+  for (const ConnectionOption& option : kConnectionOptions) {
+    flags.add(option.flag, option.kind, option.help,
+              [this, flag = option.flag](const std::string& text) -> Result<void> {
+                global_.connection_flags[flag] = text;
+                return {};
+              });
+  }
   flags.choice("-o,--output", "table|json|raw", "output format (default table)", format_);
   flags.duration("--timeout", "maximum time for a request, with all retries (default 5s)",
                  {.least = 1ms}, global_.timeout);
@@ -240,6 +260,9 @@ std::optional<std::string> CommandLine::unknown_word() const {
            (may_be_data ? "; put -- before a key or a value that begins with '-'"
                         : suggestion(meant));
   }
+  // The word is not shown, because it may be a secret.
+  if (!needs_verb && was_given(verb, "--password")) return kPasswordTakesNoValue;
+  if (word.starts_with("anchor_")) return "unexpected token; write it directly after --token";
   if (!needs_verb) return "unexpected word '" + word + "'; text with spaces needs quotes";
   const std::string group = &verb == app_.get() ? "" : verb.get_name() + " ";
   auto meant = verb_like(verb, word);
@@ -251,6 +274,9 @@ std::optional<std::string> CommandLine::unknown_word() const {
 std::string CommandLine::complaint(const CLI::ParseError& error) const {
   if (const auto unknown = unknown_word()) return *unknown;
   const auto verbs = all_verbs(innermost_verb(*app_));
+  if (error.get_name() == "ConversionError" && was_given(innermost_verb(*app_), "--password")) {
+    return kPasswordTakesNoValue;
+  }
   if (verbs.empty()) return error.what();
   if (&innermost_verb(*app_) == app_.get()) return "the verb is missing";
   std::string names;
@@ -258,22 +284,16 @@ std::string CommandLine::complaint(const CLI::ParseError& error) const {
   return "the verb is missing; one of: " + names;
 }
 
-Result<GlobalOptions> CommandLine::global_options() {
-  if (const auto taken = global_arguments_.take(); !taken) return std::unexpected(taken.error());
-  std::string list(kDefaultEndpoints);
-  std::string source = "--endpoints";
-  if (endpoints_) {
-    list = *endpoints_;
-  } else if (const auto found = environment_.find("ANCHOR_ENDPOINTS");
-             found != environment_.end()) {
-    list = found->second;
-    source = found->first;
-  } else {
-    global_.default_endpoints = true;
+std::expected<GlobalOptions, NoVerb> CommandLine::global_options(const Verb& verb) {
+  if (const auto taken = global_arguments_.take(); !taken) {
+    return std::unexpected(usage_error(kProgram, taken.error().message));
   }
-  auto endpoints = parse_endpoints(list);
-  if (!endpoints) return failure(source + ": " + endpoints.error().message);
-  global_.endpoints = std::move(*endpoints);
+  if (const auto resolved = resolve_connection(global_, verb.needs_credentials()); !resolved) {
+    const Failure& failed = resolved.error();
+    return std::unexpected(failed.code == ExitCode::kUsage
+                               ? usage_error(kProgram, failed.cause)
+                               : NoVerb{failed.code, "anchorctl: " + failed.cause + "\n"});
+  }
   if (format_ == "json") global_.format = OutputFormat::kJson;
   if (format_ == "raw") global_.format = OutputFormat::kRaw;
   return global_;
@@ -311,13 +331,13 @@ std::expected<CommandLine::Invocation, NoVerb> CommandLine::parse(
   } catch (const CLI::ParseError& error) {
     return std::unexpected(usage_error(command_in(*app_), complaint(error)));
   }
-  const auto options = global_options();
-  if (!options) return std::unexpected(usage_error(kProgram, options.error().message));
   const auto chosen = std::ranges::find_if(verbs_, [&](const Declared& verb) {
     return asks_version ? verb.app->get_name() == "version" : verb.app->parsed();
   });
   ANCHOR_ASSERT(chosen != verbs_.end());
   auto sound = chosen->arguments.take();
+  const auto options = global_options(*chosen->verb);
+  if (!options) return std::unexpected(options.error());
   if (sound) sound = chosen->verb->check(*options);
   if (!sound) return std::unexpected(usage_error(command_in(*app_), sound.error().message));
   return Invocation{*options, *chosen->verb};

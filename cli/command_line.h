@@ -2,7 +2,6 @@
 
 #include <deque>
 #include <expected>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,8 +18,6 @@ class ParseError;
 }  // namespace CLI
 
 namespace anchor::cli {
-
-using Environment = std::map<std::string, std::string, std::less<>>;
 
 // Runs anchorctl: parses the command line and runs its verb. `arguments` are without the program's
 // name.
@@ -63,15 +60,13 @@ class CommandLine {
   void declare_global_flags();
   std::optional<std::string> unknown_word() const;
   std::string complaint(const CLI::ParseError& error) const;
-  Result<GlobalOptions> global_options();
+  std::expected<GlobalOptions, NoVerb> global_options(const Verb& verb);
 
-  const Environment& environment_;
   const std::unique_ptr<CLI::App> app_;
   std::deque<Declared> verbs_;
 
   Arguments global_arguments_{*app_};
   GlobalOptions global_{};
-  std::optional<std::string> endpoints_{};
   std::string format_ = "table";
 };
 

@@ -7,21 +7,34 @@
 #include <string>
 #include <vector>
 
+#include <functional>
+#include <map>
+#include <optional>
+#include "cli/http/security.h"
 #include "core/base/time.h"
 
 namespace anchor::cli {
 
 enum class OutputFormat : std::uint8_t { kTable, kJson, kRaw };
 
+using Environment = std::map<std::string, std::string, std::less<>>;
+
 // The options that all verbs share.
 struct GlobalOptions {
   std::vector<std::string> endpoints{};  // host:port, at least one
-  bool default_endpoints = false;        // neither a flag nor the environment names endpoints
+  bool default_endpoints = false;        // no flag, variable or file names endpoints
+  Security security{};
   OutputFormat format = OutputFormat::kTable;
   Duration timeout = 5s;
   bool no_color = false;
   bool quiet = false;
   bool debug = false;
+
+  // The sources of `endpoints` and `security`, besides the file (cli/connection_options.h).
+  std::map<std::string, std::string, std::less<>> connection_flags{};
+  Environment environment{};
+  // The path of the configuration file if other users have access to it; otherwise empty.
+  std::string exposed_config{};
 };
 
 // The streams that a command reads and writes: the program's standard streams, or those of a test.
@@ -38,6 +51,9 @@ struct Console {
   std::size_t columns = 0;  // width of the terminal on standard output; 0 if it is not a terminal
   // Whether the environment permits colours on a terminal (NO_COLOR, TERM).
   bool color = false;
+  // Shows a prompt and reads a line without echo. Without a terminal, it is empty or returns
+  // nullopt.
+  std::function<std::optional<std::string>(const std::string&)> read_secret{};
 };
 
 class Client;

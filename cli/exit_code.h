@@ -14,6 +14,7 @@ enum class ExitCode : std::uint8_t {
   kNoLeader = 5,     // no leader, or no quorum; a write was not applied
   kUnreachable = 6,  // no endpoint was reached; a write was not applied
   kUnknown = 7,      // the write may or may not be applied, now or later
+  kDenied = 8,       // missing or wrong credentials, or a missing right; a write was not applied
   kUnhealthy = 9,
   kLocalFile = 10,
   kInterrupted = 130,

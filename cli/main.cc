@@ -10,6 +10,7 @@
 #include "cli/command_line.h"
 #include "cli/input.h"
 #include "cli/output.h"
+#include "cli/secret_input.h"
 #include "io/storage/file.h"
 
 namespace {
@@ -51,6 +52,8 @@ bool wants_color(const anchor::cli::Environment& variables) {
 }  // namespace
 
 int main(int argument_count, char** arguments) {
+  const std::vector<std::string> words(arguments + 1, arguments + argument_count);
+  anchor::cli::hide_tokens({arguments + 1, arguments + argument_count});
   anchor::io::occupy_standard_streams();
   // Shells have background jobs of scripts ignore SIGINT; it then stays ignored.
   if (std::signal(SIGINT, SIG_IGN) != SIG_IGN) std::signal(SIGINT, exit_interrupted);
@@ -68,7 +71,8 @@ int main(int argument_count, char** arguments) {
                                .error_is_terminal = isatty(STDERR_FILENO) != 0,
                                .columns = columns_of(STDOUT_FILENO),
                                .color = wants_color(variables)};
-  const std::vector<std::string> words(arguments + 1, arguments + argument_count);
+  // The commands that `top` runs have no input, and must not use its terminal.
+  if (!console.in_is_closed) console.read_secret = anchor::cli::read_secret_at_terminal;
   const ExitCode code = anchor::cli::run(words, variables, console);
   std::cout.flush();
   if (!std::cout && code == ExitCode::kOk) {

@@ -20,7 +20,7 @@ Instant bench_now() {
 }
 
 std::optional<Instant> BenchConnection::waiting_since() const {
-  if (state_ == State::kConnecting) return connecting_since_;
+  if (state_ == State::kConnecting || state_ == State::kHandshake) return connecting_since_;
   if (in_flight_.empty()) return std::nullopt;
   return in_flight_.front().sent;
 }
@@ -28,6 +28,7 @@ std::optional<Instant> BenchConnection::waiting_since() const {
 void BenchConnection::open(const BenchEndpoint& endpoint) {
   ANCHOR_ASSERT(closed());
   codec_.emplace(endpoint.host);
+  if (endpoint.tls) tls_.emplace(*endpoint.tls, endpoint.certified_host);
   output_.clear();
   uv_tcp_init(loop_, &tcp_);
   tcp_.data = connect_request_.data = write_request_.data = this;
@@ -43,7 +44,7 @@ void BenchConnection::open(const BenchEndpoint& endpoint) {
 void BenchConnection::connected(int status) {
   if (state_ != State::kConnecting) return;
   if (status != 0) return fail(uv_strerror(status));
-  state_ = State::kOpen;
+  state_ = tls_ ? State::kHandshake : State::kOpen;
   uv_read_start(
       io::as_uv_stream(tcp_),
       [](uv_handle_t* handle, std::size_t, uv_buf_t* buffer) {
@@ -53,6 +54,7 @@ void BenchConnection::connected(int status) {
       [](uv_stream_t* stream, ssize_t size_or_error, const uv_buf_t*) {
         self(stream->data).received(size_or_error);
       });
+  if (tls_) return flush();
   observer_.opened(*this);
 }
 
@@ -63,20 +65,26 @@ void BenchConnection::send(const BenchRequest& request, Instant due, Instant now
 }
 
 void BenchConnection::flush() {
-  if (!is_open() || output_.empty() || !writing_.empty()) return;
+  if (!has_socket() || !writing_.empty()) return;
+  if (tls_ && !output_.empty()) {
+    tls_->send(output_);
+    output_.clear();
+  }
+  std::string& bytes = tls_ ? tls_->output() : output_;
+  if (bytes.empty()) return;
   auto* const stream = io::as_uv_stream(tcp_);
-  uv_buf_t buffer = uv_buf_init(output_.data(), static_cast<unsigned>(output_.size()));
+  uv_buf_t buffer = uv_buf_init(bytes.data(), static_cast<unsigned>(bytes.size()));
   const int written = uv_try_write(stream, &buffer, 1);
-  if (written == static_cast<int>(output_.size())) return output_.clear();
+  if (written == static_cast<int>(bytes.size())) return bytes.clear();
   if (written < 0 && written != UV_EAGAIN) return fail(uv_strerror(written));
-  std::swap(output_, writing_);
+  std::swap(bytes, writing_);
   const auto done = static_cast<std::size_t>(std::max(written, 0));
   buffer = uv_buf_init(writing_.data() + done, static_cast<unsigned>(writing_.size() - done));
   const int error =
       uv_write(&write_request_, stream, &buffer, 1, [](uv_write_t* request, int status) {
         BenchConnection& connection = self(request->data);
         connection.writing_.clear();
-        if (!connection.is_open()) return;
+        if (!connection.has_socket()) return;
         if (status != 0) return connection.fail(uv_strerror(status));
         connection.flush();
       });
@@ -84,12 +92,26 @@ void BenchConnection::flush() {
 }
 
 void BenchConnection::received(ssize_t size_or_error) {
-  if (!is_open() || size_or_error == 0) return;
+  if (!has_socket() || size_or_error == 0) return;
   if (size_or_error < 0) {
     return fail(size_or_error == UV_EOF ? "the server closed the connection"
                                         : uv_strerror(static_cast<int>(size_or_error)));
   }
-  take_replies({read_buffer_.data(), static_cast<std::size_t>(size_or_error)});
+  const std::string_view bytes(read_buffer_.data(), static_cast<std::size_t>(size_or_error));
+  if (tls_) return decrypt(bytes);
+  take_replies(bytes);
+}
+
+void BenchConnection::decrypt(std::string_view bytes) {
+  decrypted_.clear();
+  if (const auto taken = tls_->receive(bytes, decrypted_); !taken)
+    return fail("TLS: " + taken.error().message);
+  if (state_ == State::kHandshake && tls_->established()) {
+    state_ = State::kOpen;
+    observer_.opened(*this);
+  }
+  if (is_open() && !decrypted_.empty()) take_replies(decrypted_);
+  flush();
 }
 
 void BenchConnection::take_replies(std::string_view bytes) {

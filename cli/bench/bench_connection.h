@@ -12,12 +12,15 @@
 #include "cli/bench/bench_workload.h"
 #include "core/base/time.h"
 #include "io/http/http_client_codec.h"
+#include "io/tls/tls_engine.h"
 
 namespace anchor::cli {
 
 struct BenchEndpoint {
   std::string host;  // host:port, for the header
   sockaddr_storage address{};
+  std::optional<io::TlsContext> tls{};
+  std::string certified_host{};  // the name or address that the server's certificate must have
 };
 
 // Returns the current time by the clock that measures latencies.
@@ -73,16 +76,19 @@ class BenchConnection {
   std::size_t id() const { return id_; }
   bool closed() const { return state_ == State::kClosed; }
   bool is_open() const { return state_ == State::kOpen; }
+  bool tls_failed() const { return tls_ && tls_->failed(); }
   std::size_t in_flight() const { return in_flight_.size(); }
   // Returns since when the connection has waited for its next reply, or to be connected; nullopt if
   // it waits for neither.
   std::optional<Instant> waiting_since() const;
 
  private:
-  enum class State : std::uint8_t { kClosed, kConnecting, kOpen, kClosing };
+  enum class State : std::uint8_t { kClosed, kConnecting, kHandshake, kOpen, kClosing };
 
+  bool has_socket() const { return state_ == State::kHandshake || is_open(); }
   void connected(int status);
   void received(ssize_t size_or_error);
+  void decrypt(std::string_view bytes);
   void take_replies(std::string_view bytes);
 
   const std::size_t id_;
@@ -97,6 +103,8 @@ class BenchConnection {
   uv_connect_t connect_request_{};
   uv_write_t write_request_{};
   std::optional<io::HttpClientCodec> codec_;
+  std::optional<io::TlsEngine> tls_;
+  std::string decrypted_;
   std::deque<InFlight> in_flight_;
   std::string output_;
   std::string writing_;  // empty unless a write is in progress

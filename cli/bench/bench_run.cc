@@ -13,6 +13,7 @@
 
 #include "cli/bench/bench_connection.h"
 #include "cli/bench/bench_workload.h"
+#include "cli/http/verdict.h"
 #include "core/base/assert.h"
 #include "io/socket_address.h"
 #include "io/uv_support.h"
@@ -71,14 +72,24 @@ struct Lane {
   std::size_t endpoint = 0;
 };
 
+// Returns a failure if the server will refuse all further requests too.
+std::optional<Failure> lasting_refusal(const std::string& endpoint, const io::HttpReply& reply) {
+  if (const auto problem = tls_required(reply.status, reply.body.text())) {
+    return unreachable(endpoint + ": " + problem->cause, problem->tls_hint);
+  }
+  return denial_in(endpoint, {.status = reply.status, .body = std::string(reply.body.text())});
+}
+
 class BenchRun final : public BenchConnection::Observer {
  public:
-  BenchRun(uv_loop_t* loop, Duration timeout, const BenchPlan& plan, const BenchReports& reports)
+  BenchRun(uv_loop_t* loop, const GlobalOptions& options, const BenchPlan& plan,
+           const BenchReports& reports)
       : loop_(loop),
-        timeout_(timeout),
+        timeout_(options.timeout),
+        security_(options.security),
         plan_(plan),
         reports_(reports),
-        workload_(plan),
+        workload_(plan, security_.authorization_header()),
         fill_(workload_.needs_filling() ? plan.keys : 0) {
     if (plan.rate) schedule_.emplace(*plan.rate);
   }
@@ -116,6 +127,7 @@ class BenchRun final : public BenchConnection::Observer {
 
   uv_loop_t* loop_;
   const Duration timeout_;
+  const Security& security_;
   const BenchPlan plan_;
   const BenchReports& reports_;
   BenchWorkload workload_;
@@ -298,6 +310,8 @@ void BenchRun::answered(BenchConnection& connection, const BenchConnection::InFl
   const int status = reply.status;
   const bool success = status / 100 == 2;
   if (!success) {
+    const std::string& endpoint = endpoints_[lanes_[connection.id()].endpoint].host;
+    if (auto refusal = lasting_refusal(endpoint, reply)) return stop(*std::move(refusal));
     ++lanes_[connection.id()].resting;
     if (phase_ == Phase::kFill) fill_.again(request.request.key);
     const std::string problem = "status " + std::to_string(status);
@@ -335,6 +349,11 @@ void BenchRun::lost(BenchConnection& connection, std::string_view cause,
   for (const auto& request : unanswered) {
     if (phase_ == Phase::kFill) fill_.again(request.request.key);
     count_failure(request.request.writes() ? result_.unknown : result_.errors, problem);
+  }
+  if (connection.tls_failed()) {
+    return stop(unreachable(problem,
+                            "check --tls-ca and --tls-cert; for a server without TLS, write "
+                            "http:// before the endpoint"));
   }
   lane.endpoint = (lane.endpoint + 1) % endpoints_.size();
   if (!ever_opened_ && ++failed_opens_ >= lanes_.size() * endpoints_.size()) {
@@ -393,7 +412,10 @@ void BenchRun::report_progress(Instant now) const {
 
 void BenchRun::report_connection(const Lane& lane, std::string_view state) const {
   std::string line = "connection " + std::to_string(lane.connection->id() + 1);
-  line.append(" to http://").append(endpoints_[lane.endpoint].host).append(": ").append(state);
+  line.append(" to ")
+      .append(security_.url_of(endpoints_[lane.endpoint].host))
+      .append(": ")
+      .append(state);
   reports_.connection(line);
 }
 
@@ -405,7 +427,7 @@ std::expected<BenchEndpoint, Failure> resolve(uv_loop_t* loop, const std::string
     return std::unexpected(
         Failure{ExitCode::kUnreachable, endpoint + ": " + address.error().message});
   }
-  return BenchEndpoint{.host = endpoint, .address = *address};
+  return BenchEndpoint{.host = endpoint, .address = *address, .certified_host = parts->host};
 }
 
 }  // namespace
@@ -422,7 +444,12 @@ std::expected<BenchResult, Failure> run_bench_load(const GlobalOptions& options,
       if (!resolved) return std::unexpected(std::move(resolved.error()));
       endpoints.push_back(std::move(*resolved));
     }
-    return BenchRun(&loop, options.timeout, plan, reports).run(std::move(endpoints));
+    if (options.security.https) {
+      const auto tls = options.security.load_tls();
+      if (!tls) return std::unexpected(Failure{ExitCode::kLocalFile, tls.error().message});
+      for (BenchEndpoint& endpoint : endpoints) endpoint.tls = *tls;
+    }
+    return BenchRun(&loop, options, plan, reports).run(std::move(endpoints));
   };
   auto result = run();
   const int closed = uv_loop_close(&loop);

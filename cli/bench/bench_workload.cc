@@ -28,7 +28,11 @@ void write_key(std::uint64_t key, std::string& text) {
 
 }  // namespace
 
-BenchWorkload::BenchWorkload(const BenchPlan& plan) : plan_(plan), random_(kSeed) {
+BenchWorkload::BenchWorkload(const BenchPlan& plan, const std::string& authorization)
+    : plan_(plan),
+      random_(kSeed),
+      headers_(authorization.empty() ? "" : authorization + "\r\n"),
+      json_headers_(headers_ + std::string(kJson)) {
   if (plan.mode == BenchPlan::Mode::kKeepAlive) leases_.resize(plan.keys);
   const std::string key = "bench-" + std::string(kKeyDigits, '0');
   const std::string consistency =
@@ -105,21 +109,23 @@ void BenchWorkload::append(const BenchRequest& request, io::HttpClientCodec& cod
   };
   switch (request.kind) {
     case BenchRequest::Kind::kGet:
-      return codec.append_request(io::HttpMethod::kGet, with_key(read_target_), "", {}, output);
+      return codec.append_request(io::HttpMethod::kGet, with_key(read_target_), headers_, {},
+                                  output);
     case BenchRequest::Kind::kPut:
-      return codec.append_request(io::HttpMethod::kPut, with_key(write_target_), "",
+      return codec.append_request(io::HttpMethod::kPut, with_key(write_target_), headers_,
                                   as_bytes(value_), output);
     case BenchRequest::Kind::kTransaction:
-      return codec.append_request(io::HttpMethod::kPost, "/txn", kJson,
+      return codec.append_request(io::HttpMethod::kPost, "/txn", json_headers_,
                                   as_bytes(with_key(transaction_)), output);
     case BenchRequest::Kind::kList:
-      return codec.append_request(io::HttpMethod::kGet, with_key(list_target_), "", {}, output);
+      return codec.append_request(io::HttpMethod::kGet, with_key(list_target_), headers_, {},
+                                  output);
     case BenchRequest::Kind::kGrant:
-      return codec.append_request(io::HttpMethod::kPost, "/lease?ttl=10m", "", {}, output);
+      return codec.append_request(io::HttpMethod::kPost, "/lease?ttl=10m", headers_, {}, output);
     case BenchRequest::Kind::kKeepAlive:
       return codec.append_request(io::HttpMethod::kPost,
                                   "/lease/" + std::to_string(leases_[request.key]) + "/keepalive",
-                                  "", {}, output);
+                                  headers_, {}, output);
   }
 }
 

@@ -86,7 +86,8 @@ struct BenchRequest {
 // Generates random requests and serializes them without an allocation for each.
 class BenchWorkload {
  public:
-  explicit BenchWorkload(const BenchPlan& plan);
+  // `authorization` is a header line for all requests, or empty.
+  BenchWorkload(const BenchPlan& plan, const std::string& authorization);
 
   // Returns whether keys or leases must be created before the measurement. If so, fill() returns
   // the request that creates one, and filled() must be called with each successful reply.
@@ -104,6 +105,8 @@ class BenchWorkload {
  private:
   const BenchPlan plan_;
   Random random_;
+  const std::string headers_;
+  const std::string json_headers_;
   // Templates with a key such as "bench-000000000042", whose digits are overwritten for each
   // request.
   std::string write_target_;

@@ -100,6 +100,7 @@ std::expected<Json, Failure> NewCluster::write(kv::Store store,
                    {"leases", store.leases().size()},
                    {"start", start_command(directory, first)},
                    {"peers", first.address}};
+  if (store.access().enabled()) description["access_control"] = true;
   const auto created = create_directory_with(
       directory, [&](const std::string& path, const CheckSignals&) -> std::expected<void, Failure> {
         const Result<void> written = io::write_data_directory(path, id, first, std::move(store));
@@ -122,6 +123,10 @@ void print_new_cluster(const Json& description, const Context& context) {
                       << "\nThen start the other servers with empty directories, without "
                          "--bootstrap-expect, and with --peers "
                       << printable(text_in(description, "peers")) << "\n";
+  if (description.contains("access_control")) {
+    print_note("access control is on, with the users and tokens of the source", context,
+               "add --tls-cert, --tls-key and --tls-ca; without them the peer port is unprotected");
+  }
 }
 
 }  // namespace anchor::cli

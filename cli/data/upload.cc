@@ -10,6 +10,7 @@
 #include "cli/arguments.h"
 #include "cli/http/answer.h"
 #include "cli/process/signal_queue.h"
+#include "core/kv/key_range.h"
 #include "core/kv/transaction.h"
 
 namespace anchor::cli {
@@ -172,10 +173,21 @@ class UploadWorker {
       target.add("start", rest.front().item->key()).add("limit", rest.size());
       // Two long keys would not fit into a request line.
       constexpr std::size_t kLongestEnd = 256;
-      if (const auto last = rest.back().item->key(); last.size() < kLongestEnd)
-        target.add("end", std::string(last) + '\0');
+      const auto last = rest.back().item->key();
+      const auto end =
+          (last.size() < kLongestEnd ? kv::KeyRange::of_key(last)
+                                     : kv::KeyRange::of_prefix(last.substr(0, kLongestEnd)))
+              .end;
+      if (end) target.add("end", *end);
       if (options_.if_absent) target.add("keys", "true");
       const auto page = ask_json(client_, {.target = target.text()});
+      if (!page && page.error().forbidden() && rest.size() > 1) {
+        // The user may have rights for these keys, but not for all keys between them.
+        const std::size_t half = rest.size() / 2;
+        if (auto planned = plan(rest.first(half)); !planned) return planned;
+        rest = rest.subspan(half);
+        continue;
+      }
       if (!page) return std::unexpected(page.error());
       if (!page->contains("kvs")) return std::unexpected(foreign_reply("list"));
       for (const Json& stored : list_in(*page, "kvs")) {

@@ -46,6 +46,7 @@ struct Client::Tries {
   // The last rejection by a node. It takes precedence over endpoints that were not reached.
   std::optional<Failure> refused{};
   std::string unreached{};
+  std::string tls_hint{};
   // Set if an earlier attempt may have been applied, or may still be.
   std::optional<Failure> unknown{};
   std::optional<Duration> pause{};
@@ -61,6 +62,7 @@ struct Client::Tries {
       refused = std::move(try_on.failure);
     } else {
       unreached.append(unreached.empty() ? "" : "; ").append(try_on.failure.cause);
+      if (tls_hint.empty()) tls_hint = std::move(try_on.tls_hint);
     }
   }
 };
@@ -74,8 +76,8 @@ std::expected<HttpReplyIn, NoReply> Client::exchange(HttpSender& sender,
   if (options_.debug) {
     const auto took = std::chrono::duration_cast<Duration>(Clock::now() - began);
     const std::lock_guard lock(debug_mutex_);
-    console_.error << "debug: " << io::method_name(request.method) << " http://" << endpoint
-                   << request.target << ": "
+    console_.error << "debug: " << io::method_name(request.method) << " "
+                   << options_.security.url_of(endpoint) << request.target << ": "
                    << (answer ? std::to_string(answer->status) : answer.error().cause) << ", "
                    << took.count() << " us\n";
   }
@@ -85,7 +87,7 @@ std::expected<HttpReplyIn, NoReply> Client::exchange(HttpSender& sender,
 std::expected<HttpReplyIn, NoReply> Client::ask(const std::string& endpoint,
                                                 const HttpRequestOut& request,
                                                 const HttpTimeouts& timeouts) {
-  HttpSender sender;
+  HttpSender sender(options_.security);
   return exchange(sender, endpoint, request, timeouts);
 }
 
@@ -106,7 +108,7 @@ Reply Client::send_until(HttpRequestOut request, Clock::time_point deadline) {
       // Only a reply can settle the outcome, so retry even if little time is left.
       if (pause > tries.left()) return std::unexpected(std::move(*tries.unknown));
     } else if (!tries.refused) {
-      return std::unexpected(unreachable(tries.unreached));
+      return std::unexpected(unreachable(tries.unreached, tries.tls_hint));
     } else if (!tries.pause || pause + least_for(request, options_.timeout) > tries.left()) {
       return std::unexpected(std::move(*tries.refused));
     }
@@ -141,6 +143,9 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
     if (auto* refused = std::get_if<Refused>(&verdict)) {
       move_to_front(endpoint);
       const bool settled = !tries.unknown || refused->settles_earlier_tries;
+      if (!settled && refused->failure.code == ExitCode::kDenied) {
+        tries.unknown->cause += "; the next attempt was denied: " + refused->failure.cause;
+      }
       return std::unexpected(std::move(settled ? refused->failure : *tries.unknown));
     }
     auto& try_on = std::get<TryOn>(verdict);
@@ -189,7 +194,11 @@ Reply Client::write(HttpRequestOut request) {
   const auto deadline = Clock::now() + options_.timeout;
   if (session_ && session_->expires < Clock::now()) close_session();
   if (!session_) {
-    read_status(deadline);
+    if (!options_.security.has_credentials()) {
+      read_status(deadline);
+    } else if (const auto read = read_members(deadline); !read) {
+      return std::unexpected(read.error());
+    }
     if (auto reply = write_in_kept_session(request, deadline)) return *std::move(reply);
     const auto opened = open_session(deadline);
     if (!opened) return std::unexpected(opened.error());
@@ -207,10 +216,14 @@ std::optional<Reply> Client::write_in_kept_session(const HttpRequestOut& request
   // Without a leader, open a new session instead: that fails, and it is certain that nothing
   // changed.
   if (!leader_known_) return std::nullopt;
-  session_ = kept_sessions_.take(cluster_id_);
+  session_ = kept_sessions_.take(session_scope_);
   if (!session_) return std::nullopt;
   Reply reply = write_in_session(request, deadline);
   if (changed_something_ || !was_decided(reply)) return reply;
+  // A new session helps against a denial only if this one belongs to another user.
+  if (!reply && reply.error().code == ExitCode::kDenied &&
+      !reply.error().cause.contains("does not own"))
+    return reply;
   close_session();
   return std::nullopt;
 }
@@ -241,7 +254,8 @@ std::expected<void, Failure> Client::open_session(Clock::time_point deadline) {
                                 deadline);
   if (!reply) {
     const Failure& failure = reply.error();
-    if (failure.code == ExitCode::kUnreachable || failure.code == ExitCode::kNoLeader) {
+    if (failure.code == ExitCode::kUnreachable || failure.code == ExitCode::kNoLeader ||
+        failure.code == ExitCode::kDenied) {
       return std::unexpected(failure);
     }
     note(failure.cause, "; without a session, writes are not retried");
@@ -252,7 +266,8 @@ std::expected<void, Failure> Client::open_session(Clock::time_point deadline) {
   const std::uint64_t id = number_in(*json, "id");
   if (id == 0) return std::unexpected(foreign_reply("session"));
   const Duration ttl = std::chrono::milliseconds(number_in(*json, "ttl_ms"));
-  session_ = WriteSession{.cluster_id = cluster_id_, .id = id, .expires = Clock::now() + ttl / 2};
+  session_ =
+      WriteSession{.cluster_id = session_scope_, .id = id, .expires = Clock::now() + ttl / 2};
   return {};
 }
 
@@ -261,10 +276,29 @@ void Client::read_status(Clock::time_point deadline) {
   if (!reply) return;  // opening a session will report the reason
   const auto status = json_of(*reply);
   if (!status) return;
-  cluster_id_ = text_in(*status, "cluster_id");
+  session_scope_ = text_in(*status, "cluster_id");
   revision_ = number_in(*status, "revision");
   leader_known_ = !text_in(*status, "leader_id").empty();
   if (endpoints_.size() == 1) adopt_endpoints(list_in(*status, "peers"));
+}
+
+std::expected<void, Failure> Client::read_members(Clock::time_point deadline) {
+  leader_known_ = false;
+  const auto reply = send_until({.target = "/members"}, deadline);
+  if (!reply) return std::unexpected(reply.error());
+  const Json answer = json_of(*reply).value_or(Json());
+  const Json& members = list_in(answer, "members");
+  if (endpoints_.size() == 1) adopt_endpoints(members);
+  const auto state =
+      send_until({.target = revision_target().add("consistency", "stale").text()}, deadline);
+  const std::uint64_t revision = state ? number_header(*state, "Anchor-Revision").value_or(0) : 0;
+  if (revision == 0) return {};  // kept sessions are not safe without it
+  revision_ = revision;
+  session_scope_ = options_.security.session_scope(text_in(answer, "cluster_id"));
+  leader_known_ = std::ranges::any_of(members, [](const Json& member) {
+    return member.contains("leader") && member["leader"] == true;
+  });
+  return {};
 }
 
 void Client::learn_endpoints(Duration longest) {

@@ -19,6 +19,11 @@
 
 namespace anchor::cli {
 
+// A read of an empty range of keys. It returns the revision, and needs no right.
+inline Target revision_target() {
+  return Target("/kv/").add("start", "0").add("end", "0").add("count", "true");
+}
+
 // Sends requests to a cluster, one at a time. It tries the endpoint that answered last first, then
 // the others; if a node names the leader, the leader is next. While there is no leader it repeats
 // this until the timeout. A request that must not be applied twice is not sent again if it may have
@@ -27,7 +32,10 @@ class Client {
  public:
   // Both must outlive the client.
   Client(const GlobalOptions& options, Console& console)
-      : options_(options), console_(console), endpoints_(options.endpoints) {}
+      : options_(options),
+        console_(console),
+        endpoints_(options.endpoints),
+        sender_(options.security) {}
   ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
@@ -60,6 +68,8 @@ class Client {
                                                              Tries& tries);
   // Asks for the cluster's ID, its revision, whether it has a leader, and its members' endpoints.
   void read_status(Clock::time_point deadline);
+  // Like read_status(), for a user, who may lack the right to see the status.
+  std::expected<void, Failure> read_members(Clock::time_point deadline);
   void adopt_endpoints(const nlohmann::ordered_json& members);
   // Returns nullopt if there is no session of an earlier process, or its answer cannot be trusted.
   std::optional<std::expected<HttpReplyIn, Failure>> write_in_kept_session(
@@ -84,7 +94,7 @@ class Client {
   std::set<std::string> noted_;
   KeptSessions kept_sessions_;
   // The cluster's state, as read_status() found it.
-  std::string cluster_id_;
+  std::string session_scope_;  // see Security::session_scope()
   bool leader_known_ = false;
   std::uint64_t revision_ = 0;  // the newest revision in any reply
   std::optional<WriteSession> session_;

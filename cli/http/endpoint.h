@@ -4,6 +4,8 @@
 #include <string_view>
 #include <vector>
 
+#include <optional>
+#include "cli/http/security.h"
 #include "core/base/result.h"
 
 namespace anchor::cli {
@@ -12,19 +14,27 @@ namespace anchor::cli {
 // "b:2"}. Duplicates are removed.
 Result<std::vector<std::string>> parse_endpoints(std::string_view list);
 
+// Like parse_endpoints(), but also accepts https://. A scheme applies to the whole list.
+struct EndpointList {
+  std::vector<std::string> endpoints{};
+  std::optional<bool> https{};  // nullopt if no endpoint has a scheme
+};
+Result<EndpointList> parse_endpoint_list(std::string_view list);
+
 // Servers on this machine: the first one of `./dev run`, and one that was started without ports.
 inline constexpr std::string_view kDefaultEndpoints = "127.0.0.1:8001,127.0.0.1:10001";
 
 // Returns the first endpoint that accepts a connection, or all endpoints if none does. Skips an
 // HTTP server that is not anchor if a later endpoint listens too. Only for endpoints on this
 // machine, where connecting takes no time.
-std::vector<std::string> first_that_listens(const std::vector<std::string>& endpoints);
+std::vector<std::string> first_that_listens(const std::vector<std::string>& endpoints,
+                                            const Security& security = {});
 
 // Returns whether two endpoints are equal as text; localhost equals 127.0.0.1. Other names are not
 // resolved.
 bool same_endpoint(std::string_view a, std::string_view b);
 
 // Returns the endpoints as one comma-separated list, as --endpoints takes it.
-std::string joined(const std::vector<std::string>& endpoints);
+std::string joined(const std::vector<std::string>& endpoints, const std::string& scheme = "");
 
 }  // namespace anchor::cli

@@ -41,8 +41,8 @@ struct HttpTransfer {
   using HeaderList = std::unique_ptr<curl_slist, ListDeleter>;
 
   // `handle` must be new or reset. It and the request must outlive the transfer.
-  HttpTransfer(CURL* handle, const std::string& endpoint, const HttpRequestOut& to_send,
-               HttpTimeouts limits);
+  HttpTransfer(CURL* handle, const Security& security, const std::string& endpoint,
+               const HttpRequestOut& to_send, HttpTimeouts limits);
   ~HttpTransfer() { curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, nullptr); }
   HttpTransfer(const HttpTransfer&) = delete;
   HttpTransfer& operator=(const HttpTransfer&) = delete;
@@ -54,6 +54,7 @@ struct HttpTransfer {
   const HttpRequestOut& request;
   const HttpTimeouts timeouts;
   HttpReplyIn reply{};
+  int sends = 0;        // how often libcurl was connected and about to send the request
   bool begun = false;   // whether take_body was called
   bool enough = false;  // whether take_body has stopped the stream
   Clock::time_point heard = Clock::now();
@@ -152,9 +153,31 @@ curl_socket_t open_socket(void*, curlsocktype, curl_sockaddr* address) {
   return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
 }
 
+int count_send(void* target, char*, char*, int, int) {
+  ++static_cast<HttpTransfer*>(target)->sends;
+  return CURL_PREREQFUNC_OK;
+}
+
+// The files are read for each connection, so that a long command uses renewed certificates.
+void set_tls(CURL* curl, const Security& security) {
+  curl_easy_setopt(curl, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
+  if (!security.ca_file.empty()) {
+    curl_easy_setopt(curl, CURLOPT_CAINFO, security.ca_file.c_str());
+    curl_easy_setopt(curl, CURLOPT_CAPATH, nullptr);  // the system's CAs
+    curl_easy_setopt(curl, CURLOPT_CA_CACHE_TIMEOUT, 0L);
+  }
+  if (!security.certificate_file.empty()) {
+    curl_easy_setopt(curl, CURLOPT_SSLCERT, security.certificate_file.c_str());
+    curl_easy_setopt(curl, CURLOPT_SSLKEY, security.key_file.c_str());
+  }
+}
+
 void set_up(CURL* curl, const std::string& url, HttpTransfer& transfer) {
   curl_easy_setopt(curl, CURLOPT_URL, url.c_str());
-  curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http");
+  curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+  curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+  curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, count_send);
+  curl_easy_setopt(curl, CURLOPT_PREREQDATA, &transfer);
   curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);  // "/kv/../a" is the key "../a"
   curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
@@ -166,8 +189,10 @@ void set_up(CURL* curl, const std::string& url, HttpTransfer& transfer) {
   curl_easy_setopt(curl, CURLOPT_HEADERDATA, &transfer);
 }
 
-HeaderList set_request(CURL* curl, const HttpRequestOut& request) {
+HeaderList set_request(CURL* curl, const HttpRequestOut& request,
+                       const std::string& authorization) {
   HeaderList headers;
+  if (!authorization.empty()) append_header(headers, authorization);
   for (const std::string& line : request.headers) append_header(headers, line);
   if (request.method == io::HttpMethod::kPut || request.method == io::HttpMethod::kPost) {
     const auto names_type = [](const std::string& line) {
@@ -216,7 +241,48 @@ std::optional<std::string> system_cause(const HttpTransfer& transfer, CURLcode r
   return std::generic_category().message(static_cast<int>(error));
 }
 
+// Returns the problem if the handshake failed, so that no request was read on this connection.
+std::optional<NoReply> handshake_problem(CURLcode result, const std::string& detail) {
+  if (result == CURLE_PEER_FAILED_VERIFICATION) {
+    return NoReply{.cause = "cannot verify the server's certificate: " +
+                            detail.substr(detail.contains(": ") ? detail.find(": ") + 2 : 0),
+                   .tls_hint = detail.contains("subject name")
+                                   ? "use a name or address from the --host list of its certificate"
+                                   : "--tls-ca or ANCHOR_TLS_CA must name the CA that signed it, "
+                                     "and neither may have expired"};
+  }
+  if (result != CURLE_SSL_CONNECT_ERROR && result != CURLE_RECV_ERROR) return std::nullopt;
+  // In TLS 1.3, this alert arrives only after the request was sent.
+  if (const std::size_t at = detail.find(" alert "); at != std::string::npos) {
+    const std::string alert = detail.substr(at + 1, detail.find(',', at) - at - 1);
+    if (alert.contains("certificate required")) {
+      return NoReply{.cause = "this port requires a client certificate",
+                     .tls_hint = "is this the peer port instead of the HTTP port?"};
+    }
+    if (alert.contains("certificate") || alert.contains("unknown ca") ||
+        alert.contains("decrypt error")) {
+      return NoReply{.cause = "the server refused the client certificate: " + alert,
+                     .tls_hint =
+                         "--tls-cert must be signed by the server's CA for clients, and must not "
+                         "have expired"};
+    }
+  }
+  if (result != CURLE_SSL_CONNECT_ERROR) return std::nullopt;
+  return NoReply{.cause = detail.contains("wrong version number")
+                              ? "this port does not use TLS"
+                              : "the TLS handshake failed: " + detail,
+                 .tls_hint = "for a server without TLS, write http:// before the endpoint"};
+}
+
 }  // namespace
+
+std::optional<NoReply> tls_required(int status, std::string_view body) {
+  if (status != 400) return std::nullopt;
+  if (!body.starts_with("tls_required:") && !body.contains(R"("code":"tls_required")"))
+    return std::nullopt;
+  return NoReply{.cause = "this port uses TLS: use https://",
+                 .tls_hint = "name the server's CA with --tls-ca or ANCHOR_TLS_CA"};
+}
 
 std::optional<std::string_view> HttpReplyIn::header(std::string_view name) const {
   for (const std::string_view line : header_lines) {
@@ -230,13 +296,14 @@ std::optional<std::string_view> HttpReplyIn::header(std::string_view name) const
   return std::nullopt;
 }
 
-HttpTransfer::HttpTransfer(CURL* handle, const std::string& endpoint, const HttpRequestOut& to_send,
-                           HttpTimeouts limits)
+HttpTransfer::HttpTransfer(CURL* handle, const Security& security, const std::string& endpoint,
+                           const HttpRequestOut& to_send, HttpTimeouts limits)
     : curl(handle), request(to_send), timeouts(std::move(limits)) {
   curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, detail.data());
-  set_up(curl, "http://" + endpoint + request.target, *this);
+  set_up(curl, security.url_of(endpoint) + request.target, *this);
+  if (security.https) set_tls(curl, security);
   set_timeouts(curl, *this);
-  headers = set_request(curl, request);
+  headers = set_request(curl, request, security.authorization_header());
 }
 
 std::expected<HttpReplyIn, NoReply> HttpTransfer::finish(CURLcode result) {
@@ -244,14 +311,24 @@ std::expected<HttpReplyIn, NoReply> HttpTransfer::finish(CURLcode result) {
   // complete.
   if (result != CURLE_OK && !streams(*this)) {
     const std::string cause = detail[0] != '\0' ? detail.data() : curl_easy_strerror(result);
+    if (auto problem = handshake_problem(result, cause)) {
+      // An attempt on an earlier connection may have arrived.
+      problem->maybe_sent = sends > (result == CURLE_RECV_ERROR ? 1 : 0);
+      return std::unexpected(*std::move(problem));
+    }
     return std::unexpected(NoReply{.cause = system_cause(*this, result).value_or(cause),
                                    .maybe_sent = maybe_sent(curl)});
   }
   reply.status = status_of(curl);
+  reply.resent = sends > 1;
+  if (auto problem = tls_required(reply.status, reply.body)) {
+    problem->maybe_sent = reply.resent;
+    return std::unexpected(*std::move(problem));
+  }
   return std::move(reply);
 }
 
-HttpSender::HttpSender() {
+HttpSender::HttpSender(Security security) : security_(std::move(security)) {
   initialise_curl();
   curl_ = curl_easy_init();
   ANCHOR_ASSERT(curl_ != nullptr);  // out of memory
@@ -265,18 +342,18 @@ std::expected<HttpReplyIn, NoReply> HttpSender::exchange(const std::string& endp
                                                          const HttpRequestOut& request,
                                                          const HttpTimeouts& timeouts) {
   curl_easy_reset(curl_);  // keeps connections
-  HttpTransfer transfer(curl_, endpoint, request, timeouts);
+  HttpTransfer transfer(curl_, security_, endpoint, request, timeouts);
   return transfer.finish(curl_easy_perform(curl_));
 }
 
 // Must not move, because libcurl writes into it.
 struct HttpExchanges::Exchange {
-  Exchange(const std::string& endpoint, HttpRequestOut to_send, const HttpTimeouts& timeouts,
-           Answered to_call)
+  Exchange(const Security& security, const std::string& endpoint, HttpRequestOut to_send,
+           const HttpTimeouts& timeouts, Answered to_call)
       : request(std::move(to_send)),
         answered(std::move(to_call)),
         handle(curl_easy_init()),
-        transfer(handle.get(), endpoint, request, timeouts) {}
+        transfer(handle.get(), security, endpoint, request, timeouts) {}
 
   struct HandleDeleter {
     void operator()(CURL* curl) const { curl_easy_cleanup(curl); }
@@ -288,7 +365,7 @@ struct HttpExchanges::Exchange {
   HttpTransfer transfer;
 };
 
-HttpExchanges::HttpExchanges() {
+HttpExchanges::HttpExchanges(Security security) : security_(std::move(security)) {
   initialise_curl();
   multi_ = curl_multi_init();
   ANCHOR_ASSERT(multi_ != nullptr);  // out of memory
@@ -304,8 +381,8 @@ HttpExchanges::~HttpExchanges() {
 
 void HttpExchanges::start(const std::string& endpoint, HttpRequestOut request,
                           const HttpTimeouts& timeouts, Answered answered) {
-  exchanges_.push_back(
-      std::make_unique<Exchange>(endpoint, std::move(request), timeouts, std::move(answered)));
+  exchanges_.push_back(std::make_unique<Exchange>(security_, endpoint, std::move(request), timeouts,
+                                                  std::move(answered)));
   const CURLMcode added = curl_multi_add_handle(multi_, exchanges_.back()->handle.get());
   ANCHOR_ASSERT(added == CURLM_OK);
 }

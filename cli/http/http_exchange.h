@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/http/security.h"
 #include "core/base/bytes.h"
 #include "core/base/time.h"
 #include "io/http/http_message.h"
@@ -70,6 +71,8 @@ struct HttpReplyIn {
   int status = 0;
   std::vector<std::string> header_lines{};  // "Name: value"
   std::string body{};
+  // Whether libcurl sent the request twice, because a reused connection was closed.
+  bool resent = false;
 
   // Returns the value of the first header with this name, ignoring case.
   std::optional<std::string_view> header(std::string_view name) const;
@@ -79,7 +82,12 @@ struct NoReply {
   std::string cause{};
   // False if the server certainly did not receive the request.
   bool maybe_sent = false;
+  // What to check if a server runs there, but its TLS options do not match; otherwise empty.
+  std::string tls_hint{};
 };
+
+// Returns the problem if this is the reply of a TLS port to a plain request.
+std::optional<NoReply> tls_required(int status, std::string_view body);
 
 struct HttpTimeouts {
   Duration connect{};
@@ -93,7 +101,7 @@ struct HttpTimeouts {
 // out to be closed.
 class HttpSender {
  public:
-  HttpSender();
+  explicit HttpSender(Security security);
   ~HttpSender();
   HttpSender(const HttpSender&) = delete;
   HttpSender& operator=(const HttpSender&) = delete;
@@ -103,6 +111,7 @@ class HttpSender {
                                                const HttpTimeouts& timeouts);
 
  private:
+  const Security security_;
   void* curl_;  // CURL*; libcurl defines CURL as void
 };
 
@@ -113,7 +122,7 @@ class HttpExchanges {
   using Answer = std::expected<HttpReplyIn, NoReply>;
   using Answered = std::function<void(Answer)>;
 
-  HttpExchanges();
+  explicit HttpExchanges(Security security);
   ~HttpExchanges();
   HttpExchanges(const HttpExchanges&) = delete;
   HttpExchanges& operator=(const HttpExchanges&) = delete;
@@ -134,6 +143,7 @@ class HttpExchanges {
 
   bool deliver_replies();
 
+  const Security security_;
   void* multi_;  // CURLM*; libcurl defines CURLM as void
   std::vector<std::unique_ptr<Exchange>> exchanges_;
 };

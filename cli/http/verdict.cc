@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cli/http/endpoint.h"
+#include "core/base/text.h"
 
 namespace anchor::cli {
 namespace {
@@ -29,7 +30,15 @@ void take_text(const nlohmann::json& json, const char* name, std::string& target
 ServerError parse_error(const HttpReplyIn& reply) {
   ServerError error{.message = "status " + std::to_string(reply.status)};
   const auto json = nlohmann::json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
-  if (!json.is_object()) return error;
+  if (!json.is_object()) {
+    // Unless the request accepts JSON, an error is the line "code: message".
+    for (const std::string code : {"unauthenticated", "forbidden", "too_many_attempts"}) {
+      if (!reply.body.starts_with(code + ":")) continue;
+      error.code = code;
+      error.message = trimmed(std::string_view(reply.body).substr(code.size() + 1));
+    }
+    return error;
+  }
   take_text(json, "error", error.message);
   take_text(json, "code", error.code);
   take_text(json, "outcome", error.outcome);
@@ -55,6 +64,8 @@ std::string hint_for_missing(const HttpRequestOut& request) {
   if (target.starts_with("/lease") || (of_keys && request.writes())) {
     return "'anchorctl lease list' shows the leases";
   }
+  if (target.starts_with("/auth"))
+    return "'anchorctl user list' and 'anchorctl role list' show what exists";
   if (of_keys) return "'anchorctl ls' lists the keys";
   if (target.starts_with("/session")) return "the session may have expired; open another one";
   return "'anchorctl member list' shows the members";
@@ -75,6 +86,9 @@ std::string hint_for_unknown(std::string_view target) {
       {"/lease", "'anchorctl lease list' shows the leases; an unused lease expires"},
       {"/session", "an unused session expires"},
       {"/lock/", "if the lock was acquired, it expires after its --ttl"},
+      {"/auth/users", "'anchorctl user list' shows the users; it is safe to repeat the change"},
+      {"/auth/roles", "'anchorctl role list' shows the roles; it is safe to repeat the change"},
+      {"/auth", "'anchorctl auth status' shows the state; it is safe to repeat the change"},
       {"/settings", "'anchorctl settings' shows the settings; it is safe to repeat the change"},
       {"/transfer", "'anchorctl status' shows the leader; it is safe to repeat the transfer"},
       {"/",
@@ -104,6 +118,10 @@ std::string hint_for(const ServerError& error, int status) {
     return "deletes still work; 'anchorctl cluster health' names the servers whose disks are "
            "nearly full, and 'anchorctl settings' shows the quota";
   }
+  if (error.code == "already_exists")
+    return "'anchorctl user set' changes a user, and 'anchorctl user token' adds a token";
+  if (error.code == "insecure_peers")
+    return "run all servers with TLS and without --tls-transition, or use --insecure-peers";
   if (error.code == "lock_held") return "--wait sets how long to wait for the lock";
   if (error.code == "not_ready") return "'anchorctl status' shows the state of each server";
   if (status == 410 || status == 429) return "'anchorctl settings' shows the limits";
@@ -127,8 +145,7 @@ Verdict judge_unavailable(const ServerError& error, const std::string& cause) {
 }
 
 Verdict judge_failure(const std::string& endpoint, const HttpRequestOut& request,
-                      const HttpReplyIn& reply) {
-  const ServerError error = parse_error(reply);
+                      const HttpReplyIn& reply, const ServerError& error) {
   const std::string cause = endpoint + ": " + error.message;
   // Unless the reply states that the write was not applied, it may come from a proxy, and the
   // outcome is unknown.
@@ -173,7 +190,34 @@ Verdict judge_failure(const std::string& endpoint, const HttpRequestOut& request
 
 }  // namespace
 
-Failure unreachable(const std::string& cause) {
+std::optional<Failure> denial_in(const std::string& endpoint, const HttpReplyIn& reply) {
+  if (reply.status / 100 != 4) return std::nullopt;
+  const ServerError error = parse_error(reply);
+  Failure denial{.code = ExitCode::kDenied,
+                 .cause = endpoint + ": " + error.message,
+                 .server_code = error.code};
+  if (error.code == "unauthenticated") {
+    denial.hint = "give valid credentials with ANCHOR_TOKEN, --user, or --tls-cert and --tls-key";
+  } else if (error.code == "forbidden") {
+    denial.hint =
+        "'anchorctl auth status' shows your user and roles; root can change them with 'anchorctl "
+        "user set' and 'anchorctl role set'";
+  } else if (error.code == "too_many_attempts") {
+    denial.hint = "wait a few seconds before the next password, or use a token";
+  } else {
+    return std::nullopt;
+  }
+  return denial;
+}
+
+std::string status_problem(const HttpReplyIn& reply) {
+  const ServerError error = parse_error(reply);
+  return error.code.empty() || reply.status == 404 ? "the reply is not from a node of anchor"
+                                                   : error.message;
+}
+
+Failure unreachable(const std::string& cause, const std::string& tls_hint) {
+  if (!tls_hint.empty()) return {ExitCode::kUnreachable, cause, tls_hint};
   return {ExitCode::kUnreachable, cause,
           "is a node running there? Set its HTTP address with --endpoints or ANCHOR_ENDPOINTS"};
 }
@@ -185,10 +229,19 @@ Verdict judge(const std::string& endpoint, const HttpRequestOut& request,
     if (request.matters() && answer.error().maybe_sent) {
       return TryOn{.failure = unknown_outcome(request, cause), .maybe_applied = true};
     }
-    return TryOn{.failure = unreachable(cause)};
+    const std::string& tls_hint = answer.error().tls_hint;
+    return TryOn{.failure = unreachable(cause, tls_hint), .tls_hint = tls_hint};
   }
   if (answer->status / 100 == 2) return std::move(*answer);
-  return judge_failure(endpoint, request, *answer);
+  // A denial settles no earlier attempt, because the right may have been revoked since then.
+  if (const auto denial = denial_in(endpoint, *answer)) {
+    return Refused{request.matters() && answer->resent ? unknown_outcome(request, denial->cause)
+                                                       : *denial};
+  }
+  const ServerError error = parse_error(*answer);
+  Verdict verdict = judge_failure(endpoint, request, *answer, error);
+  if (auto* refused = std::get_if<Refused>(&verdict)) refused->failure.server_code = error.code;
+  return verdict;
 }
 
 std::expected<HttpReplyIn, Failure> reply_or_failure(Verdict verdict) {

@@ -30,6 +30,7 @@ struct TryOn {
   bool maybe_applied = false;
   // The endpoint of the leader; empty if the node does not know it.
   std::string leader{};
+  std::string tls_hint{};  // see NoReply
 };
 
 using Verdict = std::variant<HttpReplyIn, Refused, TryOn>;
@@ -42,6 +43,12 @@ Verdict judge(const std::string& endpoint, const HttpRequestOut& request,
 std::expected<HttpReplyIn, Failure> reply_or_failure(Verdict verdict);
 
 // Returns the failure for when no node was reached.
-Failure unreachable(const std::string& cause);
+Failure unreachable(const std::string& cause, const std::string& tls_hint = "");
+
+// Returns the failure if the reply refuses the credentials, or reports a missing right.
+std::optional<Failure> denial_in(const std::string& endpoint, const HttpReplyIn& reply);
+
+// Returns why a reply to GET /status has no status.
+std::string status_problem(const HttpReplyIn& reply);
 
 }  // namespace anchor::cli

@@ -31,6 +31,11 @@ std::optional<std::string> Browser::value_target() const {
   return "/kv/" + io::percent_encoded(key->key) + "?consistency=stale";
 }
 
+void Browser::take_denial() {
+  look_for(prefix_);
+  denied_ = true;
+}
+
 void Browser::take_page(KeyPage page) {
   if (backwards_) std::ranges::reverse(page.keys);
   const bool whole = bound_.empty();

@@ -27,12 +27,15 @@ class Browser {
   // value is current.
   std::optional<std::string> value_target() const;
   void take_page(KeyPage page);
+  // Call when the user may not read the keys with this prefix.
+  void take_denial();
   void take_value(std::string key, std::uint64_t mod_revision, std::string bytes);
 
   // Returns the page; null before the first reply.
   const KeyPage* page() const { return page_ ? &*page_ : nullptr; }
   // Returns the number of keys with the prefix; nullopt if unknown.
   std::optional<std::uint64_t> count() const { return count_; }
+  bool denied() const { return denied_; }
   int cursor() const { return cursor_; }
   // Returns the selected key; null if there is none.
   const KeyValue* chosen() const;
@@ -57,6 +60,7 @@ class Browser {
   Landing landing_ = Landing::kFirst;
   std::optional<KeyPage> page_{};
   std::optional<std::uint64_t> count_{};
+  bool denied_ = false;
   int cursor_ = 0;
   std::optional<Value> value_{};
 };

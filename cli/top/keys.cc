@@ -191,6 +191,14 @@ class Keyboard {
       view_.notice = "top is already running";
       return {};
     }
+    // The token would stay on the screen, and be an argument of a process.
+    const auto is_token = [](const std::string& word) {
+      return word == "--token" || word.starts_with("--token=");
+    };
+    if (std::any_of(words->begin(), std::ranges::find(*words, "--"), is_token)) {
+      view_.notice = "--token is not accepted here: commands use the credentials of top";
+      return {};
+    }
     return start(anchorctl(model_.cluster, std::move(*words)));
   }
 

@@ -39,7 +39,15 @@ Moment present_moment() {
 
 Poller::Poller(const GlobalOptions& options, Model& model)
     : model_(model),
-      timeouts_{std::min(options.timeout, kPatience), std::min(options.timeout, kPatience)} {}
+      timeouts_{std::min(options.timeout, kPatience), std::min(options.timeout, kPatience)},
+      exchanges_(options.security) {}
+
+std::optional<Failure> Poller::denial() const {
+  const auto failed = [](const Node& node) {
+    return node.endpoint.empty() || !node.problem.empty();
+  };
+  return std::ranges::all_of(model_.cluster.nodes(), failed) ? denial_ : std::nullopt;
+}
 
 void Poller::ask() {
   std::vector<std::string> due;
@@ -107,12 +115,14 @@ void Poller::ask_status(const std::string& endpoint) {
     const Moment moment = present_moment();
     auto status = answer && answer->status == 200 ? parse_status(answer->body) : std::nullopt;
     if (status) {
+      denial_.reset();
       model_.cluster.take(endpoint, std::move(*status), moment);
       ask_readiness(endpoint);
       return;
     }
-    const std::string problem =
-        answer ? "the reply is not from a node of anchor" : answer.error().cause;
+    if (auto denial = answer ? denial_in(endpoint, *answer) : std::nullopt)
+      denial_ = std::move(denial);
+    const std::string problem = answer ? status_problem(*answer) : answer.error().cause;
     model_.cluster.take_failure(endpoint, problem, moment);
     end(endpoint);
   });
@@ -157,7 +167,8 @@ void Poller::end(const std::string& endpoint) {
 }
 
 void Poller::look_at_keys() {
-  if (!shows_keys(model_)) return;
+  // Each denied request would add a line to the server's log.
+  if (!shows_keys(model_) || model_.browser.denied()) return;
   const std::string page = model_.browser.page_target();
   if (is_due(page_, page) && (page != page_.target || keys_have_changed(model_))) ask_page();
   const auto value = model_.browser.value_target();
@@ -172,6 +183,7 @@ void Poller::ask_page() {
         // The user may have moved to another page in the meantime.
         if (target != page_.target || target != model_.browser.page_target()) return;
         page_.under_way = false;
+        if (answer && answer->status == 403) return model_.browser.take_denial();
         auto page = answer ? parse_keys(answer->body) : std::nullopt;
         if (!page) return;
         model_.browser.take_page(std::move(*page));

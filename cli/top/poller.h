@@ -6,8 +6,10 @@
 #include <span>
 #include <string>
 
+#include <optional>
 #include "cli/context.h"
 #include "cli/http/http_exchange.h"
+#include "cli/output.h"
 #include "cli/top/top_model.h"
 
 namespace anchor::cli::top {
@@ -33,6 +35,9 @@ class Poller {
   bool settled() const { return exchanges_.count() == 0; }
   // Returns the time until ask() has a node to query.
   Duration until_next() const;
+
+  // Returns a failure if no node shows its status, and one has denied access to it.
+  std::optional<Failure> denial() const;
 
   // Sends a POST request to a node; `done` receives its result.
   void post(const std::string& endpoint, const std::string& target, HttpExchanges::Answered done);
@@ -61,6 +66,7 @@ class Poller {
   Model& model_;
   HttpTimeouts timeouts_;
   std::map<std::string, Turn> turns_;  // by endpoint
+  std::optional<Failure> denial_{};    // the latest one since a node has shown its status
   Turn page_{};
   Turn value_{};
   HttpExchanges exchanges_;  // last, because its callbacks use the other members

@@ -71,7 +71,8 @@ std::string name_of(Action action) {
 }  // namespace
 
 std::string Task::command_line() const {
-  if (words.empty()) return "curl -X POST " + quoted("http://" + endpoint + target);
+  if (words.empty())
+    return "curl -X POST " + quoted((scheme.empty() ? "http://" : scheme) + endpoint + target);
   std::string line = "anchorctl";
   for (const std::string& word : words) line += " " + quoted(word);
   return line;
@@ -81,7 +82,9 @@ Task anchorctl(const Cluster& cluster, std::vector<std::string> arguments) {
   const bool named = std::ranges::any_of(
       arguments, [](const std::string& word) { return word.starts_with("--endpoints"); });
   // Name the displayed cluster, because the environment may name another one.
-  if (!named) arguments.insert(arguments.begin(), {"--endpoints", command_endpoint(cluster)});
+  if (!named)
+    arguments.insert(arguments.begin(),
+                     {"--endpoints", cluster.scheme() + command_endpoint(cluster)});
   return {.words = std::move(arguments)};
 }
 
@@ -159,7 +162,8 @@ Task task_of(const Question& question, const Cluster& cluster) {
   }
   const Node* const node = cluster.node(question.node);
   return {.endpoint = node == nullptr ? command_endpoint(cluster) : node->endpoint,
-          .target = "/snapshot"};
+          .target = "/snapshot",
+          .scheme = cluster.scheme()};
 }
 
 bool is_answered(const Question& question) {

@@ -14,6 +14,7 @@ struct Task {
   std::vector<std::string> words{};
   std::string endpoint{};
   std::string target{};
+  std::string scheme{};  // empty for http://
 
   std::string command_line() const;
 };

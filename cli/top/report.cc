@@ -66,6 +66,7 @@ void pause(Poller& poller, Duration time) {
 ExitCode print_once(Model& model, Caps caps, const Context& context) {
   Poller poller(context.options, model);
   poll_once(poller, model);
+  if (const auto denial = poller.denial()) return report(*denial, context);
   if (any_answers(model)) {
     // Rates can be computed only from two samples.
     pause(poller, 300ms);
@@ -86,6 +87,7 @@ ExitCode print_lines(Model& model, const Context& context) {
   while (out) {
     const Instant began = present_moment().now;
     poll_once(poller, model);
+    if (const auto denial = poller.denial()) return report(*denial, context);
     if (context.options.format == OutputFormat::kJson) {
       print_json(to_json(model), context);
     } else {

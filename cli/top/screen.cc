@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/connection_options.h"
 #include "cli/process/child_process.h"
 #include "cli/top/keys.h"
 #include "cli/top/poller.h"
@@ -29,7 +30,7 @@ namespace {
 class Child {
  public:
   // Starts the program with these arguments and without standard input.
-  static Result<Child> start(std::vector<std::string> arguments);
+  static Result<Child> start(std::vector<std::string> arguments, const Variables& variables);
   // Kills the program if it still runs.
   ~Child();
   Child(Child&&) = default;
@@ -51,7 +52,7 @@ class Child {
   Descriptor output_;
 };
 
-Result<Child> Child::start(std::vector<std::string> arguments) {
+Result<Child> Child::start(std::vector<std::string> arguments, const Variables& variables) {
   std::array<int, 2> pipe{};
   if (::pipe2(pipe.data(), O_CLOEXEC) != 0) {
     return std::unexpected(io::system_error("cannot create a pipe", errno));
@@ -59,8 +60,10 @@ Result<Child> Child::start(std::vector<std::string> arguments) {
   Descriptor output(pipe[0]);
   const Descriptor input(pipe[1]);
   arguments.insert(arguments.begin(), "/proc/self/exe");
-  auto process = ChildProcess::start(
-      {.command = std::move(arguments), .no_input = true, .output = input.number()});
+  auto process = ChildProcess::start({.command = std::move(arguments),
+                                      .variables = variables,
+                                      .no_input = true,
+                                      .output = input.number()});
   if (!process) return std::unexpected(process.error());
   return Child(*std::move(process), std::move(output));
 }
@@ -136,10 +139,14 @@ constexpr Duration kGathering = 200ms;
 class Screen {
  public:
   Screen(const GlobalOptions& options, Model& model, Terminal& terminal)
-      : model_(model), terminal_(terminal), poller_(options, model) {}
+      : model_(model),
+        terminal_(terminal),
+        variables_(child_variables(options)),
+        poller_(options, model) {}
 
-  ExitCode run() {
+  std::expected<ExitCode, Failure> run() {
     while (!ended_) {
+      if (const auto denial = poller_.denial()) return std::unexpected(*denial);
       model_.view.size = terminal_.size();
       if (!model_.view.paused) poller_.ask();
       draw();
@@ -213,7 +220,7 @@ class Screen {
       });
       return;
     }
-    auto child = Child::start(task.words);
+    auto child = Child::start(task.words, variables_);
     if (child) {
       child_.emplace(*std::move(child));
       return;
@@ -253,6 +260,7 @@ class Screen {
 
   Model& model_;
   Terminal& terminal_;
+  const Variables variables_;  // for commands
   Signals signals_;
   Poller poller_;
   std::optional<Child> child_{};
@@ -263,7 +271,8 @@ class Screen {
 
 }  // namespace
 
-ExitCode run_screen(const GlobalOptions& options, Model& model, Terminal& terminal) {
+std::expected<ExitCode, Failure> run_screen(const GlobalOptions& options, Model& model,
+                                            Terminal& terminal) {
   return Screen(options, model, terminal).run();
 }
 

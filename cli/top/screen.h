@@ -1,13 +1,16 @@
 #pragma once
 
+#include <expected>
 #include "cli/context.h"
 #include "cli/exit_code.h"
+#include "cli/output.h"
 #include "cli/top/terminal.h"
 #include "cli/top/top_model.h"
 
 namespace anchor::cli::top {
 
-// Shows the cluster on the terminal and handles keys until the user quits.
-ExitCode run_screen(const GlobalOptions& options, Model& model, Terminal& terminal);
+// Shows the cluster on the terminal and handles keys until the user quits, or access is denied.
+std::expected<ExitCode, Failure> run_screen(const GlobalOptions& options, Model& model,
+                                            Terminal& terminal);
 
 }  // namespace anchor::cli::top

@@ -56,7 +56,8 @@ std::optional<double> Node::operations_per_second() const {
   return writes_per_second.value_or(0) + reads_per_second.value_or(0);
 }
 
-Cluster::Cluster(const std::vector<std::string>& endpoints) {
+Cluster::Cluster(const std::vector<std::string>& endpoints, std::string scheme)
+    : scheme_(std::move(scheme)) {
   for (const std::string& endpoint : endpoints) {
     nodes_.push_back({.endpoint = endpoint, .given = true});
   }

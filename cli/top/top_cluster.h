@@ -62,7 +62,10 @@ struct Node {
 // of nodes that stop answering.
 class Cluster {
  public:
-  explicit Cluster(const std::vector<std::string>& endpoints);
+  explicit Cluster(const std::vector<std::string>& endpoints, std::string scheme = "");
+
+  // Returns the scheme to put before endpoints in commands; empty if they need none.
+  const std::string& scheme() const { return scheme_; }
 
   const std::vector<Node>& nodes() const { return nodes_; }
   // Returns the events of all nodes, ordered by time.
@@ -91,6 +94,7 @@ class Cluster {
   void add(std::vector<Event> events);
   void follow_members(const Members& members);
 
+  std::string scheme_;
   std::vector<Node> nodes_;
   std::vector<Event> events_;
   std::uint64_t last_serial_ = 0;

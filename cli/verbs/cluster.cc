@@ -24,6 +24,19 @@ std::string name_of(const NodeView& view) {
   return view.id.empty() ? view.endpoint : view.id;
 }
 
+// Returns a failure if credentials or TLS options are the reason why no node has shown its status.
+// The cluster may then be healthy.
+std::optional<Failure> access_failure(const std::vector<NodeView>& views) {
+  if (std::ranges::any_of(views, has_answered)) return std::nullopt;
+  std::optional<Failure> found;
+  for (const NodeView& view : views) {
+    if (view.denial) return view.denial;
+    if (!view.tls_hint.empty())
+      found = unreachable(view.endpoint + ": " + view.problem, view.tls_hint);
+  }
+  return found;
+}
+
 // Prints the problems of nodes, and returns the exit code for them.
 ExitCode exit_code_of(const std::vector<NodeView>& views, const Context& context) {
   for (const NodeView& view : views) {
@@ -122,6 +135,7 @@ class StatusVerb : public Verb {
 
 ExitCode StatusVerb::run(const Context& context) const {
   const std::vector<NodeView> views = view_cluster(context);
+  if (const auto failed = access_failure(views)) return report(*failed, context);
   if (context.options.format == OutputFormat::kTable) {
     print_nodes(views, context);
   } else if (context.options.format == OutputFormat::kJson) {
@@ -174,6 +188,39 @@ void note_unnamed(const std::vector<NodeView>& views, const Context& context) {
   print_note("--endpoints does not name all members; also asked: " + list, context);
 }
 
+bool has_tls(const NodeView& view) {
+  return view.status && view.status->contains("tls");
+}
+
+// Prints what remains to be changed to TLS; nothing if no server has TLS, or the change is
+// complete.
+void print_plain_connections(const std::vector<NodeView>& views, const Context& context) {
+  if (std::ranges::none_of(views, has_tls)) return;
+  for (const NodeView& view : views) {
+    const auto print = [&](const std::string& text) {
+      print_table({{{printable("plain: " + name_of(view) + " " + text), Color::kYellow}}}, context);
+    };
+    if (!has_tls(view)) {
+      if (view.status) print("runs without TLS");
+      continue;
+    }
+    const Json& tls = view.status->at("tls");
+    std::string list;
+    for (const auto& [field, kind] :
+         {std::pair("plain_peers", "server "), std::pair("plain_clients", "client ")}) {
+      for (const Json& name : list_in(tls, field)) {
+        if (name.is_string())
+          list.append(list.empty() ? "" : ", ").append(kind).append(name.get<std::string>());
+      }
+    }
+    if (!list.empty()) {
+      print("has plain connections with " + list);
+    } else if (tls.contains("transition") && tls["transition"] == true) {
+      print("has no plain connections, but accepts them (--tls-transition)");
+    }
+  }
+}
+
 // Converts the views for the diagnosis.
 top::Cluster judged_cluster(const std::vector<NodeView>& views) {
   std::vector<std::string> endpoints;
@@ -207,6 +254,7 @@ class HealthVerb final : public Verb {
   }
   ExitCode run(const Context& context) const override {
     const std::vector<NodeView> views = view_cluster(context);
+    if (const auto failed = access_failure(views)) return report(*failed, context);
     const top::Diagnosis diagnosis = top::diagnose(judged_cluster(views));
     if (context.options.format == OutputFormat::kJson) {
       Json list = Json::array();
@@ -217,6 +265,7 @@ class HealthVerb final : public Verb {
                         {"health", top::name_of(diagnosis.health)},
                         {"verdict", diagnosis.verdict()},
                         {"next", diagnosis.next_step()}});
+        if (has_tls(view)) list.back()["tls"] = view.status->at("tls");
       }
       print_json(list, context);
     } else {
@@ -226,6 +275,7 @@ class HealthVerb final : public Verb {
         rows.push_back({{printable(name_of(view))}, health_cell(view)});
       }
       print_table(rows, context);
+      print_plain_connections(views, context);
     }
     if (!context.options.default_endpoints) note_unnamed(views, context);
     // If no node answers, the cluster is unhealthy too, which is the answer to the question.
@@ -261,6 +311,7 @@ std::expected<Comparable, Failure> DigestVerb::common(const Context& context) {
   Digests digests;
   do {
     std::vector<NodeView> views = view_cluster(context);
+    if (const auto failed = access_failure(views)) return std::unexpected(*failed);
     const auto answered = std::ranges::count_if(views, has_answered);
     if (answered == 0) return std::unexpected(unreachable("no node answers"));
     for (const NodeView& view : views) {

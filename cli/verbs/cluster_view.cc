@@ -15,14 +15,17 @@ namespace {
 NodeView view_node(Client& client, const std::string& endpoint, Duration timeout) {
   NodeView view{.endpoint = endpoint};
   const HttpTimeouts timeouts{timeout, timeout};
-  const auto status = client.ask(endpoint, {.target = "/status"}, timeouts);
+  const auto status = client.ask(
+      endpoint, {.target = "/status", .headers = {"Accept: application/json"}}, timeouts);
   if (!status) {
     view.problem = status.error().cause;
+    view.tls_hint = status.error().tls_hint;
     return view;
   }
   Json json = Json::parse(status->body, nullptr, /*allow_exceptions=*/false);
   if (status->status != 200 || !json.is_object() || text_in(json, "node_id").empty()) {
-    view.problem = "the reply is not from a node of anchor";
+    view.problem = status_problem(*status);
+    view.denial = denial_in(endpoint, *status);
     return view;
   }
   view.id = text_in(json, "node_id");

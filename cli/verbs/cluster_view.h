@@ -20,7 +20,10 @@ struct NodeView {
   bool ready = false;
   // Why the node is not ready or was not reached, in one line.
   std::string problem{};
-  bool removed = false;  // the node is no longer a member
+  // Set if the node refused the credentials.
+  std::optional<Failure> denial{};
+  std::string tls_hint{};  // see NoReply
+  bool removed = false;    // the node is no longer a member
   bool foreign = false;  // the node belongs to another cluster than the first endpoint that answers
   bool given = false;    // the node is named in --endpoints
 };

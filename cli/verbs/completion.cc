@@ -10,10 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include <map>
 #include "cli/command_line.h"
+#include "cli/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
-#include "cli/http/endpoint.h"
 #include "cli/http/http_exchange.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/assert.h"
@@ -143,8 +144,8 @@ class UnfinishedLine {
   };
   std::optional<Value> value() const;
 
-  // The value of --endpoints, if it was given.
-  const std::optional<std::string>& endpoints() const { return endpoints_; }
+  // The values of --endpoints and the other connection options on the line, by flag.
+  const std::map<std::string, std::string>& connection_flags() const { return connection_flags_; }
 
  private:
   void take(const std::string& word);
@@ -157,10 +158,9 @@ class UnfinishedLine {
   const CLI::Option* flag_ = nullptr;  // the flag whose value comes next; null if none does
   std::size_t positional_count_ = 0;
   bool only_values_ = false;  // after "--"
-  std::optional<std::string> endpoints_;
+  std::map<std::string, std::string> connection_flags_;
 };
 
-constexpr const char* kEndpoints = "--endpoints";
 // Placeholders of values that follow "--" begin with this.
 constexpr std::string_view kAfterMark = "-- ";
 
@@ -175,7 +175,9 @@ UnfinishedLine::UnfinishedLine(const CommandLine& known, std::span<const std::st
 
 void UnfinishedLine::take(const std::string& word) {
   if (flag_ != nullptr) {
-    if (flag_->check_name(kEndpoints)) endpoints_ = word;
+    for (const ConnectionOption& option : kConnectionOptions) {
+      if (flag_->check_name(option.flag)) connection_flags_[option.flag] = word;
+    }
     flag_ = nullptr;
   } else if (only_values_) {
     ++positional_count_;
@@ -270,7 +272,8 @@ std::optional<UnfinishedLine::Value> UnfinishedLine::value() const {
 // The user waits for completions after pressing the key.
 constexpr Duration kPatience = 300ms;
 
-// Looks up members and keys of the cluster, as far as they are available within kPatience.
+// Looks up members, users, roles and keys of the cluster, as far as they are available within
+// kPatience.
 class ClusterNames {
  public:
   ClusterNames(Client& client, std::vector<std::string> endpoints)
@@ -282,6 +285,15 @@ class ClusterNames {
     for (const Json& member : list_in(answer, "members")) {
       found.push_back({text_in(member, "id"), text_in(member, "address")});
     }
+    return found;
+  }
+
+  // Returns the names of the "users" or "roles", each after the text `before`.
+  std::vector<Candidate> access_names(const char* kind, const std::string& before = "") {
+    const Json answer = ask(std::string("/auth/") + kind);
+    std::vector<Candidate> found;
+    for (const Json& each : list_in(answer, kind))
+      found.push_back({before + printable(text_in(each, "name"))});
     return found;
   }
 
@@ -312,6 +324,7 @@ class ClusterNames {
   Json ask(const std::string& target) {
     for (const std::string& endpoint : endpoints_) {
       const auto reply = client_.ask(endpoint, {.target = target}, {kPatience, kPatience});
+      if (reply && denial_in(endpoint, *reply)) break;
       if (!reply || reply->status != 200) continue;
       if (auto json = json_of(*reply)) return *std::move(json);
     }
@@ -332,6 +345,27 @@ std::vector<Candidate> choices_of(const std::string& kind) {
     if (std::islower(static_cast<unsigned char>(word[0])) != 0) found.push_back({std::move(word)});
   }
   return found;
+}
+
+// Returns the candidates that the cluster knows. Never asks for a password.
+std::vector<Candidate> names_in_cluster(const UnfinishedLine& line,
+                                        const UnfinishedLine::Value& value,
+                                        const Context& context) {
+  GlobalOptions options = context.options;
+  for (const auto& [flag, text] : line.connection_flags()) options.connection_flags[flag] = text;
+  Console console = context.console;
+  console.read_secret = nullptr;
+  if (!resolve_connection(options, /*needs_credentials=*/true) ||
+      !prepare_security(options.security, console))
+    return {};
+  Client client(options, console);
+  ClusterNames names(client, options.endpoints);
+  const std::string& kind = value.kind;
+  if (kind == "ID") return names.members();
+  if (kind == "KEY" || kind.starts_with("PREFIX")) return names.keys(value.begun);
+  if (kind == "USER") return names.access_names("users");
+  if (!kind.starts_with("ROLE")) return {};
+  return names.access_names("roles", value.begun.substr(0, value.begun.rfind(',') + 1));
 }
 
 class CompletionVerb final : public Verb {
@@ -374,21 +408,13 @@ void CompletionVerb::complete(const Context& context) const {
   for (const Candidate& candidate : line.words()) print(candidate.word, candidate.help);
   const auto value = line.value();
   if (!value) return;
-  std::vector<std::string> endpoints = context.options.endpoints;
-  if (line.endpoints()) {
-    auto given = parse_endpoints(*line.endpoints());
-    if (!given) return;
-    endpoints = *std::move(given);
-  }
   const std::string& kind = value->kind;
   if (kind.starts_with("FILE") || kind.starts_with("DIR") || kind == "COMMAND") {
     context.console.out << kFilesMeant << "\n";
     return;
   }
   std::vector<Candidate> found = choices_of(kind);
-  ClusterNames names(context.client, std::move(endpoints));
-  if (kind == "ID") found = names.members();
-  if (kind == "KEY" || kind == "PREFIX") found = names.keys(value->begun);
+  if (found.empty()) found = names_in_cluster(line, *value, context);
   for (const Candidate& candidate : found) {
     if (candidate.word.starts_with(value->begun)) {
       print(value->flag + candidate.word, candidate.help);

@@ -280,8 +280,12 @@ class DemoReport {
     const auto leader = std::ranges::find(servers, leadership.leader, &DemoCluster::Server::id);
     const std::string program = own_name();
     const std::string url = "http://" + servers.back().endpoint() + "/kv/greeting";
+    const Security& configured = context_.options.security;
+    const std::string variables =
+        joined(cluster_.endpoints(), configured.https_by_default ? "http://" : "") +
+        (configured.has_credentials() ? " ANCHOR_TOKEN= ANCHOR_USER=" : "");
     std::vector<std::vector<Cell>> rows{
-        {{"  export ANCHOR_ENDPOINTS=" + joined(cluster_.endpoints())}, {""}},
+        {{"  export ANCHOR_ENDPOINTS=" + variables}, {""}},
         {{"  " + program + " put greeting hello"}, {""}},
         {{"  " + program + " get greeting"}, {""}},
         {{"  curl " + url}, {"# the same over HTTP"}},
@@ -398,6 +402,8 @@ ExitCode DemoVerb::run(const Context& context) const {
   GlobalOptions options = context.options;
   options.endpoints = cluster->endpoints();
   options.timeout = 1s;
+  options.security = {};  // TLS options and credentials are meant for another cluster
+  Client client(options, context.console);
   std::optional<Leadership> known;  // nullopt until all servers have been ready
   while (true) {
     context.console.out.flush();
@@ -407,7 +413,7 @@ ExitCode DemoVerb::run(const Context& context) const {
     if (std::ranges::none_of(servers, runs)) {
       return report(all_ended(*cluster, servers[0]), context);
     }
-    const auto views = view_cluster({options, context.console, context.client});
+    const auto views = view_cluster({options, context.console, client});
     const Leadership now = leadership_of(views);
     if (known && *known != now) {
       news.leads(now);

@@ -8,6 +8,9 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include <expected>
+#include <optional>
+#include "cli/output.h"
 #include "core/base/time.h"
 
 namespace anchor::cli {
@@ -30,11 +33,19 @@ class EventMerger {
   void close() { closed_ = true; }
   bool closed() const { return closed_; }
 
+  // Makes next() return this failure.
+  void fail(Failure failure) {
+    const std::lock_guard lock(mutex_);
+    failure_ = std::move(failure);
+    changed_.notify_one();
+  }
+
   // Removes and returns the next event; waits until there is one.
-  Json next() {
+  std::expected<Json, Failure> next() {
     std::unique_lock lock(mutex_);
     while (true) {
-      changed_.wait(lock, [this] { return !waiting_.empty(); });
+      changed_.wait(lock, [this] { return failure_ || !waiting_.empty(); });
+      if (failure_) return std::unexpected(*failure_);
       const Clock::time_point due = waiting_.begin()->second.due;
       if (due <= Clock::now()) return std::move(waiting_.extract(waiting_.begin()).mapped().event);
       changed_.wait_until(lock, due);
@@ -52,6 +63,7 @@ class EventMerger {
   std::mutex mutex_;
   std::condition_variable changed_;
   std::multimap<std::string, Waiting> waiting_;
+  std::optional<Failure> failure_;
   std::atomic<bool> closed_ = false;
 };
 

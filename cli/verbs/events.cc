@@ -105,9 +105,11 @@ class Follower {
                                    .take_body = [&](std::string_view bytes) {
                                      return !merger_.closed() && stream.feed(bytes);
                                    }};
-      // Errors are ignored here: 'anchorctl status' shows a node's state better.
+      // Errors other than a denial are ignored: 'anchorctl status' shows a node's state better.
       const Duration timeout = context_.options.timeout;
-      static_cast<void>(context_.client.ask(endpoint_, request, {timeout, timeout}));
+      const auto reply = context_.client.ask(endpoint_, request, {timeout, timeout});
+      if (auto denial = reply ? denial_in(endpoint_, *reply) : std::nullopt)
+        return merger_.fail(*std::move(denial));
       std::this_thread::sleep_for(kPauseBeforeRetry);
     }
   }
@@ -149,7 +151,10 @@ ExitCode EventsVerb::run(const Context& context) const {
   }
   std::ranges::stable_sort(events, {}, [](const Json& event) { return text_in(event, "time"); });
   for (const Json& event : events) print_event(event, context);
-  if (failures.size() == answers.size()) return report(failures[0], context);
+  if (failures.size() == answers.size()) {
+    const auto denial = std::ranges::find(failures, ExitCode::kDenied, &Failure::code);
+    return report(denial == failures.end() ? failures[0] : *denial, context);
+  }
   // Print the other nodes' events even if a node is down: they are most useful then.
   for (const Failure& failure : failures) {
     print_note(failure.cause, context);
@@ -162,9 +167,13 @@ ExitCode EventsVerb::run(const Context& context) const {
     threads.emplace_back(
         [&, i] { Follower(context.options.endpoints[i], next_ids[i], merger, context).run(); });
   }
-  while (context.console.out) print_event(merger.next(), context);
+  std::expected<Json, Failure> event;
+  while (event && context.console.out) {
+    event = merger.next();
+    if (event) print_event(*event, context);
+  }
   merger.close();
-  return report(output_failed(), context);
+  return report(event ? output_failed() : event.error(), context);
 }
 
 }  // namespace

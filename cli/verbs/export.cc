@@ -18,10 +18,46 @@ using Exported = std::expected<void, Failure>;
 // Receives each key in ascending order, and the number of all keys.
 using TakeKey = std::function<Exported(const ExportedKey&, std::uint64_t all)>;
 
+// Finds the TTLs of the leases of exported keys. A lease that has ended since the listed revision,
+// or that belongs to another user, gets the shortest TTL.
+class ExportedTtls {
+ public:
+  explicit ExportedTtls(const Context& context) : context_(context) {}
+
+  std::expected<std::uint64_t, Failure> ttl_ms(std::uint64_t lease) {
+    if (lease == 0) return 0;
+    if (ttls_ms_.empty()) {
+      auto ttls = lease_ttls_ms(context_.client);
+      if (!ttls) return std::unexpected(ttls.error());
+      ttls_ms_ = *std::move(ttls);
+    }
+    const auto [found, unlisted] = ttls_ms_.try_emplace(lease, kv::kLeaseTtlLeast / 1ms);
+    if (!unlisted || !context_.options.security.has_credentials()) return found->second;
+    // The list has only the user's own leases.
+    const auto shown = ask_json(context_.client, {.target = "/lease/" + std::to_string(lease)});
+    if (shown) {
+      found->second = number_in(*shown, "ttl_ms");
+    } else if (shown.error().forbidden()) {
+      if (std::exchange(noted_, true)) return found->second;
+      print_note("keys with leases of other users are exported with a TTL of " +
+                     duration_text(kv::kLeaseTtlLeast),
+                 context_, "export as root to keep their TTLs");
+    } else if (shown.error().code != ExitCode::kNotFound) {
+      return std::unexpected(shown.error());
+    }
+    return found->second;
+  }
+
+ private:
+  const Context& context_;
+  std::map<std::uint64_t, std::uint64_t> ttls_ms_;
+  bool noted_ = false;
+};
+
 // Lists the keys of a running cluster, all at one revision.
-Exported list_cluster(const KeyPages::Query& query, Client& client, const TakeKey& take) {
-  KeyPages pages(client, query);
-  std::map<std::uint64_t, std::uint64_t> ttls_ms;
+Exported list_cluster(const KeyPages::Query& query, const Context& context, const TakeKey& take) {
+  KeyPages pages(context.client, query);
+  ExportedTtls ttls(context);
   std::uint64_t all = 0;
   auto page = pages.next();
   for (; page && *page; page = pages.next()) {
@@ -31,15 +67,9 @@ Exported list_cluster(const KeyPages::Query& query, Client& client, const TakeKe
       const auto value = bytes_in(item, "value", "encoding");
       if (!key || !value) return std::unexpected(foreign_reply("key"));
       const std::uint64_t lease = number_in(item, "lease");
-      if (lease != 0 && ttls_ms.empty()) {
-        auto ttls = lease_ttls_ms(client);
-        if (!ttls) return std::unexpected(ttls.error());
-        ttls_ms = *std::move(ttls);
-      }
-      // A lease that has ended since the listed revision gets the shortest TTL.
-      const std::uint64_t ttl_ms =
-          lease == 0 ? 0 : ttls_ms.try_emplace(lease, kv::kLeaseTtlLeast / 1ms).first->second;
-      if (auto taken = take({*key, *value, lease, ttl_ms}, all); !taken) return taken;
+      const auto ttl_ms = ttls.ttl_ms(lease);
+      if (!ttl_ms) return std::unexpected(ttl_ms.error());
+      if (auto taken = take({*key, *value, lease, *ttl_ms}, all); !taken) return taken;
     }
   }
   if (page) return {};
@@ -166,7 +196,7 @@ Exported ExportVerb::for_each_key(const Context& context,
     const auto store = load_store(*from_, context);
     done = store ? list_store(*store, prefix_, take) : std::unexpected(store.error());
   } else {
-    done = list_cluster({.prefix = prefix_}, context.client, take);
+    done = list_cluster({.prefix = prefix_}, context, take);
   }
   bar.erase();
   if (done && count == 0)

@@ -68,6 +68,8 @@ std::expected<bool, Failure> warn_of_broken_locks(const Written& written, const 
   const std::string lines = lines_of(written);
   if (lines.empty()) return false;
   const auto locks = held_locks_in(context.client, lines);
+  // A user may have the right to write keys without the right to read them.
+  if (!locks && locks.error().forbidden()) return false;
   if (!locks) return std::unexpected(locks.error());
   bool breaks = false;
   for (const HeldLock& lock : *locks) {

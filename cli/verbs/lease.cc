@@ -106,17 +106,15 @@ class KeepAliveVerb final : public Verb {
     });
     if (code != ExitCode::kOk || !forever_) return code;
     context.console.out.flush();
-    renew_until_expired(request, std::chrono::milliseconds(number_in(*lease, "ttl_ms")), context);
-    return report({ExitCode::kNotFound, "the lease has expired or was revoked",
-                   "'anchorctl lease grant' grants a new lease"},
-                  context);
+    const Duration ttl = std::chrono::milliseconds(number_in(*lease, "ttl_ms"));
+    return report(renew_until_expired(request, ttl, context), context);
   }
 
  private:
   // Renews the lease until a server reports that it has ended. This machine's clock cannot decide
   // that, because leases do not expire while there is no leader.
-  static void renew_until_expired(const HttpRequestOut& request, Duration ttl,
-                                  const Context& context) {
+  static Failure renew_until_expired(const HttpRequestOut& request, Duration ttl,
+                                     const Context& context) {
     GlobalOptions options = context.options;
     options.timeout = std::min(options.timeout, ttl / 3);
     options.quiet = true;
@@ -130,7 +128,11 @@ class KeepAliveVerb final : public Verb {
       timer.set(BootClock::now() + (kept ? ttl / 3 : std::min<Duration>(ttl / 30, 1s)));
       ::poll(&due, 1, -1);
       const auto reply = client.send(request);
-      if (!reply && reply.error().code == ExitCode::kNotFound) return;
+      if (!reply && reply.error().code == ExitCode::kNotFound) {
+        return {ExitCode::kNotFound, "the lease has expired or was revoked",
+                "'anchorctl lease grant' grants a new lease"};
+      }
+      if (!reply && reply.error().denied_permanently()) return reply.error();
       const bool before = std::exchange(kept, reply.has_value());
       if (kept == before) continue;
       print_note(kept ? "the lease is renewed again" : reply.error().cause + "; trying again",

@@ -11,9 +11,9 @@
 #include <string>
 #include <thread>
 
+#include "cli/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
-#include "cli/http/endpoint.h"
 #include "cli/http/http_exchange.h"
 #include "cli/process/boot_clock.h"
 #include "cli/process/child_process.h"
@@ -49,6 +49,8 @@ class LeaseKeeper {
   BootClock::time_point lasts_until() const { return lasts_until_.load(); }
   // Returns whether a server reported that the lease had ended before lasts_until().
   bool ended_early() const { return ended_early_.load(); }
+  // Returns whether a server has refused the credentials. The lease is then left to expire.
+  bool denied() const { return denied_.load(); }
   // Readable when lasts_until() has changed.
   int descriptor() const { return changed_.number(); }
   // Returns lasts_until(), and resets the descriptor until the next change.
@@ -65,6 +67,7 @@ class LeaseKeeper {
   const Duration ttl_;
   std::atomic<BootClock::time_point> lasts_until_{};
   std::atomic<bool> ended_early_ = false;
+  std::atomic<bool> denied_ = false;
   const Descriptor changed_;
   const Descriptor stop_;  // readable when the thread must end
   std::thread thread_;
@@ -85,7 +88,7 @@ LeaseKeeper::LeaseKeeper(std::uint64_t lease, Duration ttl, const Context& conte
 
 std::optional<int> LeaseKeeper::renew_first(const SignalQueue& signals) {
   const auto give_up = BootClock::now() + ttl_;
-  while (!renew() && !ended_early() && BootClock::now() < give_up) {
+  while (!renew() && !ended_early() && !denied() && BootClock::now() < give_up) {
     if (const auto signal = signals.ending_signal()) return signal;
     std::this_thread::sleep_for(std::min<Duration>(ttl_ / 30, 200ms));
   }
@@ -112,7 +115,7 @@ void LeaseKeeper::run() {
   std::array<pollfd, 2> events{{{.fd = stop_.number(), .events = POLLIN, .revents = 0},
                                 {.fd = timer.descriptor(), .events = POLLIN, .revents = 0}}};
   bool kept = true;
-  while (lasts_until() > BootClock::now()) {
+  while (!denied() && lasts_until() > BootClock::now()) {
     // Renew three times per TTL, and retry soon after a failure.
     timer.set(BootClock::now() + (kept ? ttl_ / 3 : ttl_ / 30));
     while (::poll(events.data(), events.size(), -1) < 0) ANCHOR_ASSERT(errno == EINTR);
@@ -133,6 +136,7 @@ bool LeaseKeeper::renew() {
     ended_early_ = true;
     lasts_until_ = sent;
   } else {
+    denied_ = reply.error().denied_permanently();
     return false;
   }
   ::eventfd_write(changed_.number(), 1);
@@ -140,6 +144,10 @@ bool LeaseKeeper::renew() {
 }
 
 Failure lost(const LeaseKeeper& keeper, const std::string& consequence) {
+  if (keeper.denied()) {
+    return {ExitCode::kDenied, "the renewal of the lock was denied, and " + consequence,
+            "the credentials were revoked, or access control was switched on"};
+  }
   return {ExitCode::kFailed, "the lock was lost, and " + consequence,
           keeper.ended_early() ? "its key was deleted, or its lease revoked"
                                : "a longer --ttl survives longer interruptions"};
@@ -257,9 +265,13 @@ ExitCode LockVerb::list(const Context& context) {
     const auto lease = ask_json(context.client, {.target = "/lease/" + std::to_string(lock.lease)});
     // The lock was released in the meantime.
     if (!lease && lease.error().code == ExitCode::kNotFound) continue;
-    if (!lease) return report(lease.error(), context);
-    const std::uint64_t ttl = number_in(*lease, "ttl_ms");
-    const std::uint64_t remaining = number_in(*lease, "remaining_ms");
+    if (!lease && !lease.error().forbidden()) return report(lease.error(), context);
+    // The times of another user's lease are not visible.
+    const Json ttl = lease ? Json(number_in(*lease, "ttl_ms")) : Json();
+    const Json remaining = lease ? Json(number_in(*lease, "remaining_ms")) : Json();
+    const auto text_of = [](const Json& ms) {
+      return ms.is_null() ? "-" : grouped(ms.get<std::uint64_t>()) + " ms";
+    };
     Json& json = list.emplace_back();
     io::put_bytes(json, "name", "name_encoding", lock.name);
     json.update({{"token", lock.token},
@@ -270,8 +282,8 @@ ExitCode LockVerb::list(const Context& context) {
     rows.push_back({{printable(lock.name)},
                     {.text = std::to_string(lock.token), .right = true},
                     {.text = std::to_string(lock.lease), .right = true},
-                    {.text = grouped(ttl) + " ms", .right = true},
-                    {.text = grouped(remaining) + " ms", .right = true},
+                    {.text = text_of(ttl), .right = true},
+                    {.text = text_of(remaining), .right = true},
                     {.text = std::to_string(lock.waiting), .right = true}});
   }
   if (context.options.format == OutputFormat::kJson) {
@@ -322,13 +334,12 @@ ExitCode LockVerb::run_command(const Context& context) const {
     LeaseKeeper keeper(number_in(*answer, "lease"), ttl_, context);
     const ChildOptions options{
         .command = command_,
-        .variables = {{"ANCHOR_ENDPOINTS", joined(context.options.endpoints)},
-                      {"ANCHOR_LOCK_NAME", name_},
-                      {"ANCHOR_LOCK_TOKEN", token}}};
+        .variables = child_variables(context.options,
+                                     {{"ANCHOR_LOCK_NAME", name_}, {"ANCHOR_LOCK_TOKEN", token}})};
     context.console.out.flush();
     return run_while_locked(options, keeper, signals, std::min<Duration>(ttl_ / 6, 5s));
   }();
-  if (code || code.error().code != ExitCode::kFailed) {
+  if (code || code.error().code == ExitCode::kLocalFile) {
     // If this request fails, the lock expires.
     static_cast<void>(context.client.send(
         {.method = io::HttpMethod::kDelete,

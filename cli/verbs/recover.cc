@@ -104,6 +104,19 @@ void print_survivor(Json fields, const Context& context) {
   context.console.out << "\n";
 }
 
+// Returns a failure if a server runs at the endpoint, but needs other credentials or TLS options.
+std::optional<Failure> unchecked_server(const std::string& endpoint,
+                                        const HttpExchanges::Answer& answer) {
+  auto found = answer ? denial_in(endpoint, *answer) : std::nullopt;
+  if (!answer && !answer.error().tls_hint.empty()) {
+    found = Failure{ExitCode::kFailed, endpoint + ": " + answer.error().cause};
+  }
+  if (!found) return std::nullopt;
+  return Failure{found->code, "cannot check whether the old cluster still works: " + found->cause,
+                 "nothing was written; stop that server, or give its --tls-ca and credentials with "
+                 "the right monitor"};
+}
+
 // Returns a failure if a member of the old cluster knows a leader, or if a successor runs.
 std::expected<void, Failure> check_no_leader(const std::vector<Survivor>& survivors,
                                              raft::ClusterId cluster_id, const Context& context) {
@@ -117,11 +130,12 @@ std::expected<void, Failure> check_no_leader(const std::vector<Survivor>& surviv
     }
   }
   std::optional<Failure> alive;
-  HttpExchanges exchanges;
+  HttpExchanges exchanges(context.options.security);
   for (const std::string& endpoint : endpoints) {
     exchanges.start(
         endpoint, {.target = "/status"}, {context.options.timeout, context.options.timeout},
         [&](const HttpExchanges::Answer& answer) {
+          if (!alive) alive = unchecked_server(endpoint, answer);
           const Json status = answer ? json_of(*answer).value_or(Json::object()) : Json::object();
           const raft::ClusterId its_cluster(
               std::strtoull(text_in(status, "cluster_id").c_str(), nullptr, 16));
@@ -189,6 +203,7 @@ class RecoverVerb final : public Verb {
     return {};
   }
   bool asks_servers() const override { return false; }
+  bool needs_credentials() const override { return keep_.has_value(); }
   ExitCode run(const Context& context) const override;
 
  private:

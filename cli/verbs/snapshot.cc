@@ -121,7 +121,9 @@ std::expected<storage::SnapshotSummary, Failure> SaveVerb::save_from(const std::
   const Duration timeout = context.options.timeout;
   // Check that the server responds, because the timeout for the snapshot itself is long.
   const auto alive = context.client.ask(endpoint, {.target = "/livez"}, {timeout, timeout});
-  if (!alive) return std::unexpected(unreachable(endpoint + ": " + alive.error().cause));
+  if (!alive)
+    return std::unexpected(
+        unreachable(endpoint + ": " + alive.error().cause, alive.error().tls_hint));
   ProgressBar bar(context);
   storage::SnapshotScan scan;
   std::optional<Failure> failed;
@@ -181,8 +183,10 @@ ExitCode SaveVerb::run(const Context& context) const {
     }
     if (failure) print_note(failure->cause, context);
     failure = saved.error();
-    // Another server would not help against a local error.
-    if (failure->code == ExitCode::kLocalFile || !sink->restart()) break;
+    // Another server would not help against a local error or a denial.
+    if (failure->code == ExitCode::kLocalFile || failure->code == ExitCode::kDenied ||
+        !sink->restart())
+      break;
   }
   return report(*failure, context);
 }

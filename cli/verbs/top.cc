@@ -48,7 +48,7 @@ class TopVerb final : public Verb {
 ExitCode TopVerb::run(const Context& context) const {
   const GlobalOptions& options = context.options;
   const Console& console = context.console;
-  top::Model model{.cluster = top::Cluster(options.endpoints)};
+  top::Model model{.cluster = top::Cluster(options.endpoints, options.security.explicit_scheme())};
   model.view.read_only = read_only_;
   model.view.interval = interval_;
   const bool color = console.color && !options.no_color;
@@ -60,8 +60,11 @@ ExitCode TopVerb::run(const Context& context) const {
   }
   const bool screen =
       console.in_is_terminal && console.out_is_terminal && options.format == OutputFormat::kTable;
-  const auto terminal = screen ? top::Terminal::open(color) : nullptr;
-  return terminal ? top::run_screen(options, model, *terminal) : top::print_lines(model, context);
+  auto terminal = screen ? top::Terminal::open(color) : nullptr;
+  if (!terminal) return top::print_lines(model, context);
+  const auto code = top::run_screen(options, model, *terminal);
+  terminal.reset();  // a message would disappear with the screen
+  return code ? *code : report(code.error(), context);
 }
 
 }  // namespace

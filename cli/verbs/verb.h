@@ -30,6 +30,8 @@ class Verb {
   // Checks that the options can be combined. An error is reported as a usage error.
   virtual Result<void> check(const GlobalOptions&) const { return {}; }
   virtual bool asks_servers() const { return true; }
+  // Returns whether to check the certificates, and to ask for a password, before run().
+  virtual bool needs_credentials() const { return asks_servers(); }
   virtual ExitCode run(const Context& context) const = 0;
 };
 

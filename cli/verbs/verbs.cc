@@ -18,6 +18,8 @@ std::span<const VerbFamily> verb_families() {
       {"The cluster", settings_verbs},
       {"The cluster", top_verbs},
       {"The cluster", events_verbs},
+      {"Access control and TLS", access_verbs},
+      {"Access control and TLS", cert_verbs},
       {"Moving data", snapshot_verbs},
       {"Moving data", recover_verbs},
       {"Moving data", export_verbs},
@@ -36,6 +38,10 @@ std::span<const VerbGroup> verb_groups() {
       {"session", "open and close sessions, for programs that write over HTTP"},
       {"cluster", "show the state of the cluster, or transfer its leadership"},
       {"member", "show and change the cluster's members"},
+      {"auth", "switch access control on or off, or show its state"},
+      {"user", "show and change users, their tokens and passwords"},
+      {"role", "show and change roles and their rights"},
+      {"cert", "create certificates for TLS"},
       {"snapshot", "save, verify and restore backups"},
   });
   return kGroups;

@@ -32,6 +32,8 @@ Verbs session_verbs();
 Verbs cluster_verbs();
 Verbs member_verbs();
 Verbs settings_verbs();
+Verbs access_verbs();
+Verbs cert_verbs();
 Verbs top_verbs();
 Verbs snapshot_verbs();
 Verbs recover_verbs();

@@ -6,9 +6,9 @@
 #include <thread>
 #include <utility>
 
+#include "cli/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
-#include "cli/http/endpoint.h"
 #include "cli/http/event_stream.h"
 #include "cli/http/verdict.h"
 #include "cli/process/guarded_command.h"
@@ -95,11 +95,11 @@ class WatchOutput {
     constexpr Duration kGrace = 5s;
     const auto child = GuardedCommand::start(
         {.command = command_,
-         .variables = {{"ANCHOR_ENDPOINTS", joined(context_.options.endpoints)},
-                       {"ANCHOR_EVENT_TYPE", type},
-                       {"ANCHOR_EVENT_KEY", key},
-                       {"ANCHOR_EVENT_REVISION",
-                        std::to_string(number_in(change, "mod_revision"))}},
+         .variables = child_variables(
+             context_.options,
+             {{"ANCHOR_EVENT_TYPE", type},
+              {"ANCHOR_EVENT_KEY", key},
+              {"ANCHOR_EVENT_REVISION", std::to_string(number_in(change, "mod_revision"))}}),
          .input = std::move(input)},
         kGrace);
     if (!child) {
@@ -222,7 +222,13 @@ ExitCode WatchVerb::run(const Context& context) const {
   GlobalOptions options = context.options;
   options.quiet = true;
   Client client(options, context.console);
-  const auto now = from_ ? Json{{"revision", *from_ - 1}} : count_keys(client, key_, {});
+  const auto read_revision = [&] {
+    // A user may have the right to read the key, but not all keys that begin with it.
+    return options.security.has_credentials()
+               ? ask_json(client, {.target = revision_target().text()})
+               : count_keys(client, key_, {});
+  };
+  const auto now = from_ ? Json{{"revision", *from_ - 1}} : read_revision();
   if (!now) return report(now.error(), context);
   WatchPlace place(number_in(*now, "revision") + 1);
   WatchOutput output(command_, count_, context);

@@ -377,8 +377,8 @@ ExitCode DeleteVerb::delete_prefix(const Context& context) const {
   if (!locks) return report(locks.error(), context);
   if (!yes_ && asks_first(context.console)) {
     const auto count = count_keys(context.client, key_, {});
-    if (!count) return report(count.error(), context);
-    const std::string question = "delete " + grouped(number_in(*count, "count")) +
+    if (!count && !count.error().forbidden()) return report(count.error(), context);
+    const std::string question = "delete " + (count ? grouped(number_in(*count, "count")) : "all") +
                                  " keys that begin with '" + printable(key_) + "'?";
     if (!confirmed(question, context.console)) {
       return report({ExitCode::kFailed, "nothing was deleted", "use --yes to skip the question"},

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <array>
+#include <expected>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/context.h"
+#include "cli/output.h"
+
+namespace anchor::cli {
+
+// An option that selects servers, certificates or credentials. Its value comes from the flag, else
+// from the variable, else from the configuration file, where its key is the flag without "--".
+struct ConnectionOption {
+  const char* flag;
+  const char* variable;
+  const char* kind;
+  const char* help;
+};
+
+inline constexpr auto kConnectionOptions = std::to_array<ConnectionOption>({
+    {"--endpoints", "ANCHOR_ENDPOINTS", "HOST:PORT,...",
+     "HTTP addresses of the nodes to ask, in this order (default: ANCHOR_ENDPOINTS, or else "
+     "127.0.0.1:8001 or :10001); https:// selects TLS"},
+    {"--tls-ca", "ANCHOR_TLS_CA", "FILE",
+     "use TLS, and trust only these CAs (default: ANCHOR_TLS_CA)"},
+    {"--tls-cert", "ANCHOR_TLS_CERT", "FILE",
+     "use TLS, and present this client certificate (default: ANCHOR_TLS_CERT)"},
+    {"--tls-key", "ANCHOR_TLS_KEY", "FILE", "the key of --tls-cert (default: ANCHOR_TLS_KEY)"},
+    {"--token", "ANCHOR_TOKEN", "TOKEN",
+     "authenticate with this token (default: ANCHOR_TOKEN, which is safer)"},
+    {"--user", "ANCHOR_USER", "NAME",
+     "authenticate as this user (default: ANCHOR_USER); asks for the password unless "
+     "ANCHOR_PASSWORD is set"},
+});
+
+// Sets the endpoints and the security of `options` from its flags, its environment and the
+// configuration file. If `needs_credentials` is false, only invalid endpoints are an error.
+std::expected<void, Failure> resolve_connection(GlobalOptions& options, bool needs_credentials);
+
+// Checks the certificate files, and asks for a missing password. Call before the first request.
+std::expected<void, Failure> prepare_security(Security& security, const Console& console);
+
+// Returns `others`, and the variables with which anchorctl in a child process asks the same servers
+// as the same user.
+using Variables = std::vector<std::pair<std::string, std::string>>;
+Variables child_variables(const GlobalOptions& options, Variables others = {});
+
+}  // namespace anchor::cli

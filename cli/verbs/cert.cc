@@ -1,0 +1,234 @@
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <random>
+#include <string>
+
+#include "cli/http/answer.h"
+#include "cli/process/signal_queue.h"
+#include "cli/top/format.h"
+#include "cli/verbs/verbs.h"
+#include "core/base/text.h"
+#include "io/host_port.h"
+#include "io/server_name.h"
+#include "io/storage/file.h"
+#include "io/tls/certificates.h"
+
+namespace anchor::cli {
+namespace {
+
+using CertificateKind = io::CertificateRequest::Kind;
+
+std::string unique_suffix() {
+  std::random_device random;
+  return hex16((std::uint64_t{random()} << 32) | random());
+}
+
+// Writes a file under a temporary name until it is published. Unlike AtomicFile, it does not keep
+// the mode of an existing file, which may be too open for a key.
+class StagedPem {
+ public:
+  explicit StagedPem(const std::string& path)
+      : path_(path), part_path_(path + ".part-" + unique_suffix()) {}
+  ~StagedPem() { ::unlink(part_path_.c_str()); }
+  StagedPem(const StagedPem&) = delete;
+  StagedPem& operator=(const StagedPem&) = delete;
+
+  Result<void> write(const std::string& text, mode_t mode) const {
+    const auto file = io::File::open(part_path_, O_WRONLY | O_CREAT | O_EXCL);
+    if (!file) return std::unexpected(file.error());
+    // A server that runs as another user must be able to read its renewed key.
+    if (struct stat old{}; ::geteuid() == 0 && ::lstat(path_.c_str(), &old) == 0) {
+      if (::fchown(file->descriptor(), old.st_uid, old.st_gid) != 0) return last_error();
+    }
+    if (::fchmod(file->descriptor(), mode) != 0) return last_error();
+    if (auto written = file->write_at(0, as_bytes(text)); !written) return written;
+    return file->sync();
+  }
+  Result<void> publish(bool replace) const {
+    const char* const from = part_path_.c_str();
+    const unsigned flags = replace ? 0 : RENAME_NOREPLACE;
+    if (::renameat2(AT_FDCWD, from, AT_FDCWD, path_.c_str(), flags) == 0) return {};
+    // NFS does not support the flag.
+    if (errno == EINVAL && ::link(from, path_.c_str()) == 0) return {};
+    return last_error();
+  }
+
+ private:
+  Result<void> last_error() const {
+    const int reason = errno;
+    return std::unexpected(io::system_error("cannot write " + path_, reason));
+  }
+
+  const std::string path_;
+  const std::string part_path_;
+};
+
+// Creates a key and its certificate.
+class CertVerb : public Verb {
+ public:
+  explicit CertVerb(CertificateKind kind) : request_{.kind = kind}, days_(is_ca() ? 3653 : 365) {}
+
+  void declare(Arguments& arguments) override {
+    arguments.text("--dir", "DIR", "the directory of the CA and of the new files (default .)",
+                   directory_);
+    arguments.number("--days",
+                     is_ca() ? "days until the certificate expires (default 3653: ten years)"
+                             : "days until the certificate expires (default 365)",
+                     {1, 36'525}, days_);
+    arguments.flag("--force", "replace existing files", force_);
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    if (directory_.empty()) return failure("--dir is empty");
+    if (lower_case(request_.name) == "ca") return failure("the name 'ca' is reserved for the CA");
+    return {};
+  }
+  bool asks_servers() const override { return false; }
+  ExitCode run(const Context& context) const override;
+
+ protected:
+  io::CertificateRequest request_;
+
+ private:
+  bool is_ca() const { return request_.kind == CertificateKind::kAuthority; }
+  std::string path_of(const std::string& file) const {
+    return directory_ == "." ? file : (std::filesystem::path(directory_) / file).string();
+  }
+  std::string new_file(const char* extension) const {
+    return path_of((is_ca() ? "ca" : request_.name) + extension);
+  }
+  std::expected<io::CertifiedKey, Failure> issue() const;
+  Result<void> save(const io::CertifiedKey& issued) const;
+
+  std::string directory_ = ".";
+  std::uint64_t days_;
+  bool force_ = false;
+};
+
+std::expected<io::CertifiedKey, Failure> CertVerb::issue() const {
+  io::CertificateRequest request = request_;
+  request.lifetime = std::chrono::days(days_);
+  io::CertifiedKey authority;
+  if (is_ca()) {
+    // While a CA is replaced, the old and the new one are in one file, and are found by name.
+    request.name = "anchor CA " + unique_suffix();
+  } else {
+    const auto certificate = io::read_pem_file(path_of("ca.crt"));
+    const auto key = io::read_pem_file(path_of("ca.key"));
+    if (!certificate || !key) {
+      return std::unexpected(Failure{
+          ExitCode::kLocalFile, (certificate ? key : certificate).error().message,
+          "'anchorctl cert ca' creates a CA; --dir names the directory of an existing one"});
+    }
+    authority = {*certificate, *key};
+  }
+  auto issued = io::issue_certificate(request, authority);
+  if (!issued) return std::unexpected(Failure{ExitCode::kFailed, issued.error().message});
+  return *std::move(issued);
+}
+
+Result<void> CertVerb::save(const io::CertifiedKey& issued) const {
+  std::error_code error;
+  std::filesystem::create_directories(directory_, error);
+  if (error) return failure("cannot create " + directory_ + ": " + error.message());
+  const SignalQueue deferred;  // Ctrl-C must not leave a new key beside an old certificate
+  const StagedPem key(new_file(".key"));
+  const StagedPem certificate(new_file(".crt"));
+  Result<void> done = key.write(issued.key.text, io::kOwnerOnly);
+  if (done) done = certificate.write(issued.certificate.text, 0644);
+  if (done) done = key.publish(force_);
+  if (done) done = certificate.publish(force_);
+  return done ? io::sync_directory(directory_) : done;
+}
+
+ExitCode CertVerb::run(const Context& context) const {
+  for (const std::string& path : {new_file(".crt"), new_file(".key")}) {
+    if (struct stat status{}; force_ || ::lstat(path.c_str(), &status) != 0) continue;
+    return report({ExitCode::kLocalFile, path + " already exists; nothing was written",
+                   is_ca() ? "use --dir for another CA; --force destroys the key of this one"
+                           : "--force replaces the certificate and its key"},
+                  context);
+  }
+  const auto wanted = std::chrono::system_clock::now() + std::chrono::days(days_ - 1);
+  const auto issued = issue();
+  if (!issued) return report(issued.error(), context);
+  if (const auto saved = save(*issued); !saved) return report(unwritable(saved.error()), context);
+  const auto expires = io::certificates_in(issued->certificate)->front().expires;
+  if (expires < wanted) print_note("the certificate expires early, together with its CA", context);
+  const Json fields{{"certificate", new_file(".crt")},
+                    {"key", new_file(".key")},
+                    {"expires", top::time_text(expires)}};
+  if (context.options.format == OutputFormat::kJson) {
+    print_json(fields, context);
+  } else {
+    print_fields(fields, context);
+  }
+  return ExitCode::kOk;
+}
+
+class CertCaVerb final : public CertVerb {
+ public:
+  CertCaVerb() : CertVerb(CertificateKind::kAuthority) {}
+  VerbHelp help() const override {
+    return {"cert ca", "create a certificate authority (CA)",
+            "anchorctl cert ca                          writes ca.crt and ca.key"};
+  }
+};
+
+class CertServerVerb final : public CertVerb {
+ public:
+  CertServerVerb() : CertVerb(CertificateKind::kServer) {}
+  VerbHelp help() const override {
+    return {"cert server", "create a server's certificate, signed by the CA",
+            "anchorctl cert server node1 --host db1,10.0.0.1    writes node1.crt and node1.key"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.text("id", "ID", "the id of the server", request_.name).required();
+    arguments
+        .list("--host", "HOST,...", "all names and addresses under which the server is reached",
+              [this](const std::string& host) { return add_host(host); })
+        .required();
+    CertVerb::declare(arguments);
+  }
+  Result<void> check(const GlobalOptions& options) const override {
+    if (auto valid = io::check_server_id(request_.name); !valid) return valid;
+    if (request_.hosts.empty()) return failure("--host is empty");
+    return CertVerb::check(options);
+  }
+
+ private:
+  Result<void> add_host(const std::string& text) {
+    const std::string any = text.starts_with("*.") ? "*." : "";
+    const auto address = io::parse_written_host(text.substr(any.size()));
+    if (!address) return std::unexpected(address.error());
+    if (io::is_wildcard(address->host)) {
+      return failure(in_quotes(text) + " is an address to listen on; name those that clients use");
+    }
+    request_.hosts.push_back(any + address->host);
+    return {};
+  }
+};
+
+class CertClientVerb final : public CertVerb {
+ public:
+  CertClientVerb() : CertVerb(CertificateKind::kClient) {}
+  VerbHelp help() const override {
+    return {"cert client", "create a user's certificate, signed by the CA",
+            "anchorctl cert client deploy               writes deploy.crt and deploy.key"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.access_name("USER", "the user's name", request_.name);
+    CertVerb::declare(arguments);
+  }
+};
+
+}  // namespace
+
+Verbs cert_verbs() {
+  return make_verbs<CertCaVerb, CertServerVerb, CertClientVerb>();
+}
+
+}  // namespace anchor::cli
