@@ -36,10 +36,12 @@ Result<Connection> Connection::open(const Endpoint& endpoint, Duration patience)
   return connection;
 }
 
-Connection::Connection(Connection&& other) noexcept : socket_(std::exchange(other.socket_, -1)) {}
+Connection::Connection(Connection&& other) noexcept
+    : socket_(std::exchange(other.socket_, -1)), tls_(std::move(other.tls_)) {}
 
 Connection& Connection::operator=(Connection&& other) noexcept {
   std::swap(socket_, other.socket_);
+  std::swap(tls_, other.tls_);
   return *this;
 }
 
@@ -47,7 +49,37 @@ Connection::~Connection() {
   if (socket_ >= 0) ::close(socket_);
 }
 
+Result<void> Connection::start_tls(const io::TlsContext& context, const std::string& host) {
+  tls_ = std::make_unique<io::TlsEngine>(context, host);
+  while (true) {
+    if (auto sent = send(""); !sent || tls_->established()) return sent;
+    const auto bytes = receive_from_socket(kPatience);
+    if (!bytes) return std::unexpected(bytes.error());
+    if (bytes->empty()) return failure("the connection was closed during the TLS handshake");
+    std::string unasked;
+    if (auto received = tls_->receive(*bytes, unasked); !received) return received;
+  }
+}
+
 Result<void> Connection::send(std::string_view bytes) {
+  if (!tls_) return send_to_socket(bytes);
+  tls_->send(bytes);
+  return send_to_socket(std::exchange(tls_->output(), {}));
+}
+
+Result<std::string> Connection::receive(Duration patience) {
+  if (!tls_) return receive_from_socket(patience);
+  std::string plain;
+  while (plain.empty() && !tls_->input_ended()) {
+    auto bytes = receive_from_socket(patience);
+    if (!bytes || bytes->empty()) return bytes;
+    const auto received = tls_->receive(*bytes, plain);
+    if (!received) return std::unexpected(received.error());
+  }
+  return plain;
+}
+
+Result<void> Connection::send_to_socket(std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (sent < 0) return std::unexpected(io::system_error("send", errno));
@@ -56,7 +88,7 @@ Result<void> Connection::send(std::string_view bytes) {
   return {};
 }
 
-Result<std::string> Connection::receive(Duration patience) {
+Result<std::string> Connection::receive_from_socket(Duration patience) {
   pollfd readable{.fd = socket_, .events = POLLIN, .revents = 0};
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(patience).count();
   if (::poll(&readable, 1, static_cast<int>(ms)) != 1) return failure("timed out");

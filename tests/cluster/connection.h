@@ -1,10 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
 #include "core/base/result.h"
+#include "io/tls/tls_engine.h"
 #include "tests/cluster/eventually.h"
 
 namespace anchor::cluster {
@@ -24,6 +26,12 @@ class Connection {
   Connection& operator=(Connection&& other) noexcept;
   ~Connection();
 
+  // Completes a TLS handshake with a server whose certificate must be valid for `host`. All further
+  // data is encrypted.
+  Result<void> start_tls(const io::TlsContext& context, const std::string& host);
+  // Requires: start_tls() has succeeded.
+  const io::Certificate& server_certificate() const { return *tls_->certificate(); }
+
   // Returns an error if the other side has closed the connection.
   Result<void> send(std::string_view bytes);
   // Returns at least one byte; an empty string if the other side sends no more data.
@@ -37,7 +45,11 @@ class Connection {
  private:
   explicit Connection(int socket) : socket_(socket) {}
 
-  int socket_;  // -1: moved from
+  Result<void> send_to_socket(std::string_view bytes);
+  Result<std::string> receive_from_socket(Duration patience);
+
+  int socket_;                          // -1: moved from
+  std::unique_ptr<io::TlsEngine> tls_;  // null for a plain connection
 };
 
 }  // namespace anchor::cluster

@@ -32,14 +32,15 @@ TEST(DataFormat, ServerReadsAllDataOfEveryReleasedFormat) {
     std::ifstream file(unpacked + "/sample.json");
     const auto sample = nlohmann::json::parse(file);
 
+    node.access().authorization = sample.at("written").value("root", "");
     node.start();
     ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
     const nlohmann::json& before = sample.at("found");
-    const nlohmann::json now = read_data_sample(node.client(), sample.at("written"));
+    const nlohmann::json now = read_newest_sample(node, sample.at("written"));
     EXPECT_EQ(without_new_fields(now, before), before);
     expect_lock_is_held(node.client(), sample.at("written"));
   }
-  EXPECT_GE(formats, 1);
+  EXPECT_GE(formats, 2);
 }
 
 }  // namespace

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <string>
 
+#include "tests/cluster/test_users.h"
+
 namespace anchor::cluster {
 namespace {
 
@@ -36,6 +38,33 @@ std::string write_in_session(HttpClient& client, std::uint64_t session) {
       "Anchor-Session: " + std::to_string(session) + "\r\nAnchor-Sequence: 1\r\n";
   return ask(client, HttpMethod::kPut, "/kv/once", {.header_lines = lines, .body = "1"})
       .header("Anchor-Revision");
+}
+
+// Adds a user with a role, a token, a revoked token, a password, a lease and a session.
+json write_sample_user(const Node& node, const std::string& name) {
+  const json role = {{"rights", {"monitor"}},
+                     {"read", {{{"from", "many/1"}, {"to", "many/5"}}, {{"from", "u"}}}},
+                     {"write", {{{"prefix", name + "/"}}}}};
+  const TestUser revoked = add_user(node, name, role.dump());
+  const std::string path = "/auth/users/" + name;
+  const std::string token = bearer(expect_ok(node.client(), "POST " + path + "/tokens"));
+  expect_ok(node.client(), "DELETE " + path + "/tokens/" + revoked.token_id);
+  expect_ok(node.client(), "PUT " + path, R"({"password": "sample"})");
+  return {{"name", name},
+          {"credentials", {token, basic(name, "sample"), revoked.bearer}},
+          {"lease", expect_ok(node.client_as(token), "POST /lease?ttl=24h").at("id")},
+          {"session", expect_ok(node.client_as(token), "POST /session").at("id")}};
+}
+
+// Returns what the credential may do with the keys, lease and session of `owner`. Changes nothing.
+json read_sample_rights(const Node& node, const std::string& credential, const json& owner) {
+  const std::string erase = "DELETE /kv/" + owner.at("name").get<std::string>() + "/absent";
+  const std::string out_of_order =
+      "Anchor-Session: " + owner.at("session").dump() + "\r\nAnchor-Sequence: 9\r\n";
+  return {{"read", verdict(node.client_as(credential), "GET /kv/many/2")},
+          {"write", verdict(node.client_as(credential), erase)},
+          {"lease", verdict(node.client_as(credential), "GET /lease/" + owner.at("lease").dump())},
+          {"session", verdict(node.client_as(credential), "POST /txn", "{}", out_of_order)}};
 }
 
 }  // namespace
@@ -87,6 +116,33 @@ json read_data_sample(HttpClient client, const json& written) {
   found["leases"] = ask_json(client, HttpMethod::kGet, "/lease");
   found["lease"] = ask_json(client, HttpMethod::kGet, "/lease/" + written["lease"].dump())["keys"];
   found["settings"] = ask_json(client, HttpMethod::kGet, "/settings");
+  return found;
+}
+
+json write_newest_sample(Node& node) {
+  if (request_level_2(node).status == 400) return write_data_sample(node.client());
+  node.access().authorization = add_root(node).bearer;
+  expect_ok(node.client(), "POST /auth/enable", kInsecurePeers);
+  const json in_snapshot = write_sample_user(node, "anna");
+  json written = write_data_sample(node.client());
+  written["users"] = {in_snapshot, write_sample_user(node, "bert")};
+  written["root"] = node.access().authorization;
+  return written;
+}
+
+json read_newest_sample(const Node& node, const json& written) {
+  json found = read_data_sample(node.client(), written);
+  if (!written.contains("root")) return found;
+  for (const std::string path : {"/auth", "/auth/users", "/auth/roles"}) {
+    found[path] = expect_ok(node.client(), "GET " + path);
+  }
+  for (const json& user : written.at("users")) {
+    for (const json& credential : user.at("credentials")) {
+      for (const json& owner : written.at("users")) {
+        found["rights"].push_back(read_sample_rights(node, credential, owner));
+      }
+    }
+  }
   return found;
 }
 

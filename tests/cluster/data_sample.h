@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tests/cluster/http_client.h"
+#include "tests/cluster/test_node.h"
 
 namespace anchor::cluster {
 
@@ -14,6 +15,13 @@ nlohmann::json write_data_sample(HttpClient client);
 // Returns the whole sample as the server reports it. Requires: `written` is from
 // write_data_sample().
 nlohmann::json read_data_sample(HttpClient client, const nlohmann::json& written);
+
+// Writes the sample above at the newest feature level that the server knows. From level 2 on,
+// access control is on, and there are users, roles, and leases and sessions with owners, both in
+// the snapshot and in the log after it. The node's clients then use the authorization that the
+// result has in "root". Requires: the server is the only member of its cluster.
+nlohmann::json write_newest_sample(Node& node);
+nlohmann::json read_newest_sample(const Node& node, const nlohmann::json& written);
 
 // Returns `now` without the fields that `before` lacks: a later version may report more.
 nlohmann::json without_new_fields(nlohmann::json now, const nlohmann::json& before);

@@ -22,8 +22,10 @@ Result<HttpAnswer> HttpClient::request(io::HttpMethod method, std::string_view t
 Result<void> HttpClient::send(io::HttpMethod method, std::string_view target,
                               const HttpExtra& extra) {
   if (auto connected = connect(); !connected) return connected;
+  std::string lines = extra.header_lines;
+  if (!access_.authorization.empty()) lines += "Authorization: " + access_.authorization + "\r\n";
   std::string bytes;
-  session_->codec.append_request(method, target, extra.header_lines, as_bytes(extra.body), bytes);
+  session_->codec.append_request(method, target, lines, as_bytes(extra.body), bytes);
   return send_to_session(bytes);
 }
 
@@ -38,6 +40,10 @@ Result<void> HttpClient::connect() {
   if (session_) return {};
   auto connection = Connection::open(endpoint_, patience_);
   if (!connection) return std::unexpected(connection.error());
+  if (access_.tls) {
+    if (auto started = connection->start_tls(*access_.tls, endpoint_.address); !started)
+      return started;
+  }
   session_ = std::make_unique<Session>(std::move(*connection),
                                        endpoint_.address + ":" + std::to_string(endpoint_.port));
   return {};
@@ -89,6 +95,16 @@ Result<HttpAnswer> HttpClient::receive_until(std::string_view wanted) {
   auto answer = receive();
   session_.reset();
   return answer;
+}
+
+Result<std::string> HttpClient::peek_until(std::string_view wanted) {
+  std::string& text = session_->unparsed;
+  while (!text.contains(wanted)) {
+    const auto more = session_->connection.receive(patience_);
+    if (!more || more->empty()) return failure("received only: " + text);
+    text += *more;
+  }
+  return text;
 }
 
 Result<HttpAnswer> post_json(HttpClient server, std::string_view path, const nlohmann::json& body) {

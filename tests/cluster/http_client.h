@@ -30,10 +30,19 @@ struct HttpExtra {
   std::string body{};
 };
 
+// How a client connects and authenticates.
+struct ClientAccess {
+  std::optional<io::TlsContext> tls{};  // nullopt: plain HTTP
+  std::string authorization{};          // the value of this header; empty: no header
+};
+
 // A client of one server. It sends one request at a time and keeps its connection.
 class HttpClient {
  public:
   explicit HttpClient(std::uint16_t port) : HttpClient(Endpoint{.port = port}) {}
+  HttpClient(std::uint16_t port, ClientAccess access) : HttpClient(port) {
+    access_ = std::move(access);
+  }
   // `patience` is the longest time to wait for the server.
   explicit HttpClient(Endpoint endpoint, Duration patience = kPatience)
       : endpoint_(std::move(endpoint)), patience_(patience) {}
@@ -54,6 +63,8 @@ class HttpClient {
   // Reads a stream of events until it contains `wanted`, and returns it as if it had ended there.
   // Closes the connection.
   Result<HttpAnswer> receive_until(std::string_view wanted);
+  // Waits until the received bytes contain `wanted`, and returns them. They remain for receive().
+  Result<std::string> peek_until(std::string_view wanted);
   // Sends these bytes instead of a request with this method.
   Result<void> send_bytes(io::HttpMethod method, std::string_view bytes);
 
@@ -72,6 +83,7 @@ class HttpClient {
 
   Endpoint endpoint_;
   Duration patience_;
+  ClientAccess access_;
   std::unique_ptr<Session> session_;
 };
 

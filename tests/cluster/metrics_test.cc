@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "tests/cluster/test_certificates.h"
 #include "tests/cluster/test_cluster.h"
 #include "tests/paths.h"
 
@@ -177,8 +178,17 @@ TEST_F(MetricsOfACluster, CountSnapshotsAndDigestChecks) {
 
 // docs/metrics.md has a row for each metric: `name`, kind, labels, meaning.
 TEST_F(MetricsOfACluster, MatchTheirDocumentation) {
-  put(cluster_.leader(), "/kv/a");
-  const std::string text = "\n" + Scrape(cluster_.leader()).text();
+  // Only a leader with TLS has samples of all metrics.
+  Node& node = cluster_.follower();
+  node.kill();
+  TestAuthority("test CA").certify(node);
+  node.start(tls_options(node, {"--tls-transition"}));
+  ASSERT_TRUE(eventually([&] {
+    const auto answer = post_json(node.client(), "/transfer", {{"to", node.id()}});
+    return answer && answer->status == 200;
+  }));
+  put(node, "/kv/a");
+  const std::string text = "\n" + Scrape(node).text();
   std::set<std::string> rows;
   const std::regex described("\n# HELP (\\S+) (.*)\n# TYPE \\S+ (\\S+)\n");
   for (std::sregex_iterator found(text.begin(), text.end(), described), end; found != end;

@@ -59,8 +59,18 @@ class Node {
   std::optional<Ended> wait();
   // Returns everything that the server has printed and logged since its first start.
   std::string output() const;
+  // Waits until output() contains `text` at or after the position `from`.
+  bool logs(std::string_view text, std::size_t from = 0) const {
+    return eventually([&] { return output().find(text, from) != std::string::npos; });
+  }
 
-  HttpClient client() const { return HttpClient(http_port_.number()); }
+  // Applies to all clients and requests below.
+  ClientAccess& access() { return access_; }
+  HttpClient client() const { return HttpClient(http_port_.number(), access_); }
+  // Returns a client with another Authorization header, or with none if `authorization` is empty.
+  HttpClient client_as(std::string authorization) const {
+    return HttpClient(http_port_.number(), {access_.tls, std::move(authorization)});
+  }
   // Each request opens a new connection. Requires: serves().
   Result<HttpAnswer> request(io::HttpMethod method, std::string_view target,
                              const HttpExtra& extra = {}) const;
@@ -78,6 +88,7 @@ class Node {
   io::ReservedPort peer_port_;
   io::ReservedPort http_port_;
   std::unique_ptr<Process> process_;
+  ClientAccess access_;
   bool paused_ = false;
   std::string program_ = program_path("anchor");
   std::size_t descriptor_limit_ = 0;  // zero: the limit of the test program

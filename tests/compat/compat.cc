@@ -7,8 +7,9 @@
 #include <string>
 
 #include "tests/cluster/data_sample.h"
+#include "tests/cluster/steady_clients.h"
 #include "tests/cluster/test_cluster.h"
-#include "tests/compat/steady_clients.h"
+#include "tests/cluster/test_users.h"
 #include "tests/paths.h"
 
 // Tests that a released server and this one work together (docs/data-format.md). ANCHOR_RELEASED is
@@ -21,6 +22,7 @@ namespace {
 using cluster::Cluster;
 using cluster::Ended;
 using cluster::Node;
+using cluster::SteadyClients;
 
 std::string released_program() {
   const char* path = std::getenv("ANCHOR_RELEASED");
@@ -120,8 +122,8 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
   node.set_program(released_program());
   node.start({"--disk-reserve", "0"});
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
-  const nlohmann::json written = write_data_sample(node.client());
-  const nlohmann::json found = read_data_sample(node.client(), written);
+  const nlohmann::json written = write_newest_sample(node);
+  const nlohmann::json found = read_newest_sample(node, written);
   ASSERT_EQ(node.terminate(), Ended{.exit_code = 0});
   if (const char* kept = std::getenv("ANCHOR_KEEP_DATA")) {
     std::filesystem::copy(node.data_directory(), std::string(kept) + "/data",
@@ -133,8 +135,89 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
   node.set_program(program_path("anchor"));
   node.start();
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
-  EXPECT_EQ(cluster::without_new_fields(read_data_sample(node.client(), written), found), found);
+  EXPECT_EQ(cluster::without_new_fields(read_newest_sample(node, written), found), found);
   expect_lock_is_held(node.client(), written);
+}
+
+// --- Feature level 2 ----------------------------------------------------------------------------
+
+class FeatureLevel : public Compatibility {
+ protected:
+  // Starts n1 with this version, as a cluster of its own.
+  void SetUp() override {
+    ASSERT_NO_FATAL_FAILURE(Compatibility::SetUp());
+    if (released_knows_level()) GTEST_SKIP() << "the released server knows feature level 2";
+    built_.start();
+    ASSERT_TRUE(cluster_.wait_until_ready());
+    released_.set_program(released_program());
+  }
+
+  static bool released_knows_level() {
+    const Cluster alone(1);
+    alone[0].set_program(released_program());
+    alone[0].start();
+    return alone.wait_until_ready() && request_level_2(alone[0]).status == 200;
+  }
+
+  void expect_level_rises_only_after_upgrade() {
+    released_.start({"--peers", built_.peer_address()});
+    ASSERT_TRUE(cluster_.wait_until_ready()) << released_.output();
+    const cluster::HttpAnswer refused = request_level_2(built_);
+    EXPECT_EQ(verdict(refused), "409 feature_level");
+    EXPECT_TRUE(refused.body.contains("n2 (older version)")) << refused.body;
+    EXPECT_EQ(request_level_2(released_).status, 400);
+    EXPECT_EQ(verdict(built_.client(), "POST /auth/users/anna"), "409 feature_level");
+    EXPECT_TRUE(cluster_.wait_until_equal());
+
+    ASSERT_EQ(released_.terminate(), Ended{.exit_code = 0});
+    released_.set_program(program_path("anchor"));
+    released_.start();
+    ASSERT_TRUE(cluster_.wait_until_ready());
+    enable_access_control(cluster_);
+    EXPECT_TRUE(cluster_.wait_until_equal());
+  }
+
+  Cluster cluster_{2};
+  Node& built_ = cluster_[0];
+  Node& released_ = cluster_[1];
+};
+
+TEST_F(FeatureLevel, IsNotRaisedWhileVoterRunsReleasedVersion) {
+  expect_level_rises_only_after_upgrade();
+}
+
+TEST_F(FeatureLevel, IsNotRaisedWhileLearnerRunsReleasedVersion) {
+  const nlohmann::json learner{
+      {"id", released_.id()}, {"address", released_.peer_address()}, {"learner", true}};
+  expect_ok(built_.client(), "POST /join", learner.dump());
+  expect_level_rises_only_after_upgrade();
+  EXPECT_EQ(released_.status()->at("role"), "Learner");
+}
+
+TEST_F(FeatureLevel, ReleasedServerRefusesDirectoryAfterRaise) {
+  expect_ok(built_.client(), "PUT /kv/a", "1");
+  raise_feature_level(built_);
+  built_.kill();
+  const std::size_t logged = built_.output().size();
+  built_.set_program(released_program());
+  built_.start();
+  EXPECT_GT(built_.wait().value().exit_code, 0);
+  EXPECT_TRUE(built_.output().substr(logged).contains("format")) << built_.output();
+
+  built_.set_program(program_path("anchor"));
+  built_.start();
+  ASSERT_TRUE(cluster_.wait_until_ready()) << built_.output();
+  EXPECT_EQ(built_.get("/kv/a")->body, "1");
+}
+
+TEST_F(FeatureLevel, ReleasedServerCannotJoinAfterRaise) {
+  raise_feature_level(built_);
+  released_.start({"--peers", built_.peer_address()});
+  for (const auto& node : cluster_.nodes()) {
+    EXPECT_TRUE(node->logs("the server 'n2' knows only level 1")) << node->output();
+  }
+  EXPECT_FALSE(released_.is_ready());
+  EXPECT_EQ(expect_ok(built_.client(), "GET /members").at("members").size(), 1U);
 }
 
 }  // namespace

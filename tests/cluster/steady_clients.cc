@@ -1,16 +1,22 @@
-#include "tests/compat/steady_clients.h"
+#include "tests/cluster/steady_clients.h"
 
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <utility>
 
-namespace anchor::compat {
+namespace anchor::cluster {
 
-using cluster::HttpClient;
-
-SteadyClients::SteadyClients(const cluster::Cluster& cluster) {
+SteadyClients::SteadyClients(const Cluster& cluster) {
   for (const auto& node : cluster.nodes()) ports_.push_back(node->http_port().number());
   for (int number = 0; number < kClients; ++number) clients_.push_back(std::make_unique<Client>());
+  restart({});
+}
+
+void SteadyClients::restart(ClientAccess access) {
+  stop();
+  access_ = std::move(access);
+  stopping_ = false;
   for (std::size_t number = 0; number < clients_.size(); ++number) {
     clients_[number]->thread = std::thread([this, number] { run(number); });
   }
@@ -23,7 +29,7 @@ std::string SteadyClients::key_of(std::size_t client, int key) {
 void SteadyClients::run(std::size_t number) {
   Client& self = *clients_[number];
   std::size_t server = number % ports_.size();
-  HttpClient client(ports_[server]);
+  HttpClient client(ports_[server], access_);
   for (int key = 0; !stopping_; key = (key + 1) % kKeys) {
     int& writes = self.writes[static_cast<std::size_t>(key)];
     const std::string failure =
@@ -40,7 +46,7 @@ void SteadyClients::run(std::size_t number) {
 std::string SteadyClients::write(HttpClient& client, std::size_t& server, const std::string& key,
                                  const std::string& value) const {
   std::string refusal;
-  const bool done = cluster::eventually([&] {
+  const bool done = eventually([&] {
     refusal.clear();
     if (client.send(io::HttpMethod::kPut, key, {.body = value})) {
       const auto answer = client.receive();
@@ -51,7 +57,7 @@ std::string SteadyClients::write(HttpClient& client, std::size_t& server, const 
       }
     }
     server = (server + 1) % ports_.size();
-    client = HttpClient(ports_[server]);
+    client = HttpClient(ports_[server], access_);
     return false;
   });
   return done ? refusal : key + ": no server accepts the write";
@@ -59,7 +65,7 @@ std::string SteadyClients::write(HttpClient& client, std::size_t& server, const 
 
 bool SteadyClients::wait_for_acknowledged(int more) const {
   const int wanted = acknowledged_ + more;
-  return cluster::eventually([&] { return acknowledged_ >= wanted; });
+  return eventually([&] { return acknowledged_ >= wanted; });
 }
 
 void SteadyClients::stop() {
@@ -77,7 +83,7 @@ std::vector<std::string> SteadyClients::failures() const {
   return all;
 }
 
-void SteadyClients::expect_all_on(const cluster::Node& node) const {
+void SteadyClients::expect_all_on(const Node& node) const {
   HttpClient client = node.client();
   for (std::size_t number = 0; number < clients_.size(); ++number) {
     for (int key = 0; key < kKeys; ++key) {
@@ -93,4 +99,4 @@ void SteadyClients::expect_all_on(const cluster::Node& node) const {
   }
 }
 
-}  // namespace anchor::compat
+}  // namespace anchor::cluster
