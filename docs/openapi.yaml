@@ -23,6 +23,10 @@ info:
     For the origins that the server's option `--cors-origin` allows, answers have the CORS headers,
     and preflight requests (OPTIONS) get 204.
 
+    **Access control** is off by default, and requests then need no credentials. While it is on, all
+    requests except health checks need a user. docs/access-control.md lists the rights. A plain
+    request to a port with TLS gets 400, `tls_required`, as one line.
+
     **All requests.** A path that is not described here gets 404. A method that the path does not
     support gets 405, with `Allow`. Query parameters and JSON fields that are unknown or given twice
     get 400, and so do bodies and sessions where they have no meaning.
@@ -30,12 +34,19 @@ info:
     name: MIT
     identifier: MIT
 servers:
-  - url: http://{address}
+  - url: '{scheme}://{address}'
     description: Any server of the cluster.
     variables:
+      scheme:
+        enum: [http, https]
+        default: http
       address:
         default: 127.0.0.1:8001
-security: []
+security:
+  - {}
+  - token: []
+  - password: []
+  - certificate: []
 tags:
   - name: keys
     description: Keys and their values.
@@ -50,6 +61,10 @@ tags:
       Locks with one holder at a time. Each holder gets a higher token than the one before.
   - name: settings
     description: Limits that apply to the whole cluster.
+  - name: access
+    description: >-
+      Users and roles. Changes need feature level 2. While access control is on, all paths under
+      `/auth/` need the right `root`.
   - name: cluster
     description: The members of the cluster, and its leader.
   - name: health
@@ -79,6 +94,8 @@ paths:
         '304': {$ref: '#/components/responses/NotModified'}
         '307': {$ref: '#/components/responses/Redirect'}
         '400': {$ref: '#/components/responses/BadRead'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchKey'}
         '408': {$ref: '#/components/responses/Timeout'}
         '410': {$ref: '#/components/responses/Compacted'}
@@ -86,6 +103,7 @@ paths:
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
     head:
@@ -106,6 +124,8 @@ paths:
         '304': {$ref: '#/components/responses/NotModified'}
         '307': {$ref: '#/components/responses/Redirect'}
         '400': {$ref: '#/components/responses/BadRead'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchKey'}
         '408': {$ref: '#/components/responses/Timeout'}
         '410': {$ref: '#/components/responses/Compacted'}
@@ -113,6 +133,7 @@ paths:
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
     put:
@@ -136,7 +157,8 @@ paths:
         '200': {$ref: '#/components/responses/Written'}
         '307': {$ref: '#/components/responses/Redirect'}
         '400': {$ref: '#/components/responses/BadRequest'}
-        '403': {$ref: '#/components/responses/OriginNotAllowed'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchSessionOrLease'}
         '408': {$ref: '#/components/responses/Timeout'}
         '409': {$ref: '#/components/responses/SessionOrder'}
@@ -171,7 +193,8 @@ paths:
         '200': {$ref: '#/components/responses/Written'}
         '307': {$ref: '#/components/responses/Redirect'}
         '400': {$ref: '#/components/responses/BadRequest'}
-        '403': {$ref: '#/components/responses/OriginNotAllowed'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchSessionOrLease'}
         '408': {$ref: '#/components/responses/Timeout'}
         '409': {$ref: '#/components/responses/SessionOrder'}
@@ -205,7 +228,8 @@ paths:
         '200': {$ref: '#/components/responses/Deleted'}
         '307': {$ref: '#/components/responses/Redirect'}
         '400': {$ref: '#/components/responses/BadRequest'}
-        '403': {$ref: '#/components/responses/OriginNotAllowed'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchSession'}
         '408': {$ref: '#/components/responses/Timeout'}
         '409': {$ref: '#/components/responses/SessionOrder'}
@@ -214,6 +238,7 @@ paths:
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
@@ -247,11 +272,14 @@ paths:
         '200': {$ref: '#/components/responses/List'}
         '307': {$ref: '#/components/responses/Redirect'}
         '400': {$ref: '#/components/responses/BadRead'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '410': {$ref: '#/components/responses/Compacted'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
     head:
@@ -273,11 +301,14 @@ paths:
         '200': {$ref: '#/components/responses/ListHead'}
         '307': {$ref: '#/components/responses/Redirect'}
         '400': {$ref: '#/components/responses/BadRead'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '410': {$ref: '#/components/responses/Compacted'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
     delete:
@@ -295,7 +326,8 @@ paths:
         '200': {$ref: '#/components/responses/KeysDeleted'}
         '307': {$ref: '#/components/responses/Redirect'}
         '400': {$ref: '#/components/responses/BadRequest'}
-        '403': {$ref: '#/components/responses/OriginNotAllowed'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchSession'}
         '408': {$ref: '#/components/responses/Timeout'}
         '409': {$ref: '#/components/responses/SessionOrder'}
@@ -303,6 +335,7 @@ paths:
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
@@ -322,7 +355,8 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/TransactionDone'}
         '400': {$ref: '#/components/responses/BadRequest'}
-        '403': {$ref: '#/components/responses/OriginNotAllowed'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchSessionOrLease'}
         '408': {$ref: '#/components/responses/Timeout'}
         '409': {$ref: '#/components/responses/SessionOrder'}
@@ -331,6 +365,7 @@ paths:
         '414': {$ref: '#/components/responses/UriTooLong'}
         '415': {$ref: '#/components/responses/UnsupportedMediaType'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
@@ -346,6 +381,7 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/SessionOpened'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/OriginNotAllowed'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
@@ -366,13 +402,15 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Ok'}
         '400': {$ref: '#/components/responses/BadRequest'}
-        '403': {$ref: '#/components/responses/OriginNotAllowed'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchSession'}
         '408': {$ref: '#/components/responses/Timeout'}
         '410': {$ref: '#/components/responses/SessionExpired'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
@@ -396,10 +434,13 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Events'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /lease:
@@ -410,10 +451,12 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Leases'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
     head:
@@ -423,10 +466,12 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/LeasesHead'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
     post:
@@ -441,6 +486,7 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/LeaseGranted'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/OriginNotAllowed'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
@@ -462,11 +508,14 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Lease'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchLease'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
     head:
@@ -476,11 +525,14 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/JsonHead'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchLease'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
     delete:
@@ -491,12 +543,14 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/LeaseRevoked'}
         '400': {$ref: '#/components/responses/BadRequest'}
-        '403': {$ref: '#/components/responses/OriginNotAllowed'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchLease'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
@@ -513,12 +567,14 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/LeaseGranted'}
         '400': {$ref: '#/components/responses/BadRequest'}
-        '403': {$ref: '#/components/responses/OriginNotAllowed'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchLease'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
@@ -540,7 +596,8 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/LockAcquired'}
         '400': {$ref: '#/components/responses/BadRequest'}
-        '403': {$ref: '#/components/responses/OriginNotAllowed'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '409': {$ref: '#/components/responses/LockHeld'}
         '413': {$ref: '#/components/responses/TooLarge'}
@@ -560,12 +617,14 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/LockReleased'}
         '400': {$ref: '#/components/responses/BadRequest'}
-        '403': {$ref: '#/components/responses/OriginNotAllowed'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/LockNotHeld'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
@@ -578,10 +637,13 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Settings'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
     head:
@@ -591,10 +653,13 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/JsonHead'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
     put:
@@ -607,13 +672,383 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Settings'}
         '400': {$ref: '#/components/responses/BadRequest'}
-        '403': {$ref: '#/components/responses/OriginNotAllowed'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/LevelNotReported'}
         '411': {$ref: '#/components/responses/NoLength'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '415': {$ref: '#/components/responses/UnsupportedMediaType'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /auth:
+    get:
+      operationId: getAccess
+      tags: [access]
+      summary: Returns whether access control is on, and the request's user
+      description: Any user may send this request. The read is linearizable.
+      responses:
+        '200': {$ref: '#/components/responses/AccessStatus'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    head:
+      operationId: headAccess
+      tags: [access]
+      summary: Returns the headers of the state of access control
+      responses:
+        '200': {$ref: '#/components/responses/JsonHead'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /auth/enable:
+    post:
+      operationId: enableAccess
+      tags: [access]
+      summary: Switches access control on
+      description: >-
+        Needs the credentials of a user with the right `root`, even while access control is off.
+      requestBody: {$ref: '#/components/requestBodies/EnableAccess'}
+      responses:
+        '200': {$ref: '#/components/responses/AccessSwitched'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AccessConflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /auth/disable:
+    post:
+      operationId: disableAccess
+      tags: [access]
+      summary: Switches access control off
+      description: Users and roles are kept.
+      responses:
+        '200': {$ref: '#/components/responses/AccessSwitched'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AccessConflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /auth/users:
+    get:
+      operationId: listUsers
+      tags: [access]
+      summary: Lists all users
+      responses:
+        '200': {$ref: '#/components/responses/Users'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    head:
+      operationId: headUsers
+      tags: [access]
+      summary: Returns the headers of the list of users
+      responses:
+        '200': {$ref: '#/components/responses/JsonHead'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /auth/users/{name}:
+    parameters:
+      - $ref: '#/components/parameters/AccessName'
+    get:
+      operationId: getUser
+      tags: [access]
+      summary: Returns a user
+      responses:
+        '200': {$ref: '#/components/responses/User'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchUserOrRole'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    head:
+      operationId: headUser
+      tags: [access]
+      summary: Returns the headers of a user
+      responses:
+        '200': {$ref: '#/components/responses/JsonHead'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchUserOrRole'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    post:
+      operationId: addUser
+      tags: [access]
+      summary: Adds a user
+      description: Only this answer shows the token.
+      requestBody: {$ref: '#/components/requestBodies/NewUser'}
+      responses:
+        '200': {$ref: '#/components/responses/UserAdded'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchUserOrRole'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AccessConflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+    put:
+      operationId: changeUser
+      tags: [access]
+      summary: Changes a user's roles or password
+      requestBody: {$ref: '#/components/requestBodies/UserChange'}
+      responses:
+        '200': {$ref: '#/components/responses/AccessChanged'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchUserOrRole'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AccessConflict'}
+        '411': {$ref: '#/components/responses/NoLength'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+    delete:
+      operationId: removeUser
+      tags: [access]
+      summary: Removes a user
+      description: After the answer, no write of this user takes effect.
+      responses:
+        '200': {$ref: '#/components/responses/AccessChanged'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchUserOrRole'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AccessConflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /auth/users/{name}/tokens:
+    parameters:
+      - $ref: '#/components/parameters/AccessName'
+    post:
+      operationId: addToken
+      tags: [access]
+      summary: Gives a user another token
+      description: Only this answer shows the token. The user's other tokens stay valid.
+      responses:
+        '200': {$ref: '#/components/responses/TokenAdded'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchUserOrRole'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AccessConflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /auth/users/{name}/tokens/{id}:
+    parameters:
+      - $ref: '#/components/parameters/AccessName'
+      - $ref: '#/components/parameters/TokenId'
+    delete:
+      operationId: revokeToken
+      tags: [access]
+      summary: Revokes a token
+      responses:
+        '200': {$ref: '#/components/responses/AccessChanged'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchUserOrRole'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AccessConflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /auth/roles:
+    get:
+      operationId: listRoles
+      tags: [access]
+      summary: Lists all roles
+      responses:
+        '200': {$ref: '#/components/responses/UserRoles'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    head:
+      operationId: headRoles
+      tags: [access]
+      summary: Returns the headers of the list of roles
+      responses:
+        '200': {$ref: '#/components/responses/JsonHead'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /auth/roles/{name}:
+    parameters:
+      - $ref: '#/components/parameters/AccessName'
+    get:
+      operationId: getRole
+      tags: [access]
+      summary: Returns a role
+      responses:
+        '200': {$ref: '#/components/responses/UserRole'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchUserOrRole'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    head:
+      operationId: headRole
+      tags: [access]
+      summary: Returns the headers of a role
+      responses:
+        '200': {$ref: '#/components/responses/JsonHead'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchUserOrRole'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    put:
+      operationId: setRole
+      tags: [access]
+      summary: Adds or replaces a role
+      description: The role `root` cannot be changed.
+      requestBody: {$ref: '#/components/requestBodies/RoleChange'}
+      responses:
+        '200': {$ref: '#/components/responses/AccessChanged'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AccessConflict'}
+        '411': {$ref: '#/components/responses/NoLength'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+    delete:
+      operationId: removeRole
+      tags: [access]
+      summary: Removes a role
+      description: Its users lose the role. The role `root` cannot be removed.
+      responses:
+        '200': {$ref: '#/components/responses/AccessChanged'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchUserOrRole'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AccessConflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
@@ -626,11 +1061,15 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Status'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
     head:
       operationId: headStatus
       tags: [cluster]
@@ -638,11 +1077,15 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/JsonHead'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /events:
     get:
       operationId: watchEvents
@@ -661,10 +1104,13 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/OperatorEvents'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /snapshot:
@@ -676,12 +1122,14 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/SnapshotTaken'}
         '400': {$ref: '#/components/responses/BadRequest'}
-        '403': {$ref: '#/components/responses/OriginNotAllowed'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '409': {$ref: '#/components/responses/SnapshotInProgress'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /backup:
@@ -696,10 +1144,13 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Backup'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /metrics:
@@ -710,11 +1161,15 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Metrics'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
     head:
       operationId: headMetrics
       tags: [health]
@@ -722,11 +1177,15 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Metrics'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /members:
     get:
       operationId: getMembers
@@ -736,10 +1195,12 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Members'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
     head:
@@ -749,10 +1210,12 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/JsonHead'}
         '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
         '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /join:
@@ -768,13 +1231,15 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/AdminDone'}
         '400': {$ref: '#/components/responses/BadAdminRequest'}
-        '403': {$ref: '#/components/responses/AdminOriginNotAllowed'}
+        '401': {$ref: '#/components/responses/AdminUnauthenticated'}
+        '403': {$ref: '#/components/responses/AdminForbidden'}
         '408': {$ref: '#/components/responses/AdminTimeout'}
         '409': {$ref: '#/components/responses/AdminConflict'}
         '413': {$ref: '#/components/responses/AdminTooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '415': {$ref: '#/components/responses/AdminUnsupportedMediaType'}
         '417': {$ref: '#/components/responses/AdminExpectationFailed'}
+        '429': {$ref: '#/components/responses/AdminTooManyAttempts'}
         '431': {$ref: '#/components/responses/AdminHeadersTooLarge'}
         '503': {$ref: '#/components/responses/AdminUnavailable'}
         '504': {$ref: '#/components/responses/AdminOutcomeUnknown'}
@@ -790,7 +1255,8 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/AdminDone'}
         '400': {$ref: '#/components/responses/BadAdminRequest'}
-        '403': {$ref: '#/components/responses/AdminOriginNotAllowed'}
+        '401': {$ref: '#/components/responses/AdminUnauthenticated'}
+        '403': {$ref: '#/components/responses/AdminForbidden'}
         '404': {$ref: '#/components/responses/NoSuchMember'}
         '408': {$ref: '#/components/responses/AdminTimeout'}
         '409': {$ref: '#/components/responses/AdminConflict'}
@@ -798,6 +1264,7 @@ paths:
         '414': {$ref: '#/components/responses/UriTooLong'}
         '415': {$ref: '#/components/responses/AdminUnsupportedMediaType'}
         '417': {$ref: '#/components/responses/AdminExpectationFailed'}
+        '429': {$ref: '#/components/responses/AdminTooManyAttempts'}
         '431': {$ref: '#/components/responses/AdminHeadersTooLarge'}
         '503': {$ref: '#/components/responses/AdminUnavailable'}
         '504': {$ref: '#/components/responses/AdminOutcomeUnknown'}
@@ -811,7 +1278,8 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/AdminDone'}
         '400': {$ref: '#/components/responses/BadAdminRequest'}
-        '403': {$ref: '#/components/responses/AdminOriginNotAllowed'}
+        '401': {$ref: '#/components/responses/AdminUnauthenticated'}
+        '403': {$ref: '#/components/responses/AdminForbidden'}
         '404': {$ref: '#/components/responses/NoSuchMember'}
         '408': {$ref: '#/components/responses/AdminTimeout'}
         '409': {$ref: '#/components/responses/AdminConflict'}
@@ -819,6 +1287,7 @@ paths:
         '414': {$ref: '#/components/responses/UriTooLong'}
         '415': {$ref: '#/components/responses/AdminUnsupportedMediaType'}
         '417': {$ref: '#/components/responses/AdminExpectationFailed'}
+        '429': {$ref: '#/components/responses/AdminTooManyAttempts'}
         '431': {$ref: '#/components/responses/AdminHeadersTooLarge'}
         '503': {$ref: '#/components/responses/AdminUnavailable'}
         '504': {$ref: '#/components/responses/AdminOutcomeUnknown'}
@@ -832,7 +1301,8 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/AdminDone'}
         '400': {$ref: '#/components/responses/BadAdminRequest'}
-        '403': {$ref: '#/components/responses/AdminOriginNotAllowed'}
+        '401': {$ref: '#/components/responses/AdminUnauthenticated'}
+        '403': {$ref: '#/components/responses/AdminForbidden'}
         '404': {$ref: '#/components/responses/NoSuchMember'}
         '408': {$ref: '#/components/responses/AdminTimeout'}
         '409': {$ref: '#/components/responses/AdminConflict'}
@@ -840,6 +1310,7 @@ paths:
         '414': {$ref: '#/components/responses/UriTooLong'}
         '415': {$ref: '#/components/responses/AdminUnsupportedMediaType'}
         '417': {$ref: '#/components/responses/AdminExpectationFailed'}
+        '429': {$ref: '#/components/responses/AdminTooManyAttempts'}
         '431': {$ref: '#/components/responses/AdminHeadersTooLarge'}
         '503': {$ref: '#/components/responses/AdminUnavailable'}
         '504': {$ref: '#/components/responses/AdminOutcomeUnknown'}
@@ -851,6 +1322,7 @@ paths:
       tags: [health]
       summary: Checks whether the process works
       description: This check never depends on other servers.
+      security: []
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -863,6 +1335,7 @@ paths:
       operationId: headLiveness
       tags: [health]
       summary: Returns only the status code
+      security: []
       responses:
         '200': {$ref: '#/components/responses/HealthyHead'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -879,6 +1352,7 @@ paths:
       tags: [health]
       summary: Checks whether this server can serve requests
       description: The server must know a leader, and its data must be at most a few seconds old.
+      security: []
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -892,6 +1366,7 @@ paths:
       operationId: headReadiness
       tags: [health]
       summary: Returns only the status code
+      security: []
       responses:
         '200': {$ref: '#/components/responses/HealthyHead'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -908,6 +1383,7 @@ paths:
       operationId: getHealth
       tags: [health]
       summary: The same as /readyz
+      security: []
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -921,6 +1397,7 @@ paths:
       operationId: headHealth
       tags: [health]
       summary: Returns only the status code
+      security: []
       responses:
         '200': {$ref: '#/components/responses/HealthyHead'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -931,6 +1408,21 @@ paths:
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unhealthy'}
 components:
+  securitySchemes:
+    token:
+      description: A token of a user.
+      type: http
+      scheme: bearer
+    password:
+      description: The name and password of a user.
+      type: http
+      scheme: basic
+    certificate:
+      description: >-
+        A client certificate whose common name is a user. Servers need `--tls-client-auth`. If the
+        request also has the header `Authorization`, the header decides.
+      type: mutualTLS
+
   parameters:
     Key:
       name: key
@@ -945,6 +1437,16 @@ components:
       required: true
       schema: {$ref: '#/components/schemas/Number'}
     LeaseId:
+      name: id
+      in: path
+      required: true
+      schema: {$ref: '#/components/schemas/Number'}
+    AccessName:
+      name: name
+      in: path
+      required: true
+      schema: {$ref: '#/components/schemas/AccessName'}
+    TokenId:
       name: id
       in: path
       required: true
@@ -1178,6 +1680,28 @@ components:
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Settings'}
+    EnableAccess:
+      description: Whether plain connections between servers are acceptable.
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/EnableAccess'}
+    NewUser:
+      description: The user's roles and credentials.
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/NewUser'}
+    UserChange:
+      description: The fields to change; at least one.
+      required: true
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/UserChange'}
+    RoleChange:
+      description: All rights of the role.
+      required: true
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/RoleChange'}
     Join:
       description: The server to add, or the member whose address changes.
       required: true
@@ -1420,6 +1944,69 @@ components:
       content:
         application/json:
           schema: {$ref: '#/components/schemas/AllSettings'}
+    AccessStatus:
+      description: The state of access control.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/AccessStatus'}
+    AccessSwitched:
+      description: Whether access control is now on.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/AccessSwitched'}
+    AccessChanged:
+      description: The user or role was changed or removed.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/AccessChanged'}
+    Users:
+      description: All users, sorted by name.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/Users'}
+    User:
+      description: The user.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/User'}
+    UserAdded:
+      description: The user was added, with a token if one was requested.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/UserAdded'}
+    TokenAdded:
+      description: The new token.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/TokenAdded'}
+    UserRoles:
+      description: All roles, including `root`, sorted by name.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/UserRoles'}
+    UserRole:
+      description: The role.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/UserRole'}
     Status:
       description: The server's state.
       headers: &uncached
@@ -1570,9 +2157,54 @@ components:
         A web page of another origin sent the request, which was not applied. The server's option
         `--cors-origin` allows origins.
       content: *error
-    AdminOriginNotAllowed:
-      description: A web page of another origin sent the request, which was not applied.
+    Unauthenticated:
+      description: The credentials are missing, wrong or revoked.
+      headers: &challenge
+        WWW-Authenticate:
+          description: Sent twice, for the schemes `Bearer` and `Basic`.
+          required: true
+          schema: {type: string}
+      content: *error
+    AdminUnauthenticated:
+      description: The credentials are missing, wrong or revoked.
+      headers: *challenge
       content: *admin-error
+    Forbidden:
+      description: >-
+        The user lacks a right, or does not own the lease or session (`forbidden`), or a web page of
+        another origin sent the request (`origin_not_allowed`). Nothing was applied.
+      content: *error
+    AdminForbidden:
+      description: >-
+        The user lacks the right `operate` (`forbidden`), or a web page of another origin sent the
+        request (`origin_not_allowed`). Nothing was applied.
+      content: *admin-error
+    TooManyAttempts:
+      description: Too many wrong passwords came from the client's address.
+      headers:
+        Retry-After: {$ref: '#/components/headers/RetryAfter'}
+      content: *error
+    AdminTooManyAttempts:
+      description: Too many wrong passwords came from the client's address.
+      headers:
+        Retry-After: {$ref: '#/components/headers/RetryAfter'}
+      content: *admin-error
+    NoSuchUserOrRole:
+      description: A user, role or token that the request names does not exist.
+      headers: *uncached
+      content: *error
+    AccessConflict:
+      description: >-
+        The user exists (`already_exists`), no user with the right `root` would remain
+        (`last_root`), there would be too many users, roles, tokens or ranges (`limit_reached`), a
+        peer port accepts plain connections (`insecure_peers`), or the feature level is still 1
+        (`feature_level`).
+      content: *error
+    LevelNotReported:
+      description: >-
+        Some members have not reported the new feature level (`feature_level`). The message names
+        them.
+      content: *error
     EncodedValue:
       description: >-
         The value has a `Content-Encoding`, and readers would get the value without this header.
@@ -1653,12 +2285,16 @@ components:
       description: The expectation is not supported; only `100-continue` is.
       content: *admin-error
     SessionsFull:
-      description: The maximum number of open sessions is reached (setting `session_count`).
+      description: >-
+        The maximum number of open sessions is reached (`overloaded`; setting `session_count`), or
+        too many wrong passwords came from the client's address (`too_many_attempts`).
       headers:
         Retry-After: {$ref: '#/components/headers/RetryAfter'}
       content: *error
     LeasesFull:
-      description: The maximum number of leases is reached (setting `lease_count`).
+      description: >-
+        The maximum number of leases is reached (`overloaded`; setting `lease_count`), or too many
+        wrong passwords came from the client's address (`too_many_attempts`).
       headers:
         Retry-After: {$ref: '#/components/headers/RetryAfter'}
       content: *error
@@ -1671,9 +2307,9 @@ components:
     Unavailable:
       description: >-
         Nothing was applied. No leader is known (`no_leader`), too many requests are waiting
-        (`overloaded`), the server is in no cluster or is shutting down (`not_ready`), its data
-        differs from the majority's (`state_distrusted`), or it lacks disk space for the requested
-        snapshot (`no_space`).
+        (`overloaded`), the server is in no cluster, is shutting down or may lack the newest users
+        (`not_ready`), its data differs from the majority's (`state_distrusted`), or it lacks disk
+        space for the requested snapshot (`no_space`).
       headers: &retry
         Retry-After: {$ref: '#/components/headers/RetryAfter'}
         X-Raft-Leader: {$ref: '#/components/headers/LeaderId'}
@@ -1753,12 +2389,18 @@ components:
     ErrorCode:
       type: string
       enum:
+        - already_exists
         - bad_key
         - bad_parameter
         - bad_request
         - change_in_progress
         - compacted
         - condition_failed
+        - feature_level
+        - forbidden
+        - insecure_peers
+        - last_root
+        - limit_reached
         - lock_held
         - method_not_allowed
         - no_leader
@@ -1771,7 +2413,10 @@ components:
         - session_expired
         - session_order
         - state_distrusted
+        - tls_required
         - too_large
+        - too_many_attempts
+        - unauthenticated
         - unknown_outcome
     Outcome:
       description: >-
@@ -2216,10 +2861,12 @@ components:
       minimum: 1
       maximum: 10000000
     FeatureLevel:
-      description: Which commands can be used. All members must know them.
+      description: >-
+        Which commands can be used. All members must know them. Level 2 adds users and roles. The
+        level can never be lowered.
       type: integer
       minimum: 1
-      maximum: 1
+      maximum: 2
     Settings:
       type: object
       additionalProperties: false
@@ -2242,6 +2889,129 @@ components:
         - lease_count
         - feature_level
       properties: *settings
+
+    AccessName:
+      description: The name of a user or role.
+      type: string
+      pattern: '^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$'
+    RoleNames:
+      type: array
+      items: {$ref: '#/components/schemas/AccessName'}
+    Password:
+      description: From 1 to 1,024 bytes.
+      type: string
+    AccessStatus:
+      type: object
+      required: [enabled, feature_level, user, roles]
+      properties:
+        enabled: {type: boolean}
+        feature_level: {$ref: '#/components/schemas/FeatureLevel'}
+        user: {type: [string, 'null'], description: Null without valid credentials.}
+        roles: {$ref: '#/components/schemas/RoleNames'}
+    EnableAccess:
+      type: object
+      additionalProperties: false
+      properties:
+        insecure_peers:
+          description: Must be true while a member accepts plain connections or is not connected.
+          type: boolean
+    AccessSwitched:
+      type: object
+      required: [enabled]
+      properties:
+        enabled: {type: boolean}
+    AccessChanged:
+      type: object
+      required: [name]
+      properties:
+        name: {$ref: '#/components/schemas/AccessName'}
+    Users:
+      type: object
+      required: [users]
+      properties:
+        users:
+          type: array
+          items: {$ref: '#/components/schemas/User'}
+    User:
+      type: object
+      required: [name, roles, token_ids, has_password]
+      properties:
+        name: {$ref: '#/components/schemas/AccessName'}
+        roles: {$ref: '#/components/schemas/RoleNames'}
+        token_ids:
+          type: array
+          items: {$ref: '#/components/schemas/Number'}
+        has_password: {type: boolean}
+    NewUser:
+      type: object
+      additionalProperties: false
+      properties:
+        roles: {$ref: '#/components/schemas/RoleNames'}
+        password: {$ref: '#/components/schemas/Password'}
+        token:
+          description: Whether to create a token. If absent, only a user without a password gets one.
+          type: boolean
+    UserChange:
+      type: object
+      additionalProperties: false
+      properties:
+        roles: {$ref: '#/components/schemas/RoleNames'}
+        password: {$ref: '#/components/schemas/Password'}
+        remove_password: {type: boolean, description: Cannot be combined with `password`.}
+    UserAdded:
+      type: object
+      required: [name]
+      properties: &new-token
+        name: {$ref: '#/components/schemas/AccessName'}
+        token: {type: string, pattern: '^anchor_[0-9a-f]{64}$'}
+        token_id: {$ref: '#/components/schemas/Number'}
+    TokenAdded:
+      type: object
+      required: [name, token, token_id]
+      properties: *new-token
+    UserRoles:
+      type: object
+      required: [roles]
+      properties:
+        roles:
+          type: array
+          items: {$ref: '#/components/schemas/UserRole'}
+    UserRole:
+      type: object
+      required: [name, rights, read, write]
+      properties: &user-role
+        name: {$ref: '#/components/schemas/AccessName'}
+        rights:
+          type: array
+          items: {type: string, enum: [monitor, operate, backup, root]}
+        read: {$ref: '#/components/schemas/PermittedKeys'}
+        write: {$ref: '#/components/schemas/PermittedKeys'}
+    RoleChange:
+      description: A list that is absent is empty. `name` must be absent or the name in the path.
+      type: object
+      additionalProperties: false
+      properties: *user-role
+    PermittedKeys:
+      type: array
+      items:
+        oneOf:
+          - $ref: '#/components/schemas/PermittedPrefix'
+          - $ref: '#/components/schemas/PermittedRange'
+    PermittedPrefix:
+      type: object
+      additionalProperties: false
+      required: [prefix]
+      properties:
+        prefix: {type: string}
+        key_encoding: {$ref: '#/components/schemas/Encoding'}
+    PermittedRange:
+      type: object
+      additionalProperties: false
+      required: [from]
+      properties:
+        from: {type: string, description: Inclusive.}
+        to: {type: string, description: 'Exclusive. If absent, the range has no end.'}
+        key_encoding: {$ref: '#/components/schemas/Encoding'}
 
     Role:
       description: A server whose role is not known is shown as `Follower`.
@@ -2422,6 +3192,21 @@ components:
         boot:
           description: The number of times that this server has started with its data.
           $ref: '#/components/schemas/Number'
+        tls: {$ref: '#/components/schemas/TlsStatus'}
+    TlsStatus:
+      description: Present only if the server has TLS.
+      type: object
+      required: [transition, plain_peers, plain_clients]
+      properties:
+        transition: {type: boolean, description: Whether the server accepts plain connections too.}
+        plain_peers:
+          description: The ids of servers with a plain connection from or to this server.
+          type: array
+          items: {type: string}
+        plain_clients:
+          description: Up to 100 hosts of clients with a plain connection.
+          type: array
+          items: {type: string}
     Members:
       type: object
       required: [cluster_id, members, change]

@@ -1,5 +1,6 @@
 #include "tests/cluster/api_document.h"
 
+#include <fnmatch.h>
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
@@ -84,12 +85,16 @@ std::string media_type(const HttpAnswer& answer) {
 
 }  // namespace
 
+std::string ApiOperation::path_with(std::string_view text) const {
+  std::string filled = path;
+  for (std::size_t brace = filled.find('{'); brace != filled.npos; brace = filled.find('{')) {
+    filled.replace(brace, filled.find('}') - brace + 1, text);
+  }
+  return filled;
+}
+
 bool ApiOperation::routes(std::string_view target_path) const {
-  const std::string fixed = stem();
-  if (fixed == path) return target_path == path;
-  const std::string end = ending();
-  return target_path.starts_with(fixed) && target_path.ends_with(end) &&
-         target_path.size() > fixed.size() + end.size();
+  return ::fnmatch(path_with("?*").c_str(), std::string(target_path).c_str(), 0) == 0;
 }
 
 std::vector<std::string> parameters_of(std::string_view target, std::string_view header_lines) {
@@ -131,10 +136,11 @@ ApiOperation ApiDocument::read_operation(const std::string& path, const std::str
 
 const ApiOperation* ApiDocument::find(std::string_view method, std::string_view target) const {
   const auto path = target.substr(0, target.find('?'));
-  const auto found = std::ranges::find_if(operations_, [&](const ApiOperation& each) {
-    return each.method == method && each.routes(path);
-  });
-  return found == operations_.end() ? nullptr : &*found;
+  // The paths are sorted, so this finds "/auth/users/{name}/tokens" before "/auth/users/{name}".
+  const auto found = std::find_if(
+      operations_.rbegin(), operations_.rend(),
+      [&](const ApiOperation& each) { return each.method == method && each.routes(path); });
+  return found == operations_.rend() ? nullptr : &*found;
 }
 
 Faults ApiDocument::faults_in(const ApiOperation& operation, const HttpAnswer& answer) const {

@@ -21,12 +21,9 @@ struct ApiOperation {
   std::string name() const { return method + " " + path; }
   // The path up to its parameter: "/session/" for "/session/{id}"; the whole path if it has none.
   std::string stem() const { return path.substr(0, path.find('{')); }
-  // The path after its parameter: "/keepalive" for "/lease/{id}/keepalive"; empty if the path has
-  // no parameter or ends with it.
-  std::string ending() const {
-    const std::size_t brace = path.find('}');
-    return brace == path.npos ? "" : path.substr(brace + 1);
-  }
+  // The path with `text` in place of each parameter.
+  std::string path_with(std::string_view text) const;
+  bool needs_credentials() const { return !definition.contains("security"); }
   bool has_status(int status) const {
     return definition.at("responses").contains(std::to_string(status));
   }

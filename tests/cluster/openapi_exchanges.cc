@@ -261,6 +261,55 @@ const Exchanges kOnLeader{
     {{kGet, kHead}, "/members", 200},
 };
 
+const Exchanges kBelowFeatureLevel{
+    {{kGet, kHead}, "/auth", 200},
+    {{kPut}, "/settings", 409, "", R"({"feature_level": 2})"},
+    {{kPost}, "/auth/disable", 409},
+    {{kPut, kPost, kDelete}, "/auth/users/a", 409, "", R"({"roles": []})"},
+    {{kPost}, "/auth/users/a/tokens", 409},
+    {{kDelete}, "/auth/users/a/tokens/1", 409},
+    {{kPut, kDelete}, "/auth/roles/a", 409, "", "{}"},
+    {{kPost}, "/remove", 200, "", R"({"id": "n4"})"},
+    {{kPut}, "/settings", 200, "", R"({"feature_level": 2, "quota_bytes": 1000000})"},
+};
+
+const Exchanges kUsersAndRoles{
+    {{kPut},
+     "/auth/roles/a",
+     200,
+     "",
+     R"({"rights": ["monitor"], "read": [{"prefix": "p"}, {"from": "q", "to": "t"}, {"from": "x"}],
+         "write": [{"prefix": "gA==", "key_encoding": "base64"}]})"},
+    {{kPost}, "/auth/users/a", 200, "", R"({"roles": ["a"], "token": true})"},
+    {{kPost}, "/auth/users/b", 200, "", R"({"password": "b"})"},
+    {{kPost}, "/auth/users/a", 409},
+    {{kPost}, "/auth/users/a/tokens", 200},
+    {{kGet, kHead}, "/auth", 200},
+    {{kGet, kHead}, "/auth/users", 200},
+    {{kGet, kHead}, "/auth/roles", 200},
+    {{kPut}, "/auth/users/b", 200, "", R"({"roles": ["a"], "remove_password": true})"},
+    {{kDelete}, "/auth/users/a/tokens/4", 200},
+    {{kDelete}, "/auth/users/a/tokens/4", 404},
+    {{kGet, kHead, kDelete}, "/auth/roles/a", 200},
+    {{kGet, kHead, kDelete}, "/auth/roles/a", 404},
+    {{kGet, kHead, kDelete}, "/auth/users/a", 200},
+    {{kGet, kHead, kPut, kPost, kDelete}, "/auth/users/a", 404, "", R"({"roles": ["a"]})"},
+    {{kPost}, "/auth/users/a/tokens", 404},
+    {{kPut, kDelete}, "/auth/users/root", 409, "", R"({"roles": []})"},
+    {{kPut, kDelete}, "/auth/roles/root", 400, "", "{}"},
+    {{kPut, kPost}, "/auth/users/a", 415, "Content-Type: text/plain\r\n", "{}"},
+    {{kPut}, "/auth/roles/a", 415, "Content-Type: text/plain\r\n", "{}"},
+    {{kPost}, "/auth/enable", 415, "Content-Type: text/plain\r\n", "{}"},
+    {{kPost}, "/auth/disable", 200},
+    {{kPost}, "/auth/enable", 409},
+    {{kPost}, "/auth/enable", 200, "", R"({"insecure_peers": true})"},
+};
+
+const Exchanges kUnconfirmedToken{
+    {{kGet, kHead}, "/status", 503},
+    {{kGet, kHead}, "/metrics", 503},
+};
+
 const Exchanges kWithoutLeader{
     {{kPost}, "/lease/1/keepalive", 504},
     {{kPost}, "/remove", 504, "", R"({"id": "n9"})"},
@@ -288,6 +337,12 @@ const Exchanges kWithoutQuorum{
     {{kPost}, "/join", 504, "", R"({"id": "n5", "address": "127.0.0.1:2"})"},
     {{kPost}, "/join", 409, "", R"({"id": "n6", "address": "127.0.0.1:3"})"},
     {{kPost}, "/remove", 409, "", R"({"id": "n1"})"},
+    {{kPost}, "/auth/enable", 504},
+    {{kPost}, "/auth/disable", 504},
+    {{kPut, kPost, kDelete}, "/auth/users/a", 504, "", R"({"roles": []})"},
+    {{kPost}, "/auth/users/a/tokens", 504},
+    {{kDelete}, "/auth/users/a/tokens/1", 504},
+    {{kPut, kDelete}, "/auth/roles/a", 504, "", "{}"},
 };
 
 }  // namespace anchor::cluster

@@ -41,6 +41,12 @@ extern const Exchanges kBounds;
 extern const Exchanges kAdministration;
 // For the leader, since only it reports the progress of the others. n4 never catches up.
 extern const Exchanges kOnLeader;
+// Requires that n4 is still a member, and removes it.
+extern const Exchanges kBelowFeatureLevel;
+// Requires that access control is on, and that root is the only user and has one token.
+extern const Exchanges kUsersAndRoles;
+// For a server with access control that knows no leader, and a client with an unknown token.
+extern const Exchanges kUnconfirmedToken;
 // For a follower whose leader has just stopped responding.
 extern const Exchanges kWithoutLeader;
 // For a leader whose followers respond but cannot store entries: it finds the lock, but cannot

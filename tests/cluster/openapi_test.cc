@@ -17,7 +17,9 @@
 
 #include "tests/cluster/api_document.h"
 #include "tests/cluster/openapi_exchanges.h"
+#include "tests/cluster/test_certificates.h"
 #include "tests/cluster/test_cluster.h"
+#include "tests/cluster/test_users.h"
 #include "tests/paths.h"
 
 // Compares docs/openapi.yaml with real servers: they must return every status that is described,
@@ -41,7 +43,7 @@ bool takes_body(std::string_view method) {
 }
 
 std::string target_of(const ApiOperation& operation) {
-  return operation.stem() + (operation.path.contains('{') ? "1" : "") + operation.ending();
+  return operation.path_with("1");
 }
 
 // A request without a body.
@@ -119,7 +121,9 @@ class OpenApi : public testing::Test {
       };
       refused(400, target, "Host: another\r\n" + length);
       if (operation.method != "GET" && operation.method != "HEAD") {
-        refused(403, target, "Origin: http://other.example\r\n" + length);
+        // Credentials are checked first, and this route needs them even without access control.
+        refused(target == "/auth/enable" ? 401 : 403, target,
+                "Origin: http://other.example\r\n" + length);
       }
       refused(413, target, "Content-Length: 3000000\r\n");
       refused(414, target + "?" + long_text, length);
@@ -128,6 +132,30 @@ class OpenApi : public testing::Test {
       if (operation.method == "PUT" || operation.name() == "POST /kv/{key}") {
         refused(411, target, "");
       }
+    }
+  }
+
+  // Sends every operation without credentials and with too many wrong passwords, and also without
+  // its right unless walk_refusals() gets the status 403 for it.
+  void walk_credentials(const Node& node) {
+    const std::string without_rights = add_user(node, "guest").bearer;
+    const std::string lease = expect_ok(node.client(), "POST /lease?ttl=1h").at("id").dump();
+    for (const ApiOperation& operation : api_.operations()) {
+      if (!operation.needs_credentials()) continue;
+      const bool of_range = operation.path == "/kv/" || operation.path == "/watch";
+      const std::string request =
+          operation.method + " " + operation.path_with(lease) + (of_range ? "?prefix=a" : "");
+      take(operation, 401, answer_to(node.client_as(""), request));
+      HttpAnswer guessed;
+      eventually([&] {
+        guessed = answer_to(node.client_as(basic("guest", "wrong")), request);
+        return guessed.status != 401;
+      });
+      take(operation, 429, guessed);
+      const bool reads = operation.method == "GET" || operation.method == "HEAD";
+      if (!reads && operation.path != "/auth/enable") continue;
+      take(operation, operation.has_status(403) ? 403 : 200,
+           answer_to(node.client_as(without_rights), request));
     }
   }
 
@@ -142,7 +170,8 @@ class OpenApi : public testing::Test {
     }
     for (const ApiOperation& operation : api_.operations()) {
       // Health checks, metrics and the status are answered even then.
-      const int status = operation.has_status(503) ? 503 : 200;
+      const std::set<std::string> answered{"/livez", "/metrics", "/status"};
+      const int status = answered.contains(operation.path) ? 200 : 503;
       const std::string lines = "Accept: application/json\r\n";
       expect(node, operation, status,
              request_of(operation.method, target_of(operation),
@@ -162,11 +191,13 @@ class OpenApi : public testing::Test {
 
   // Sends requests to a leader whose followers do not respond. It still leads for a while.
   void walk_without_quorum() {
-    const Node& leader = cluster_.leader();
+    Node& leader = cluster_.leader();
     for (Node* other : cluster_.others(leader)) other->disk().delay_syncs(std::chrono::hours(1));
     walk(leader, kWithSlowDisks);
     for (Node* other : cluster_.others(leader)) other->pause();
     walk(leader, kWithoutQuorum, Pace::kConcurrent);
+    leader.access().authorization = unknown_bearer();
+    walk(leader, kUnconfirmedToken, Pace::kConcurrent);
   }
 
   // Sends requests with incomplete headers. end_slow_requests() waits for the answers, which come
@@ -275,11 +306,24 @@ TEST_F(OpenApi, ServersReturnEveryDescribedStatus) {
   }
   walk_refusals(node);
   walk(cluster_.leader(), kOnLeader);
+  walk(node, kBelowFeatureLevel);
+  enable_access_control(cluster_);
+  walk(node, kUsersAndRoles);
+  walk_credentials(node);
   walk_without_quorum();
   walk(outside, kWithoutCluster);
   end_slow_requests();
   walk_crowd(outside);
   expect_all_walked();
+}
+
+TEST_F(OpenApi, StatusWithTlsIsDescribed) {
+  Node& node = cluster_[0];
+  TestAuthority("test CA").certify(node);
+  node.start(tls_options(node, {"--tls-transition"}));
+  ASSERT_TRUE(cluster_.wait_until_ready());
+  node.access() = {};
+  walk(node, kOnLeader);
 }
 
 // Requests every string in the server's sources that looks like a path.
@@ -316,8 +360,7 @@ TEST_F(OpenApi, UndescribedMethodsAreNotAllowed) {
   std::map<std::string, std::string> allowed;
   for (const HttpMethod method : kMethods) {
     for (const ApiOperation& operation : api_.operations()) {
-      const std::string stem = operation.stem();
-      std::string& names = allowed[stem + (stem.ends_with('/') ? "1" : "") + operation.ending()];
+      std::string& names = allowed[operation.path == "/kv/" ? "/kv/1" : target_of(operation)];
       if (method_of(operation) != method || names.ends_with(operation.method)) continue;
       names += (names.empty() ? "" : ", ") + operation.method;
     }
