@@ -7,6 +7,7 @@ anchorctl=$root/build/anchorctl
 data=$root/build/bench
 anchor_endpoints=127.0.0.1:19201,127.0.0.1:19202,127.0.0.1:19203
 pids=()
+export XDG_CONFIG_HOME=$data  # ignores the user's configuration of anchorctl
 
 fail() {
   echo "bench: $*" >&2

@@ -12,7 +12,6 @@ data=$data/security
 kinds=(plain tls token)
 declare -A digit=([plain]=1 [tls]=2 [token]=3) first_server
 token=
-export XDG_CONFIG_HOME=$data
 
 # client KIND ARGUMENTS...: runs anchorctl against the first server of that cluster.
 client() {

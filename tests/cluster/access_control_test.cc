@@ -199,6 +199,38 @@ TEST_F(AccessControl, NewTokenWorksImmediatelyOnEveryServer) {
   }
 }
 
+// The joiner advertises a closed port, so it never gets the log.
+TEST_F(AccessOnOneServer, NewMemberServesNothingUntilItHasTheUsers) {
+  enable_access_control(cluster_);
+  Node joiner("n2", cluster_.path_of("n2"));
+  const Node absent("n3", cluster_.path_of("n3"));
+  for (int start = 0; start < 2; ++start) {
+    const std::size_t before = start == 0 ? 0 : joiner.output().size();
+    joiner.start({"--peers", node_.peer_address(), "--advertise", absent.peer_address()});
+    ASSERT_TRUE(joiner.logs("member of a cluster", before));
+    for (const char* request : {"GET /watch?prefix=&from=1", "GET /members", "GET /status"}) {
+      EXPECT_EQ(verdict(joiner.client(), request), "503 not_ready") << request;
+    }
+    EXPECT_EQ(verdict(joiner.client(), "GET /livez"), "200");
+    joiner.kill();
+  }
+  joiner.start();
+  EXPECT_TRUE(
+      eventually([&] { return verdict(joiner.client(), "GET /members") == kUnauthenticated; }));
+}
+
+TEST_F(AccessOnOneServer, RevocationCutsBackupOff) {
+  enable_access_control(cluster_);
+  // More than the sockets can buffer.
+  for (int i = 0; i < 16; ++i)
+    ASSERT_TRUE(node_.put("/kv/" + std::to_string(i), std::string(1 << 20, 'x')));
+  HttpClient client = node_.client_as(add_user(node_, "saver", R"({"rights": ["backup"]})").bearer);
+  ASSERT_TRUE(client.send(HttpMethod::kGet, "/backup"));
+  ASSERT_TRUE(client.peek_until("\r\n\r\n").value().starts_with("HTTP/1.1 200"));
+  expect_ok(node_.client(), "DELETE /auth/users/saver");
+  EXPECT_FALSE(client.receive());
+}
+
 // --- Passwords ----------------------------------------------------------------------------------
 
 TEST_F(AccessControl, ChangedPasswordReplacesRememberedOneOnEveryServer) {

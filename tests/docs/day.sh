@@ -4,6 +4,7 @@
 #
 #   tests/docs/day.sh build >docs/operators-day.md
 set -euo pipefail
+export XDG_CONFIG_HOME=/dev/null  # ignores the user's configuration of anchorctl
 
 for port in 900{1..4} 800{1..4}; do
   if (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then

@@ -10,6 +10,7 @@
 # returns and without newlines at the end. "..." stands for any text, also over several lines. The
 # ports 8001 and 9001 are replaced by those of the test's server.
 set -euo pipefail
+export XDG_CONFIG_HOME=/dev/null  # ignores the user's configuration of anchorctl
 export LC_ALL=C
 
 anchor=$(realpath "${1:?usage: http_api.sh PATH-OF-ANCHOR [DOCUMENT PATH-OF-ANCHORCTL]}")

@@ -4,6 +4,7 @@
 #
 #   tests/docs/moving_data.sh BUILD_DIRECTORY
 set -euo pipefail
+export XDG_CONFIG_HOME=/dev/null  # ignores the user's configuration of anchorctl
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
 PATH=$(cd "$1" && pwd):$PATH
