@@ -184,7 +184,8 @@ CommandLine::CommandLine(const Environment& environment)
   app_->get_formatter()->label("SUBCOMMAND", "VERB");
   app_->require_subcommand(1, 1);
   app_->footer(
-      std::string("~/.config/anchor/config.toml may set the options --endpoints to --user.\n") +
+      std::string(
+          "~/.config/anchor/config.toml can hold the endpoints, TLS files and credentials.\n") +
       kFooter);
   app_->set_help_flag("-h,--help", "print this help");
   app_->set_version_flag("--version", std::string(ANCHOR_VERSION),

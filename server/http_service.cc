@@ -18,7 +18,7 @@ HttpService::HttpService(uv_loop_t* loop, const io::HttpServerOptions& options,
       handlers_(std::move(handlers)),
       http_(loop, options, *this),
       passwords_(loop),
-      authenticator_(http_, passwords_, audit_, client_auth == ClientAuth::kRequire) {
+      authenticator_(http_, passwords_, audit_, client_auth) {
   events_.emplace(log_.events(), http_);
 }
 

@@ -214,8 +214,22 @@ std::string plain_value(const Option& option, const std::string& text) {
   return directory && std::filesystem::exists(text, ignored) ? text : plain;
 }
 
+// anchorctl reads ANCHOR_TLS_CA, ANCHOR_TLS_CERT and ANCHOR_TLS_KEY too. Removes those that are
+// meant for it: they must not replace the files in a server's configuration, and a CA alone does
+// not ask for TLS.
+Environment without_client_tls(Environment environment, const CommandLine& line,
+                               const GivenOptions& file) {
+  for (const char* name : {"tls-ca", "tls-cert", "tls-key"}) {
+    if (file.contains(name)) environment.erase(environment_name(name));
+  }
+  const bool has_certificate = line.flags.contains("tls-cert") || file.contains("tls-cert") ||
+                               environment.contains("ANCHOR_TLS_CERT");
+  if (!has_certificate) environment.erase("ANCHOR_TLS_CA");
+  return environment;
+}
+
 // Returns all options, each with its value from the source that has precedence.
-Result<std::vector<ChosenOption>> choose(const CommandLine& line, const Environment& environment) {
+Result<std::vector<ChosenOption>> choose(const CommandLine& line, Environment environment) {
   std::optional<std::string> path = line.config_path;
   const auto variable = environment.find("ANCHOR_CONFIG");
   if (!path && variable != environment.end()) path = variable->second;
@@ -226,6 +240,7 @@ Result<std::vector<ChosenOption>> choose(const CommandLine& line, const Environm
     if (!read) return std::unexpected(read.error());
     file = std::move(*read);
   }
+  environment = without_client_tls(std::move(environment), line, file);
   std::vector<ChosenOption> chosen;
   for (const Option& option : option_table()) {
     const std::string in_environment = environment_name(option.name);

@@ -190,6 +190,13 @@ class Watcher {
     client_ = 0;
     terminal_.restore(!WIFEXITED(status));
     if (server_ == 0) return;
+    // A server must not stop because a credential was revoked.
+    constexpr int kClientDenied = 8;
+    if (exit_code_of(status) == kClientDenied && !stopping_) {
+      std::cerr << "anchor: the screen needs a user with the right monitor, in ANCHOR_TOKEN or in "
+                   "anchorctl's configuration file. The server keeps running until Ctrl-C\n";
+      return;
+    }
     client_code_ = exit_code_of(status);
     if (client_code_ != 0) {
       std::cerr << "anchor: " << kClient << " top ended with exit code " << client_code_ << '\n';

@@ -65,7 +65,8 @@ std::string hint_for_missing(const HttpRequestOut& request) {
     return "'anchorctl lease list' shows the leases";
   }
   if (target.starts_with("/auth"))
-    return "'anchorctl user list' and 'anchorctl role list' show what exists";
+    return "'anchorctl user list' and 'anchorctl role list' show what exists; 'no such route' "
+           "means that the server is too old";
   if (of_keys) return "'anchorctl ls' lists the keys";
   if (target.starts_with("/session")) return "the session may have expired; open another one";
   return "'anchorctl member list' shows the members";
@@ -121,7 +122,8 @@ std::string hint_for(const ServerError& error, int status) {
   if (error.code == "already_exists")
     return "'anchorctl user set' changes a user, and 'anchorctl user token' adds a token";
   if (error.code == "insecure_peers")
-    return "run all servers with TLS and without --tls-transition, or use --insecure-peers";
+    return "start these members if they are down; otherwise run them with TLS and without "
+           "--tls-transition";
   if (error.code == "lock_held") return "--wait sets how long to wait for the lock";
   if (error.code == "not_ready") return "'anchorctl status' shows the state of each server";
   if (status == 410 || status == 429) return "'anchorctl settings' shows the limits";

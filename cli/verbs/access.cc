@@ -85,6 +85,12 @@ class AuthStatusVerb final : public Verb {
   }
   ExitCode run(const Context& context) const override {
     const auto answer = ask_json(context.client, {.target = "/auth"});
+    if (answer && text_in(*answer, "user").empty() && context.options.security.has_credentials()) {
+      print_note(
+          "the server does not recognise these credentials, and will refuse them once access "
+          "control is on",
+          context);
+    }
     return show_access(answer, context, [](const Json& status) {
       const std::string user = text_in(status, "user");
       return AccessRows{{{"access control"}, {is_set_in(status, "enabled") ? "on" : "off"}},
@@ -99,8 +105,8 @@ class AuthEnableVerb final : public Verb {
  public:
   VerbHelp help() const override {
     return {"auth enable", "switch access control on; needs a user with the right root",
-            "export ANCHOR_TOKEN=$(anchorctl user add root --role root)\n"
-            "anchorctl auth enable"};
+            "anchorctl user add root --role root        prints the token; keep it\n"
+            "ANCHOR_TOKEN=... anchorctl auth enable"};
   }
   void declare(Arguments& arguments) override {
     arguments.flag("--insecure-peers",
@@ -412,6 +418,11 @@ class RoleSetVerb final : public RoleVerb {
   Result<void> check(const GlobalOptions&) const override {
     for (const auto* ranges : {&read_, &write_}) {
       for (const auto& words : *ranges) {
+        if (words.size() == 2 && words[0].ends_with('/') && words[1].ends_with('/')) {
+          return failure(
+              "two words grant all keys between them. For two prefixes, repeat the flag; for a "
+              "range, leave out the last '/'");
+        }
         if (words.size() == 1 || words[1].empty() || words[0] < words[1]) continue;
         return failure("the range from " + in_quotes(words[0]) + " to " + in_quotes(words[1]) +
                        " is empty; for two prefixes, repeat the flag");
@@ -426,6 +437,7 @@ class RoleSetVerb final : public RoleVerb {
     }
     const auto answer = change_at_level_2(HttpMethod::kPut, target(), role, context);
     role["name"] = name_;
+    if (answer) note_surprising_prefixes(context);
     return show_access(answer, context,
                        [&](const Json&) { return role_rows(Json::array({role})); });
   }
@@ -436,6 +448,17 @@ class RoleSetVerb final : public RoleVerb {
     const char* help;
     bool given = false;
   };
+
+  void note_surprising_prefixes(const Context& context) const {
+    for (const auto* ranges : {&read_, &write_}) {
+      for (const auto& words : *ranges) {
+        if (words.size() == 1 && words[0].empty())
+          print_note("the empty prefix grants all keys", context);
+        if (words[0].ends_with('*') || words[0].contains(','))
+          print_note("'*' and ',' have no special meaning in " + in_quotes(words[0]), context);
+      }
+    }
+  }
 
   static Json encode(const Arguments::Ranges& ranges) {
     Json list = Json::array();

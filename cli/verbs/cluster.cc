@@ -25,12 +25,16 @@ std::string name_of(const NodeView& view) {
 }
 
 // Returns a failure if credentials or TLS options are the reason why no node has shown its status.
-// The cluster may then be healthy.
-std::optional<Failure> access_failure(const std::vector<NodeView>& views) {
-  if (std::ranges::any_of(views, has_answered)) return std::nullopt;
+// The cluster may then be healthy. With `lacks_quorum`, it is enough that they hide one node.
+std::optional<Failure> access_failure(const std::vector<NodeView>& views,
+                                      bool lacks_quorum = false) {
+  if (!lacks_quorum && std::ranges::any_of(views, has_answered)) return std::nullopt;
   std::optional<Failure> found;
   for (const NodeView& view : views) {
     if (view.denial) return view.denial;
+    if (view.withholds)
+      found = unreachable(view.endpoint + ": " + view.problem,
+                          "the server runs; its /readyz needs no credentials");
     if (!view.tls_hint.empty())
       found = unreachable(view.endpoint + ": " + view.problem, view.tls_hint);
   }
@@ -254,8 +258,9 @@ class HealthVerb final : public Verb {
   }
   ExitCode run(const Context& context) const override {
     const std::vector<NodeView> views = view_cluster(context);
-    if (const auto failed = access_failure(views)) return report(*failed, context);
     const top::Diagnosis diagnosis = top::diagnose(judged_cluster(views));
+    const bool lacks_quorum = diagnosis.health == top::Health::kNoQuorum;
+    if (const auto failed = access_failure(views, lacks_quorum)) return report(*failed, context);
     if (context.options.format == OutputFormat::kJson) {
       Json list = Json::array();
       for (const NodeView& view : views) {

@@ -26,6 +26,8 @@ NodeView view_node(Client& client, const std::string& endpoint, Duration timeout
   if (status->status != 200 || !json.is_object() || text_in(json, "node_id").empty()) {
     view.problem = status_problem(*status);
     view.denial = denial_in(endpoint, *status);
+    view.withholds =
+        status->status == 503 && json.is_object() && text_in(json, "code") == "not_ready";
     return view;
   }
   view.id = text_in(json, "node_id");

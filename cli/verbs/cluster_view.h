@@ -23,6 +23,7 @@ struct NodeView {
   // Set if the node refused the credentials.
   std::optional<Failure> denial{};
   std::string tls_hint{};  // see NoReply
+  bool withholds = false;  // the node runs, but cannot check the credentials now
   bool removed = false;    // the node is no longer a member
   bool foreign = false;  // the node belongs to another cluster than the first endpoint that answers
   bool given = false;    // the node is named in --endpoints

@@ -49,6 +49,8 @@ constexpr std::string_view kBash = R"(_anchorctl() {
   current=${words[-1]}
   local kept=''
   [[ $quote ]] || kept=${current%"${current##*[@:=]}"}
+  # While bash completes host names, it replaces the @ too.
+  if shopt -q hostcomplete; then kept=${kept%@}; fi
   COMPREPLY=()
   while IFS=$'\t' read -r candidate _; do
     if [[ $candidate == :files ]]; then
@@ -176,7 +178,9 @@ UnfinishedLine::UnfinishedLine(const CommandLine& known, std::span<const std::st
 void UnfinishedLine::take(const std::string& word) {
   if (flag_ != nullptr) {
     for (const ConnectionOption& option : kConnectionOptions) {
-      if (flag_->check_name(option.flag)) connection_flags_[option.flag] = word;
+      // The shell has not expanded variables yet.
+      if (flag_->check_name(option.flag) && !word.contains('$'))
+        connection_flags_[option.flag] = word;
     }
     flag_ = nullptr;
   } else if (only_values_) {

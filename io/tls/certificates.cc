@@ -141,7 +141,7 @@ bool set_fields(X509* certificate, const X509* issuer, const CertificateRequest&
                  X509_set1_notAfter(certificate, limit) == 1);
 }
 
-Result<CertifiedKey> as_pem(const X509* certificate, const EVP_PKEY* key) {
+Result<CertifiedKey> as_pem(const X509* certificate, X509* issuer, const EVP_PKEY* key) {
   const Owned<BIO> bio(BIO_new(BIO_s_mem()));
   const auto take = [&] {
     std::string text(BIO_ctrl_pending(bio.get()), '\0');
@@ -149,6 +149,9 @@ Result<CertifiedKey> as_pem(const X509* certificate, const EVP_PKEY* key) {
     return PemFile{.text = std::move(text)};
   };
   if (PEM_write_bio_X509(bio.get(), certificate) != 1) return failure(take_error());
+  // Those who trust only the root need the intermediate CA.
+  if (X509_self_signed(issuer, 0) == 0 && PEM_write_bio_X509(bio.get(), issuer) != 1)
+    return failure(take_error());
   PemFile first = take();
   if (PEM_write_bio_PrivateKey(bio.get(), key, nullptr, nullptr, 0, nullptr, nullptr) != 1) {
     return failure(take_error());
@@ -169,6 +172,10 @@ Result<std::vector<Owned<X509>>> parse_certificates(const PemFile& file) {
   const std::string reason = take_error();
   if (!at_end) return failure(file.path + " has a damaged or incomplete certificate: " + reason);
   if (!certificates.empty()) return certificates;
+  if (file.text.contains("PRIVATE KEY"))
+    return failure(file.path + " has no certificate, but a private key");
+  if (file.text.contains("-----\rM"))
+    return failure(file.path + " must have lines that end in LF or CR LF");
   return failure(file.path +
                  " has no certificate in PEM, which is ASCII text that begins with "
                  "the line -----BEGIN CERTIFICATE-----");
@@ -239,7 +246,7 @@ Result<CertifiedKey> issue_certificate(const CertificateRequest& request,
       add_extensions(certificate.get(), issuer, request.kind, *names) &&
       X509_sign(certificate.get(), (signs_itself ? key : signer->key).get(), nullptr) > 0;
   if (!issued) return failure("cannot create the certificate: " + take_error());
-  return as_pem(certificate.get(), key.get());
+  return as_pem(certificate.get(), issuer, key.get());
 }
 
 }  // namespace anchor::io

@@ -28,7 +28,8 @@ std::string certificate_problem(int error, const std::string& host) {
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
       return "is not signed by a trusted CA";
     case X509_V_ERR_INVALID_PURPOSE:
-      return "has the wrong key usage: clients need clientAuth, and servers also serverAuth";
+      return "has the wrong key usage: a client needs clientAuth, and a server both serverAuth and "
+             "clientAuth";
     case X509_V_ERR_CERT_REJECTED:
       return "is not a server certificate: it lacks the URI anchor://server/ID";
     default:
@@ -72,7 +73,8 @@ Result<void> use_certificate(SSL_CTX* context, const CertifiedKey& own) {
   const auto key = openssl::parse_key(own.key);
   if (!key) return std::unexpected(key.error());
   if (EVP_PKEY_eq(X509_get0_pubkey(chain->front().get()), key->get()) != 1) {
-    return failure(own.key.path + " is not the key of " + own.certificate.path);
+    return failure(own.key.path + " is not the key of " +
+                   (chain->size() > 1 ? "the first certificate in " : "") + own.certificate.path);
   }
   bool used = SSL_CTX_use_cert_and_key(context, chain->front().get(), key->get(), nullptr, 1) == 1;
   for (std::size_t i = 1; used && i < chain->size(); ++i) {
@@ -202,7 +204,13 @@ Result<void> TlsContext::verify_own_certificate() const {
     X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context_.get()),
                         SSL_CTX_get0_certificate(context_.get()), chain);
     X509_STORE_CTX_set_purpose(check.get(), purpose);
-    if (X509_verify_cert(check.get()) != 1) return failure(certificate_problem(check.get(), ""));
+    if (X509_verify_cert(check.get()) == 1) continue;
+    const bool lacks_issuer =
+        X509_STORE_CTX_get_error(check.get()) == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
+    return failure(certificate_problem(check.get(), "") +
+                   (lacks_issuer
+                        ? "; check the CA file, and append any intermediate CA to the certificate"
+                        : ""));
   }
   return {};
 }

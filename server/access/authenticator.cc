@@ -20,7 +20,7 @@ Authenticator::Verdict Authenticator::admit(const io::HttpRequest& request,
 Authenticator::Verdict Authenticator::judge(const io::HttpRequest& request, Attempt& attempt) {
   const Needs needs = needs_of(request);
   if (needs == Needs::kNothing) return Caller();
-  if (requires_certificate_ && certificate_of(attempt.connection) == nullptr) {
+  if (client_auth_ == ClientAuth::kRequire && certificate_of(attempt.connection) == nullptr) {
     return unauthenticated("this server requires a valid client certificate");
   }
   // A server that is not in a cluster has neither users nor data.
@@ -62,8 +62,14 @@ Authenticator::Verdict Authenticator::by_certificate(Attempt& attempt) {
   }
   if (!attempt.strict) return Caller();
   if (catches_up(attempt)) return Wait();
+  if (http_.peer_of(attempt.connection)->certificate)
+    return unauthenticated(
+        "the certificate has expired, or is a server's, which never stands for a user");
   return unauthenticated(
-      "this request needs credentials: a token, a user and password, or a client certificate");
+      client_auth_ == ClientAuth::kNone
+          ? "this request needs a token, or a user and password; this server does not ask for "
+            "client certificates (--tls-client-auth)"
+          : "this request needs a token, a user and password, or a client certificate");
 }
 
 // Connections and resumed TLS sessions can outlast a certificate.

@@ -30,12 +30,8 @@ class Authenticator {
   using Verdict = std::variant<Wait, Caller, ApiError>;
 
   // All references must outlive this object.
-  Authenticator(io::HttpServer& http, Passwords& passwords, AuditLog& audit,
-                bool requires_certificate)
-      : http_(http),
-        passwords_(passwords),
-        audit_(audit),
-        requires_certificate_(requires_certificate) {}
+  Authenticator(io::HttpServer& http, Passwords& passwords, AuditLog& audit, ClientAuth client_auth)
+      : http_(http), passwords_(passwords), audit_(audit), client_auth_(client_auth) {}
 
   void set_node(Node& node) { node_ = &node; }
   Verdict admit(const io::HttpRequest& request, std::uint64_t connection);
@@ -75,7 +71,7 @@ class Authenticator {
   io::HttpServer& http_;
   Passwords& passwords_;
   AuditLog& audit_;
-  const bool requires_certificate_;
+  const ClientAuth client_auth_;
   Node* node_ = nullptr;
   GuessLimit guesses_;
   // One read serves all requests that arrived before it, so strangers cannot overload the replica.

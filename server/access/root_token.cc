@@ -43,12 +43,19 @@ bool install_root_token(const std::string& directory, Node& node, Log& log) {
                   ". The file stays; send SIGHUP to try again",
               fields);
   };
+  const kv::Access before = node.access();
   const auto answered = [=, &log](const Outcome& outcome) {
     const Result<kv::AccessChanged> changed = root_token_outcome(outcome);
     if (!changed) return failed(changed.error());
     std::error_code error;
     std::filesystem::remove(path, error);
     if (error) log.error("cannot delete " + path + ": " + error.message(), fields);
+    const kv::User* user = before.find_user(changed->name);
+    if (user != nullptr && user->tokens.size() == kv::kMaxTokensPerUser) {
+      log.warn("revoked token " + std::to_string(user->tokens.front().number) + " of " +
+                   user->name + " to make room for the new one",
+               fields);
+    }
     log.warn("added the token in " + path + " to the user " + changed->name + ", with the id " +
                  std::to_string(changed->token_number) +
                  "; revoke lost tokens with 'anchorctl user token " + changed->name +

@@ -401,7 +401,8 @@ ApiError access_denied(const kv::Denied& denied) {
     return unauthenticated("the request has no credentials, or they were revoked");
   std::string message = "the user " + in_quotes(denied.user);
   message += denied.right == kv::Right::kOwner
-                 ? " does not own this lease or session, or may not read the session's last answer"
+                 ? " does not own this lease or session, or may not read the session's last "
+                   "answer. Only root may end those from before access control"
                  : " lacks the right " + std::string(right_name(denied.right));
   if (denied.right == kv::Right::kRead || denied.right == kv::Right::kWrite)
     message += " on " + describe_keys(denied.keys);

@@ -159,6 +159,7 @@ TEST(RoleSet, TellsPrefixesFromRanges) {
   const CliResult result = run_at(node, {"role", "set", "r", "--read", "a", "--read", "[b]", "user",
                                          "--write", "", "--write", "\xff", "", "--backup"});
   EXPECT_EQ(result.code, ExitCode::kOk) << result.error;
+  EXPECT_EQ(run_at(node, {"role", "set", "r", "--read", "a/", "c/"}).code, ExitCode::kUsage);
   EXPECT_EQ(run_at(node, {"role", "set", "r", "--read", "b", "a"}).code, ExitCode::kUsage);
   EXPECT_EQ(node.requests(),
             Words{R"(PUT /auth/roles/r [{"rights":["backup"],)"

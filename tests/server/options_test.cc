@@ -428,5 +428,13 @@ TEST(TlsOptions, TransitionIsSwitch) {
   EXPECT_FALSE(parse({"--tls-transition="}, files));
 }
 
+TEST(TlsOptions, VariablesOfClientDoNotAffectServer) {
+  const Environment client{{"ANCHOR_TLS_CA", "other"}};
+  EXPECT_FALSE(parse({}, client).value().tls.enabled());
+  const io::TemporaryDirectory directory;
+  std::ofstream(directory.path_of("anchor.toml")) << "tls-cert='c'\ntls-key='k'\ntls-ca='a'\n";
+  EXPECT_EQ(parse({"--config", directory.path_of("anchor.toml")}, client).value().tls.ca, "a");
+}
+
 }  // namespace
 }  // namespace anchor::server::options_test
