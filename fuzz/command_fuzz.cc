@@ -7,6 +7,7 @@
 #include "core/kv/lease_query.h"
 #include "core/kv/store.h"
 #include "fuzz/round_trip.h"
+#include "tests/core/kv/users.h"
 
 namespace {
 
@@ -48,6 +49,7 @@ bool may_change(const kv::CommandResult& result) {
          std::holds_alternative<kv::SessionClosed>(result) ||
          std::holds_alternative<kv::SessionsExpired>(result) ||
          std::holds_alternative<kv::SettingsChanged>(result) ||
+         std::holds_alternative<kv::AccessChanged>(result) ||
          std::holds_alternative<kv::DigestNoted>(result) ||
          std::holds_alternative<kv::LeaseGranted>(result) ||
          std::holds_alternative<kv::LeaseRevoked>(result) ||
@@ -72,6 +74,25 @@ void apply_twice(const Bytes& command, kv::Store store) {
   ANCHOR_ASSERT(store.view({}).count() == store.tree().size());
 }
 
+// Checks that an anonymous client changes nothing, and that users and roles can be restored after
+// any change.
+void apply_with_users(const Bytes& bytes) {
+  static const kv::Store guarded = kv::with_users(small_store());
+  const auto command = kv::decode_command(bytes);
+  if (!command) return;
+  apply_twice(bytes, guarded);
+  apply_twice(kv::encode_command(*command, kv::kAnna), guarded);
+  kv::Store store = guarded;
+  ANCHOR_ASSERT(std::holds_alternative<kv::Denied>(store.apply(kv::by({}, *command))));
+  store.apply(kv::by(kv::kAdmin, *command));
+  std::vector<kv::ItemRef> records;
+  for (auto at = store.access().records().begin(); at.valid(); at.next()) {
+    records.push_back(at.item());
+  }
+  const auto restored = kv::Access::restore(records);
+  ANCHOR_ASSERT(restored && restored->digest() == store.access().digest());
+}
+
 void answer_is_bounded(const Bytes& command) {
   static const kv::Store large = large_store();
   kv::Store store = large;
@@ -83,13 +104,16 @@ void answer_is_bounded(const Bytes& command) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace kv = anchor::kv;
   const auto bytes = anchor::Bytes::copy_of(anchor::fuzz::as_view(data, size));
-  anchor::fuzz::check_round_trip(bytes, kv::decode_command, kv::encode_command);
+  anchor::fuzz::check_round_trip(bytes, kv::decode_command, [](const kv::Command& command) {
+    return kv::encode_command(command);
+  });
   anchor::fuzz::check_round_trip(bytes, kv::decode_result, kv::encode_result);
   anchor::fuzz::check_round_trip(bytes, kv::decode_lease_query, kv::encode_lease_query);
   anchor::fuzz::check_round_trip(bytes, kv::decode_lease_answer, kv::encode_lease_answer);
 
   apply_twice(bytes, kv::Store());
   apply_twice(bytes, small_store());
+  apply_with_users(bytes);
   answer_is_bounded(bytes);
   return 0;
 }

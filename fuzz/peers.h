@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <iterator>
 #include <map>
@@ -14,6 +15,7 @@
 #include "core/kv/lease_query.h"
 #include "core/raft/raft.h"
 #include "fuzz/decisions.h"
+#include "tests/core/kv/users.h"
 
 namespace anchor::fuzz {
 
@@ -21,6 +23,20 @@ inline constexpr raft::ClusterId kClusterId{7};
 
 inline raft::Peer peer_of(std::uint64_t number) {
   return {raft::ServerId("n" + std::to_string(number)), raft::Incarnation(0)};
+}
+
+// The number selects one of a few callers.
+inline Caller caller_of(std::uint64_t number) {
+  constexpr std::array kCallers{kv::kAdmin, kv::kAnna, kv::kBert, Caller()};
+  return kCallers[number % kCallers.size()];
+}
+
+// Returns a step towards access control, or a revocation.
+inline kv::Command any_access_command(Decisions& decisions) {
+  std::vector<kv::Command> commands = kv::access_setup();
+  commands.emplace_back(kv::ChangeAccess{kv::RemoveUser{"anna"}});
+  commands.emplace_back(kv::ChangeAccess{kv::SwitchAccess{false}});
+  return kv::by(kv::kAdmin, commands[decisions.below(commands.size())]);
 }
 
 // Returns a request to n1 that its administrator or a peer may send.
@@ -200,6 +216,8 @@ inline raft::Proposal Peers::any_proposal() {
   switch (decisions_.below(12)) {
     case 0:
       return raft::Command{Bytes::copy_of("no command")};
+    case 7:
+      return raft::Command{kv::encode_command(any_access_command(decisions_))};
     case 8:
       return raft::Query{Bytes::copy_of("no query")};
     case 9:
@@ -218,18 +236,22 @@ inline raft::Proposal Peers::any_proposal() {
 }
 
 inline raft::MessageBody Peers::forward_request() {
-  return raft::ForwardRequest{.sequence = decisions_.below(16),
+  const std::uint64_t sequence = decisions_.below(16);
+  return raft::ForwardRequest{.sequence = sequence,
                               .leader_boot = raft::Boot(1 + decisions_.below(8) / 7),
                               .leader_term = replica_.term() - decisions_.below(8) / 7,
-                              .proposal = any_proposal()};
+                              .proposal = any_proposal(),
+                              .caller = caller_of(sequence)};
 }
 
 inline decltype(raft::ForwardReply::result) Peers::any_result() {
-  switch (decisions_.below(3)) {
+  switch (decisions_.below(4)) {
     case 0:
       return Bytes::copy_of("no result");
     case 1:
       return raft::AdminAnswer(raft::LeadershipTransferred{peer_of(2).id});
+    case 2:
+      return kv::encode_result(kv::Denied());
     default:
       return kv::encode_result(kv::DeleteDone{kv::Revision(1)});
   }
@@ -238,7 +260,7 @@ inline decltype(raft::ForwardReply::result) Peers::any_result() {
 inline raft::MessageBody Peers::forward_reply() {
   return raft::ForwardReply{.requester_boot = raft::Boot(1 + decisions_.below(8) / 7),
                             .sequence = decisions_.below(16),
-                            .outcome = static_cast<raft::ForwardOutcome>(decisions_.below(4)),
+                            .outcome = static_cast<raft::ForwardOutcome>(decisions_.below(6)),
                             .result = any_result()};
 }
 

@@ -100,6 +100,9 @@ class HostilePeers {
         entry.payload =
             raft::Command{kv::encode_command(kv::JudgeDigest{any_number(1), any_number(1)})};
         break;
+      case 6:
+        entry.payload = raft::Command{kv::encode_command(any_access_command(decisions_))};
+        break;
       case 1:
         entry.payload =
             raft::Command{kv::encode_command(kv::Put{"a", Bytes::copy_of("value"), kv::Always{}})};
@@ -203,7 +206,7 @@ class HostilePeers {
     if (decisions_.coin()) result = any_answer();
     return raft::ForwardReply{.requester_boot = any<raft::Boot>(1),
                               .sequence = any_number(1),
-                              .outcome = static_cast<raft::ForwardOutcome>(decisions_.below(4)),
+                              .outcome = static_cast<raft::ForwardOutcome>(decisions_.below(6)),
                               .result = std::move(result)};
   }
 

@@ -33,6 +33,11 @@ inline raft::Recovered founded() {
           .entries = {std::move(entry)}};
 }
 
+// A third of the inputs begin with access control on, since it takes many steps to get there.
+inline kv::Store first_store(ByteView input) {
+  return input.size() % 3 == 0 ? kv::with_users() : kv::Store();
+}
+
 // Small limits, so that the fuzzer reaches them.
 inline Replica::Options tight_options() {
   Replica::Options options{.seed = 1, .waiting_requests = 8, .check_invariants = true};
@@ -52,7 +57,9 @@ template <typename Peers>
 class ReplicaShell {
  public:
   ReplicaShell(ByteView input, const Replica::Options& options)
-      : decisions_(input), replica_(options, founded()), peers_(replica_.raft(), decisions_) {
+      : decisions_(input),
+        replica_(options, founded(), first_store(input)),
+        peers_(replica_.raft(), decisions_) {
     step();
   }
 
@@ -127,7 +134,8 @@ class ReplicaShell {
   void ask() {
     const RequestId id(++last_request_);
     const Instant deadline = now_ + Duration(1000) * static_cast<int>(20 * decisions_.below(256));
-    inputs_.push_back(ClientRequest{.id = id, .deadline = deadline, .body = any_request()});
+    inputs_.push_back(ClientRequest{
+        .id = id, .deadline = deadline, .body = any_request(), .caller = caller_of(id.value())});
     waiting_.emplace(id, deadline);
     if (decisions_.below(8) == 7) inputs_.push_back(ClientGone{RequestId(decisions_.below(64))});
   }
@@ -142,9 +150,9 @@ class ReplicaShell {
         return kv::LeaseQuery{kv::LeaseId(1 + decisions_.below(2)), decisions_.coin()};
       case 3:
       case 4:
-        return AcquireLock{"a", 1s, Duration(100'000) * static_cast<int>(decisions_.below(16))};
+        return AcquireLock{"m", 1s, Duration(100'000) * static_cast<int>(decisions_.below(16))};
       case 5:
-        return ReleaseLock{"a", kv::Revision(decisions_.below(8))};
+        return ReleaseLock{"m", kv::Revision(decisions_.below(8))};
       default:
         return Read{"a"};
     }
@@ -155,6 +163,7 @@ class ReplicaShell {
     if (kind == 0) return kv::Command(kv::OpenSession{});
     if (kind == 1) return kv::Command(kv::GrantLease{1s});
     if (kind == 2) return kv::Command(kv::RevokeLease{kv::LeaseId(1 + decisions_.below(2))});
+    if (kind == 7) return any_access_command(decisions_);
     const Bytes value = Bytes::copy_of(std::string(decisions_.below(256), 'v'));
     kv::Put put{"a", value, kv::IfAbsent{}, true};
     if (kind == 3) put.ttl = 1s;

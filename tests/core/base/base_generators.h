@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/caller.h"
 #include "core/base/strong.h"
 #include "core/base/time.h"
 
@@ -51,6 +52,11 @@ inline rc::Gen<Duration> any_duration(Duration longest = Duration::max()) {
 
 inline rc::Gen<Instant> any_instant() {
   return rc::gen::map(any_duration(), [](Duration since) { return Instant(since + Duration(1)); });
+}
+
+inline rc::Gen<Caller> any_caller() {
+  return rc::gen::element(Caller(), Caller::server(), Caller{UserId(3), UINT64_MAX},
+                          Caller{UserId(UINT64_MAX), 4, Caller::Kind::kLock});
 }
 
 }  // namespace anchor

@@ -23,6 +23,7 @@ struct Request {
 std::vector<Request> requests() {
   return {
       {"request_add", {{}, raft::AddServer{ServerId("n4"), "d:1", "d:2", /*join_token=*/99, true}}},
+      {"request_level_2", {{}, raft::AddServer{ServerId("n4"), "d:1", "d:2", 99}, 2}},
       {"request_move",
        {ClusterId(7), raft::MoveServer{{ServerId("n4"), raft::Incarnation(12)}, "d:3", "d:4"}}}};
 }

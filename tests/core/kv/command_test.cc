@@ -7,6 +7,7 @@
 
 #include "tests/core/codec/damage.h"
 #include "tests/core/codec/golden.h"
+#include "tests/core/kv/users.h"
 #include "tests/core/replica/generators.h"
 
 namespace anchor::kv::command_test {
@@ -31,6 +32,24 @@ ItemRef example_item() {
 
 RC_GTEST_PROP(CommandCodec, RoundTripsCommands, (const Command& command)) {
   RC_ASSERT((decode_command(encode_command(command)) == command));
+}
+
+RC_GTEST_PROP(CommandCodec, RoundTripsChangesOfUsers, (const ChangeAccess& change)) {
+  const Bytes bytes = encode_command(change);
+  RC_ASSERT(changes_access(bytes));
+  RC_ASSERT((decode_command(bytes) == Command(change)));
+}
+
+TEST(CommandCodec, RoundTripsAnswersAboutAccess) {
+  const auto again = []<typename Kind>(const Kind& result) {
+    return std::get<Kind>(decode_result(encode_result(result)).value());
+  };
+  const Denied denied{Right::kWrite, "anna", {"a", "b"}};
+  EXPECT_EQ(again(denied), denied);
+  const AccessChanged changed = again(AccessChanged{"anna", 7, true});
+  EXPECT_TRUE(changed.name == "anna" && changed.token_number == 7 && changed.enabled);
+  const ChangeRefused refused = again(ChangeRefused{ChangeRefused::Reason::kLevelUnknown, "n2"});
+  EXPECT_TRUE(refused.reason == ChangeRefused::Reason::kLevelUnknown && refused.message == "n2");
 }
 
 RC_GTEST_PROP(CommandCodec, RoundTripsResults, (const CommandResult& result)) {
@@ -62,6 +81,22 @@ TEST(CommandCodec, CommandsMatchGoldenFiles) {
   expect_golden("command", "revoke_lease", encode_command(RevokeLease{LeaseId(4)}));
   expect_golden("command", "expire_leases",
                 encode_command(ExpireLeases{.term = 9, .leases = {LeaseId(4), LeaseId(5)}}));
+}
+
+TEST(CommandCodec, AccessControlMatchesGoldenFiles) {
+  int number = 0;
+  for (const Command& command : access_setup()) {
+    expect_golden("command", "access_" + std::to_string(++number), encode_command(command, kAdmin));
+  }
+  expect_golden("command", "denied", encode_result(Denied{Right::kWrite, "anna", {"a", "b"}}));
+}
+
+TEST(CommandCodec, ReadsCommandsOfReleasedVersions) {
+  const auto released = [](const char* name) {
+    return decode_command(codec::released_bytes("command", name).value());
+  };
+  EXPECT_EQ(released("put"), Command(example_put()));
+  EXPECT_EQ(released("expire_leases"), Command(ExpireLeases{9, {LeaseId(4), LeaseId(5)}}));
 }
 
 TEST(CommandCodec, OnlyLeadersProposeExpiryAndDigestChecks) {

@@ -245,6 +245,7 @@ Gen<anchor::raft::ForwardRequest> Arbitrary<anchor::raft::ForwardRequest>::arbit
       anchor::field(&raft::ForwardRequest::sequence),
       anchor::field(&raft::ForwardRequest::leader_boot),
       anchor::field(&raft::ForwardRequest::leader_term),
+      anchor::field(&raft::ForwardRequest::caller, anchor::any_caller()),
       anchor::field(&raft::ForwardRequest::proposal, gen::oneOf(command_or_query, admin)));
 }
 
@@ -254,7 +255,7 @@ Gen<anchor::raft::ForwardReply> Arbitrary<anchor::raft::ForwardReply>::arbitrary
   using Result = decltype(ForwardReply::result);
   const auto outcome = gen::element(ForwardOutcome::kApplied, ForwardOutcome::kNotApplied,
                                     ForwardOutcome::kOverloaded, ForwardOutcome::kShortOfDisk,
-                                    ForwardOutcome::kUnknown);
+                                    ForwardOutcome::kUnknown, ForwardOutcome::kDenied);
   return anchor::build<ForwardReply>(
       anchor::field(&ForwardReply::requester_boot), anchor::field(&ForwardReply::sequence),
       anchor::field(&ForwardReply::outcome, outcome),

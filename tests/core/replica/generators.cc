@@ -164,6 +164,29 @@ Gen<anchor::kv::ChangeSettings> Arbitrary<anchor::kv::ChangeSettings>::arbitrary
       anchor::field(&ChangeSettings::values, gen::container<std::vector<SettingValue>>(value)));
 }
 
+Gen<anchor::kv::ChangeAccess> Arbitrary<anchor::kv::ChangeAccess>::arbitrary() {
+  namespace kv = anchor::kv;
+  return gen::exec([] {
+    const auto text = gen::arbitrary<std::string>();
+    const auto ranges = gen::arbitrary<std::vector<kv::KeyRange>>();
+    const std::string name = *text;
+    const std::string hash = *text;
+    const auto roles = *gen::arbitrary<std::vector<std::string>>();
+    return *gen::elementOf(std::vector<kv::ChangeAccess>{
+        {kv::SetRole{{name, {kv::Right::kBackup, kv::Right::kMonitor}, *ranges, *ranges}}},
+        {kv::RemoveRole{name}},
+        {kv::AddUser{name, roles, hash, *text}},
+        {kv::ChangeUser{name, roles, hash}},
+        {kv::ChangeUser{name, std::vector<std::string>(), std::nullopt}},
+        {kv::ChangeUser{name, std::nullopt, ""}},
+        {kv::RemoveUser{name}},
+        {kv::AddToken{name, hash}},
+        {kv::RevokeToken{name, *gen::arbitrary<std::uint64_t>()}},
+        {kv::RecoverRoot{hash}},
+        {kv::SwitchAccess{*gen::arbitrary<bool>()}}});
+  });
+}
+
 Gen<anchor::kv::CheckDigest> Arbitrary<anchor::kv::CheckDigest>::arbitrary() {
   using anchor::kv::CheckDigest;
   return anchor::build<CheckDigest>(anchor::field(&CheckDigest::number));
@@ -178,8 +201,11 @@ Gen<anchor::kv::JudgeDigest> Arbitrary<anchor::kv::JudgeDigest>::arbitrary() {
 
 Gen<anchor::kv::Command> Arbitrary<anchor::kv::Command>::arbitrary() {
   namespace kv = anchor::kv;
-  const auto command = [](kv::CommandBody body, const std::optional<kv::SessionWrite>& session) {
-    return kv::Command(std::move(body), session);
+  const auto command = [](kv::CommandBody body, const std::optional<kv::SessionWrite>& session,
+                          const anchor::Caller& caller) {
+    kv::Command made(std::move(body), session);
+    made.caller = caller;
+    return made;
   };
   const auto write = anchor::build<kv::SessionWrite>(anchor::field(&kv::SessionWrite::session),
                                                      anchor::field(&kv::SessionWrite::sequence));
@@ -187,12 +213,13 @@ Gen<anchor::kv::Command> Arbitrary<anchor::kv::Command>::arbitrary() {
                                   gen::map(write, [](const kv::SessionWrite& drawn) {
                                     return std::optional<kv::SessionWrite>(drawn);
                                   }));
-  return gen::apply(command,
-                    anchor::any_of_kinds<kv::CommandBody, kv::Put, kv::Delete, kv::DeleteRange,
-                                         kv::Transaction, kv::CloseSession, kv::ExpireSessions,
-                                         kv::ChangeSettings, kv::CheckDigest, kv::JudgeDigest,
-                                         kv::GrantLease, kv::RevokeLease, kv::ExpireLeases>(),
-                    session);
+  return gen::apply(
+      command,
+      anchor::any_of_kinds<kv::CommandBody, kv::Put, kv::Delete, kv::DeleteRange, kv::Transaction,
+                           kv::CloseSession, kv::ExpireSessions, kv::ChangeSettings,
+                           kv::CheckDigest, kv::JudgeDigest, kv::GrantLease, kv::RevokeLease,
+                           kv::ExpireLeases, kv::ChangeAccess>(),
+      session, anchor::any_caller());
 }
 
 Gen<anchor::kv::ItemRef> Arbitrary<anchor::kv::ItemRef>::arbitrary() {

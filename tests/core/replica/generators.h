@@ -119,6 +119,11 @@ struct Arbitrary<anchor::kv::ChangeSettings> {
 };
 
 template <>
+struct Arbitrary<anchor::kv::ChangeAccess> {
+  static Gen<anchor::kv::ChangeAccess> arbitrary();
+};
+
+template <>
 struct Arbitrary<anchor::kv::CheckDigest> {
   static Gen<anchor::kv::CheckDigest> arbitrary();
 };

@@ -50,6 +50,7 @@ class Server {
   const kv::Store& store() const { return replica_->store(); }
   raft::Term term() const { return replica_->raft().term(); }
   bool leads() const { return replica_->raft().is_leader(); }
+  const raft::FeatureNote& stored_features() const { return features_; }
   Instant now() const { return now_; }
 
   // --- Inputs -----------------------------------------------------------------------------------
@@ -57,6 +58,7 @@ class Server {
   void step(const std::vector<Input>& inputs = {}) {
     Output output = replica_->step(now_, inputs);
     if (output.persist) write_ = output.persist->id;
+    if (output.persist && output.persist->features) features_ = *output.persist->features;
     if (output.snapshot_save) snapshot_save_ = std::move(output.snapshot_save);
     std::ranges::move(output.messages, std::back_inserter(sent_));
     std::ranges::move(held_.hold(std::move(output.messages_after_persist)),
@@ -82,7 +84,8 @@ class Server {
                               .base = {},
                               .base_configuration = {},
                               .entries = log.from(log.base().index.next(), log.bytes()),
-                              .commit_index = committed};
+                              .commit_index = committed,
+                              .features = features_};
     ANCHOR_ASSERT(log.base().index == raft::Index());
     const Replica::Options options = options_;
     replica_.emplace(options, std::move(recovered));
@@ -126,14 +129,17 @@ class Server {
   RequestId administer(raft::AdminRequest request, Duration patience = 10s) {
     return ask(std::move(request), patience);
   }
-  RequestId ask(RequestBody request, Duration patience) {
+  RequestId ask(RequestBody request, Duration patience, const Caller& caller = {}) {
     const RequestId id = next_request();
-    step({ClientRequest{.id = id, .deadline = now_ + patience, .body = std::move(request)}});
+    step({ClientRequest{
+        .id = id, .deadline = now_ + patience, .body = std::move(request), .caller = caller}});
     return id;
   }
   RequestId next_request() { return RequestId(++last_request_); }
 
   bool answered(RequestId id) const { return answers_.contains(id); }
+  // Requires: the request is answered.
+  const Outcome& outcome(RequestId id) const { return answers_.at(id); }
   // Returns the leader's answer to an administrator; null if it is of another kind, or there is
   // none yet.
   template <typename Kind>
@@ -193,6 +199,7 @@ class Server {
   // The newest write that is not durable yet.
   std::optional<raft::WriteId> write_;
   std::optional<SnapshotSave> snapshot_save_;
+  raft::FeatureNote features_;
   DeferredMessages held_;
   std::vector<raft::Message> sent_;
   std::uint64_t last_request_ = 0;

@@ -27,7 +27,8 @@ kv::Revision put_all(kv::Store& store, const std::vector<std::string>& keys) {
 }
 
 // Returns each event as "a@2", or as "a@2." if it is the last of its revision.
-std::vector<std::string> shown(const std::variant<Watches::Events, Watches::Resync>& read) {
+std::vector<std::string> shown(
+    const std::variant<Watches::Events, Watches::Resync, kv::Denied>& read) {
   std::vector<std::string> lines;
   for (const auto& [change, last] : std::get<Watches::Events>(read).events) {
     lines.push_back(std::string(change.key()) + "@" + std::to_string(change.revision.value()) +
