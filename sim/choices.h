@@ -31,6 +31,7 @@ enum class Stream : std::uint8_t {
   kOperator,
   kSnapshotWork,
   kWatcher,
+  kAccess,
   kCount,
 };
 

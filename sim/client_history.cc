@@ -17,11 +17,18 @@ void check_linearizable(bool holds, const std::string& detail) {
 
 }  // namespace
 
-OperationId History::call(ClientRequestBody request) {
+bool refuses_level(const Outcome& outcome) {
+  const auto* applied = std::get_if<WriteApplied>(&outcome);
+  if (applied == nullptr) return false;
+  const auto* refused = std::get_if<kv::ChangeRefused>(&applied->result);
+  return refused != nullptr && refused->reason == kv::ChangeRefused::Reason::kLevelUnknown;
+}
+
+OperationId History::call(ClientRequestBody request, const Caller& caller) {
   Operation operation{
       .request = std::move(request), .after = cluster_.commit_index(), .called = cluster_.now()};
   if (const auto* command = std::get_if<kv::Command>(&operation.request)) {
-    operation.command = command_hash(kv::encode_command(*command));
+    operation.command = command_hash(kv::encode_command(*command, caller));
     cluster_.issued(operation.command);
   } else if (const auto* release = std::get_if<ReleaseLock>(&operation.request)) {
     cluster_.locks().released(*release);
@@ -34,7 +41,13 @@ void History::returned(OperationId id, const Outcome& outcome, Instant now) {
   const Operation& operation = operations_[id];
   const bool write = operation.command != 0;
   const auto* applied = std::get_if<WriteApplied>(&outcome);
-  if (applied != nullptr && std::holds_alternative<AcquireLock>(operation.request)) {
+  // A write that was denied when it was applied has an entry, like any other write.
+  const bool denied = denial_in(outcome) != nullptr && (!write || applied == nullptr);
+  check(!denied || cluster_.model().settings().feature_level > 1, "answers-the-request", "denied");
+  if (denied || refuses_level(outcome) || std::holds_alternative<NotApplied>(outcome)) {
+    ++refused_;
+    if (write) cluster_.refused(operation.command);
+  } else if (applied != nullptr && std::holds_alternative<AcquireLock>(operation.request)) {
     // The lock's queue could not take another entry.
     check(std::holds_alternative<kv::OverQuota>(applied->result) ||
               std::holds_alternative<kv::LeasesFull>(applied->result),
@@ -71,9 +84,8 @@ void History::returned(OperationId id, const Outcome& outcome, Instant now) {
   } else if (const auto* lock = std::get_if<LockAnswer>(&outcome)) {
     ++writes_;
     check_lock(operation, *lock, now);
-  } else if (std::holds_alternative<NotApplied>(outcome)) {
-    ++refused_;
-    if (write) cluster_.refused(operation.command);
+  } else if (std::holds_alternative<AccessRead>(outcome)) {
+    ++reads_;
   } else {
     check(std::holds_alternative<OutcomeUnknown>(outcome), "answers-the-request",
           "the answer to a request for a key is of another kind");
@@ -89,7 +101,7 @@ void History::check_write(const Operation& operation, const kv::CommandResult& r
   const std::vector<raft::Index>& positions = cluster_.positions(operation.command);
   check_linearizable(!positions.empty(), "a write was acknowledged but is not committed");
   const auto explains = [&](raft::Index index) {
-    return index > operation.after && cluster_.committed_at(index).expected == result;
+    return index > operation.after && same(result, cluster_.committed_at(index).expected);
   };
   check_linearizable(std::ranges::any_of(positions, explains),
                      "no committed entry produces the answer to a write");

@@ -17,6 +17,9 @@ namespace anchor::sim {
 using OperationId = std::size_t;
 using ClientRequestBody = std::variant<kv::Command, Read, kv::LeaseQuery, AcquireLock, ReleaseLock>;
 
+// Returns whether the outcome says that a member has not reported the requested feature level.
+bool refuses_level(const Outcome& outcome);
+
 // Records the operations of clients and checks that their answers are linearizable (Herlihy and
 // Wing, 1990). The commit order is the witness: each operation has a point in it, between call and
 // return, that must explain the answer. The check is stricter than clients can notice: the point is
@@ -30,7 +33,7 @@ class History {
       : cluster_(cluster), drift_ppm_(drift_ppm) {}
 
   // Records a request that is given to a replica.
-  OperationId call(ClientRequestBody request);
+  OperationId call(ClientRequestBody request, const Caller& caller = {});
   // Records and checks the replica's answer.
   void returned(OperationId id, const Outcome& outcome, Instant now);
 

@@ -59,6 +59,7 @@ Cluster::Cluster(const Mix& mix, Choices& choices, FaultCounts& faults, Trace tr
                             : std::nullopt),
       history_(checker_, mix.faults.drift_ppm) {
   const raft::Configuration configuration = configuration_of(mix.nodes);
+  if (has_access_control(mix)) access_.emplace(checker_);
   nodes_.reserve(images_.size());
   for (std::size_t number = 0; number < images_.size(); ++number) {
     const Duration offset = draw_clock_offset(choices, number);
@@ -181,6 +182,7 @@ void Cluster::step(Node& node) {
     checker_.stepped(node.number, replica, output, node.damaged);
     check_clocks(nodes_, node, output, checker_, mix_, now_);
     check_refusals(node, inputs, output);
+    if (access_) access_->stepped(node.number, replica, inputs, output);
   }
 
   note(static_cast<std::uint64_t>(now_.time_since_epoch().count()) ^ node.number << 56);
@@ -280,7 +282,7 @@ void Cluster::start(Node& node) {
   recovered.raft.start_number = ++starts_;
   node.replica.emplace(draw_replica_options(mix_, choices_, node.number), std::move(recovered.raft),
                        std::move(recovered.store));
-  node.start = std::make_shared<const raft::ServerStart>(node.replica->raft().state().start);
+  node.start = std::make_shared<const raft::ServerStart>(draw_start(node));
   node.accepted.clear();
   const raft::State& state = node.replica->raft().state();
   const DiskImage& image = node.disk->image();
@@ -293,6 +295,7 @@ void Cluster::start(Node& node) {
             state.commit_index <= checker_.commit_index(),
         "recovers-commit-index", node.id.name());
   if (!is_copy(node)) checker_.booted(node.number, *node.replica);
+  if (!is_copy(node) && access_) access_->booted(node.number, *node.replica, image.features);
   if (node.short_of_disk) give(node, DiskRoom{true});
   node.peers = PeerBook(Node::kFarewell);
   node.said.clear();
@@ -303,6 +306,25 @@ void Cluster::start(Node& node) {
                                           .patience = 2 * mix_.raft.election_timeout});
   if (!is_copy(node)) tend(node);
   wake(node, now_);
+}
+
+// An old version differs only in the level that it reports. It cannot open a newer directory.
+raft::ServerStart Cluster::draw_start(const Node& node) {
+  raft::ServerStart start = node.replica->raft().state().start;
+  const bool old = now_ < Instant(mix_.old_versions_until) &&
+                   node.disk->image().features.level == 1 &&
+                   choices_.below(3, Stream::kAccess) == 0;
+  start.feature_level = old ? 1 : kv::kFeatureLevel;
+  return start;
+}
+
+void Cluster::upgrade(std::size_t number) {
+  Node& node = nodes_[number];
+  if (!node.up() || node.paused || node.start->feature_level == kv::kFeatureLevel) return;
+  if (now_ < Instant(mix_.old_versions_until)) return;
+  trace(node, "is upgraded");
+  stop(node);
+  start(node);
 }
 
 // The damage changes either the store's revision or only the ID of the next session.

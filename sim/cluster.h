@@ -15,6 +15,7 @@
 #include "core/discovery/peer_search.h"
 #include "core/replica/replica.h"
 #include "core/replica/watches.h"
+#include "sim/access_checks.h"
 #include "sim/choices.h"
 #include "sim/client_history.h"
 #include "sim/clock.h"
@@ -116,6 +117,9 @@ class Cluster {
   Network& network() { return network_; }
   const ClusterChecker& checker() const { return checker_; }
   const History& history() const { return history_; }
+  // Returns null if the mix has no access control.
+  AccessChecks* access_checks() { return access_ ? &*access_ : nullptr; }
+  AccessCounts access_counts() const { return access_ ? access_->counts() : AccessCounts(); }
   std::uint64_t event_count() const { return events_; }
   std::uint64_t step_count() const { return steps_; }
   std::uint64_t elections() const { return elections_; }
@@ -125,21 +129,23 @@ class Cluster {
   std::uint64_t hash() const { return hash_; }
 
   // Submits a client's request. Its outcome is reported exactly once. Requires: the node is up.
-  OperationId submit(std::size_t number, ClientRequestBody request);
+  OperationId submit(std::size_t number, ClientRequestBody request, const Caller& caller = {});
   // Tells the node that the operation's client has disconnected.
   void abandon(std::size_t number, OperationId operation);
   // Returns the locks whose queues may hold entries that are deleted only when their leases end:
   // the node that would have deleted them has crashed or is not among `nodes`.
   std::set<std::string> forsaken_locks(const std::vector<bool>& nodes) const;
   // Submits an administrator's request. `callback` is called once, unless the node stays paused.
-  void administer(std::size_t number, raft::AdminRequest request, AdminCallback callback);
-  // Opens a watch. Requires: the node is up and serves.
-  WatchId watch(std::size_t number, WatchedKeys keys, kv::Revision from);
+  void administer(std::size_t number, raft::AdminRequest request, AdminCallback callback,
+                  const Caller& caller = Caller::server());
+  // Opens a watch. Requires: the node is up, serves, and knows the rights.
+  WatchId watch(std::size_t number, WatchedKeys keys, kv::Revision from, const Caller& caller);
   // Returns whether watches that were opened in this process of the node still exist.
   bool watches(std::size_t number, std::uint64_t process_number) const;
   // Reads the next events of a watch. Requires: watches() returns true for its process.
-  std::variant<Watches::Events, Watches::Resync> read_watch(std::size_t number, WatchId id,
-                                                            std::size_t bytes_most);
+  std::variant<Watches::Events, Watches::Resync, kv::Denied> read_watch(std::size_t number,
+                                                                        WatchId id,
+                                                                        std::size_t bytes_most);
   void end_watch(std::size_t number, std::uint64_t process_number, WatchId id);
   void on_answer(Answer answer) { answer_ = std::move(answer); }
 
@@ -175,6 +181,11 @@ class Cluster {
 
   // Restarts the node at a new address, which no other node knows.
   void move(std::size_t number);
+  // Restarts the node if it reports feature level 1 and the time of old versions is over.
+  void upgrade(std::size_t number);
+  // Lets all nodes that can reach this one connect to it. Otherwise a connection begins with its
+  // first message. Requires: the node is up.
+  void connect_to(std::size_t number);
   void pause(std::size_t number);
   void resume(std::size_t number);
   void set_slow_disk(std::size_t number, bool slow) { nodes_[number].slow_disk = slow; }
@@ -235,6 +246,7 @@ class Cluster {
   void disconnect(const Node& process, Node& node);
   void stop(Node& node);
   void start(Node& node);
+  raft::ServerStart draw_start(const Node& node);
 
   void wake(Node& node, Instant at);
   void wake_within_turn(Node& node);
@@ -248,7 +260,7 @@ class Cluster {
   bool crash_point(Node& node, std::uint64_t point, std::uint64_t chosen);
   bool reaches(Node& node, const raft::Message& message);
   void send(Node& node, const std::vector<raft::Message>& messages);
-  RequestId give_request(Node& node, RequestBody body);
+  RequestId give_request(Node& node, RequestBody body, const Caller& caller);
   void answer(Node& node, const Reply& reply);
   void give_disk(Node& node, Disk disk);
   void start_disk(Node& node);
@@ -273,6 +285,7 @@ class Cluster {
   Network network_;
   ClusterChecker checker_;
   History history_;
+  std::optional<AccessChecks> access_;
   Answer answer_;
   std::function<void(std::size_t)> crashed_;
   std::vector<bool> spared_;

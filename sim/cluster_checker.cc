@@ -229,7 +229,7 @@ void ClusterChecker::add_commit(std::size_t node, const raft::Raft& raft, raft::
   committed.expected = model_.apply(command == nullptr ? nullptr : &command->payload, entry.term);
   if (command != nullptr) {
     const auto decoded = kv::decode_command(command->payload);
-    if (decoded) {
+    if (decoded && !std::holds_alternative<kv::Denied>(committed.expected)) {
       sessions_.committed(*decoded, committed.expected, now_);
       leases_.committed(*decoded, committed.expected, now_);
     }

@@ -18,7 +18,9 @@ void Cluster::answer(Node& node, const Reply& reply) {
   const OperationId operation = found->second;
   node.requests.erase(found);
   const auto* lock = std::get_if<AcquireLock>(&history_.request(operation));
-  if (lock != nullptr && !std::holds_alternative<OutcomeUnknown>(reply.outcome)) {
+  // A waiter that loses its right is answered before its entry is deleted.
+  if (lock != nullptr && !std::holds_alternative<OutcomeUnknown>(reply.outcome) &&
+      denial_in(reply.outcome) == nullptr) {
     node.lines.erase(node.lines.find(lock->name));
   }
   note(reply.outcome.index());
@@ -33,22 +35,24 @@ void Cluster::answer(Node& node, const Reply& reply) {
   if (answer_) answer_(operation, &reply.outcome);
 }
 
-RequestId Cluster::give_request(Node& node, RequestBody body) {
+RequestId Cluster::give_request(Node& node, RequestBody body, const Caller& caller) {
   ANCHOR_ASSERT(node.up());
   const RequestId id(++last_request_);
   Instant deadline =
       node.clock.at(now_) + choices_.between(500ms, 6s, Stream::kClient, node.number);
   if (const auto* acquire = std::get_if<AcquireLock>(&body)) deadline += acquire->wait;
-  give(node, ClientRequest{.id = id, .deadline = deadline, .body = std::move(body)});
+  ClientRequest request{.id = id, .deadline = deadline, .body = std::move(body), .caller = caller};
+  if (access_) access_->requested(request);
+  give(node, std::move(request));
   return id;
 }
 
-OperationId Cluster::submit(std::size_t number, ClientRequestBody request) {
+OperationId Cluster::submit(std::size_t number, ClientRequestBody request, const Caller& caller) {
   Node& node = nodes_[number];
-  const OperationId operation = history_.call(request);
+  const OperationId operation = history_.call(request, caller);
   if (const auto* lock = std::get_if<AcquireLock>(&request)) node.lines.insert(lock->name);
   RequestBody body = std::visit([](auto& kind) { return RequestBody(std::move(kind)); }, request);
-  node.requests.emplace(give_request(node, std::move(body)), operation);
+  node.requests.emplace(give_request(node, std::move(body), caller), operation);
   return operation;
 }
 
@@ -67,16 +71,18 @@ std::set<std::string> Cluster::forsaken_locks(const std::vector<bool>& nodes) co
   return names;
 }
 
-void Cluster::administer(std::size_t number, raft::AdminRequest request, AdminCallback callback) {
+void Cluster::administer(std::size_t number, raft::AdminRequest request, AdminCallback callback,
+                         const Caller& caller) {
   Node& node = nodes_[number];
-  node.admin_requests.emplace(give_request(node, std::move(request)), std::move(callback));
+  node.admin_requests.emplace(give_request(node, std::move(request), caller), std::move(callback));
 }
 
-WatchId Cluster::watch(std::size_t number, WatchedKeys keys, kv::Revision from) {
+WatchId Cluster::watch(std::size_t number, WatchedKeys keys, kv::Revision from,
+                       const Caller& caller) {
   Node& node = nodes_[number];
   ANCHOR_ASSERT(node.up() && node.replica->serves());
   node.watches.notice(node.replica->store());
-  return node.watches.open(std::move(keys), from);
+  return node.watches.open(std::move(keys), from, caller);
 }
 
 bool Cluster::watches(std::size_t number, std::uint64_t process_number) const {
@@ -84,8 +90,8 @@ bool Cluster::watches(std::size_t number, std::uint64_t process_number) const {
   return node.up() && node.process_number == process_number && node.replica->serves();
 }
 
-std::variant<Watches::Events, Watches::Resync> Cluster::read_watch(std::size_t number, WatchId id,
-                                                                   std::size_t bytes_most) {
+std::variant<Watches::Events, Watches::Resync, kv::Denied> Cluster::read_watch(
+    std::size_t number, WatchId id, std::size_t bytes_most) {
   Node& node = nodes_[number];
   node.watches.notice(node.replica->store());
   return node.watches.read(id, node.replica->store(), bytes_most);

@@ -47,6 +47,14 @@ bool Cluster::welcomes(Node& node, const Arrival& arrival) {
   return false;
 }
 
+void Cluster::connect_to(std::size_t number) {
+  for (const Node& other : nodes_) {
+    if (other.number == number || !other.up() || other.paused) continue;
+    if (!network_.connected(other.number, number)) continue;
+    welcomes(nodes_[number], Arrival{other.number, number, other.start, {}});
+  }
+}
+
 void Cluster::copy_disk(std::size_t number) {
   const Node& node = nodes_[number];
   if (!node.disk || copy_.up()) return;

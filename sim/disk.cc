@@ -74,6 +74,7 @@ storage::RecoveredMember Disk::boot() {
                                    image_.stable.cluster_id, image_.member_records),
                                .commit_index = image_.commit_index_bytes,
                                .contradicted = image_.contradicted,
+                               .features = image_.features,
                                .records = {}};
   stored.records.reserve(image_.records.size());
   for (const DiskImage::Record& record : image_.records) {
@@ -117,6 +118,7 @@ void Disk::write(const raft::PersistBatch& batch) {
   compact(batch.entries.size());
   if (batch.member_records) image_.member_records = *batch.member_records;
   if (batch.contradicted) image_.contradicted = *batch.contradicted;
+  if (batch.features) image_.features = *batch.features;
   if (batch.commit_index) {
     image_.commit_index = *batch.commit_index;
     image_.commit_index_bytes =

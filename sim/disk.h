@@ -30,6 +30,7 @@ struct DiskImage {
   std::optional<Bytes> membership;
   std::vector<raft::MemberRecord> member_records;
   bool contradicted = false;
+  raft::FeatureNote features;
   // The second copy of the hard state, written after the transaction
   // (core/storage/hard_state_file.h).
   Bytes hard_state_file;

@@ -142,6 +142,12 @@ Json faults_json(const FaultCounts& faults) {
           {"snapshots_received", faults.snapshots_received}};
 }
 
+Json access_json(const AccessCounts& counts) {
+  Json json;
+  for (std::size_t i = 0; i < counts.of.size(); ++i) json[AccessCounts::kNames[i]] = counts.of[i];
+  return json;
+}
+
 Json swarm_json(const SwarmResult& result, const SimulationOptions& options) {
   const SimulationResult& totals = result.totals;
   Json violations = Json::array();
@@ -164,6 +170,7 @@ Json swarm_json(const SwarmResult& result, const SimulationOptions& options) {
             {"unknown", totals.unknown}}},
           {"elections", totals.elections},
           {"faults", faults_json(totals.faults)},
+          {"access", access_json(totals.access)},
           {"violations", std::move(violations)}};
 }
 
@@ -183,6 +190,7 @@ void print_text(const Json& result) {
   };
   list("operations:", result["operations"]);
   list("faults:", result["faults"]);
+  list("access:", result["access"]);
   std::cout << (result["violations"].empty() ? "held" : "violated") << '\n';
 }
 

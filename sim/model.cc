@@ -34,6 +34,11 @@ kv::CommandResult Model::apply(const Bytes* command, raft::Term term) {
   if (!decoded) return kv::InvalidCommand{};
   const auto* expire = std::get_if<kv::ExpireLeases>(&decoded->body);
   if (expire != nullptr && expire->term != term.value()) return kv::InvalidCommand{};
+  if (std::holds_alternative<kv::ChangeAccess>(decoded->body) && settings_.feature_level < 2) {
+    return kv::InvalidCommand{};
+  }
+  if (!rights(now()).allows(*decoded) || !owners_allow(*decoded)) return kv::Denied{};
+  user_ = rights(now()).enabled ? decoded->caller.user : UserId();
   if (decoded->session) return run_in_session(*decoded->session, decoded->body);
   return run(decoded->body);
 }
@@ -51,6 +56,7 @@ kv::CommandResult Model::run(const kv::CommandBody& body) {
     compact();
     return kv::SettingsChanged{settings_};
   }
+  if (const auto* command = std::get_if<kv::ChangeAccess>(&body)) return change_access(*command);
   if (const auto* command = std::get_if<kv::GrantLease>(&body)) return grant(*command);
   if (const auto* command = std::get_if<kv::RevokeLease>(&body)) return revoke(*command);
   if (const auto* command = std::get_if<kv::ExpireLeases>(&body)) return expire(*command);
@@ -73,7 +79,7 @@ kv::CommandResult Model::run(const kv::CommandBody& body) {
   }
   if (sessions_.size() >= settings_.session_count) return kv::SessionsFull{};
   if (size_bytes() >= settings_.quota_bytes) return kv::OverQuota{states_.back().revision};
-  sessions_[next_session_] = {};
+  sessions_[next_session_] = {.owner = user_};
   const kv::SessionId id = next_session_;
   ++next_session_;
   return kv::SessionOpened{id, std::chrono::milliseconds(settings_.session_ttl_ms)};
@@ -89,7 +95,7 @@ kv::CommandResult Model::run_in_session(const kv::SessionWrite& write,
   }
   const auto session = sessions_.find(write.session);
   if (session == sessions_.end()) return kv::SessionExpired{};
-  auto& [last, answer, answer_bytes] = session->second;
+  auto& [last, answer, answer_bytes, owner, last_writer] = session->second;
   if (write.sequence == last && answer) return *answer;
   if (write.sequence != last + 1) return kv::SessionOutOfOrder{last};
   const auto [before, after] = growth_in_session(body);
@@ -106,6 +112,7 @@ kv::CommandResult Model::run_in_session(const kv::SessionWrite& write,
     return result;
   }
   last = write.sequence;
+  last_writer = user_;
   answer = result;
   answer_bytes = kv::encode_result(result).size();
   return result;
@@ -138,12 +145,7 @@ kv::CommandResult Model::put(const kv::Put& put) {
                                               (own ? lease_bytes() : 0))) {
     return kv::OverQuota{states_.back().revision};
   }
-  kv::LeaseId lease = put.lease;
-  if (own) {
-    lease = next_lease_;
-    leases_[lease] = {.ttl = put.ttl, .of_key = true};
-    ++next_lease_;
-  }
+  const kv::LeaseId lease = own ? add_lease({.ttl = put.ttl, .of_key = true}) : put.lease;
   write(put.key, put.value, lease);
   return kv::PutDone{finish(), put.want_previous ? previous : kv::ItemRef(), lease};
 }
@@ -189,10 +191,18 @@ kv::CommandResult Model::grant(const kv::GrantLease& grant) {
   if (!kv::valid_ttl(grant.ttl)) return kv::InvalidCommand{};
   if (leases_.size() >= settings_.lease_count) return kv::LeasesFull{};
   if (!has_room(0, lease_bytes())) return kv::OverQuota{states_.back().revision};
-  leases_[next_lease_] = {.ttl = grant.ttl};
-  const kv::LeaseId id = next_lease_;
-  ++next_lease_;
-  return kv::LeaseGranted{id, grant.ttl};
+  return kv::LeaseGranted{add_lease({.ttl = grant.ttl}), grant.ttl};
+}
+
+kv::LeaseId Model::add_lease(Lease lease) {
+  leases_[next_lease_] = lease;
+  lease_records_[next_lease_] = {.owner = user_, .granted = now()};
+  return std::exchange(next_lease_, next_lease_.next());
+}
+
+void Model::erase_lease(kv::LeaseId id) {
+  leases_.erase(id);
+  lease_records_.at(id).ended = now();
 }
 
 kv::CommandResult Model::revoke(const kv::RevokeLease& revoke) {
@@ -219,7 +229,7 @@ std::uint64_t Model::end_lease(kv::LeaseId id) {
     write(key, std::nullopt);
     ++deleted;
   }
-  leases_.erase(id);
+  erase_lease(id);
   return deleted;
 }
 
@@ -318,7 +328,9 @@ void Model::write(const std::string& key, const std::optional<Bytes>& value, kv:
   }
   // A lease that belongs to one key ends when the key no longer has it.
   const auto left = leases_.find(before ? before->lease : kv::LeaseId());
-  if (left != leases_.end() && left->second.of_key && lease != left->first) leases_.erase(left);
+  if (left != leases_.end() && left->second.of_key && lease != left->first) {
+    erase_lease(left->first);
+  }
   changed_bytes_ += kv::kChangeBytes;
   for (const auto& state : {before, after}) {
     if (state) changed_bytes_ += key.size() + state->value.size();
@@ -388,6 +400,13 @@ bool same(const kv::ItemRef& item, const std::optional<Model::KeyValue>& expecte
   return std::ranges::equal(item->value(), expected->value.view()) &&
          item->create_revision() == expected->create_revision && item->lease() == expected->lease &&
          item->mod_revision() == expected->mod_revision && item->version() == expected->version;
+}
+
+bool same(const kv::CommandResult& result, const kv::CommandResult& expected) {
+  if (result.index() != expected.index()) return false;
+  const auto* refused = std::get_if<kv::ChangeRefused>(&result);
+  if (refused != nullptr) return refused->reason == std::get<kv::ChangeRefused>(expected).reason;
+  return std::holds_alternative<kv::Denied>(result) || result == expected;
 }
 
 }  // namespace anchor::sim

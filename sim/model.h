@@ -9,6 +9,7 @@
 
 #include "core/kv/command.h"
 #include "core/raft/raft_types.h"
+#include "sim/rights.h"
 
 namespace anchor::sim {
 
@@ -33,7 +34,15 @@ class Model {
   std::optional<KeyValue> find(const std::string& key, raft::Index index) const;
   KeyValues range(const kv::KeyRange& range, raft::Index index) const;
   kv::Revision revision(raft::Index index) const { return states_[index.value()].revision; }
-  // The leases after the last entry.
+  const Rights& rights(raft::Index index) const { return rights_.at(rights_changed(index)); }
+  // Returns the index of the last change of users or roles; zero if there was none.
+  raft::Index rights_changed(raft::Index index) const {
+    return states_[index.value()].rights_changed;
+  }
+  // Returns nullopt if the lease does not exist, and zero if it has no owner.
+  std::optional<UserId> lease_owner(kv::LeaseId id, raft::Index index) const;
+  // The settings and the leases after the last entry.
+  const kv::Settings& settings() const { return settings_; }
   bool has_lease(kv::LeaseId id) const { return leases_.contains(id); }
   std::vector<kv::LeaseId> leases() const;
   // Returns the oldest revision that can be read.
@@ -53,15 +62,23 @@ class Model {
   struct State {
     kv::Revision revision{1};
     kv::Revision compacted{1};
+    raft::Index rights_changed{};
   };
   struct Lease {
     Duration ttl{};
     bool of_key = false;
   };
+  struct LeaseRecord {
+    UserId owner;
+    raft::Index granted;
+    raft::Index ended{UINT64_MAX};
+  };
   struct Session {
     std::uint64_t last_sequence = 0;
     std::optional<kv::CommandResult> answer{};
     std::uint64_t answer_bytes = 0;
+    UserId owner{};
+    UserId last_writer{};
   };
   struct Growth {
     std::uint64_t before = 0;
@@ -77,6 +94,9 @@ class Model {
   std::optional<KeyValue> find(const std::string& key) const { return find(key, now()); }
   kv::ItemRef item(const std::string& key) const;
 
+  // Returns whether the caller may use the command's session and leases, and see a stored answer.
+  bool owners_allow(const kv::Command& command) const;
+  kv::CommandResult change_access(const kv::ChangeAccess& change);
   kv::CommandResult run(const kv::CommandBody& body);
   kv::CommandResult run_in_session(const kv::SessionWrite& write, const kv::CommandBody& body);
   // Returns the size before and after the write as the store counts it, without the session's last
@@ -95,6 +115,8 @@ class Model {
   kv::CommandResult grant(const kv::GrantLease& grant);
   kv::CommandResult revoke(const kv::RevokeLease& revoke);
   kv::CommandResult expire(const kv::ExpireLeases& expire);
+  kv::LeaseId add_lease(Lease lease);
+  void erase_lease(kv::LeaseId id);
   // Returns the number of keys that were deleted with the lease.
   std::uint64_t end_lease(kv::LeaseId id);
   bool takes_keys(kv::LeaseId id) const;
@@ -122,10 +144,15 @@ class Model {
   std::vector<State> states_{State()};
   std::vector<Changed> history_;
   std::map<kv::LeaseId, Lease> leases_;
+  std::map<kv::LeaseId, LeaseRecord> lease_records_;  // includes leases that have ended
   kv::LeaseId next_lease_{1};
   std::map<kv::SessionId, Session> sessions_;
   kv::SessionId next_session_{1};
   kv::Settings settings_;
+  // By the index of the change that led to them.
+  std::map<raft::Index, Rights> rights_{{raft::Index(), Rights()}};
+  // The user of the command that is being applied; zero while access control is off.
+  UserId user_;
   std::uint64_t digest_check_ = 0;  // number of the newest check
   // Changes in the revision that finish() completes.
   std::uint64_t changed_bytes_ = 0;
@@ -136,5 +163,8 @@ class Model {
 
 // Returns whether the store's item is the same as the model's.
 bool same(const kv::ItemRef& item, const std::optional<Model::KeyValue>& expected);
+// Returns whether the store's result is the same as the model's. The model gives no details of a
+// denial and no messages.
+bool same(const kv::CommandResult& result, const kv::CommandResult& expected);
 
 }  // namespace anchor::sim

@@ -16,9 +16,11 @@ const raft::Configuration* changed(const Outcome* outcome) {
 
 }  // namespace
 
-Operator::Operator(const Mix& mix, Cluster& cluster, Choices& choices, FaultCounts& counts)
+Operator::Operator(const Mix& mix, Cluster& cluster, Users& users, Choices& choices,
+                   FaultCounts& counts)
     : mix_(mix),
       cluster_(cluster),
+      users_(users),
       choices_(choices),
       counts_(counts),
       joining_(cluster.size(), false) {}
@@ -61,12 +63,21 @@ const raft::Configuration* Operator::any_configuration() {
   return nullptr;
 }
 
-void Operator::ask(raft::AdminRequest request, AdminCallback callback) {
+void Operator::ask(const raft::AdminRequest& request, const AdminCallback& callback) {
+  // Half of the new servers ask to join in their own name.
+  const auto* add = std::get_if<raft::AddServer>(&request);
+  if (add != nullptr && add->join_token % 2 == 0) return send(request, callback, Caller::server());
+  const Caller caller = users_.caller_for(2);
+  if (!users_.maybe_remove(caller)) return send(request, callback, caller);
+  cluster_.after(100us, [=, this] { send(request, callback, caller); });
+}
+
+void Operator::send(raft::AdminRequest request, AdminCallback callback, const Caller& caller) {
   const std::uint64_t first = draw(cluster_.size());
   for (std::size_t offset = 0; offset < cluster_.size(); ++offset) {
     const std::size_t number = (first + offset) % cluster_.size();
     if (!cluster_.node(number).up()) continue;
-    return cluster_.administer(number, std::move(request), std::move(callback));
+    return cluster_.administer(number, std::move(request), std::move(callback), caller);
   }
   callback(nullptr);
 }

@@ -8,6 +8,7 @@
 #include "sim/choices.h"
 #include "sim/cluster.h"
 #include "sim/profile.h"
+#include "sim/users.h"
 
 namespace anchor::sim {
 
@@ -16,7 +17,7 @@ namespace anchor::sim {
 // were removed.
 class Operator {
  public:
-  Operator(const Mix& mix, Cluster& cluster, Choices& choices, FaultCounts& counts);
+  Operator(const Mix& mix, Cluster& cluster, Users& users, Choices& choices, FaultCounts& counts);
 
   void start();
   // Sends no new requests. Those that were sent may still take effect.
@@ -51,14 +52,17 @@ class Operator {
   void promote();
   void move();
   void transfer();
+  // Chooses a caller and sends the request.
+  void ask(const raft::AdminRequest& request, const AdminCallback& callback);
   // Sends the request to any node that is up.
-  void ask(raft::AdminRequest request, AdminCallback callback);
+  void send(raft::AdminRequest request, AdminCallback callback, const Caller& caller);
   std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kOperator); }
   // Returns the members as some node knows them; null if no node is up.
   const raft::Configuration* any_configuration();
 
   const Mix& mix_;
   Cluster& cluster_;
+  Users& users_;
   Choices& choices_;
   FaultCounts& counts_;
   // Whether each node is being added.

@@ -15,6 +15,11 @@ T one_of(const T (&values)[N], Choices& choices) {
   return values[choices.below(N, Stream::kMix)];
 }
 
+void add_access_control(Mix& mix, Choices& choices) {
+  mix.access_changes_every = choices.between(100ms, 1s, Stream::kAccess);
+  if (choices.below(3, Stream::kAccess) == 0) mix.old_versions_until = 2s;
+}
+
 Mix draw_cluster(Choices& choices) {
   Mix mix;
   mix.nodes = one_of({3, 3, 5, 5, 4, 2, 1, 7}, choices);
@@ -37,6 +42,7 @@ Mix draw_cluster(Choices& choices) {
   mix.waiting_requests = one_of({100'000, 100'000, 60}, choices);
   mix.waiting_bytes = one_of({128 << 20, 128 << 20, 50'000}, choices);
   mix.digest_interval = one_of({500ms, 2000ms, 10'000ms}, choices);
+  if (choices.below(5, Stream::kAccess) < 2) add_access_control(mix, choices);
   return mix;
 }
 
@@ -169,6 +175,7 @@ Mix draw_clones(Choices& choices) {
   Mix mix = draw_cluster(choices);
   mix.nodes = one_of({3, 3, 5}, choices);
   if (coin(choices)) add_snapshots(mix, choices);
+  mix.old_versions_until = {};  // an upgrade would restart a member beside its clone
   mix.faults.clones = {.every = one_of({500ms, 2000ms}, choices),
                        .longest = one_of({500ms, 4000ms}, choices)};
   return mix;
@@ -240,6 +247,12 @@ Mix draw_members(Choices& choices) {
   return with_sound_clocks(mix);
 }
 
+Mix draw_access(Choices& choices) {
+  Mix mix = coin(choices) ? draw_members(choices) : draw_snapshots(choices);
+  add_access_control(mix, choices);
+  return mix;
+}
+
 // Faults that a lease must outlive, with clocks that differ by the maximum drift.
 Mix draw_leases(Choices& choices) {
   Mix mix = draw_cluster(choices);
@@ -297,6 +310,8 @@ constexpr std::array kProfiles = {
     Profile{"members", "servers join, leave, are replaced and transfer leadership", draw_members},
     Profile{"leases", "lease reads while leaders are deposed, with the maximum clock drift",
             draw_leases},
+    Profile{"access", "users, credentials and rights are revoked while clients use them",
+            draw_access},
     Profile{"copies", "processes that start with an older copy of a member's disk", draw_copies},
     Profile{"clones", "processes that start with a copy of a member's disk beside that member",
             draw_clones},

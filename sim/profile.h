@@ -98,6 +98,10 @@ struct Mix {
   std::size_t waiting_bytes = 128 << 20;
   std::uint64_t snapshot_bytes = 64 << 20;
   Duration digest_interval = 10s;
+  // About how often users and roles change. If zero, the cluster stays at feature level 1.
+  Duration access_changes_every{};
+  // Until this time, some processes report that they know only feature level 1.
+  Duration old_versions_until{};
   Faults faults{};
 };
 
@@ -112,6 +116,11 @@ bool clocks_sound(const Mix& mix);
 // reason to distrust its state.
 inline bool states_sound(const Mix& mix) {
   return mix.faults.damages.every == Duration{};
+}
+
+// Returns whether the run has users and roles. Rights cannot be checked in damaged states.
+inline bool has_access_control(const Mix& mix) {
+  return mix.access_changes_every != Duration{} && states_sound(mix);
 }
 
 // A named family of mixes, from which each seed draws one. Not every fault is always on, since some

@@ -13,6 +13,7 @@
 #include "sim/fault_injector.h"
 #include "sim/lease_checks.h"
 #include "sim/operator.h"
+#include "sim/users.h"
 #include "sim/watchers.h"
 #include "sim/workload.h"
 
@@ -26,14 +27,16 @@ class Simulation {
         choices_(options.seed),
         mix_(draw_mix(options, choices_)),
         cluster_(mix_, choices_, counts_, options.trace),
-        workload_(mix_, cluster_, choices_),
-        watchers_(mix_, cluster_, choices_),
+        users_(mix_, cluster_, choices_),
+        workload_(mix_, cluster_, users_, choices_),
+        watchers_(mix_, cluster_, users_, choices_),
         injector_(mix_, cluster_, workload_, choices_, counts_),
-        operator_(mix_, cluster_, choices_, counts_) {}
+        operator_(mix_, cluster_, users_, choices_, counts_) {}
 
   void run() {
     injector_.start();
     operator_.start();
+    users_.start();
     workload_.start();
     if (states_sound(mix_)) watchers_.start();
     cluster_.run_until(Instant(options_.time));
@@ -41,6 +44,7 @@ class Simulation {
     // A request to change the members that is still in transit or unanswered could make a node
     // indispensable that is about to fail permanently.
     if (mix_.faults.changes.every != Duration{}) cluster_.run_until(cluster_.now() + 12s);
+    users_.stop();
     injector_.stop();
     check_liveness();
   }
@@ -54,6 +58,7 @@ class Simulation {
             .elections = cluster_.elections(),
             .simulated = cluster_.now() - Instant(),
             .faults = counts_,
+            .access = cluster_.access_counts(),
             .writes = history.write_count(),
             .reads = history.read_count(),
             .refused = history.refused_count(),
@@ -94,6 +99,7 @@ class Simulation {
   const Mix mix_;
   FaultCounts counts_;
   Cluster cluster_;
+  Users users_;
   Workload workload_;
   Watchers watchers_;
   FaultInjector injector_;

@@ -31,6 +31,7 @@ struct SimulationResult {
   std::uint64_t elections = 0;
   Duration simulated{};
   FaultCounts faults{};
+  AccessCounts access{};
   // Operations by their outcome.
   std::uint64_t writes = 0;
   std::uint64_t reads = 0;

@@ -32,6 +32,7 @@ struct Report {
   std::uint64_t events, steps, elections, writes, reads, refused, unknown;
   std::int64_t simulated_us;
   FaultCounts faults;
+  AccessCounts access;
 };
 static_assert(std::is_trivially_copyable_v<Report>);
 
@@ -65,6 +66,7 @@ Report run_seed(SimulationOptions options, std::uint64_t seed) {
   report.unknown = result.unknown;
   report.simulated_us = result.simulated.count();
   report.faults = result.faults;
+  report.access = result.access;
   return report;
 }
 
@@ -189,6 +191,7 @@ class Swarm {
     totals.unknown += report.unknown;
     totals.simulated += Duration(report.simulated_us);
     totals.faults.add(report.faults);
+    totals.access.add(report.access);
     if (report.violated) {
       result_.violations.push_back({report.seed, report.kind, report.invariant.data()});
     }

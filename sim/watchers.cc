@@ -14,8 +14,8 @@ std::string name_of(std::size_t number, const WatchedKeys& keys) {
 
 }  // namespace
 
-Watchers::Watchers(const Mix& mix, Cluster& cluster, Choices& choices)
-    : mix_(mix), cluster_(cluster), choices_(choices), watchers_(mix.watchers) {}
+Watchers::Watchers(const Mix& mix, Cluster& cluster, Users& users, Choices& choices)
+    : mix_(mix), cluster_(cluster), users_(users), choices_(choices), watchers_(mix.watchers) {}
 
 void Watchers::start() {
   for (std::size_t number = 0; number < watchers_.size(); ++number) {
@@ -80,10 +80,12 @@ void Watchers::connect(Watcher& watcher, std::size_t number) {
       choices_.below(demanding ? demanded_of_.size() : cluster_.size(), Stream::kWatcher, number);
   const std::size_t node = demanding ? demanded_of_[choice] : choice;
   if (!cluster_.node(node).up() || !cluster_.node(node).replica->serves()) return;
+  if (!cluster_.node(node).replica->rights_known()) return;
+  watcher.caller = demanding ? users_.root() : users_.caller_for(number);
   watcher.node = node;
   watcher.process_number = cluster_.node(node).process_number;
   watcher.seen = 0;
-  watcher.id = cluster_.watch(node, watcher.keys, watcher.next);
+  watcher.id = cluster_.watch(node, watcher.keys, watcher.next, watcher.caller);
 }
 
 void Watchers::leave(Watcher& watcher) {
@@ -96,6 +98,14 @@ bool Watchers::read(Watcher& watcher, std::size_t number) {
   // read.
   const std::size_t bytes = number % 2 == 0 ? 1 : 1 << 10;
   const auto read = cluster_.read_watch(*watcher.node, watcher.id, bytes);
+  const bool denied = std::holds_alternative<kv::Denied>(read);
+  if (AccessChecks* checks = cluster_.access_checks()) {
+    checks->watched(*watcher.node, watcher.caller, watcher.keys.range(), denied);
+  }
+  if (denied) {
+    watcher.node.reset();
+    return false;
+  }
   const std::string who = name_of(number, watcher.keys);
   if (const auto* resync = std::get_if<Watches::Resync>(&read)) {
     watcher.node.reset();

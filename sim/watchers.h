@@ -10,6 +10,7 @@
 #include "sim/choices.h"
 #include "sim/cluster.h"
 #include "sim/profile.h"
+#include "sim/users.h"
 
 namespace anchor::sim {
 
@@ -20,7 +21,7 @@ namespace anchor::sim {
 // node reports.
 class Watchers {
  public:
-  Watchers(const Mix& mix, Cluster& cluster, Choices& choices);
+  Watchers(const Mix& mix, Cluster& cluster, Users& users, Choices& choices);
 
   void start();
   // From now on the watchers use only these nodes, and are not slow.
@@ -38,6 +39,7 @@ class Watchers {
     std::optional<std::size_t> node{};
     std::uint64_t process_number = 0;  // of the node (Node::process_number)
     WatchId id{};
+    Caller caller{};
   };
 
   void later(std::size_t number);
@@ -54,6 +56,7 @@ class Watchers {
 
   const Mix& mix_;
   Cluster& cluster_;
+  Users& users_;
   Choices& choices_;
   std::vector<Watcher> watchers_;
   std::vector<std::size_t> demanded_of_;

@@ -50,8 +50,8 @@ bool may_have_waited_for_leader(const Outcome* outcome) {
 
 }  // namespace
 
-Workload::Workload(const Mix& mix, Cluster& cluster, Choices& choices)
-    : mix_(mix), cluster_(cluster), choices_(choices), clients_(mix.clients) {
+Workload::Workload(const Mix& mix, Cluster& cluster, Users& users, Choices& choices)
+    : mix_(mix), cluster_(cluster), users_(users), choices_(choices), clients_(mix.clients) {
   cluster.on_answer(
       [this](OperationId operation, const Outcome* outcome) { answered(operation, outcome); });
 }
@@ -69,7 +69,8 @@ void Workload::crowd(std::size_t node, std::uint64_t writes) {
   for (; writes > 0; --writes) {
     std::string key = "k" + std::to_string(choices_.below(mix_.keys, Stream::kFault));
     const std::string value = "crowd-" + std::to_string(++crowd_ordinal_);
-    cluster_.submit(node, kv::Command(kv::Put{std::move(key), Bytes::copy_of(value), {}}));
+    cluster_.submit(node, kv::Command(kv::Put{std::move(key), Bytes::copy_of(value), {}}),
+                    users_.root());
   }
 }
 
@@ -110,7 +111,8 @@ void Workload::send(std::size_t number, std::size_t node, ClientRequestBody requ
   client.asked = cluster_.now();
   client.demanding = !demanded_of_.empty();
   demanded_ += client.demanding ? 1 : 0;
-  const OperationId operation = cluster_.submit(node, std::move(request));
+  const OperationId operation =
+      cluster_.submit(node, std::move(request), users_.caller_for(number));
   client.waiting = operation;
   owners_.emplace(operation, number);
 }
@@ -149,7 +151,7 @@ void Workload::answered(OperationId operation, const Outcome* outcome) {
   if (client.waiting != operation) return;
   client.waiting.reset();
   const bool answer = served(outcome);
-  if (answer) learn(client, *outcome);
+  if (answer && !client.foreign) learn(client, *outcome);
   if (client.demanding && !answer) {
     const bool slowed = client.writes && may_have_waited_for_leader(outcome) &&
                         cluster_.writes_slowed() >= client.asked;
@@ -163,6 +165,13 @@ void Workload::answered(OperationId operation, const Outcome* outcome) {
 }
 
 void Workload::learn(Client& client, const Outcome& outcome) {
+  if (const kv::Denied* denied = denial_in(outcome)) {
+    if (denied->right != kv::Right::kOwner) return;
+    // Mostly the client's user was replaced by a new one with the same name.
+    client.session = {};
+    client.lease = {};
+    return;
+  }
   if (const auto seen = seen_revision(outcome)) client.seen[client.key] = *seen;
   client.newest = std::max(client.newest, store_revision(outcome));
   if (const auto* applied = std::get_if<WriteApplied>(&outcome)) learn(client, applied->result);

@@ -11,6 +11,7 @@
 #include "sim/choices.h"
 #include "sim/cluster.h"
 #include "sim/profile.h"
+#include "sim/users.h"
 
 namespace anchor::sim {
 
@@ -22,7 +23,7 @@ namespace anchor::sim {
 // impatient clients in practice. Clients with a session retry until they know the outcome.
 class Workload {
  public:
-  Workload(const Mix& mix, Cluster& cluster, Choices& choices);
+  Workload(const Mix& mix, Cluster& cluster, Users& users, Choices& choices);
 
   void start();
   // Sends no new requests.
@@ -62,6 +63,7 @@ class Workload {
     kv::SessionId session{};
     std::uint64_t sequence = 0;
     bool in_session = false;  // whether the request in flight is the session's next write
+    bool foreign = false;     // whether it uses another client's session or lease
     kv::LeaseId lease{};      // zero if the client has none
     std::string lock{};       // that the client holds or requests
     LockAcquired locked{};    // token zero if the client holds none
@@ -84,11 +86,13 @@ class Workload {
   std::optional<ClientRequestBody> use_lease(Client& client, std::size_t number);
   std::optional<ClientRequestBody> use_lock(Client& client, std::size_t number);
   std::optional<kv::CommandBody> use_session(const Client& client, std::size_t number);
+  std::optional<ClientRequestBody> use_foreign(Client& client, std::size_t number);
   void learn(Client& client, const Outcome& outcome);
   void learn(Client& client, const kv::CommandResult& result);
 
   const Mix& mix_;
   Cluster& cluster_;
+  Users& users_;
   Choices& choices_;
   std::vector<Client> clients_;
   // The client that sent each operation. Those of a crowd are not listed.

@@ -174,12 +174,35 @@ std::optional<kv::CommandBody> Workload::use_session(const Client& client, std::
   return std::nullopt;
 }
 
+// Sometimes returns a request with the session or lease of the next client, which mostly has
+// another user.
+std::optional<ClientRequestBody> Workload::use_foreign(Client& client, std::size_t number) {
+  if (!has_access_control(mix_)) return std::nullopt;
+  const Client& other = clients_[(number + 1) % clients_.size()];
+  const std::uint64_t kind = choices_.below(160, Stream::kClient, number);
+  if (kind >= 8) return std::nullopt;
+  kv::Put put{client.key, choose_value(client, number), kv::Always{}};
+  if (kind < 4) {
+    if (other.session == kv::SessionId()) return std::nullopt;
+    if (kind == 0) return kv::Command(kv::CloseSession{other.session});
+    return kv::Command(put, kv::SessionWrite{other.session, other.sequence + (kind == 1 ? 1 : 0)});
+  }
+  if (other.lease == kv::LeaseId()) return std::nullopt;
+  put.lease = other.lease;
+  if (kind == 4) return kv::Command(put);
+  if (kind == 5) return kv::Command(kv::RevokeLease{other.lease});
+  return kv::LeaseQuery{.id = other.lease, .keep_alive = kind == 6};
+}
+
 ClientRequestBody Workload::choose(Client& client, std::size_t number) {
   const auto draw = [&](std::uint64_t bound) {
     return choices_.below(bound, Stream::kClient, number);
   };
   client.key = "k" + std::to_string(draw(mix_.keys));
   client.in_session = false;
+  auto foreign = use_foreign(client, number);
+  client.foreign = foreign.has_value();
+  if (foreign) return *std::move(foreign);
   if (draw(100) < mix_.reads) return choose_read(client, number);
   if (auto request = use_lease(client, number)) return *std::move(request);
   if (auto request = use_lock(client, number)) return *std::move(request);

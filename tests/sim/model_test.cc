@@ -9,6 +9,7 @@
 
 #include "core/kv/store.h"
 #include "tests/core/kv/commands.h"
+#include "tests/core/kv/users.h"
 
 namespace anchor::sim::model_test {
 namespace {
@@ -37,7 +38,7 @@ void expect_same_range(const kv::RangeView& view, const Model::KeyValues& expect
 bool same_answer(const kv::CommandResult& a, const kv::CommandResult& b) {
   const bool digest =
       std::holds_alternative<kv::DigestNoted>(a) || std::holds_alternative<kv::DigestJudged>(a);
-  return digest ? a.index() == b.index() : a == b;
+  return digest ? a.index() == b.index() : same(a, b);
 }
 
 // The model and the store were written independently, so they check each other.
@@ -55,6 +56,21 @@ RC_GTEST_PROP(Model, GivesSameAnswersAsStore, ()) {
       RC_ASSERT(same(store.find(key), model.find(key, raft::Index(index))));
     }
   }
+}
+
+RC_GTEST_PROP(Model, DeniesSameCommandsAsStore, ()) {
+  kv::Store store;
+  Model model;
+  const auto apply = [&](const kv::Command& command, const Caller& caller) {
+    const Bytes encoded = kv::encode_command(command, caller);
+    RC_ASSERT(same_answer(store.apply(encoded), model.apply(&encoded, raft::Term(1))));
+  };
+  const auto callers = rc::gen::element(kv::kAnna, kv::kBert, kv::kAdmin, Caller());
+  for (const kv::Command& command : kv::access_setup()) {
+    apply(*kv::few_commands(), {});
+    apply(command, command.caller);
+  }
+  for (const kv::Command& command : kv::draw_commands()) apply(command, *callers);
 }
 
 // Compares all revisions that the store still has.

@@ -47,9 +47,9 @@ TEST(Simulation, TraceDoesNotChangeRun) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x7f7aa855d82541e5, 0x47c6db8da6221283,
-                                                    0xce12f723155e8104, 0xcb401c4481018c07,
-                                                    0xf502a46991d5f753};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0xf53b7d9ca5806c68, 0xc53017232e83e504,
+                                                    0x3ae21e4b1660e553, 0x856f5cae1fb06d4d,
+                                                    0xefdad4057334c563};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

@@ -1,0 +1,204 @@
+#include "sim/users.h"
+
+#include <utility>
+
+#include "core/kv/numbered_table.h"
+
+namespace anchor::sim {
+namespace {
+
+constexpr std::size_t kUserCount = 3;
+
+std::string user_name(std::size_t client) {
+  return "u" + std::to_string(client % kUserCount);
+}
+
+// Together these roles allow all requests of the clients. Many ranges need two of them.
+std::vector<kv::Role> usual_roles() {
+  const kv::KeyRange low{"k", "k15"};
+  const kv::KeyRange high{"k15", "l"};
+  return {{"low", {}, {low}, {low}},
+          {"high", {}, {high}, {high}},
+          {"locks", {}, {}, {kv::KeyRange::of_prefix("lock/")}},
+          {"ops", {kv::Right::kOperate}}};
+}
+
+std::vector<std::string> usual_role_names() {
+  std::vector<std::string> names;
+  for (const kv::Role& role : usual_roles()) names.push_back(role.name);
+  return names;
+}
+
+}  // namespace
+
+const Rights& Users::rights() const {
+  return cluster_.checker().model().rights(cluster_.checker().commit_index());
+}
+
+// --- Callers ------------------------------------------------------------------------------------
+
+Caller Users::root() const {
+  const auto admin = rights().users.find("admin");
+  if (admin == rights().users.end()) return {};
+  return {admin->second.id, admin->second.id.value()};
+}
+
+Caller Users::log_in(const Rights& in, const std::string& name) {
+  if (!in.users.contains(name)) return {};
+  const Rights::User& user = in.users.at(name);
+  std::vector<std::uint64_t> credentials{user.id.value()};
+  if (user.password != 0) credentials.push_back(user.password);
+  for (const auto& [number, hash] : user.tokens) credentials.push_back(number);
+  return {user.id, credentials[draw(credentials.size())]};
+}
+
+Caller Users::caller_for(std::size_t client) {
+  if (!has_access_control(mix_)) return {};
+  const std::uint64_t newest = cluster_.checker().commit_index().value();
+  switch (draw(80)) {
+    case 0:
+      return {};
+    case 1:
+      return root();
+    case 2:
+      return log_in(rights(), user_name(client + 1));
+    case 3: {
+      const UserId user = log_in(rights(), user_name(client)).user;
+      return {user, draw(rights().last_number + 2)};
+    }
+    case 4:
+    case 5: {
+      const raft::Index past(draw(newest + 1));
+      return log_in(cluster_.checker().model().rights(past), user_name(client));
+    }
+    default:
+      if (!rights().users.contains(user_name(client))) return root();
+      return log_in(rights(), user_name(client));
+  }
+}
+
+// --- Changes ------------------------------------------------------------------------------------
+
+void Users::start() {
+  if (has_access_control(mix_)) later(mix_.access_changes_every);
+}
+
+void Users::later(Duration longest) {
+  cluster_.after(choices_.between(0us, longest, Stream::kAccess), [this] {
+    if (!stopped_) act();
+  });
+}
+
+std::optional<std::size_t> Users::choose_node() {
+  if (draw(3) != 0) return cluster_.leader();
+  const std::size_t node = draw(cluster_.size());
+  return cluster_.node(node).up() ? std::optional(node) : std::nullopt;
+}
+
+void Users::act() {
+  constexpr Duration kSoon = 200ms;
+  if (cluster_.checker().model().settings().feature_level < 2) {
+    raise_level();
+    return later(kSoon);
+  }
+  const auto node = choose_node();
+  if (!node) return later(kSoon);
+  const std::vector<kv::ChangeAccess> missing = repairs();
+  if (!missing.empty() && draw(8) != 0) {
+    for (const auto& change : missing) cluster_.submit(*node, kv::Command(change), root());
+    return later(rights().enabled ? 2 * mix_.access_changes_every : kSoon);
+  }
+  const Caller caller = draw(10) == 0 ? caller_for(0) : root();
+  cluster_.submit(*node, kv::Command(any_change()), caller);
+  if (draw(4) == 0) cluster_.submit(*node, Read{AccessState()}, caller);
+  later(mix_.access_changes_every);
+}
+
+void Users::raise_level() {
+  cluster_.upgrade(draw(cluster_.size()));
+  const auto node = choose_node();
+  if (!node) return;
+  cluster_.connect_to(*node);
+  // A change before the level is raised must have no effect.
+  if (draw(8) == 0) cluster_.submit(*node, kv::Command(any_change()));
+  cluster_.submit(*node, kv::Command(kv::ChangeSettings{{{"feature_level", 2}}}));
+}
+
+std::vector<kv::ChangeAccess> Users::repairs() {
+  const Rights& now = rights();
+  std::vector<kv::ChangeAccess> changes;
+  for (const kv::Role& role : usual_roles()) {
+    if (now.roles.contains(role.name) && now.roles.at(role.name) == role) continue;
+    changes.push_back({kv::SetRole{role}});
+  }
+  const std::vector<std::string> roles = usual_role_names();
+  for (std::size_t number = 0; number < kUserCount; ++number) {
+    const std::string name = user_name(number);
+    if (!now.users.contains(name)) {
+      changes.push_back({kv::AddUser{name, roles, new_hash(), number == 0 ? "password" : ""}});
+    } else if (now.users.at(name).roles.size() != roles.size()) {
+      changes.push_back({kv::ChangeUser{name, roles}});
+    }
+  }
+  if (!now.users.contains("admin")) changes.push_back({kv::AddUser{"admin", {"root"}}});
+  if (!now.enabled) changes.push_back({kv::SwitchAccess{true}});
+  return changes;
+}
+
+kv::ChangeAccess Users::any_change() {
+  const std::string user = user_name(draw(kUserCount));
+  std::vector<std::string> names = usual_role_names();
+  const kv::Role role = usual_roles()[draw(names.size())];
+  switch (draw(12)) {
+    case 0:
+    case 1:
+      return {kv::RemoveUser{draw(8) == 0 ? "admin" : user}};
+    case 2:
+      return {kv::RemoveRole{role.name}};
+    case 3:
+    case 4:
+      return {kv::SetRole{narrowed(role)}};
+    case 5:
+      std::erase(names, role.name);
+      return {kv::ChangeUser{user, names}};
+    case 6:
+      return {kv::ChangeUser{user, std::nullopt, draw(3) == 0 ? "" : "password"}};
+    case 7:
+      return {kv::AddToken{user, new_hash()}};
+    case 8:
+      return {kv::RecoverRoot{new_hash()}};
+    case 9:
+      return {kv::SwitchAccess{false}};
+    default:
+      return {kv::RevokeToken{user, log_in(rights(), user).credential}};
+  }
+}
+
+kv::Role Users::narrowed(kv::Role role) {
+  role.rights = {kv::Right::kMonitor, kv::Right::kBackup};
+  std::vector<kv::KeyRange>& ranges = draw(2) == 0 ? role.read : role.write;
+  const std::string key = "k" + std::to_string(draw(mix_.keys + 1));
+  ranges = {kv::KeyRange::of_key(key), kv::KeyRange::of_prefix("lock/m0/")};
+  return role;
+}
+
+bool Users::maybe_remove(const Caller& caller) {
+  const auto leader = cluster_.leader();
+  if (stopped_ || !leader || !rights().enabled || draw(6) != 0) return false;
+  for (const auto& [name, user] : rights().users) {
+    if (user.id != caller.user) continue;
+    cluster_.submit(*leader, kv::Command(kv::ChangeAccess{kv::RemoveUser{name}}), root());
+    return true;
+  }
+  return false;
+}
+
+// The store requires that hashes differ in their first eight bytes.
+std::string Users::new_hash() {
+  std::string hash;
+  kv::append_number(hash, choices_.draw(Stream::kAccess));
+  hash.resize(kv::kTokenHashBytes);
+  return hash;
+}
+
+}  // namespace anchor::sim

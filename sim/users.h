@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/choices.h"
+#include "sim/cluster.h"
+#include "sim/profile.h"
+
+namespace anchor::sim {
+
+// The administrator of users and roles. It upgrades the servers, raises the feature level and
+// switches access control on. Then it revokes users, credentials, roles and rights, and soon grants
+// them again, so that most requests succeed. It also gives the clients their credentials, which it
+// takes from the committed state. In a mix without access control, all callers are anonymous.
+class Users {
+ public:
+  Users(const Mix& mix, Cluster& cluster, Choices& choices)
+      : mix_(mix), cluster_(cluster), choices_(choices) {}
+
+  void start();
+  // Sends no new requests.
+  void stop() { stopped_ = true; }
+
+  // Returns the caller for a client's next request. Mostly it is the client's user with a current
+  // credential; sometimes it is anonymous, revoked, or another user.
+  Caller caller_for(std::size_t client);
+  // Returns a caller with the right root; an anonymous one until that user exists.
+  Caller root() const;
+  // Sometimes asks the leader to remove the caller's user, so that the removal races with the
+  // caller's next request. Returns whether it did.
+  bool maybe_remove(const Caller& caller);
+
+ private:
+  void later(Duration longest);
+  void act();
+  void raise_level();
+  // Returns changes that lead to the usual users and roles, with access control on.
+  std::vector<kv::ChangeAccess> repairs();
+  kv::ChangeAccess any_change();
+  kv::Role narrowed(kv::Role role);
+  // Returns the user with one of its credentials; an anonymous caller if it does not exist.
+  Caller log_in(const Rights& in, const std::string& name);
+  // Returns a node that is up, mostly the leader; nullopt if the chosen node is down.
+  std::optional<std::size_t> choose_node();
+  std::string new_hash();
+  const Rights& rights() const;
+  std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kAccess); }
+
+  const Mix& mix_;
+  Cluster& cluster_;
+  Choices& choices_;
+  bool stopped_ = false;
+};
+
+}  // namespace anchor::sim
