@@ -46,6 +46,8 @@ struct Reply {
 std::vector<Reply> replies() {
   return {{"reply_changed",
            {ClusterId(7), raft::ConfigurationChanged{raft::Index(12), configuration()}}},
+          {"reply_access_control",
+           {ClusterId(7), raft::ConfigurationChanged{raft::Index(12), configuration()}, true}},
           {"reply_refused",
            {ClusterId(7), raft::AdminRefused{raft::AdminRefusal::kIdentityTaken, "taken"}}},
           {"reply_not_now", {ClusterId(7), NotNow{"no leader"}}}};

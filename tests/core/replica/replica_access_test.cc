@@ -136,7 +136,7 @@ TEST_F(ReplicaAccess, LeaseIsShownToOwnerWithReadableKeys) {
   for (const char* key : {"a", "c"}) ask(1, kAnna, put(key, lease));
   EXPECT_TRUE(denied(kBert, kv::LeaseQuery{lease, true}));
   EXPECT_TRUE(denied(kBert, kv::LeaseQuery{lease, false}));
-  const auto told = std::get<LeaseQueryDone>(outcome(kAnna, kv::LeaseQuery{lease, false}));
+  const auto& told = std::get<LeaseQueryDone>(outcome(kAnna, kv::LeaseQuery{lease, false}));
   EXPECT_EQ(told.answer.value().keys, std::vector<std::string>{"a"});
   EXPECT_EQ(std::get<LeasesRead>(outcome(kBert, Read{AllLeases()})).owner, kBert.user);
   EXPECT_FALSE(std::get<LeasesRead>(outcome(kAdmin, Read{AllLeases()})).owner);
@@ -167,7 +167,7 @@ TEST_F(ReplicaAccess, MemberChangeNeedsOperateAndAppliedRights) {
 TEST_F(ReplicaAccess, LockNeedsOnlyWriteRightOnItsQueue) {
   EXPECT_EQ(std::get<kv::Denied>(outcome(kAnna, AcquireLock{"n", 60s, 0s})),
             (kv::Denied{kv::Right::kWrite, "anna", kv::KeyRange::of_prefix("lock/n/")}));
-  const auto lock = std::get<LockAnswer>(outcome(kAnna, AcquireLock{"m", 60s, 0s}));
+  const auto& lock = std::get<LockAnswer>(outcome(kAnna, AcquireLock{"m", 60s, 0s}));
   const ReleaseLock release{"m", std::get<LockAcquired>(lock).token};
   EXPECT_TRUE(denied({}, release));
   EXPECT_TRUE(std::holds_alternative<LockReleased>(std::get<LockAnswer>(outcome(kAnna, release))));
