@@ -305,6 +305,10 @@ void Cluster::start(Node& node) {
                                           .seed = starts_,
                                           .patience = 2 * mix_.raft.election_timeout});
   if (!is_copy(node)) tend(node);
+  // Applying the log takes no simulated time, so the clients would never meet this state.
+  if (!is_copy(node) && node.replica->applied_index() < image.features.access_index) {
+    submit(node.number, Read{"k0", Consistency::kStale});
+  }
   wake(node, now_);
 }
 
