@@ -7,7 +7,7 @@
 #include "core/kv/lease_query.h"
 #include "core/kv/store.h"
 #include "fuzz/round_trip.h"
-#include "tests/core/kv/users.h"
+#include "tests/core/kv/sample_users.h"
 
 namespace {
 

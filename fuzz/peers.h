@@ -15,7 +15,7 @@
 #include "core/kv/lease_query.h"
 #include "core/raft/raft.h"
 #include "fuzz/decisions.h"
-#include "tests/core/kv/users.h"
+#include "tests/core/kv/sample_users.h"
 
 namespace anchor::fuzz {
 

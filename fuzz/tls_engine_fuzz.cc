@@ -5,6 +5,8 @@
 //
 // Keys and handshakes are random, so a failing input may need several runs to fail again.
 
+#include <utility>
+
 #include "core/base/assert.h"
 #include "fuzz/decisions.h"
 #include "io/tls/tls_engine.h"

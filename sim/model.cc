@@ -39,6 +39,7 @@ kv::CommandResult Model::apply(const Bytes* command, raft::Term term) {
   }
   if (!rights(now()).allows(*decoded) || !owners_allow(*decoded)) return kv::Denied{};
   user_ = rights(now()).enabled ? decoded->caller.user : UserId();
+  writer_ = settings_.feature_level > 1 ? decoded->caller.user : UserId();
   if (decoded->session) return run_in_session(*decoded->session, decoded->body);
   return run(decoded->body);
 }
@@ -112,7 +113,7 @@ kv::CommandResult Model::run_in_session(const kv::SessionWrite& write,
     return result;
   }
   last = write.sequence;
-  last_writer = user_;
+  last_writer = writer_;
   answer = result;
   answer_bytes = kv::encode_result(result).size();
   return result;

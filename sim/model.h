@@ -153,6 +153,7 @@ class Model {
   std::map<raft::Index, Rights> rights_{{raft::Index(), Rights()}};
   // The user of the command that is being applied; zero while access control is off.
   UserId user_;
+  UserId writer_{};                 // the same, but also while access control is off
   std::uint64_t digest_check_ = 0;  // number of the newest check
   // Changes in the revision that finish() completes.
   std::uint64_t changed_bytes_ = 0;

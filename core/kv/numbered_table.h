@@ -18,7 +18,7 @@ void append_number(std::string& to, std::uint64_t number);
 // Returns the number at the beginning of `from`. Requires: `from` has at least kNumberBytes.
 std::uint64_t number_at(std::string_view from);
 
-// The users of a session or lease; zero while access control is off. They are stored in fields that
+// The users of a session or lease; zero if there is none. They are stored in fields that
 // the record's item has anyway, so records without users are the same as at feature level 1.
 struct Ownership {
   UserId owner{};

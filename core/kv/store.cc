@@ -61,7 +61,8 @@ CommandResult Store::apply(const Bytes& command) {
 
 CommandResult Store::apply(const Command& command) {
   if (auto denied = check_rights(command)) return *std::move(denied);
-  const UserId user = access_.enabled() ? command.caller.user : UserId();
+  const UserId user =
+      settings_.feature_level >= kAccessControlLevel ? command.caller.user : UserId();
   if (!command.session) return run(command.body, user);
   return run_in_session(*command.session, command.body, user);
 }
@@ -89,7 +90,7 @@ CommandResult Store::run(const CommandBody& body, UserId user) {
     CommandResult operator()(const CheckDigest& command) { return store.check_digest(command); }
     CommandResult operator()(const JudgeDigest& command) { return store.judge_digest(command); }
   };
-  return std::visit(Run{*this, user}, body);
+  return std::visit(Run{*this, access_.enabled() ? user : UserId()}, body);
 }
 
 CommandResult Store::put(const Put& command, UserId user) {

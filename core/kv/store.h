@@ -91,7 +91,7 @@ class Store {
   // A group of changes that take place at one revision.
   class Writing;
 
-  // `user` becomes the owner of new sessions and leases.
+  // While access control is on, `user` becomes the owner of new sessions and leases.
   CommandResult run(const CommandBody& body, UserId user);
   CommandResult run_in_session(const SessionWrite& write, const CommandBody& body, UserId user);
   CommandResult put(const Put& command, UserId user);

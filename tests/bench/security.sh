@@ -38,7 +38,7 @@ start_cluster() {
 enable_tokens() {
   local writer
   wait_for token client token settings feature_level=2
-  client token role set writer --write ''
+  client token -q role set writer --write ''
   writer=$(client token -q user add writer --role writer)
   token=$(client token -q user add root --role root)
   client token auth enable --insecure-peers

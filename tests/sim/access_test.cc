@@ -4,7 +4,7 @@
 #include <string>
 
 #include "sim/simulation.h"
-#include "tests/core/kv/users.h"
+#include "tests/core/kv/sample_users.h"
 #include "tests/sim/stage.h"
 
 namespace anchor::sim::access_test {

@@ -9,7 +9,7 @@
 
 #include "core/kv/store.h"
 #include "tests/core/kv/commands.h"
-#include "tests/core/kv/users.h"
+#include "tests/core/kv/sample_users.h"
 
 namespace anchor::sim::model_test {
 namespace {

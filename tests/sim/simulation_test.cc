@@ -48,8 +48,8 @@ TEST(Simulation, TraceDoesNotChangeRun) {
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
   constexpr std::array<std::uint64_t, 5> kHashes = {0xf53b7d9ca5806c68, 0xc53017232e83e504,
-                                                    0x615312326e72a086, 0x856f5cae1fb06d4d,
-                                                    0xf659f54ecd6e0796};
+                                                    0x615312326e72a086, 0x458c65c8f36aa550,
+                                                    0x38f9819291eb25e2};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

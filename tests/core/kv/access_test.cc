@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/base/random.h"
-#include "tests/core/kv/users.h"
+#include "tests/core/kv/sample_users.h"
 
 namespace anchor::kv::access_test {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "tests/core/codec/damage.h"
 #include "tests/core/codec/golden.h"
-#include "tests/core/kv/users.h"
+#include "tests/core/kv/sample_users.h"
 #include "tests/core/replica/generators.h"
 
 namespace anchor::kv::command_test {

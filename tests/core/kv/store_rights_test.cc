@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/kv/store.h"
-#include "tests/core/kv/users.h"
+#include "tests/core/kv/sample_users.h"
 
 namespace anchor::kv::store_rights_test {
 namespace {
@@ -138,6 +138,15 @@ TEST_F(StoreRights, AnyUserUsesOwnerlessSessionAndLeaseButOnlyRootEndsThem) {
     EXPECT_EQ(lacks(kAnna, end), Right::kOwner);
     EXPECT_EQ(lacks(kAdmin, end), kAllowed);
   }
+}
+
+TEST_F(StoreRights, AnswerFromBeforeAccessControlStaysWithItsWriter) {
+  enable(false);
+  ASSERT_EQ(lacks(kAnna, OpenSession{}), kAllowed);
+  ASSERT_EQ(lacks(kAnna, in_session(put("a"), 1)), kAllowed);
+  enable(true);
+  EXPECT_EQ(lacks(kBert, in_session(put("a"), 1)), Right::kOwner);
+  EXPECT_EQ(lacks(kAnna, in_session(put("a"), 1)), kAllowed);
 }
 
 TEST_F(StoreRights, StoredAnswerIsWithheldAfterReadRightIsLost) {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/replica/watches.h"
-#include "tests/core/kv/users.h"
+#include "tests/core/kv/sample_users.h"
 #include "tests/core/replica/replicas.h"
 
 // The feature level and access control in a cluster.

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "tests/core/codec/golden.h"
-#include "tests/core/kv/users.h"
+#include "tests/core/kv/sample_users.h"
 #include "tests/core/storage/snapshots.h"
 
 // Servers of different versions compare digests and exchange snapshots. So for each feature level,
