@@ -101,20 +101,42 @@ Result<void> trust_authorities(SSL_CTX* context, const PemFile& authorities) {
   return {};
 }
 
+// In TLS 1.3, OpenSSL uses the group for which the client has sent a key. P-384 takes several times
+// as long as the rest of the handshake, on the thread that serves all clients. So a client that
+// also supports a fast group is asked for another key, which costs it one round trip.
+int prefer_fast_groups(SSL* ssl, int* /*alert*/, void* /*data*/) {
+  constexpr unsigned char kP256 = 23;  // RFC 8446, 4.2.7
+  constexpr unsigned char kX25519 = 29;
+  const unsigned char* list = nullptr;
+  std::size_t size = 0;
+  const bool offers =
+      SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_key_share, &list, &size) == 1 &&
+      SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_supported_groups, &list, &size) == 1;
+  for (std::size_t at = 2; offers && at + 1 < size; at += 2) {
+    if (list[at] != 0 || (list[at + 1] != kP256 && list[at + 1] != kX25519)) continue;
+    SSL_set1_groups_list(ssl, "X25519:P-256");
+    break;
+  }
+  return SSL_CLIENT_HELLO_SUCCESS;
+}
+
 bool set_protocol(SSL_CTX* context) {
   SSL_CTX_set_security_level(context, 2);
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
                                    SSL_OP_PRIORITIZE_CHACHA);
-  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+  SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_read_ahead(context, 1);
-  // Sessions are resumed from tickets, which cost the server no memory. Each context has its own
-  // key for them, so no ticket is valid on the other port, or after the CAs have changed.
-  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_client_hello_cb(context, prefer_fast_groups, nullptr);
+  // Sessions are resumed from memory: decoding a client's certificate from an encrypted ticket
+  // would take longer than a full handshake. Each context has its own cache, so no session is valid
+  // on the other port, or after the CAs have changed.
+  SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
+  SSL_CTX_sess_set_cache_size(context, 4096);
   const unsigned char session_context = 1;
   return SSL_CTX_set_session_id_context(context, &session_context, 1) == 1 &&
          SSL_CTX_set_num_tickets(context, 1) == 1 &&
          SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1 &&
-         // The other groups would let a client demand far more CPU time for its handshake.
+         // With finite-field groups, a client could demand far more CPU time.
          SSL_CTX_set1_groups_list(context, "X25519:P-256:P-384:P-521") == 1 &&
          SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1 &&
          SSL_CTX_set_ciphersuites(context,
@@ -189,7 +211,7 @@ Result<TlsContext> TlsContext::create(const CertifiedKey& own, const PemFile& au
   if (expects == Expects::kServerCertificate) {
     mode |= SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
     // Servers connect seldom, so each of their connections is verified in full.
-    SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
+    SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(context, 0);
   }
   SSL_CTX_set_verify(context, mode, TlsEngine::Callbacks::verify);
@@ -244,6 +266,8 @@ TlsEngine::TlsEngine(const TlsContext& context, const std::string& host) : TlsEn
 }
 
 TlsEngine::~TlsEngine() {
+  // Otherwise OpenSSL would forget the session of a client that just closes its socket.
+  if (!error_) SSL_set_shutdown(ssl_, SSL_SENT_SHUTDOWN);
   SSL_free(ssl_);
 }
 

@@ -6,7 +6,7 @@
 # of them alike. The user with the token has only the right `write`.
 set -euo pipefail
 source "$(dirname "$0")/anchor_cluster.sh"
-rounds=${1:-30}
+rounds=${1:-75}
 [[ $rounds =~ ^[1-9][0-9]*$ ]] || fail "the argument is the number of rounds"
 data=$data/security
 kinds=(plain tls token)
@@ -53,7 +53,7 @@ compare_puts() {
       kind=${kinds[(round + turn) % 3]}
       printf '%s %s ' "$round" "$kind"
       client "$kind" bench put -q -o json --clients "$1" --connections "$2" --keys 10000 \
-        --value-bytes 256 --warmup 200ms --duration 1s | field ops_per_second
+        --value-bytes 256 --warmup 200ms --duration 400ms | field ops_per_second
     done
   done | awk -v rounds="$rounds" -v load="$1 clients over $2 connections" '
     function ratio(kind, r, i, squares) {
@@ -69,13 +69,13 @@ compare_puts() {
 # connection_cost TITLE KIND CURL_OPTIONS...: prints the server's CPU time for a new connection with
 # one request.
 connection_cost() {
-  local count=1000 scheme=https before after times=/proc/${first_server[$2]}/schedstat
+  local count=100 scheme=https before after times=/proc/${first_server[$2]}/schedstat
   [[ $2 == tls ]] || scheme=http
   read -r before _ <"$times"
   curl --silent --show-error --fail --fail-early --cacert "$data/ca.crt" -H 'Connection: close' \
     "${@:3}" "$scheme://127.0.0.1:192${digit[$2]}1/livez#[1-$count]" >/dev/null
   read -r after _ <"$times"
-  echo "server's CPU time per connection, $1: $(((after - before) / count / 1000)) us"
+  echo "$1:$(((after - before) / count / 1000))"
 }
 
 require_anchor
@@ -88,10 +88,15 @@ rm -rf "$data" && mkdir -p "$data"
   enable_tokens
 } >/dev/null
 
-connection_cost plain plain
-connection_cost "full handshake" tls --no-sessionid
-connection_cost "with a client certificate" tls --no-sessionid \
-  --cert "$data/user.crt" --key "$data/user.key"
-connection_cost "resumed session" tls
+certificate=(--cert "$data/user.crt" --key "$data/user.key")
+echo "the server's CPU time for a new connection with one request:"
+for _ in {1..10}; do
+  connection_cost plain plain
+  connection_cost "full handshake" tls --no-sessionid
+  connection_cost "resumed session" tls
+  connection_cost "full handshake, client certificate" tls --no-sessionid "${certificate[@]}"
+  connection_cost "resumed session, client certificate" tls "${certificate[@]}"
+done | awk -F: '{ sum[$1] += $2 } END { for (k in sum) printf "%6d us  %s\n", sum[k] / 10, k }' |
+  sort -n
 compare_puts 256 16
 compare_puts 64 64

@@ -154,6 +154,12 @@ TEST_F(Tls, ResumedSessionKeepsItsUserAndDoesNotOpenPeerPort) {
   }
 }
 
+TEST_F(Tls, SlowGroupIsUsedOnlyIfClientHasNoFastOne) {
+  start(node_);
+  EXPECT_TRUE(s_client(http_, "-groups P-384:X25519").contains("Temp Key: X25519"));
+  EXPECT_TRUE(s_client(http_, "-groups P-384").contains("Temp Key: ECDH, secp384r1"));
+}
+
 TEST_F(Tls, PlainClientsAndServersAreToldThatPortUsesTls) {
   start(node_);
   const HttpAnswer answer = HttpClient(node_.http_port().number()).put("/kv/a", "1").value();
