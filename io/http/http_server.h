@@ -2,6 +2,7 @@
 
 #include <uv.h>
 
+#include <any>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -52,6 +53,8 @@ struct HttpPeer {
   std::string address{};  // "host:port"
   bool uses_tls = false;
   std::optional<Certificate> certificate{};  // verified when it was first presented
+  // What the handler remembers about this client, until the connection ends.
+  mutable std::any memo{};
 };
 
 // An HTTP server over TCP on a libuv loop. Everything happens on the loop's thread. All answers of

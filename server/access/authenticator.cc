@@ -2,10 +2,20 @@
 
 #include "core/base/text.h"
 #include "io/secrets.h"
+#include "server/api/request_parts.h"
 #include "server/api/routes.h"
 #include "server/system.h"
 
 namespace anchor::server {
+namespace {
+
+// The last valid token of a connection. Clients repeat it, and comparing costs less than hashing.
+struct KnownToken {
+  std::string header;
+  Caller caller;
+};
+
+}  // namespace
 
 Authenticator::Verdict Authenticator::admit(const io::HttpRequest& request,
                                             std::uint64_t connection) {
@@ -31,8 +41,8 @@ Authenticator::Verdict Authenticator::judge(const io::HttpRequest& request, Atte
   Verdict verdict = identify(request, attempt);
   if (!attempt.strict && std::holds_alternative<ApiError>(verdict)) return kUnrecognisedCaller;
   const auto* caller = std::get_if<Caller>(&verdict);
-  const auto denied =
-      caller == nullptr ? std::nullopt : node_->access().check(*caller, right_for(needs));
+  if (caller == nullptr || right_for(needs) == kv::Right::kUser) return verdict;
+  const auto denied = node_->access().check(*caller, right_for(needs));
   if (!denied) return verdict;
   if (catches_up(attempt)) return Wait();
   return access_denied(*denied);
@@ -41,15 +51,24 @@ Authenticator::Verdict Authenticator::judge(const io::HttpRequest& request, Atte
 // --- Credentials --------------------------------------------------------------------------------
 
 Authenticator::Verdict Authenticator::identify(const io::HttpRequest& request, Attempt& attempt) {
+  const auto header = single_header(request, "Authorization");
+  if (header && !*header) return by_certificate(attempt);
+  std::any& memo = http_.peer_of(attempt.connection)->memo;
+  const auto* known = std::any_cast<KnownToken>(&memo);
+  if (header && known != nullptr && io::equal_in_constant_time(known->header, **header)) {
+    Verdict verdict = accept(known->caller, "token", attempt);
+    if (std::holds_alternative<Caller>(verdict)) return verdict;
+  }
+
   const Result<Credentials> credentials = credentials_of(request);
   if (!credentials) return unauthenticated(credentials.error().message);
   if (const auto* given = std::get_if<UserPassword>(&*credentials))
     return by_password(*given, attempt);
-  const auto* bearer = std::get_if<BearerToken>(&*credentials);
-  if (bearer == nullptr) return by_certificate(attempt);
-  const std::optional<Caller> caller = node_->access().find_token(io::sha256(bearer->token));
-  return caller ? accept(*caller, "token", attempt)
-                : reject("the token is unknown or was revoked", attempt);
+  const auto caller =
+      node_->access().find_token(io::sha256(std::get<BearerToken>(*credentials).token));
+  if (!caller) return reject("the token is unknown or was revoked", attempt);
+  memo = KnownToken{std::string(**header), *caller};
+  return accept(*caller, "token", attempt);
 }
 
 Authenticator::Verdict Authenticator::by_certificate(Attempt& attempt) {
@@ -128,7 +147,7 @@ Authenticator::Verdict Authenticator::verify(const UserPassword& given, const Ca
 Authenticator::Verdict Authenticator::accept(const Caller& caller, std::string_view kind,
                                              Attempt& attempt) {
   const kv::User* user = node_->access().user_of(caller);
-  // A password can change while it is verified.
+  // The credential may have been revoked since it was verified.
   if (user == nullptr) return access_denied(kv::Denied());
   attempt.user = user->name;
   audit_.authenticated({attempt.connection, user->name}, caller.credential, kind);

@@ -231,6 +231,26 @@ TEST_F(AccessOnOneServer, RevocationCutsBackupOff) {
   EXPECT_FALSE(client.receive());
 }
 
+// A proxy sends the requests of many clients over one connection.
+TEST_F(AccessOnOneServer, EachRequestOfConnectionHasItsOwnCredentials) {
+  const TestUser root = enable_access_control(cluster_);
+  const TestUser shop = add_user(node_, "shop");
+  HttpClient proxy = node_.client_as("");
+  const auto status = [&](const std::string& user, const char* target) {
+    EXPECT_TRUE(
+        proxy.send(HttpMethod::kGet, target,
+                   {.header_lines = user.empty() ? "" : "Authorization: " + user + "\r\n"}));
+    return proxy.receive().value().status;
+  };
+  EXPECT_EQ(status(root.bearer, "/status"), 200);
+  EXPECT_EQ(status("", "/members"), 401);
+  EXPECT_EQ(status(unknown_bearer(), "/members"), 401);
+  EXPECT_EQ(status(shop.bearer, "/status"), 403);
+  EXPECT_EQ(status(shop.bearer, "/members"), 200);
+  expect_ok(node_.client(), "DELETE /auth/users/shop/tokens/" + shop.token_id);
+  EXPECT_EQ(status(shop.bearer, "/members"), 401);
+}
+
 // --- Passwords ----------------------------------------------------------------------------------
 
 TEST_F(AccessControl, ChangedPasswordReplacesRememberedOneOnEveryServer) {
