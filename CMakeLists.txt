@@ -65,9 +65,16 @@ find_package(nlohmann_json REQUIRED)
 # Most of the time to compile a file goes into headers that the whole folder includes. So several
 # files are compiled as one, and names in their unnamed namespaces must differ within a target.
 option(ANCHOR_UNITY "compile several files of a folder as one" ON)
+# A second argument asks for that many batches of equal size.
 function(anchor_compile_together target)
+  set(size 26)
+  if(ARGC GREATER 1)
+    get_target_property(files ${target} SOURCES)
+    list(LENGTH files count)
+    math(EXPR size "(${count} + ${ARGV1} - 1) / ${ARGV1}")
+  endif()
   set_target_properties(${target} PROPERTIES
-    UNITY_BUILD ${ANCHOR_UNITY} UNITY_BUILD_BATCH_SIZE 26)
+    UNITY_BUILD ${ANCHOR_UNITY} UNITY_BUILD_BATCH_SIZE ${size})
 endfunction()
 
 # Creates a library from the files in the current folder, except main.cc. Files that match the
@@ -86,7 +93,7 @@ function(anchor_program_library target cold)
   foreach(part ${target} ${target}_cold)
     target_compile_definitions(${part} PRIVATE ANCHOR_VERSION="${PROJECT_VERSION}")
     target_link_libraries(${part} ${ARGN})
-    anchor_compile_together(${part})
+    anchor_compile_together(${part} 1)
   endforeach()
 endfunction()
 

@@ -14,4 +14,4 @@ add_library(anchor_io STATIC ${sources})
 target_link_libraries(anchor_io
   PUBLIC anchor_core anchor_proto_rpc anchor_llhttp PkgConfig::UV PkgConfig::LMDB Threads::Threads
   PRIVATE OpenSSL::SSL simdjson::simdjson anchor_warnings)
-anchor_compile_together(anchor_io)
+anchor_compile_together(anchor_io 1)
