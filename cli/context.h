@@ -2,14 +2,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <istream>
+#include <map>
+#include <optional>
 #include <ostream>
 #include <string>
 #include <vector>
 
-#include <functional>
-#include <map>
-#include <optional>
 #include "cli/http/security.h"
 #include "core/base/time.h"
 

@@ -1,7 +1,8 @@
 // Connects two TLS engines through a network that splits, changes, drops, repeats and invents
 // bytes, during the handshake and after it. Each side must receive a prefix of what the other has
 // sent, and all of it if the network has only split the bytes. An error must be final, and a client
-// certificate must never open a peer port.
+// certificate must never open a peer port. An input that begins like a TLS record goes to a server
+// as it is instead.
 //
 // Keys and handshakes are random, so a failing input may need several runs to fail again.
 
@@ -64,13 +65,23 @@ bool act(Side& from, Side& to, fuzz::Decisions& decisions) {
   return action == 5;
 }
 
-void connect(fuzz::Decisions decisions) {
+void connect(ByteView input) {
   static const TestAuthority kAuthority;
   static const TlsContext kPeerPort = kAuthority.context(kAuthority.server("a"));
   static const TlsContext kHttpPort =
       kAuthority.context(kAuthority.server("a"), TlsContext::Expects::kOptionalCertificate);
   static const TlsContext kUser = kAuthority.context(kAuthority.client("anna"));
 
+  if (!input.empty() && begins_tls(as_text(input).front())) {
+    std::string received;
+    TlsEngine server(kHttpPort);
+    const Result<void> taken = server.receive(as_text(input), received);
+    ANCHOR_ASSERT(taken.has_value() != server.failed() && !server.established() &&
+                  received.empty());
+    return;
+  }
+
+  fuzz::Decisions decisions(input);
   const bool from_user = decisions.coin();
   const bool to_peer_port = decisions.coin();
   Side client{TlsEngine(from_user ? kUser : kPeerPort, "a")};
@@ -95,6 +106,6 @@ void connect(fuzz::Decisions decisions) {
 }  // namespace anchor::io
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  anchor::io::connect(anchor::fuzz::Decisions(std::as_bytes(std::span(data, size))));
+  anchor::io::connect(std::as_bytes(std::span(data, size)));
   return 0;
 }

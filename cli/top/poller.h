@@ -3,10 +3,10 @@
 #include <poll.h>
 
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 
-#include <optional>
 #include "cli/context.h"
 #include "cli/http/http_exchange.h"
 #include "cli/output.h"

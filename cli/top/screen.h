@@ -1,6 +1,7 @@
 #pragma once
 
 #include <expected>
+
 #include "cli/context.h"
 #include "cli/exit_code.h"
 #include "cli/output.h"

@@ -1,6 +1,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <optional>
 #include <ranges>
 #include <set>
@@ -10,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include <map>
 #include "cli/command_line.h"
 #include "cli/connection_options.h"
 #include "cli/http/answer.h"
