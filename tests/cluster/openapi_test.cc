@@ -195,6 +195,8 @@ class OpenApi : public testing::Test {
     for (Node* other : cluster_.others(leader)) other->disk().delay_syncs(std::chrono::hours(1));
     walk(leader, kWithSlowDisks);
     for (Node* other : cluster_.others(leader)) other->pause();
+    // The first snapshot must still be in progress when the second request has its turn.
+    leader.disk().delay_syncs(std::chrono::milliseconds(200));
     walk(leader, kWithoutQuorum, Pace::kConcurrent);
     leader.access().authorization = unknown_bearer();
     walk(leader, kUnconfirmedToken, Pace::kConcurrent);
