@@ -77,26 +77,6 @@ function(anchor_compile_together target)
     UNITY_BUILD ${ANCHOR_UNITY} UNITY_BUILD_BATCH_SIZE ${size})
 endfunction()
 
-# Creates a library from the files in the current folder, except main.cc. Files that match the
-# pattern `cold` have no hot loops. They are optimised for size, which compiles faster. Further
-# arguments go to target_link_libraries().
-function(anchor_program_library target cold)
-  file(GLOB_RECURSE hot_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cc)
-  list(REMOVE_ITEM hot_sources main.cc)
-  set(cold_sources ${hot_sources})
-  list(FILTER hot_sources EXCLUDE REGEX ${cold})
-  list(FILTER cold_sources INCLUDE REGEX ${cold})
-
-  add_library(${target}_cold OBJECT ${cold_sources})
-  add_library(${target} STATIC ${hot_sources} $<TARGET_OBJECTS:${target}_cold>)
-  target_compile_options(${target}_cold PRIVATE $<$<CONFIG:RelWithDebInfo>:-Os>)
-  foreach(part ${target} ${target}_cold)
-    target_compile_definitions(${part} PRIVATE ANCHOR_VERSION="${PROJECT_VERSION}")
-    target_link_libraries(${part} ${ARGN})
-    anchor_compile_together(${part} 1)
-  endforeach()
-endfunction()
-
 include(CTest)
 
 add_subdirectory(proto)

@@ -7,10 +7,15 @@ pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus)
 find_library(UNISTRING unistring REQUIRED)
 
 # A library with everything except main(), which the program and its tests link.
-anchor_program_library(anchor_cli "^(top/|verbs/|process/|arguments|command_line|connection_)"
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
+list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
+add_library(anchor_cli STATIC ${sources})
+target_compile_definitions(anchor_cli PRIVATE ANCHOR_VERSION="${PROJECT_VERSION}")
+target_link_libraries(anchor_cli
   PUBLIC anchor_io CURL::libcurl nlohmann_json::nlohmann_json
   PRIVATE CLI11::CLI11 OpenSSL::Crypto PkgConfig::NCURSESW PkgConfig::TOML ${UNISTRING}
     anchor_warnings)
+anchor_compile_together(anchor_cli 2)
 
 add_executable(anchorctl main.cc)
 target_link_libraries(anchorctl PRIVATE anchor_cli anchor_warnings)

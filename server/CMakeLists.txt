@@ -5,9 +5,15 @@ pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus)
 pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
 
 # A library with everything except main(), which the program and its tests link.
-anchor_program_library(anchor_server "^(option|start_up|tui|version)"
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
+list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
+add_library(anchor_server STATIC ${sources})
+target_link_libraries(anchor_server
   PUBLIC anchor_io nlohmann_json::nlohmann_json PkgConfig::PROMETHEUS
   PRIVATE spdlog::spdlog CLI11::CLI11 PkgConfig::TOML anchor_warnings)
+anchor_compile_together(anchor_server 2)
+set_source_files_properties(version.cc PROPERTIES COMPILE_DEFINITIONS
+  ANCHOR_VERSION="${PROJECT_VERSION}")
 
 add_executable(anchor main.cc)
 target_link_libraries(anchor PRIVATE anchor_server anchor_warnings)
