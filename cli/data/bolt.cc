@@ -193,7 +193,7 @@ std::uint64_t big_endian_number(std::string_view bytes) {
   return number;
 }
 
-std::string sha256(std::string_view bytes) {
+std::string sha256_releasing_pages(std::string_view bytes) {
   const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> state(EVP_MD_CTX_new(),
                                                                       EVP_MD_CTX_free);
   ANCHOR_ASSERT(state && EVP_DigestInit(state.get(), EVP_sha256()) == 1);

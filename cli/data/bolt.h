@@ -46,7 +46,8 @@ std::uint64_t big_endian_number(std::string_view bytes);
 
 // Returns the SHA-256 hash, with which snapshots of such databases are verified.
 // Requires: `bytes` is the start of a MappedFile, whose pages are released while it is read.
-std::string sha256(std::string_view bytes);
+// Other memory would be erased: use io::sha256() for that.
+std::string sha256_releasing_pages(std::string_view bytes);
 
 // A regular file that is mapped into memory, with a shared lock that keeps bbolt's writers out.
 class MappedFile {

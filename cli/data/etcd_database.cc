@@ -83,7 +83,8 @@ Result<void> verify_etcd_file(std::string_view bytes, KeySet& keys) {
     return {};
   }
   if (beyond_pages != kHashBytes) return failure("the snapshot is truncated");
-  if (bytes.ends_with(sha256(bytes.substr(0, bytes.size() - kHashBytes)))) return {};
+  if (bytes.ends_with(sha256_releasing_pages(bytes.substr(0, bytes.size() - kHashBytes))))
+    return {};
   return failure("the snapshot is damaged: its SHA-256 hash does not match");
 }
 

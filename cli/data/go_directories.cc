@@ -43,7 +43,7 @@ bool use_go_snapshot(GoLog& log) {
   if (log.files->snapshot_meta.size() > kv::kValueBytes) return false;
   const auto meta = read_record(log.files->snapshot_meta, RecordSyntax::kJson);
   if (!meta || meta->number("size") != log.files->snapshot_data.size()) return false;
-  const std::string hash = sha256(log.files->snapshot_data);
+  const std::string hash = sha256_releasing_pages(log.files->snapshot_data);
   std::string checksum = "sha256:";
   for (std::size_t at = 0; at < hash.size(); at += 8)
     checksum += hex16(big_endian_number(hash.substr(at)));

@@ -1,7 +1,7 @@
 #include "cli/http/security.h"
 
-#include "cli/data/bolt.h"
 #include "core/base/text.h"
+#include "io/secrets.h"
 
 namespace anchor::cli {
 
@@ -15,7 +15,7 @@ std::string Security::session_scope(const std::string& cluster_id) const {
   if (cluster_id.empty() || !has_credentials()) return cluster_id;
   // The password is left out, because it could be guessed from a fast hash.
   const std::string hash =
-      sha256(cluster_id + '\n' + token + '\n' + user + '\n' + certificate_file);
+      io::sha256(cluster_id + '\n' + token + '\n' + user + '\n' + certificate_file);
   return hexadecimal(as_bytes(hash).first(16));
 }
 
