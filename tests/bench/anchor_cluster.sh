@@ -1,12 +1,16 @@
 # shellcheck shell=bash
 # Functions that run a cluster of three servers on the loopback interface. The other scripts in this
 # directory source this file.
+#
+# BENCH_PROGRAMS is the directory with anchor and anchorctl; the default is build/.
+# BENCH_LEVEL is the cluster's feature level; the default is the newest that the servers know.
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-anchor=$root/build/anchor
-anchorctl=$root/build/anchorctl
+anchor=${BENCH_PROGRAMS:-$root/build}/anchor
+anchorctl=${BENCH_PROGRAMS:-$root/build}/anchorctl
 data=$root/build/bench
 anchor_endpoints=127.0.0.1:19201,127.0.0.1:19202,127.0.0.1:19203
 pids=()
+server_options=()
 export XDG_CONFIG_HOME=$data  # ignores the user's configuration of anchorctl
 
 fail() {
@@ -45,7 +49,7 @@ require_anchor() {
 # start_node NUMBER: starts a server, which keeps its earlier data.
 start_node() {
   "$anchor" --id "n$1" --listen 127.0.0.1 --port "1910$1" --http-port "1920$1" \
-    --dir "$data/anchor/n$1" --bootstrap-expect 3 \
+    --dir "$data/anchor/n$1" --bootstrap-expect 3 "${server_options[@]}" \
     --peers 127.0.0.1:19101,127.0.0.1:19102,127.0.0.1:19103 >>"$data/anchor/n$1.log" 2>&1 &
   pids[$1]=$!
 }
@@ -55,6 +59,22 @@ start_anchor() {
   rm -rf "$data/anchor" && mkdir -p "$data/anchor"
   for i in 1 2 3; do start_node "$i"; done
   wait_for anchor "$anchorctl" --endpoints "$anchor_endpoints" status
+  raise_feature_level
+}
+
+# Raises the level until the servers answer that they do not know the next one.
+raise_feature_level() {
+  local level=2 attempt
+  for ((attempt = 0; attempt < 150; ++attempt)); do
+    ((level <= ${BENCH_LEVEL:-level})) || return 0
+    case $(curl --silent --output /dev/null --write-out '%{http_code}' --request PUT \
+      --json "{\"feature_level\":$level}" http://127.0.0.1:19201/settings) in
+      200) ((++level)) ;;
+      400) return 0 ;;
+      *) sleep 0.2 ;;
+    esac
+  done
+  fail "cannot raise the feature level to $level; the logs are in $data"
 }
 
 # Prints the leader's HTTP address.

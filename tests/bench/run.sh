@@ -9,9 +9,12 @@
 # - grants of leases, and keep-alives of 10,000 leases
 # - events to 100 watchers of all keys, while 16 clients put
 #
-#   tests/bench/run.sh [--rounds 3] [--seconds 8]
+#   tests/bench/run.sh [--rounds 3] [--seconds 8] [--before DIRECTORY]
 #                      [--only put|get|txn|list|grant|keepalive|watch]
 #                                                        after ./dev build; ./dev bench calls it
+#
+# --before names a directory with anchor and anchorctl of another version, which then runs in each
+# round too, and gets a table of its own.
 #
 # Each system is measured through the interface that its users have: anchor by `anchorctl bench`
 # (C++, HTTP/1.1), etcd by etcd_load.go (its Go client, gRPC). Both choose from 10,000 keys at
@@ -38,6 +41,7 @@ load_seconds=8
 warmup_seconds=2
 rounds=3
 only=
+before=
 
 etcd_endpoints=127.0.0.1:19301,127.0.0.1:19302,127.0.0.1:19303
 dropped=0
@@ -46,6 +50,7 @@ while (($# > 0)); do
   case $1 in
     --rounds) rounds=${2:-} ;;
     --seconds) load_seconds=${2:-} ;;
+    --before) before=${2:?--before takes a directory} && shift 2 && continue ;;
     --only)
       [[ ${2:-} =~ ^(put|get|txn|list|grant|keepalive|watch)$ ]] ||
         { echo "bench: --only takes put, get, txn, list, grant, keepalive or watch" >&2 && exit 2; }
@@ -53,7 +58,7 @@ while (($# > 0)); do
       shift 2
       continue
       ;;
-    *) echo "usage: run.sh [--rounds N] [--seconds N] [--only MODE]" >&2 && exit 2 ;;
+    *) echo "usage: run.sh [--rounds N] [--seconds N] [--only MODE] [--before DIR]" >&2 && exit 2 ;;
   esac
   [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || { echo "bench: $1 takes a number" >&2 && exit 2; }
   shift 2
@@ -142,23 +147,25 @@ record() {
     dropped=1
     return 0
   fi
-  printf '%s\t%s\t%s\t%s\t%s\t%s\t%s\n' "$round" "$system" "$mode" "$clients" "$connections" \
-    "$(field ops_per_second <<<"$json")" "$(field p99_us <<<"$json")" >>"$results"
+  printf '%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n' "$round" "$system" "$mode" "$clients" "$connections" \
+    "$(field ops_per_second <<<"$json")" "$(field p99_us <<<"$json")" \
+    "$(field p50_us <<<"$json")" >>"$results"
   tail -1 "$results" | awk -F'\t' '{
-    printf "round %s  %-6s  %s  %3s clients  %3s connections  %8.0f ops/s  p99 %8.2f ms\n",
-           $1, $2, $3, $4, $5, $6, $7 / 1000 }' >&2
+    printf "round %s  %-6s  %s  %3s clients  %3s connections  %8.0f ops/s", $1, $2, $3, $4, $5, $6
+    printf "  p50 %6.2f ms  p99 %7.2f ms\n", $8 / 1000, $7 / 1000 }' >&2
 }
 
+# run_anchor ROUND SYSTEM DIRECTORY: runs all loads with the programs in the directory.
 run_anchor() {
-  local round=$1 mode clients connections leader
+  local round=$1 system=$2 anchor=$3/anchor anchorctl=$3/anchorctl mode clients connections leader
   start_anchor
   while read -r mode clients connections _; do
     leader=$(anchor_leader)
     if [[ $mode == watch ]]; then
-      record "$round" anchor watch "$clients" "$connections" watch_anchor "$leader"
+      record "$round" "$system" watch "$clients" "$connections" watch_anchor "$leader"
       continue
     fi
-    record "$round" anchor "$mode" "$clients" "$connections" \
+    record "$round" "$system" "$mode" "$clients" "$connections" \
       "$anchorctl" bench "$mode" -q -o json --endpoints "$leader"
   done < <(chosen_loads)
   stop_nodes
@@ -178,10 +185,10 @@ run_etcd() {
   stop_nodes
 }
 
-# Prints a row for each load of anchor: the medians of both systems, and the median of the rounds'
-# ratios.
+# print_table SYSTEM: prints a row for each load: the medians of that system and of etcd, and the
+# median of the rounds' ratios.
 print_table() {
-  awk -F'\t' '
+  awk -F'\t' -v name="$1" '
     function median(list, values, n, i, j, t) {
       n = split(list, values, " ")
       for (i = 2; i <= n; ++i)
@@ -191,7 +198,7 @@ print_table() {
       return n % 2 ? values[(n + 1) / 2] : (values[n / 2] + values[n / 2 + 1]) / 2
     }
     $2 == "etcd" { etcd_ops[$1, $3, $4] = $6; etcd_p99[$1, $3, $4] = $7 }
-    $2 == "anchor" {
+    $2 == name {
       key = $3 "\t" $4 "\t" $5
       if (!(key in seen)) { order[++rows] = key; seen[key] = 1 }
       runs[key] = runs[key] " " NR
@@ -199,8 +206,8 @@ print_table() {
     }
     END {
       line = "%-9s %7s %11s | %10s %10s %6s | %10s %10s %6s\n"
-      printf line, "load", "clients", "connections", "anchor/s", "etcd/s", "ratio", \
-             "anchor p99", "etcd p99", "ratio"
+      printf line, "load", "clients", "connections", name "/s", "etcd/s", "ratio", \
+             name " p99", "etcd p99", "ratio"
       for (r = 1; r <= rows; ++r) {
         a = e = x = ap = ep = xp = ""
         n = split(runs[order[r]], list, " ")
@@ -237,8 +244,10 @@ GO111MODULE=off GOPATH=/usr/share/gocode GOCACHE=$data/go-cache \
   go build -o "$data/etcd_load" "$here/etcd_load.go"
 
 for ((round = 1; round <= rounds; ++round)); do
-  run_anchor "$round"
+  run_anchor "$round" anchor "$(dirname "$anchor")"
   run_etcd "$round"
+  [[ -z $before ]] || run_anchor "$round" before "$before"
 done
-print_table
+[[ -z $before ]] || print_table before
+print_table anchor
 exit "$dropped"

@@ -1,0 +1,100 @@
+#!/usr/bin/env bash
+# Measures the CPU time and the system calls of one operation, for each thread of three servers and
+# for the client. On a busy machine these figures vary less than throughput does.
+#
+#   tests/bench/cpu.sh [--mode put] [--loads "1/1 64/16 256/16 256/256"] [--seconds 8]
+#                      [-- SERVER_OPTION...]             after ./dev build; ./dev bench calls it
+#
+# A load is CLIENTS/CONNECTIONS. Threads with the same name share a row. System calls are counted
+# by perf, which needs root for that; without it the column is empty.
+set -euo pipefail
+
+here=$(cd "$(dirname "$0")" && pwd)
+source "$here/anchor_cluster.sh"
+mode=put
+loads="1/1 64/16 256/16 256/256"
+seconds=8
+while (($# > 0)); do
+  case $1 in
+    --mode) mode=${2:?--mode takes a mode of anchorctl bench} ;;
+    --loads) loads=${2:?--loads takes a list of CLIENTS/CONNECTIONS} ;;
+    --seconds) seconds=${2:?--seconds takes a number} ;;
+    --) server_options=("${@:2}") && break ;;
+    *) fail "usage: cpu.sh [--mode MODE] [--loads LIST] [--seconds N] [-- SERVER_OPTION...]" ;;
+  esac
+  shift 2
+done
+
+count_calls=(perf stat --field-separator ' ' --event raw_syscalls:sys_enter)
+
+# thread_times LABEL: prints the label, id, process, name and CPU nanoseconds of each thread.
+thread_times() {
+  local number task process name nanoseconds
+  for number in 1 2 3; do
+    process=follower-n$number
+    [[ $leader != *$number ]] || process=leader
+    for task in "/proc/${pids[$number]}/task/"*; do
+      read -r name <"$task/comm" && read -r nanoseconds _ <"$task/schedstat" || continue
+      [[ $name != anchor ]] || name=workers
+      [[ ${task##*/} != "${pids[$number]}" ]] || name=loop
+      echo "$1 ${task##*/} $process $name $nanoseconds"
+    done
+  done
+}
+
+# measure CLIENTS CONNECTIONS: runs a load, and prints the lines that print_table reads.
+measure() {
+  local counters=() json
+  local load=("$anchorctl" bench "$mode" -q -o json --endpoints "$leader" --clients "$1"
+    --connections "$2" --keys 10000 --value-bytes 256 --warmup 0s)
+  : | tee "$data/server-calls" >"$data/client-calls"
+  if "${count_calls[@]}" true 2>/dev/null; then
+    counters=("${count_calls[@]}" --output "$data/server-calls" --per-thread
+      --pid "${pids[1]},${pids[2]},${pids[3]}" --
+      "${count_calls[@]}" --output "$data/client-calls" --)
+  fi
+  "${load[@]}" --duration 2s >/dev/null
+  thread_times before
+  json=$("${counters[@]}" /usr/bin/time --output "$data/client-time" --format 'client %U %S %x' \
+    "${load[@]}" --duration "${seconds}s")
+  thread_times after
+  grep '^client .* 0$' "$data/client-time" || fail "the load had errors: $json"
+  sed -nE 's/^.*-([0-9]+) ([0-9]+) .*/calls \1 \2/p' "$data/server-calls"
+  sed -nE 's/^([0-9]+) .*/calls client \1/p' "$data/client-calls"
+  echo "result $(field ops <<<"$json") $(field p50_us <<<"$json") $(field p99_us <<<"$json")"
+}
+
+print_table() {
+  awk -v title="$1" -v seconds="$seconds" '
+    function add(key, id) { us[key] += spent[id] / ops; count[key] += calls[id] / ops }
+    function row(label, key) {
+      printf "  %-16s %9.2f %13s\n", label, us[key], counted ? sprintf("%.3f", count[key]) : ""
+    }
+    $1 == "before" { spent[$2] -= $5 / 1000 }
+    $1 == "after" { spent[$2] += $5 / 1000; ids[++n] = $2; process[n] = $3; name[n] = $4 }
+    $1 == "client" { spent["client"] = ($2 + $3) * 1e6 }
+    $1 == "calls" { calls[$2] = $3; counted = 1 }
+    $1 == "result" { ops = $2; p50 = $3; p99 = $4 }
+    END {
+      printf "%s: %d/s, p50 %.2f ms, p99 %.2f ms\n", title, ops / seconds, p50 / 1000, p99 / 1000
+      printf "  %-16s %9s %13s\n", "", "CPU us", "system calls"
+      for (i = 1; i <= n; ++i) {
+        add(process[i], ids[i]); add(process[i] name[i], ids[i])
+        add("servers", ids[i]); add("sum", ids[i])
+      }
+      add("client", "client"); add("sum", "client")
+      for (i = 1; i <= n; ++i) {
+        if (!shown[process[i]]++) row(process[i], process[i])
+        if (!shown[process[i] name[i]]++) row("  " name[i], process[i] name[i])
+      }
+      row("servers", "servers"); row("client", "client"); row("sum", "sum")
+    }' "$data/cpu.txt"
+}
+
+require_anchor
+start_anchor
+for load in $loads; do
+  leader=$(anchor_leader)
+  measure "${load%/*}" "${load#*/}" >"$data/cpu.txt"
+  print_table "$mode, ${load%/*} clients over ${load#*/} connections"
+done
