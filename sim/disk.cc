@@ -147,7 +147,8 @@ void Disk::store_stable() {
 void Disk::store_second_copy() {
   const storage::HardStateWrite write =
       storage::write_hard_state_slot(image_.next_slot, image_.stable);
-  Buffer file(std::max(image_.hard_state_file.size(), write.offset + write.bytes.size()));
+  Buffer file =
+      Buffer::zeroed(std::max(image_.hard_state_file.size(), write.offset + write.bytes.size()));
   std::ranges::copy(image_.hard_state_file.view(), file.data());
   std::ranges::copy(write.bytes.view(), file.data() + write.offset);
   image_.hard_state_file = std::move(file).freeze();

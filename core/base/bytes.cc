@@ -22,7 +22,13 @@ Bytes Bytes::slice(ByteView part) const {
 }
 
 Buffer::Buffer(std::size_t size)
-    : words_(std::make_shared<std::uint64_t[]>((size + 7) / 8)), size_(size) {}
+    : words_(std::make_shared_for_overwrite<std::uint64_t[]>((size + 7) / 8)), size_(size) {}
+
+Buffer Buffer::zeroed(std::size_t size) {
+  Buffer buffer(size);
+  std::memset(buffer.data(), 0, size);
+  return buffer;
+}
 
 Bytes Buffer::freeze(std::size_t size) && {
   ANCHOR_ASSERT(size <= size_);

@@ -54,10 +54,12 @@ class Bytes {
   std::size_t size_ = 0;
 };
 
-// A buffer that one writer fills: zeroed and aligned to 8 bytes. freeze() makes it immutable.
+// A buffer that one writer fills, aligned to 8 bytes. freeze() makes it immutable.
 class Buffer {
  public:
+  // The contents are indeterminate until they are written.
   explicit Buffer(std::size_t size);
+  static Buffer zeroed(std::size_t size);
 
   std::byte* data() { return reinterpret_cast<std::byte*>(words_.get()); }
   std::size_t size() const { return size_; }

@@ -6,13 +6,6 @@
 
 namespace anchor {
 
-std::uint64_t mix64(std::uint64_t x) {
-  x += 0x9e3779b97f4a7c15;
-  x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9;
-  x = (x ^ (x >> 27)) * 0x94d049bb133111eb;
-  return x ^ (x >> 31);
-}
-
 Random::Random(std::uint64_t seed) {
   for (std::uint64_t& word : state_) {
     word = mix64(seed);

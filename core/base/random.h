@@ -33,6 +33,11 @@ class Random {
 };
 
 // The output function of splitmix64. Mixes a counter or a key into a well distributed number.
-std::uint64_t mix64(std::uint64_t x);
+constexpr std::uint64_t mix64(std::uint64_t x) {
+  x += 0x9e3779b97f4a7c15;
+  x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9;
+  x = (x ^ (x >> 27)) * 0x94d049bb133111eb;
+  return x ^ (x >> 31);
+}
 
 }  // namespace anchor

@@ -121,7 +121,7 @@ HardStateWrite write_hard_state_slot(HardStateSlot slot, const codec::StableStat
   ANCHOR_ASSERT(slot.number < kSlotCount);
   const Bytes frame = codec::encode_stable_state(state);
   ANCHOR_ASSERT(frame.size() <= kBlockBytes - kSlotHeaderBytes, "a server's id is too long");
-  Buffer block(kBlockBytes);
+  Buffer block = Buffer::zeroed(kBlockBytes);
   store(block.span().subspan(4), frame.size(), 4);
   store(block.span().subspan(8), slot.sequence, 8);
   std::ranges::copy(frame.view(), block.data() + kSlotHeaderBytes);
@@ -130,7 +130,7 @@ HardStateWrite write_hard_state_slot(HardStateSlot slot, const codec::StableStat
 }
 
 Bytes new_hard_state_file(const codec::StableState& state) {
-  Buffer file(kFileBytes);
+  Buffer file = Buffer::zeroed(kFileBytes);
   std::ranges::copy(as_bytes(kMagic), file.data());
   store(file.span().subspan(kMagic.size()), codec::kHardStateFormat, 4);
   const std::size_t covered = kMagic.size() + 4;

@@ -32,7 +32,7 @@ kj::ArrayPtr<capnp::word> SegmentBuilder::allocateSegment(capnp::uint minimum_si
 
 FlatBuilder::FlatBuilder(std::size_t header_bytes, std::size_t body_bytes)
     : header_bytes_(header_bytes),
-      buffer_(header_bytes + round_up(body_bytes) + kWord),
+      buffer_(Buffer::zeroed(header_bytes + round_up(body_bytes) + kWord)),
       message_(words_of(buffer_, header_bytes)) {
   ANCHOR_ASSERT(header_bytes % kWord == 0);
 }
@@ -46,7 +46,7 @@ Buffer FlatBuilder::finish(std::size_t* size_bytes) {
     // The estimate was too small: copy the message into a buffer that is large enough.
     std::size_t body_bytes = 0;
     for (const auto& segment : segments) body_bytes += segment.size() * kWord;
-    Buffer larger(header_bytes_ + body_bytes + kWord);
+    Buffer larger = Buffer::zeroed(header_bytes_ + body_bytes + kWord);
     SegmentBuilder again(words_of(larger, header_bytes_));
     again.setRoot(message_.getRoot<capnp::AnyPointer>().asReader());
     const auto whole = again.getSegmentsForOutput();

@@ -206,7 +206,7 @@ TEST(Recovery, UsesFileIfDatabaseCopyIsLost) {
 TEST(Recovery, RefusesDamageToDatabaseCopyAndOneSlotOfFile) {
   StoredMember stored = member_of(state_of(4, "n2"));
   stored.stable_state = kDamage;
-  Buffer file(stored.hard_state_file->size());
+  Buffer file = Buffer::zeroed(stored.hard_state_file->size());
   std::ranges::copy(stored.hard_state_file->view(), file.data());
   const HardStateWrite newer = write_hard_state_slot(kSecondHardStateSlot, state_of(5, "n3"));
   std::ranges::copy(newer.bytes.view(), file.data() + newer.offset);

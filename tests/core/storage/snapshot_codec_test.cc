@@ -290,7 +290,7 @@ TEST(Snapshot, ReaderKeepsFirstError) {
 
 // The reader must not allocate memory for a size that only a damaged header states.
 TEST(Snapshot, TooLargeFrameIsRefusedAtItsHeader) {
-  Buffer header(codec::kFrameHeaderBytes);
+  Buffer header = Buffer::zeroed(codec::kFrameHeaderBytes);
   for (std::size_t i = 4; i < 8; ++i) header.data()[i] = std::byte{0xff};
   SnapshotReader reader;
   EXPECT_FALSE(reader.take(header.span()));
