@@ -247,12 +247,12 @@ class Access::Editor {
   void put_record(std::string_view key, ByteView value) {
     erase_record(key);
     ItemRef record = Item::create(key, value, {});
-    tables_.digest += hash_item(*record);
+    tables_.digest += record->hash();
     tables_.records.put(std::move(record));
   }
 
   void erase_record(std::string_view key) {
-    if (const ItemRef erased = tables_.records.erase(key)) tables_.digest -= hash_item(*erased);
+    if (const ItemRef erased = tables_.records.erase(key)) tables_.digest -= erased->hash();
   }
 
   Tables tables_;

@@ -28,12 +28,12 @@ ItemRef set(Tree& tree, std::string_view key, const ItemRef& item) {
 // that is less. More changes between trees would slow down reads of the past, which take one or two
 // milliseconds for this amount. Fewer would use more memory, since every kept tree needs its own
 // copies of the nodes above changed keys.
-constexpr std::uint64_t kChangedAtMost = 1 << 20;
-constexpr std::uint64_t kParts = 64;
+constexpr std::uint64_t kChangedAtMost = 4 << 20;
+constexpr std::uint64_t kParts = 16;
 
 // Includes a fixed cost, because small changes take time too.
 std::uint64_t cost_of(const Change& change) {
-  constexpr std::uint64_t kBeside = 128;
+  constexpr std::uint64_t kBeside = 512;
   return kBeside + change.size_bytes();
 }
 
@@ -52,20 +52,24 @@ const History::Kept& History::at_place(std::size_t place) const {
   return chunk < full_.size() ? (*full_[chunk])[place % kChunkSize] : growing_[place % kChunkSize];
 }
 
-void History::append(Change change, std::uint64_t hash_before, std::uint64_t hash_after) {
+void History::append(Change change) {
   ANCHOR_ASSERT(change.before || change.after);
   ANCHOR_ASSERT(change.revision == newest_.next() || (size_ > 0 && change.revision == newest_));
   newest_ = change.revision;
+  const std::uint64_t hash_before = change.before ? change.before->hash() : 0;
+  const std::uint64_t hash_after = change.after ? change.after->hash() : 0;
   Kept kept{.change = std::move(change)};
   kept.prefix = prefix_of(kept.change.key());
   kept.hash = hash_of_change(newest_, hash_before, hash_after);
+  kept.size_bytes = kept.change.size_bytes();
   ++size_;
-  size_bytes_ += kept.change.size_bytes();
+  size_bytes_ += kept.size_bytes;
   changed_bytes_ += cost_of(kept.change);
   digest_ += kept.hash;
   growing_.push_back(std::move(kept));
   if (growing_.size() < kChunkSize) return;
   full_.push_back(std::make_shared<const Chunk>(std::exchange(growing_, {})));
+  growing_.reserve(kChunkSize);
 }
 
 void History::compact(std::uint64_t revisions, std::uint64_t size_bytes) {
@@ -79,7 +83,7 @@ void History::compact(std::uint64_t revisions, std::uint64_t size_bytes) {
 
 void History::drop_first() {
   const Kept& first = kept(0);
-  size_bytes_ -= first.change.size_bytes();
+  size_bytes_ -= first.size_bytes;
   digest_ -= first.hash;
   --size_;
   ++dropped_;
@@ -89,6 +93,11 @@ void History::drop_first() {
 void History::let_go() {
   while (trees_.size() > 1 && trees_[1].revision <= compacted_) trees_.pop_front();
   while (!full_.empty() && full_.front()->back().change.revision <= trees_.front().revision) {
+    // Otherwise releasing the items would wait for one cache miss after another.
+    for (const Kept& each : *full_.front()) {
+      __builtin_prefetch(each.change.before.get());
+      __builtin_prefetch(each.change.after.get());
+    }
     full_.pop_front();
     dropped_ -= kChunkSize;
   }

@@ -59,10 +59,9 @@ class History {
   std::uint64_t digest() const { return digest_; }
   std::uint64_t recomputed_digest() const;
 
-  // Adds a change. The hashes are those of its items, zero for null. Requires: the revision is the
-  // one after newest(), or newest() itself if that has changes already. No revision is without
-  // changes.
-  void append(Change change, std::uint64_t hash_before, std::uint64_t hash_after);
+  // Adds a change. Requires: its revision is the one after newest(), or newest() itself if that has
+  // changes already. No revision is without changes.
+  void append(Change change);
   // Call after the last change of newest(), with the tree that resulted. `size_bytes` is the limit
   // that compact() gets.
   void end_revision(const Tree& tree, std::uint64_t size_bytes) {
@@ -92,6 +91,7 @@ class History {
     Change change;
     std::uint64_t prefix = 0;  // of the key
     std::uint64_t hash = 0;
+    std::uint64_t size_bytes = 0;  // so that compaction need not read the items
   };
   using Chunk = std::vector<Kept>;
   static constexpr std::size_t kChunkSize = 256;

@@ -1,6 +1,7 @@
 #include "core/kv/item.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <new>
 
@@ -9,18 +10,27 @@
 
 namespace anchor::kv {
 
-Item::Item(std::string_view key, ByteView value, const Fields& fields)
-    : key_size_(static_cast<std::uint32_t>(key.size())),
-      value_size_(static_cast<std::uint32_t>(value.size())),
-      fields_(fields) {
-  char* at = reinterpret_cast<char*>(this + 1);
+ItemRef Item::create(std::string_view key, ByteView value, const Fields& fields) {
+  const std::array numbers = {fields.create_revision.value(), fields.mod_revision.value(),
+                              fields.version, fields.lease.value()};
+  const auto width = [](std::uint64_t number) { return (71 - std::countl_zero(number)) / 8; };
+  std::size_t size = sizeof(Item) + key.size() + value.size();
+  for (const std::uint64_t number : numbers) size += width(number);
+
+  auto* item = new (::operator new(size)) Item;
+  item->key_size_ = static_cast<std::uint32_t>(key.size());
+  item->value_size_ = static_cast<std::uint32_t>(value.size());
+  char* at = reinterpret_cast<char*>(item + 1);
+  for (std::size_t i = 0; i < numbers.size(); ++i) {
+    for (int byte = width(numbers[i]) - 1; byte >= 0; --byte) {
+      *at++ = static_cast<char>(numbers[i] >> (8 * byte));
+    }
+    item->field_ends_[i] = static_cast<std::uint8_t>(at - item->after_header());
+  }
   at = std::copy_n(key.data(), key.size(), at);
   if (!value.empty()) std::memcpy(at, value.data(), value.size());
-}
-
-ItemRef Item::create(std::string_view key, ByteView value, const Fields& fields) {
-  void* memory = ::operator new(sizeof(Item) + key.size() + value.size());
-  return ItemRef(new (memory) Item(key, value, fields));
+  item->hash_ = hash_item(*item);
+  return ItemRef(item);
 }
 
 void ItemRef::release() const {
@@ -32,9 +42,10 @@ void ItemRef::release() const {
 }
 
 bool equal(const ItemRef& a, const ItemRef& b) {
-  if (!a || !b) return !a && !b;
+  if (a.get() == b.get()) return true;
+  if (!a || !b) return false;
   return a->key() == b->key() && a->fields() == b->fields() &&
-         std::ranges::equal(a->value(), b->value());
+         as_text(a->value()) == as_text(b->value());
 }
 
 std::uint64_t hash_item(const Item& item) {

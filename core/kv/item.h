@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <string_view>
@@ -14,7 +15,8 @@ namespace anchor::kv {
 class ItemRef;
 
 // A key with its value and revisions, shared by the tree, snapshots and answers to clients.
-// Immutable, in one allocation: this header, the key's bytes, the value's bytes.
+// Immutable, in one allocation: this header, the fields, the key and the value. The fields are
+// stored without their leading zero bytes, since a store may hold millions of items.
 class Item {
  public:
   struct Fields {
@@ -33,26 +35,39 @@ class Item {
 
   std::string_view key() const { return {bytes(), key_size_}; }
   ByteView value() const { return as_bytes(std::string_view(bytes() + key_size_, value_size_)); }
-  Revision create_revision() const { return fields_.create_revision; }
-  Revision mod_revision() const { return fields_.mod_revision; }
-  std::uint64_t version() const { return fields_.version; }
-  LeaseId lease() const { return fields_.lease; }
-  const Fields& fields() const { return fields_; }
+  Revision create_revision() const { return Revision(field(0)); }
+  Revision mod_revision() const { return Revision(field(1)); }
+  std::uint64_t version() const { return field(2); }
+  LeaseId lease() const { return LeaseId(field(3)); }
+  Fields fields() const { return {create_revision(), mod_revision(), version(), lease()}; }
+  // Returns what hash_item() returned when the item was created.
+  std::uint64_t hash() const { return hash_; }
 
   Item(const Item&) = delete;
   Item& operator=(const Item&) = delete;
 
  private:
   friend class ItemRef;
-  Item(std::string_view key, ByteView value, const Fields& fields);
+  Item() = default;
   ~Item() = default;
 
-  const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }
+  const char* after_header() const { return reinterpret_cast<const char*>(this + 1); }
+  const char* bytes() const { return after_header() + field_ends_.back(); }
+  std::uint64_t field(std::size_t number) const {
+    std::uint64_t result = 0;
+    for (std::size_t at = number == 0 ? 0 : field_ends_[number - 1]; at < field_ends_[number];
+         ++at) {
+      result = result << 8 | static_cast<std::uint8_t>(after_header()[at]);
+    }
+    return result;
+  }
 
   mutable std::atomic<std::uint32_t> references_{1};
-  std::uint32_t key_size_;
-  std::uint32_t value_size_;
-  Fields fields_;
+  std::uint32_t key_size_ = 0;
+  std::uint32_t value_size_ = 0;
+  // Where each field ends after the header. Fields are big-endian.
+  std::array<std::uint8_t, 4> field_ends_{};
+  std::uint64_t hash_ = 0;
 };
 
 // A counted reference to an item, or null. The count is atomic, because other threads read and
@@ -94,7 +109,7 @@ inline std::uint64_t item_bytes(std::size_t key_bytes, std::size_t value_bytes) 
 inline std::uint64_t item_bytes(const Item& item) {
   return item_bytes(item.key().size(), item.value().size());
 }
-// Returns a hash of all fields.
+// Computes a hash of key, value and fields. Unlike Item::hash(), it changes if memory is damaged.
 std::uint64_t hash_item(const Item& item);
 
 }  // namespace anchor::kv

@@ -14,8 +14,13 @@ namespace anchor::kv {
 // only this number.
 inline std::uint64_t prefix_of(std::string_view key) {
   std::uint64_t prefix = 0;
-  if (key.empty()) return prefix;
-  std::memcpy(&prefix, key.data(), std::min<std::size_t>(key.size(), 8));
+  if (key.size() < sizeof(prefix)) {
+    for (std::size_t at = 0; at < key.size(); ++at) {
+      prefix |= std::uint64_t{static_cast<std::uint8_t>(key[at])} << (56 - 8 * at);
+    }
+    return prefix;
+  }
+  std::memcpy(&prefix, key.data(), sizeof(prefix));
   if constexpr (std::endian::native == std::endian::little) prefix = __builtin_bswap64(prefix);
   return prefix;
 }

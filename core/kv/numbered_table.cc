@@ -44,18 +44,18 @@ Tree::Cursor NumberedTable::from(std::uint64_t number) const {
 
 void NumberedTable::set(std::uint64_t number, std::string_view value, Ownership ownership) {
   ItemRef item = Item::create(key_of(number), as_bytes(value), ownership.fields());
-  hashes_ += hash_item(*item);
+  hashes_ += item->hash();
   size_bytes_ += item_bytes(*item);
   const ItemRef previous = tree_.put(std::move(item));
   if (!previous) return;
-  hashes_ -= hash_item(*previous);
+  hashes_ -= previous->hash();
   size_bytes_ -= item_bytes(*previous);
 }
 
 bool NumberedTable::erase(std::uint64_t number) {
   const ItemRef previous = tree_.erase(key_of(number));
   if (!previous) return false;
-  hashes_ -= hash_item(*previous);
+  hashes_ -= previous->hash();
   size_bytes_ -= item_bytes(*previous);
   return true;
 }
@@ -65,7 +65,7 @@ bool NumberedTable::restore(ItemRef item) {
     return false;
   const std::uint64_t number = number_of(*item);
   if (number == 0 || number >= next_ || tree_.find(item->key()) != nullptr) return false;
-  hashes_ += hash_item(*item);
+  hashes_ += item->hash();
   size_bytes_ += item_bytes(*item);
   tree_.put(std::move(item));
   return true;

@@ -39,7 +39,11 @@ ItemRef RangeView::Reader::next() {
 }
 
 bool RangeView::Reader::in_tree() const {
-  return tree_at_.valid() && view_->range_.contains(tree_at_.item()->key());
+  if (!tree_at_.valid()) return false;
+  // The cursor starts at one bound of the range, so it can only pass the other.
+  const KeyRange& range = view_->range_;
+  const std::string_view key = tree_at_.item()->key();
+  return reverse_ ? key >= range.start : !range.end || key < *range.end;
 }
 
 void RangeView::Reader::advance_tree() {

@@ -99,7 +99,9 @@ CommandResult Store::put(const Put& command, UserId user) {
       (own_lease && (!valid_ttl(command.ttl) || command.lease != LeaseId()))) {
     return InvalidCommand{};
   }
-  const ItemRef* current = tree_.find(command.key);
+  // Without a condition, and well below the quota, only the write itself searches the tree.
+  const bool always = std::holds_alternative<Always>(command.condition);
+  const ItemRef* current = always ? nullptr : tree_.find(command.key);
   if (!kv::holds(command.condition, current)) {
     return ConditionFailed{revision_, mod_revision_of(current)};
   }
@@ -108,7 +110,9 @@ CommandResult Store::put(const Put& command, UserId user) {
   // same.
   const bool one_more = own_lease && !has_own_lease(command.key);
   if (one_more && leases_.size() >= settings_.lease_count) return LeasesFull{};
-  if (!has_room(growth_of(command))) return OverQuota{revision_};
+  if (!has_room(growth_if_new(command)) && !has_room(growth_of(command))) {
+    return OverQuota{revision_};
+  }
   const LeaseId lease = own_lease ? leases_.grant(command.ttl, true, user) : command.lease;
   Writing writing(*this);
   ItemRef previous = writing.put(command.key, command.value.view(), lease);

@@ -124,6 +124,7 @@ class Store {
   // if that was granted for this key alone.
   std::uint64_t stored_bytes_of(std::string_view key) const;
   bool has_own_lease(std::string_view key) const;
+  static Growth growth_if_new(const Put& put);
   Growth growth_of(const Put& put) const;
   Growth growth_of(const PutOperation& put) const;
   Growth growth_of(const std::vector<Operation>& puts) const;

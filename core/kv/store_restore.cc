@@ -44,7 +44,7 @@ Store::Restorer::Restorer(const Begin& begin) {
 Result<void> Store::Restorer::add(ItemRef item) {
   if (!well_formed(*item, store_.revision_)) return impossible("an item");
   if (last_ && last_->key() >= item->key()) return failure("its keys are out of order");
-  store_.item_hashes_ += hash_item(*item);
+  store_.item_hashes_ += item->hash();
   store_.item_bytes_ += item_bytes(*item);
   store_.leases_.move_key(item->key(), {}, item->lease());
   last_ = item;
@@ -67,12 +67,11 @@ Result<void> Store::Restorer::add(Change change) {
   const auto left = left_.find(change.key());
   if (left != left_.end() && equal(left->second, change.before)) change.before = left->second;
   const ItemRef* held = store_.tree_.find(change.key());
-  if (held != nullptr && equal(*held, change.after)) change.after = *held;
+  const bool current = held != nullptr && equal(*held, change.after);
+  if (current) change.after = *held;
   if (left != left_.end()) left_.erase(left);
-  if (change.after) left_.emplace(change.after->key(), change.after);
-  const std::uint64_t before = change.before ? hash_item(*change.before) : 0;
-  const std::uint64_t after = change.after ? hash_item(*change.after) : 0;
-  store_.history_.append(std::move(change), before, after);
+  if (change.after && !current) left_.emplace(change.after->key(), change.after);
+  store_.history_.append(std::move(change));
   return {};
 }
 

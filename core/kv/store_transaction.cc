@@ -12,15 +12,17 @@ namespace anchor::kv {
 // --- Writing ------------------------------------------------------------------------------------
 
 ItemRef Store::Writing::put(std::string_view key, ByteView value, LeaseId lease) {
-  const ItemRef* current = store_.tree_.find(key);
-  Item::Fields fields{
-      .create_revision = revision_, .mod_revision = revision_, .version = 1, .lease = lease};
-  if (current != nullptr) {
-    fields.create_revision = (*current)->create_revision();
-    fields.version = (*current)->version() + 1;
-  }
-  ItemRef item = Item::create(key, value, fields);
-  ItemRef previous = store_.tree_.put(item);
+  ItemRef item;
+  const auto create = [&](const Item* current) {
+    item = Item::create(
+        key, value,
+        {.create_revision = current == nullptr ? revision_ : current->create_revision(),
+         .mod_revision = revision_,
+         .version = current == nullptr ? 1 : current->version() + 1,
+         .lease = lease});
+    return item;
+  };
+  ItemRef previous = store_.tree_.put(key, std::cref(create));
   record(previous, std::move(item));
   return previous;
 }
@@ -32,13 +34,11 @@ ItemRef Store::Writing::erase(std::string_view key) {
 }
 
 void Store::Writing::record(ItemRef before, ItemRef after) {
-  const std::uint64_t hash_before = before ? hash_item(*before) : 0;
-  const std::uint64_t hash_after = after ? hash_item(*after) : 0;
-  store_.item_hashes_ += hash_after - hash_before;
+  store_.item_hashes_ += (after ? after->hash() : 0) - (before ? before->hash() : 0);
   store_.item_bytes_ += (after ? item_bytes(*after) : 0) - (before ? item_bytes(*before) : 0);
   store_.leases_.move_key((after ? after : before)->key(), before ? before->lease() : LeaseId(),
                           after ? after->lease() : LeaseId());
-  store_.history_.append({revision_, std::move(before), std::move(after)}, hash_before, hash_after);
+  store_.history_.append({revision_, std::move(before), std::move(after)});
   changed_ = true;
 }
 
@@ -201,8 +201,9 @@ bool Store::has_own_lease(std::string_view key) const {
 std::uint64_t Store::stored_bytes_of(std::string_view key) const {
   const ItemRef* item = tree_.find(key);
   if (item == nullptr) return 0;
-  return stored_bytes(key.size(), (*item)->value().size(), (*item)->lease() != LeaseId()) +
-         (has_own_lease(key) ? Leases::lease_bytes() : 0);
+  const bool leased = (*item)->lease() != LeaseId();
+  return stored_bytes(key.size(), (*item)->value().size(), leased) +
+         (leased && has_own_lease(key) ? Leases::lease_bytes() : 0);
 }
 
 Store::Growth Store::growth_of(const PutOperation& put) const {
@@ -210,11 +211,15 @@ Store::Growth Store::growth_of(const PutOperation& put) const {
           .after = stored_bytes(put.key.size(), put.value.size(), put.lease != LeaseId())};
 }
 
-Store::Growth Store::growth_of(const Put& put) const {
+Store::Growth Store::growth_if_new(const Put& put) {
   const bool own = put.ttl != Duration();
-  return {.before = stored_bytes_of(put.key),
+  return {.before = 0,
           .after = stored_bytes(put.key.size(), put.value.size(), own || put.lease != LeaseId()) +
                    (own ? Leases::lease_bytes() : 0)};
+}
+
+Store::Growth Store::growth_of(const Put& put) const {
+  return {.before = stored_bytes_of(put.key), .after = growth_if_new(put).after};
 }
 
 // Ignores deletes: the space that they free is available only to the next command.

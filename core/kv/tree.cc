@@ -39,44 +39,41 @@ Tree::Node* Tree::NodeRef::writable() {
 const ItemRef* Tree::find(std::string_view key) const {
   const Node* node = root_.get();
   if (node == nullptr) return nullptr;
-  const SearchKey search(key);
   while (!node->leaf) {
     const auto& inner = static_cast<const Inner&>(*node);
-    node = inner.children[inner.child_of(search)].get();
+    node = inner.children[inner.child_of(key)].get();
   }
   const auto& leaf = static_cast<const Leaf&>(*node);
-  const std::size_t at = leaf.keys.bound(leaf.count, search, false);
+  const std::size_t at = leaf.keys.bound(leaf.count, key, false);
   return at < leaf.count && leaf.key(at) == key ? &leaf.keys.items[at] : nullptr;
 }
 
 std::size_t Tree::rank(std::string_view key) const {
   const Node* node = root_.get();
   if (node == nullptr) return 0;
-  const SearchKey search(key);
   std::size_t below = 0;
   while (!node->leaf) {
     const auto& inner = static_cast<const Inner&>(*node);
-    const std::size_t child = inner.child_of(search);
+    const std::size_t child = inner.child_of(key);
     below = std::accumulate(inner.sizes.data(), inner.sizes.data() + child, below);
     node = inner.children[child].get();
   }
   const auto& leaf = static_cast<const Leaf&>(*node);
-  return below + leaf.keys.bound(leaf.count, search, false);
+  return below + leaf.keys.bound(leaf.count, key, false);
 }
 
 Tree::Cursor Tree::lower_bound(std::string_view key) const {
   Cursor cursor;
   const Node* node = root_.get();
   if (node == nullptr) return cursor;
-  const SearchKey search(key);
   while (!node->leaf) {
     const auto& inner = static_cast<const Inner&>(*node);
-    const std::size_t child = inner.child_of(search);
+    const std::size_t child = inner.child_of(key);
     cursor.push(node, child);
     node = inner.children[child].get();
   }
   const auto& leaf = static_cast<const Leaf&>(*node);
-  const std::size_t at = leaf.keys.bound(leaf.count, search, false);
+  const std::size_t at = leaf.keys.bound(leaf.count, key, false);
   if (at < leaf.count) {
     cursor.push(node, at);
     return cursor;
@@ -128,6 +125,7 @@ void Tree::Cursor::next() {
   ++step.at;
   if (!step.node->leaf) {
     descend_first(static_cast<const Inner&>(*step.node).children[step.at].get());
+    static_cast<const Leaf&>(*path_[depth_ - 1].node).keys.prefetched();
   }
 }
 
@@ -168,7 +166,8 @@ Tree::Extent Tree::check_node(const Node* node, bool root, const std::string_vie
     ANCHOR_ASSERT(static_cast<bool>(keys.items[i]) == (i < count));
     if (i >= count) continue;
     texts[i] = keys.items[i]->key();
-    ANCHOR_ASSERT(keys.prefixes[i] == prefix_of(texts[i]));
+    ANCHOR_ASSERT(keys.prefixes[i] == keys.prefix_for(texts[i]));
+    ANCHOR_ASSERT(common_bytes(texts[0], texts[i]) >= keys.skipped);
     ANCHOR_ASSERT(i == 0 || texts[i - 1] < texts[i]);
   }
   ANCHOR_ASSERT(low == nullptr || *low <= texts[0]);

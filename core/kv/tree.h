@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstddef>
+#include <functional>
 #include <string_view>
 #include <utility>
 
@@ -38,6 +39,10 @@ class Tree {
 
   // Stores the item under its key. Returns the item that it replaces, or null.
   ItemRef put(ItemRef item);
+  // Does the same with the item that `create` returns, which must have this key. `create` is called
+  // once, with the key's current item or null.
+  using Create = std::function<ItemRef(const Item* current)>;
+  ItemRef put(std::string_view key, const Create& create);
   // Returns the erased item, or null if the key did not exist.
   ItemRef erase(std::string_view key);
 
@@ -82,8 +87,8 @@ class Tree {
     Node* node_ = nullptr;
   };
 
-  static Split put_into(NodeRef& ref, ItemRef& item);
-  static Split put_into_leaf(Leaf& leaf, ItemRef& item);
+  static Split put_into(NodeRef& ref, std::string_view key, const Create& create);
+  static Split put_into_leaf(Leaf& leaf, std::string_view key, const Create& create);
   static void add_child(Inner& inner, std::size_t at, Split& split, Split& out);
   static ItemRef erase_from(NodeRef& ref, std::string_view key);
   static void refill(Inner& inner, std::size_t child);

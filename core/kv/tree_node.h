@@ -14,29 +14,52 @@
 // The nodes of Tree. Include this file only in tree*.cc.
 namespace anchor::kv {
 
-// A leaf takes up little more than 512 bytes: eight cache lines of prefixes and pointers. A search
+// A leaf takes up 512 bytes: eight cache lines of prefixes and pointers. A search
 // touches few lines, and copying a leaf that a snapshot shares is cheap.
-inline constexpr std::size_t kCapacity = 32;
+inline constexpr std::size_t kCapacity = 31;
 // Nodes with fewer elements are refilled. The limit is well below half, so that alternating deletes
 // and inserts do not split and merge nodes each time.
 inline constexpr std::size_t kLeast = 8;
 
-struct SearchKey {
-  explicit SearchKey(std::string_view text) : key(text), prefix(prefix_of(text)) {}
-  std::string_view key;
-  std::uint64_t prefix;
-};
+inline std::size_t common_bytes(std::string_view a, std::string_view b) {
+  return static_cast<std::size_t>(std::ranges::mismatch(a, b).in1 - a.begin());
+}
 
 // Keys with their prefixes, ascending. In a leaf these are the items themselves, in an inner node
 // the separators, which are items without a value.
 struct Keys {
+  // All keys have at least this many first bytes in common, such as "/registry/pods/". Each prefix
+  // is taken after them, where the keys differ.
+  std::size_t skipped = 0;
   std::array<std::uint64_t, kCapacity> prefixes{};
   std::array<ItemRef, kCapacity> items;
 
-  void set(std::size_t at, ItemRef item) {
-    prefixes[at] = prefix_of(item->key());
-    items[at] = std::move(item);
+  std::uint64_t prefix_for(std::string_view key) const {
+    return prefix_of(key.substr(std::min(skipped, key.size())));
   }
+  // Call after keys were moved between nodes, or replaced by others.
+  void compute_prefixes(std::size_t count) {
+    if (count == 0) return;
+    skipped = common_bytes(items[0]->key(), items[count - 1]->key());
+    for (std::size_t at = 0; at < count; ++at) prefixes[at] = prefix_for(items[at]->key());
+  }
+  // Inserts a key among `count` keys, and keeps the prefixes right.
+  void insert(std::size_t at, std::size_t count, ItemRef item) {
+    open(at, count);
+    prefixes[at] = prefix_for(item->key());
+    items[at] = std::move(item);
+    if (at > 0 && at < count) return;
+    const bool alike = items[count]->key().starts_with(items[0]->key().substr(0, skipped));
+    if (count == 0 || !alike || items[0]->key().size() < skipped) compute_prefixes(count + 1);
+  }
+  // Starts to load all items, so that a loop over them does not wait for each in turn.
+  const Keys& prefetched() const {
+    for (const ItemRef& item : items) {
+      if (item) __builtin_prefetch(item.get());
+    }
+    return *this;
+  }
+
   // open() moves [from, count) to the right by `gap`. close() removes the key at `at`.
   void open(std::size_t from, std::size_t count, std::size_t gap = 1) {
     std::copy_backward(prefixes.data() + from, prefixes.data() + count,
@@ -50,29 +73,28 @@ struct Keys {
   }
   // Moves `count` keys from position `from` to position `at` of another node.
   void move_to(Keys& to, std::size_t from, std::size_t count, std::size_t at) {
-    std::copy_n(prefixes.data() + from, count, to.prefixes.data() + at);
     std::move(items.data() + from, items.data() + from + count, to.items.data() + at);
   }
-  // Returns the position of the first of `count` keys that is not below `search`, or, with `after`,
+  // Returns the position of the first of `count` keys that is not below `key`, or, with `after`,
   // that is above it.
-  std::size_t bound(std::size_t count, const SearchKey& search, bool after) const {
+  std::size_t bound(std::size_t count, std::string_view key, bool after) const {
+    if (count == 0) return 0;
+    // Counting has no branch to mispredict, unlike a binary search.
+    const std::uint64_t prefix = prefix_for(key);
     std::size_t low = 0;
-    while (count > 0) {
-      const std::size_t half = count / 2;
-      const std::size_t middle = low + half;
-      bool below = prefixes[middle] < search.prefix;
-      if (prefixes[middle] == search.prefix) {
-        const int order = items[middle]->key().compare(search.key);
-        below = after ? order <= 0 : order < 0;
-      }
-      if (below) {
-        low = middle + 1;
-        count -= half + 1;
-      } else {
-        count = half;
-      }
-    }
-    return low;
+    for (std::size_t at = 0; at < count; ++at) low += prefixes[at] < prefix ? 1 : 0;
+    // Any key has the skipped bytes. This one is likely to be needed anyway.
+    const std::string_view near = items[std::min(low, count - 1)]->key();
+    const int order = key.substr(0, skipped).compare(near.substr(0, skipped));
+    if (order != 0) return order < 0 ? 0 : count;
+
+    std::size_t high = low;
+    while (high < count && prefixes[high] == prefix) ++high;
+    const auto below = [&](const ItemRef& item) {
+      return after ? item->key() <= key : item->key() < key;
+    };
+    return static_cast<std::size_t>(
+        std::partition_point(items.data() + low, items.data() + high, below) - items.data());
   }
 };
 
@@ -89,7 +111,8 @@ struct Tree::Node {
 
 struct Tree::Leaf : Node {
   Leaf() : Node(true) {}
-  Leaf(const Leaf& other) : Node(true), keys(other.keys) { count = other.count; }
+  Leaf(const Leaf& other) : Node(true), keys(other.keys.prefetched()) { count = other.count; }
+  ~Leaf() { keys.prefetched(); }
   std::string_view key(std::size_t at) const { return keys.items[at]->key(); }
 
   Keys keys;
@@ -102,8 +125,8 @@ struct Tree::Inner : Node {
       : Node(false), separators(other.separators), children(other.children), sizes(other.sizes) {
     count = other.count;
   }
-  std::size_t child_of(const SearchKey& search) const {
-    return separators.bound(count - 1U, search, true);
+  std::size_t child_of(std::string_view key) const {
+    return separators.bound(count - 1U, key, true);
   }
 
   Keys separators;

@@ -16,23 +16,25 @@ constexpr std::size_t kept_by_left(bool at_end) {
 // Returns an item with the shortest key above `left` and not above `right`. It separates two leaves
 // without keeping their values in memory.
 ItemRef separator_between(std::string_view left, std::string_view right) {
-  const auto differ = std::ranges::mismatch(left, right);
-  const auto shared = static_cast<std::size_t>(differ.in2 - right.begin());
-  return Item::create(right.substr(0, shared + 1), {}, {});
+  return Item::create(right.substr(0, common_bytes(left, right) + 1), {}, {});
 }
 
 }  // namespace
 
 ItemRef Tree::put(ItemRef item) {
+  return put(item->key(), [&item](const Item* /*current*/) { return std::move(item); });
+}
+
+ItemRef Tree::put(std::string_view key, const Create& create) {
   if (!root_) root_ = NodeRef(new Leaf);
-  Split split = put_into(root_, item);
+  Split split = put_into(root_, key, create);
   if (split.right) {
     auto* root = new Inner;
     root->sizes[0] = root_.get()->size();
     root->sizes[1] = split.right.get()->size();
     root->children[0] = std::move(root_);
     root->children[1] = std::move(split.right);
-    root->separators.set(0, std::move(split.separator));
+    root->separators.insert(0, 0, std::move(split.separator));
     root->count = 2;
     root_ = NodeRef(root);
   }
@@ -40,24 +42,24 @@ ItemRef Tree::put(ItemRef item) {
   return std::move(split.previous);
 }
 
-Tree::Split Tree::put_into(NodeRef& ref, ItemRef& item) {
+Tree::Split Tree::put_into(NodeRef& ref, std::string_view key, const Create& create) {
   Node* node = ref.writable();
-  if (node->leaf) return put_into_leaf(static_cast<Leaf&>(*node), item);
+  if (node->leaf) return put_into_leaf(static_cast<Leaf&>(*node), key, create);
   auto& inner = static_cast<Inner&>(*node);
-  const std::size_t at = inner.child_of(SearchKey(item->key()));
-  Split split = put_into(inner.children[at], item);
-  inner.sizes[at] = inner.children[at].get()->size();
+  const std::size_t at = inner.child_of(key);
+  Split split = put_into(inner.children[at], key, create);
+  if (!split.previous) ++inner.sizes[at];
+  if (split.right) inner.sizes[at] -= split.right.get()->size();
   Split out{.previous = std::move(split.previous), .separator = {}, .right = {}};
   if (split.right) add_child(inner, at, split, out);
   return out;
 }
 
-Tree::Split Tree::put_into_leaf(Leaf& leaf, ItemRef& item) {
+Tree::Split Tree::put_into_leaf(Leaf& leaf, std::string_view key, const Create& create) {
   Split out;
-  const SearchKey search(item->key());
-  std::size_t at = leaf.keys.bound(leaf.count, search, false);
-  if (at < leaf.count && leaf.key(at) == search.key) {
-    out.previous = std::exchange(leaf.keys.items[at], std::move(item));
+  std::size_t at = leaf.keys.bound(leaf.count, key, false);
+  if (at < leaf.count && leaf.key(at) == key) {
+    out.previous = std::exchange(leaf.keys.items[at], create(leaf.keys.items[at].get()));
     return out;
   }
   Leaf* target = &leaf;
@@ -67,14 +69,14 @@ Tree::Split Tree::put_into_leaf(Leaf& leaf, ItemRef& item) {
     leaf.keys.move_to(right->keys, keep, kCapacity - keep, 0);
     right->count = static_cast<std::uint16_t>(kCapacity - keep);
     leaf.count = static_cast<std::uint16_t>(keep);
+    for (Leaf* half : {&leaf, right}) half->keys.compute_prefixes(half->count);
     out.right = NodeRef(right);
     if (at > keep) {
       target = right;
       at -= keep;
     }
   }
-  target->keys.open(at, target->count);
-  target->keys.set(at, std::move(item));
+  target->keys.insert(at, target->count, create(nullptr));
   ++target->count;
   if (out.right) {
     const auto& right = static_cast<const Leaf&>(*out.right.get());
@@ -96,14 +98,14 @@ void Tree::add_child(Inner& inner, std::size_t at, Split& split, Split& out) {
     out.separator = std::move(inner.separators.items[keep - 1]);
     right->count = static_cast<std::uint16_t>(kCapacity - keep);
     inner.count = static_cast<std::uint16_t>(keep);
+    for (Inner* half : {&inner, right}) half->separators.compute_prefixes(half->count - 1U);
     out.right = NodeRef(right);
     if (at >= keep) {
       target = right;
       at -= keep;
     }
   }
-  target->separators.open(at, target->count - 1U);
-  target->separators.set(at, std::move(split.separator));
+  target->separators.insert(at, target->count - 1U, std::move(split.separator));
   std::move_backward(&target->children[at + 1], target->children.data() + target->count,
                      target->children.data() + target->count + 1);
   std::copy_backward(&target->sizes[at + 1], target->sizes.data() + target->count,
@@ -129,17 +131,16 @@ ItemRef Tree::erase(std::string_view key) {
 // Requires: the key exists.
 ItemRef Tree::erase_from(NodeRef& ref, std::string_view key) {
   Node* node = ref.writable();
-  const SearchKey search(key);
   if (node->leaf) {
     auto& leaf = static_cast<Leaf&>(*node);
-    const std::size_t at = leaf.keys.bound(leaf.count, search, false);
+    const std::size_t at = leaf.keys.bound(leaf.count, key, false);
     ItemRef previous = std::move(leaf.keys.items[at]);
     leaf.keys.close(at, leaf.count);
     --leaf.count;
     return previous;
   }
   auto& inner = static_cast<Inner&>(*node);
-  const std::size_t at = inner.child_of(search);
+  const std::size_t at = inner.child_of(key);
   ItemRef previous = erase_from(inner.children[at], key);
   --inner.sizes[at];
   if (inner.children[at].get()->count < kLeast) refill(inner, at);
@@ -158,7 +159,7 @@ void Tree::refill(Inner& inner, std::size_t child) {
   }
   inner.sizes[left] = first->size();
   inner.sizes[left + 1] = second->size();
-  if (second->count > 0) return;
+  if (second->count > 0) return inner.separators.compute_prefixes(inner.count - 1U);
   std::move(&inner.children[left + 1] + 1, inner.children.data() + inner.count,
             &inner.children[left + 1]);
   std::copy(&inner.sizes[left + 1] + 1, inner.sizes.data() + inner.count, &inner.sizes[left + 1]);
@@ -185,8 +186,9 @@ void Tree::balance_leaves(Inner& inner, std::size_t left) {
   }
   first.count = static_cast<std::uint16_t>(keep);
   second.count = static_cast<std::uint16_t>(total - keep);
+  for (Leaf* leaf : {&first, &second}) leaf->keys.compute_prefixes(leaf->count);
   if (second.count > 0) {
-    inner.separators.set(left, separator_between(first.key(keep - 1), second.key(0)));
+    inner.separators.items[left] = separator_between(first.key(keep - 1), second.key(0));
   }
 }
 
@@ -212,13 +214,16 @@ void Tree::balance_inners(Inner& inner, std::size_t left) {
     node.children[at] = std::move(children[i].first);
     node.sizes[at] = children[i].second;
     if (i + 1 == keep) {
-      if (keep < total) inner.separators.set(left, std::move(separators[i]));
+      if (keep < total) inner.separators.items[left] = std::move(separators[i]);
     } else if (i + 1 < total) {
-      node.separators.set(at, std::move(separators[i]));
+      node.separators.items[at] = std::move(separators[i]);
     }
   }
   first.count = static_cast<std::uint16_t>(keep);
   second.count = static_cast<std::uint16_t>(total - keep);
+  for (Inner* node : {&first, &second}) {
+    if (node->count > 0) node->separators.compute_prefixes(node->count - 1U);
+  }
 }
 
 }  // namespace anchor::kv
