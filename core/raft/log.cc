@@ -35,6 +35,7 @@ const Entry& Log::at(Index index) const {
 
 std::vector<Entry> Log::from(Index from, std::uint64_t max_bytes) const {
   std::vector<Entry> taken;
+  taken.reserve(std::min<std::uint64_t>(last().index.next() - from, 256));
   std::uint64_t bytes = 0;
   for (Index index = from; index <= last().index; ++index) {
     const Entry& entry = at(index);
@@ -129,6 +130,7 @@ bool Log::take_unwritten(PersistBatch& batch) {
   batch.truncate_from = std::exchange(unwritten_truncation_, std::nullopt);
   batch.compact_to = std::exchange(unwritten_compaction_, std::nullopt);
   batch.resets_log = std::exchange(unwritten_reset_, false);
+  if (unwritten_from_ <= end) batch.entries.reserve(end.next() - unwritten_from_);
   for (Index index = unwritten_from_; index <= end; ++index) batch.entries.push_back(at(index));
   unwritten_from_ = end.next();
   writes_.push_back({batch.id, end});

@@ -56,7 +56,7 @@ bool ClientRequests::has_room_for(const ReplicaOptions& options, const RequestBo
 
 bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input,
                          bool leader_answers) {
-  ANCHOR_ASSERT(!requests_.contains(input.id));
+  ANCHOR_ASSERT(find(input.id) == nullptr);
   const Instant now = replica.now;
   const auto refuse = [&](Refusal reason) {
     reply(input.id, NotApplied{reason}, now);
@@ -94,14 +94,13 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
   request.expires = std::min(input.deadline, patience);
   waiting_bytes_ += request.command_bytes();
   lock_requests_ += for_lock ? 1 : 0;
-  expiries_.emplace(request.expires, input.id);
-  requests_.emplace_hint(requests_.end(), input.id, std::move(request));
+  add_expiry({request.expires, input.id});
+  requests_.insert(input.id.value(), std::move(request));
   return true;
 }
 
 const ClientRequests::Request* ClientRequests::find(RequestId id) const {
-  const auto found = requests_.find(id);
-  return found == requests_.end() ? nullptr : &found->second;
+  return requests_.find(id.value());
 }
 
 // --- Proposals to the leader --------------------------------------------------------------------
@@ -110,21 +109,22 @@ std::optional<ClientRequests::Unsent> ClientRequests::take_unsent(const ReplicaS
   while (!unsent_others_.empty() || !unsent_writes_.empty()) {
     std::deque<RequestId>& unsent = unsent_others_.empty() ? unsent_writes_ : unsent_others_;
     if (unsent_others_.empty() && replica.writes_delayed_until()) return std::nullopt;
-    const auto found = requests_.find(unsent.front());
+    const RequestId id = unsent.front();
+    Request* found = requests_.find(id.value());
     unsent.pop_front();
-    if (found == requests_.end()) continue;
-    Request& request = found->second;
+    if (found == nullptr) continue;
+    Request& request = *found;
     request.handed_over = true;
-    set_expiry(found->first, request, request.deadline);
-    return Unsent{found->first, std::get<raft::Proposal>(request.body), request.caller};
+    set_expiry(id, request, request.deadline);
+    return Unsent{id, std::get<raft::Proposal>(request.body), request.caller};
   }
   return std::nullopt;
 }
 
 void ClientRequests::await_leader(const ReplicaState& replica, RequestId id) {
-  const auto found = requests_.find(id);
-  if (found == requests_.end()) return;
-  Request& request = found->second;
+  Request* found = requests_.find(id.value());
+  if (found == nullptr) return;
+  Request& request = *found;
   request.handed_over = false;
   set_expiry(id, request, std::min(request.deadline, replica.now + replica.options.leader_wait));
   (writes(request) ? unsent_writes_ : unsent_others_).push_back(id);
@@ -132,28 +132,29 @@ void ClientRequests::await_leader(const ReplicaState& replica, RequestId id) {
 
 // --- Answers ------------------------------------------------------------------------------------
 
-void ClientRequests::answer(RequestId id, Outcome outcome, Instant now) {
-  if (requests_.contains(id)) reply(id, std::move(outcome), now);
+void ClientRequests::answer(RequestId id, Outcome&& outcome, Instant now) {
+  if (find(id) != nullptr) reply(id, std::move(outcome), now);
 }
 
-void ClientRequests::reply(RequestId id, Outcome outcome, Instant now) {
-  const auto found = requests_.find(id);
-  if (found != requests_.end()) {
-    expiries_.erase({found->second.expires, id});
-    waiting_bytes_ -= found->second.command_bytes();
-    requests_.erase(found);
+void ClientRequests::reply(RequestId id, Outcome&& outcome, Instant now) {
+  Request* found = requests_.find(id.value());
+  if (found != nullptr) {
+    erase_expiry({found->expires, id});
+    waiting_bytes_ -= found->command_bytes();
+    requests_.erase(id.value());
     lock_requests_ -= Locks::is_internal_request(id) ? 1 : 0;
   }
   if (Locks::is_internal_request(id)) return locks_.answered(id, outcome, now);
-  replies_.push_back({id, std::move(outcome)});
+  if (replies_.empty()) replies_.reserve(std::min<std::size_t>(requests_.size() + 1, 256));
+  replies_.emplace_back(id, std::move(outcome));
 }
 
 void ClientRequests::refuse_waiting(Instant now) {
-  std::vector<RequestId> refused;
-  for (const auto& [id, request] : requests_) {
-    if (!request.handed_over && !administers(request)) refused.push_back(id);
+  for (const std::uint64_t id : requests_.ids()) {
+    const Request& request = *requests_.find(id);
+    if (request.handed_over || administers(request)) continue;
+    reply(RequestId(id), NotApplied{Refusal::kStateDistrusted}, now);
   }
-  for (const RequestId id : refused) reply(id, NotApplied{Refusal::kStateDistrusted}, now);
   locks_.distrust(now);
 }
 
@@ -164,28 +165,38 @@ std::vector<Reply> ClientRequests::take_replies() {
 
 // --- Expiry -------------------------------------------------------------------------------------
 
+void ClientRequests::add_expiry(const Expiry& expiry) {
+  if (expiries_.empty() || expiries_.back() < expiry) return expiries_.push_back(expiry);
+  expiries_.insert(std::ranges::lower_bound(expiries_, expiry), expiry);
+}
+
+void ClientRequests::erase_expiry(const Expiry& expiry) {
+  if (expiries_.front() == expiry) return expiries_.pop_front();
+  expiries_.erase(std::ranges::lower_bound(expiries_, expiry));
+}
+
 void ClientRequests::set_expiry(RequestId id, Request& request, Instant expires) {
   if (request.expires == expires) return;
-  expiries_.erase({request.expires, id});
+  erase_expiry({request.expires, id});
   request.expires = expires;
-  expiries_.emplace(expires, id);
+  add_expiry({expires, id});
 }
 
 void ClientRequests::expire_by(RequestId id, Instant expires) {
-  const auto found = requests_.find(id);
-  if (found == requests_.end()) return;
-  set_expiry(id, found->second, std::min(found->second.expires, expires));
+  Request* found = requests_.find(id.value());
+  if (found == nullptr) return;
+  set_expiry(id, *found, std::min(found->expires, expires));
 }
 
 void ClientRequests::expire_at_deadline(RequestId id) {
-  const auto found = requests_.find(id);
-  if (found != requests_.end()) set_expiry(id, found->second, found->second.deadline);
+  Request* found = requests_.find(id.value());
+  if (found != nullptr) set_expiry(id, *found, found->deadline);
 }
 
 void ClientRequests::expire(const ReplicaState& replica) {
-  while (!expiries_.empty() && expiries_.begin()->first <= replica.now) {
-    const RequestId id = expiries_.begin()->second;
-    const Request& request = requests_.at(id);
+  while (!expiries_.empty() && expiries_.front().first <= replica.now) {
+    const RequestId id = expiries_.front().second;
+    const Request& request = *find(id);
     const bool delayed =
         writes(request) && !replica.raft.transferring() && replica.writes_delayed_until();
     const NotApplied refused{delayed ? Refusal::kOverloaded : Refusal::kNoLeader};
@@ -199,14 +210,18 @@ void ClientRequests::expire(const ReplicaState& replica) {
 std::optional<Instant> ClientRequests::deadline(const ReplicaState& replica) const {
   std::optional<Instant> due = locks_.due();
   if (locks_.has_requests()) due = earlier(due, replica.now);
-  if (!expiries_.empty()) due = earlier(due, expiries_.begin()->first);
+  if (!expiries_.empty()) due = earlier(due, expiries_.front().first);
   if (!unsent_writes_.empty()) due = earlier(due, replica.writes_delayed_until());
   return due;
 }
 
 void ClientRequests::check_invariants() const {
   std::size_t bytes = 0;
-  for (const auto& [id, request] : requests_) bytes += request.command_bytes();
+  for (const auto& [expires, id] : expiries_) {
+    const Request* request = find(id);
+    ANCHOR_ASSERT(request != nullptr && request->expires == expires);
+    bytes += request->command_bytes();
+  }
   ANCHOR_ASSERT(bytes == waiting_bytes_);
   ANCHOR_ASSERT(expiries_.size() == requests_.size());
 }

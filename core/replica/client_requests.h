@@ -3,14 +3,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <optional>
-#include <set>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/id_table.h"
 #include "core/raft/message.h"
 #include "core/replica/locks.h"
 #include "core/replica/replica_io.h"
@@ -55,7 +54,7 @@ class ClientRequests {
   // Returns the request; null if it was answered.
   const Request* find(RequestId id) const;
   // Answers the request, unless it was answered already.
-  void answer(RequestId id, Outcome outcome, Instant now);
+  void answer(RequestId id, Outcome&& outcome, Instant now);
 
   // Returns the next proposal for the leader and marks it `handed_over`; nullopt if none may be
   // sent now. Lease queries and administrators' requests go before writes: they are not throttled,
@@ -93,19 +92,24 @@ class ClientRequests {
   void forget_answered(const List& list, Erase erase) const {
     constexpr std::size_t kFew = 64;
     const std::size_t most = 2 * requests_.size() + kFew;
-    if (list.size() > most) erase([this](RequestId id) { return !requests_.contains(id); });
+    if (list.size() > most) erase([this](RequestId id) { return find(id) == nullptr; });
     ANCHOR_ASSERT(list.size() <= most);
   }
   void check_invariants() const;
 
  private:
-  bool has_room_for(const ReplicaOptions& options, const RequestBody& body) const;
-  void set_expiry(RequestId id, Request& request, Instant expires);
-  void reply(RequestId id, Outcome outcome, Instant now);
+  using Expiry = std::pair<Instant, RequestId>;
 
-  // All unanswered requests; `expiries_` holds the time at which each expires.
-  std::map<RequestId, Request> requests_;
-  std::set<std::pair<Instant, RequestId>> expiries_;
+  bool has_room_for(const ReplicaOptions& options, const RequestBody& body) const;
+  void add_expiry(const Expiry& expiry);
+  void erase_expiry(const Expiry& expiry);
+  void set_expiry(RequestId id, Request& request, Instant expires);
+  void reply(RequestId id, Outcome&& outcome, Instant now);
+
+  // All unanswered requests.
+  IdTable<Request> requests_;
+  // When each request expires, ascending. Requests mostly enter at the back and leave at the front.
+  std::deque<Expiry> expiries_;
   // Invariant: the total size of the commands in `requests_`.
   std::size_t waiting_bytes_ = 0;
   // Requests that wait for a leader. Writes also wait while the leader delays writes.

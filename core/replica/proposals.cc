@@ -1,4 +1,5 @@
 #include "core/replica/proposals.h"
+#include <algorithm>
 #include "core/replica/features.h"
 
 namespace anchor {
@@ -24,30 +25,33 @@ std::optional<Outcome> Proposals::append(ReplicaState& replica, SessionExpiry& s
   forwards_first_ = own_client;
   const auto position = replica.raft.propose(command);
   if (!position) return NotApplied{Refusal::kOverloaded};
-  proposers_.emplace_hint(proposers_.end(), std::pair{position->index, position->term}, proposer);
+  // Proposals of an earlier term may remain at later indexes, after the log was cut.
+  auto place = appended_.end();
+  if (!appended_.empty() && appended_.back().index > position->index) {
+    place = std::ranges::upper_bound(appended_, position->index, {}, &Appended::index);
+  }
+  appended_.insert(place, {position->index, position->term, proposer});
   return std::nullopt;
 }
 
-std::vector<Settled> Proposals::applied(const ReplicaState& replica, const raft::Entry& entry,
-                                        std::optional<kv::CommandResult> result) {
-  std::vector<Settled> settled;
-  while (!proposers_.empty() && proposers_.begin()->first.first <= entry.index) {
-    auto proposal = proposers_.extract(proposers_.begin());
-    std::optional<Outcome> outcome;
-    if (proposal.key() == std::pair{entry.index, entry.term} && result) {
-      // Withhold the result if it was computed from a state that may be wrong.
-      outcome = replica.serves() ? Outcome(WriteApplied{*std::exchange(result, std::nullopt)})
-                                 : OutcomeUnknown{};
-    }
-    settled.push_back({std::move(proposal.mapped()), std::move(outcome)});
+std::optional<Settled> Proposals::applied(const ReplicaState& replica, const raft::Entry& entry,
+                                          std::optional<kv::CommandResult>& result) {
+  if (appended_.empty() || appended_.front().index > entry.index) return std::nullopt;
+  Appended& first = appended_.front();
+  std::optional<Settled> settled(std::in_place, std::move(first.proposer), std::nullopt);
+  if (first.index == entry.index && first.term == entry.term && result) {
+    settled->outcome.emplace(WriteApplied{*std::move(result)});
+    // Withhold the result if it was computed from a state that may be wrong.
+    if (!replica.serves()) settled->outcome = OutcomeUnknown{};
   }
+  appended_.pop_front();
   return settled;
 }
 
 std::vector<Settled> Proposals::replaced(raft::Index index) {
   std::vector<Settled> settled;
-  while (!proposers_.empty() && proposers_.begin()->first.first <= index) {
-    settled.push_back({proposers_.extract(proposers_.begin()).mapped(), OutcomeUnknown{}});
+  for (; !appended_.empty() && appended_.front().index <= index; appended_.pop_front()) {
+    settled.push_back({std::move(appended_.front().proposer), OutcomeUnknown{}});
   }
   return settled;
 }

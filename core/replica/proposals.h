@@ -1,6 +1,6 @@
 #pragma once
 
-#include <map>
+#include <deque>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -33,11 +33,12 @@ class Proposals {
   // leadership.
   std::optional<Outcome> append(ReplicaState& replica, SessionExpiry& sessions,
                                 const Proposer& proposer, const Bytes& command);
-  // Call when the entry is applied. Returns the outcomes of all proposals up to its index. A
-  // proposal with the same index but another term was overwritten, and is reported as not applied.
-  // `result` is nullopt if the entry is not a command.
-  std::vector<Settled> applied(const ReplicaState& replica, const raft::Entry& entry,
-                               std::optional<kv::CommandResult> result);
+  // Call when the entry is applied, until it returns nullopt. Returns the outcome of the next
+  // proposal up to the entry's index. One with the same index but another term was overwritten, and
+  // is reported as not applied. The entry's own proposal takes `result`, which is nullopt if the
+  // entry is not a command.
+  std::optional<Settled> applied(const ReplicaState& replica, const raft::Entry& entry,
+                                 std::optional<kv::CommandResult>& result);
   // Call when a snapshot has replaced all entries up to `index`. Returns OutcomeUnknown for the
   // proposals up to `index`, because the snapshot may or may not include them.
   std::vector<Settled> replaced(raft::Index index);
@@ -47,7 +48,13 @@ class Proposals {
   bool forwards_first() const { return forwards_first_; }
 
  private:
-  std::map<std::pair<raft::Index, raft::Term>, Proposer> proposers_;
+  struct Appended {
+    raft::Index index;
+    raft::Term term;
+    Proposer proposer;
+  };
+
+  std::deque<Appended> appended_;  // ascending by index, then by term
   bool forwards_first_ = false;
 };
 

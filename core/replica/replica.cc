@@ -220,7 +220,7 @@ void Replica::propose(const Proposer& proposer, const raft::Proposal& proposal,
     const Bytes& command = std::get<raft::Command>(proposal).payload;
     outcome = proposals_.append(state_, sessions_, proposer, command);
   }
-  if (outcome) answer(proposer, outcome);
+  if (outcome) answer(proposer, std::move(outcome));
 }
 
 // --- Applying the log ---------------------------------------------------------------------------
@@ -238,7 +238,9 @@ void Replica::apply_committed() {
       result = apply(command->payload, entry.term);
       bytes += cost_of(*result);
     }
-    answer(proposals_.applied(state_, entry, std::move(result)));
+    while (auto settled = proposals_.applied(state_, entry, result)) {
+      answer(settled->proposer, std::move(settled->outcome));
+    }
     answer(administration_.applied(entry));
   }
   digests_.send_report(state_);
@@ -282,18 +284,18 @@ void Replica::serve_reads() {
 }
 
 // Without an outcome the request was certainly not applied: the next leader gets it.
-void Replica::answer(const Proposer& proposer, const std::optional<Outcome>& outcome) {
+void Replica::answer(const Proposer& proposer, std::optional<Outcome>&& outcome) {
   if (const auto* origin = std::get_if<ForwardedFrom>(&proposer)) {
     reply_to_forward(state_, *origin, outcome);
   } else if (outcome) {
-    requests_.answer(std::get<RequestId>(proposer), *outcome, state_.now);
+    requests_.answer(std::get<RequestId>(proposer), *std::move(outcome), state_.now);
   } else {
     requests_.await_leader(state_, std::get<RequestId>(proposer));
   }
 }
 
-void Replica::answer(const std::vector<Settled>& settled) {
-  for (const auto& [proposer, outcome] : settled) answer(proposer, outcome);
+void Replica::answer(std::vector<Settled> settled) {
+  for (auto& [proposer, outcome] : settled) answer(proposer, std::move(outcome));
 }
 
 }  // namespace anchor

@@ -91,8 +91,8 @@ class Replica {
   kv::CommandResult apply(const Bytes& payload, raft::Term term);
   void update_trust(bool served);
   void serve_reads();
-  void answer(const Proposer& proposer, const std::optional<Outcome>& outcome);
-  void answer(const std::vector<Settled>& settled);
+  void answer(const Proposer& proposer, std::optional<Outcome>&& outcome);
+  void answer(std::vector<Settled> settled);
 
   FeatureNotes features_;
   ReplicaState state_;
