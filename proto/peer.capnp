@@ -4,7 +4,7 @@
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("anchor::proto");
 
-# Identifies a server. A connection carries messages only from the server that connected.
+# Identifies a server. Only the server that connected makes calls.
 struct Hello {
   protocolVersion @0 :UInt32;
   clusterId @1 :UInt64;
@@ -52,5 +52,8 @@ interface Gate {
 interface Peer {
   # Delivers frames with one message each, in order. Returns when the receiver has handled them, so
   # that the sender can limit the calls in flight.
-  deliver @0 (frames :List(Data)) -> ();
+  #
+  # With `mayWait`, the receiver may keep the call open for any time, to return its replies to
+  # AppendEntries in it. `waitedUs` is that time. Older servers ignore `mayWait` and never set it.
+  deliver @0 (frames :List(Data), mayWait :Bool) -> (replies :List(Data), waitedUs :UInt64);
 }

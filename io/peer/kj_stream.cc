@@ -218,8 +218,9 @@ kj::Promise<void> KjStream::write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte
   KJ_IF_MAYBE (reason, broken_) {
     return kj::cp(*reason);
   }
+  const std::size_t before = output_.size();
   for (const auto& piece : pieces) output_.append(piece.asChars().begin(), piece.size());
-  mark_dirty();
+  if (output_.size() - before >= least_write_bytes_ || before >= kBufferBytes) mark_dirty();
   if (output_.size() + socket_->writing.size() <= kOutputBytes) return kj::READY_NOW;
   auto pair = kj::newPromiseAndFulfiller<void>();
   writer_ = kj::mv(pair.fulfiller);

@@ -70,6 +70,8 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   void lift_input_limit() { input_limit_bytes_ = kNoLimit; }
   // Returns whether the other side closed or broke the connection.
   bool ended_by_peer() const { return input_ended_ || broken_by_socket_; }
+  // From now on, a write of fewer than `bytes` leaves only with a later, larger one.
+  void hold_writes_below(std::size_t bytes) { least_write_bytes_ = bytes; }
   // Discards the output that is not written yet, and all later output.
   void mute();
   // Returns the address of the other side, for people to read.
@@ -129,6 +131,7 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
 
   std::string output_;
   kj::Maybe<kj::Own<kj::PromiseFulfiller<void>>> writer_;  // waits for room
+  std::size_t least_write_bytes_ = 0;
   bool muted_ = false;
   bool shut_down_wanted_ = false;
 

@@ -7,14 +7,13 @@
 #include "core/base/assert.h"
 #include "core/codec/format_versions.h"
 #include "core/wire/flat_message.h"
+#include "io/peer/peer_reception.h"
 #include "io/peer/peer_wire.h"
 
 namespace anchor::io {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-
-constexpr std::size_t kWordBytes = sizeof(capnp::word);
 
 }  // namespace
 
@@ -46,9 +45,9 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
         refused(response, reason);
         return false;
       }
-      feature_level_ = response.getWelcome().getFeatureLevel();
+      welcome_ = read_hello(response.getWelcome());
       peer_ = response.getPeer();
-      gate_.lift_input_limit();
+      gate_.handshake_done();
       return true;
     });
   }
@@ -56,7 +55,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
 
   bool plain() const { return gate_.stream().tls() == nullptr; }
   // The cluster's level may have risen since the handshake.
-  bool knows_level() const { return feature_level_ >= link_.context_.required_level; }
+  bool knows_level() const { return welcome_.feature_level >= link_.context_.required_level; }
 
   bool has_room() const {
     const PeerTransportOptions& options = link_.context_.options;
@@ -64,23 +63,41 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   }
   std::size_t bytes_in_flight() const { return bytes_in_flight_; }
 
-  void deliver(const std::vector<Bytes>& frames, std::size_t frames_bytes) {
-    // A good estimate of the size puts the call into one segment.
-    const capnp::MessageSize size{frames_bytes / kWordBytes + 2 * frames.size() + 16, 0};
-    auto request = peer_.deliverRequest(size);
-    auto list = request.initFrames(static_cast<unsigned>(frames.size()));
-    for (unsigned i = 0; i < list.size(); ++i) list.set(i, wire::as_data(frames[i].view()));
+  // Returns the incoming connection from the same process; null if none was accepted.
+  PeerReception* reception() const {
+    for (PeerReception* each : link_.context_.receptions) {
+      const auto& sender = each->sender();
+      if (sender && sender->peer == welcome_.peer && sender->boot == welcome_.boot &&
+          sender->start_number == welcome_.start_number) {
+        return each;
+      }
+    }
+    return nullptr;
+  }
+
+  void deliver(const std::vector<Bytes>& frames, std::size_t frames_bytes, bool expects_reply) {
+    auto request = peer_.deliverRequest(size_with(frames));
+    write_frames(request.initFrames(static_cast<unsigned>(frames.size())), frames);
     ++call_count_;
     bytes_in_flight_ += frames_bytes;
-    const auto sent = Clock::now();
-    calls_.add(request.send().then([this, frames_bytes, sent](auto&&) {
+    // A call that waits may never return, so such calls take at most half of the room.
+    const PeerTransportOptions& options = link_.context_.options;
+    request.setMayWait(expects_reply && call_count_ <= options.calls_in_flight / 2 &&
+                       bytes_in_flight_ <= options.queue_bytes / 4 && reception() != nullptr);
+    calls_.add(request.send().then([this, frames_bytes, sent = Clock::now()](auto&& results) {
       --call_count_;
       bytes_in_flight_ -= frames_bytes;
-      link_.taken_in(std::chrono::duration_cast<Duration>(Clock::now() - sent));
+      returned(results, std::chrono::duration_cast<Duration>(Clock::now() - sent));
     }));
   }
 
  private:
+  void returned(const proto::Peer::DeliverResults::Reader& results, Duration took) {
+    link_.taken_in(took - Duration(std::min<std::uint64_t>(results.getWaitedUs(), took.count())));
+    // Replies count only from a process that may send messages over its own connection.
+    if (PeerReception* from = reception()) from->take_in(results.getReplies());
+  }
+
   std::string objection(const proto::Gate::HandshakeResults::Reader& response) const {
     if (response.getRefusal().size() > 0) {
       return std::string(wire::as_text(response.getRefusal()));
@@ -126,7 +143,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   proto::Peer::Client peer_;
   kj::Own<kj::PromiseFulfiller<void>> call_failed_;
   kj::Promise<void> until_broken_ = nullptr;
-  std::uint64_t feature_level_ = 1;
+  PeerHello welcome_;
   std::size_t call_count_ = 0;
   std::size_t bytes_in_flight_ = 0;
   kj::TaskSet calls_;
@@ -199,8 +216,22 @@ bool PeerLink::connected_without_tls() const {
   return connection_ != nullptr && connection_->plain();
 }
 
-void PeerLink::send(Bytes frame) {
+// Sends a reply in the answer to one of the peer's calls, if possible. Some replies still get calls
+// of their own, which measure the round trip and show when this connection is broken.
+bool PeerLink::return_reply(const Bytes& frame) {
+  constexpr std::uint64_t kOwnCallMs = 100;
+  if (connection_ == nullptr || !sent_something_ || !queue_.empty()) return false;
+  if (uv_now(context_.port.loop()) - called_at_ms_ >= kOwnCallMs) return false;
+  PeerReception* reception = connection_->reception();
+  return reception != nullptr && reception->return_reply(frame);
+}
+
+void PeerLink::send(Bytes frame, const raft::MessageBody& body) {
   if (connection_ != nullptr && !connection_->knows_level()) return;
+  const bool replies = std::holds_alternative<raft::AppendAccepted>(body) ||
+                       std::holds_alternative<raft::AppendRejected>(body);
+  if (replies && return_reply(frame)) return;
+  expects_reply_ |= std::holds_alternative<raft::AppendEntries>(body);
   const std::size_t in_flight_bytes = connection_ ? connection_->bytes_in_flight() : 0;
   queued_bytes_ += frame.size();
   queue_.push_back(std::move(frame));
@@ -215,7 +246,8 @@ void PeerLink::flush() {
   while (connection_ != nullptr && connection_->has_room() && !queue_.empty()) {
     std::size_t batch_bytes = 0;
     const std::vector<Bytes> batch = next_batch(batch_bytes);
-    connection_->deliver(batch, batch_bytes);
+    connection_->deliver(batch, batch_bytes, std::exchange(expects_reply_, false));
+    called_at_ms_ = uv_now(context_.port.loop());
     sent_something_ = true;
   }
 }

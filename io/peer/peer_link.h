@@ -29,8 +29,8 @@ class PeerLink final : private Flushable {
   bool connected_without_tls() const;
   // How long messages took until the peer acknowledged them.
   const DurationHistogram& round_trips() const { return round_trips_; }
-  // Queues a message.
-  void send(Bytes frame);
+  // Queues the frame of a message with this body.
+  void send(Bytes frame, const raft::MessageBody& body);
 
  private:
   class Connection;
@@ -41,6 +41,7 @@ class PeerLink final : private Flushable {
   void disconnected();
   void taken_in(Duration round_trip);
   Duration next_backoff();
+  bool return_reply(const Bytes& frame);
   void flush() override;
   std::vector<Bytes> next_batch(std::size_t& batch_bytes);
 
@@ -50,6 +51,8 @@ class PeerLink final : private Flushable {
 
   std::deque<Bytes> queue_;
   std::size_t queued_bytes_ = 0;
+  bool expects_reply_ = false;        // an AppendEntries was queued since the last call
+  std::uint64_t called_at_ms_ = 0;    // by the loop's clock
   Connection* connection_ = nullptr;  // null while there is no connection
   bool was_connected_ = false;        // in the current attempt
   bool sent_something_ = false;       // over the current connection

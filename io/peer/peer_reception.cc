@@ -33,7 +33,11 @@ class PeerReception::Peer final : public proto::Peer::Server {
   kj::Promise<void> deliver(DeliverContext context) override {
     PeerReception& reception = owner_->get();
     try {
-      reception.take_in(context.getParams());
+      const auto call = context.getParams();
+      const bool waits = call.getMayWait() && reception.waiting_calls_.size() <
+                                                  reception.context_.options.calls_in_flight;
+      reception.take_in(call.getFrames());
+      if (waits) return await_replies(reception, context);
     } catch (const kj::Exception& exception) {
       reception.cut_off("a malformed call: " + describe(exception));
     }
@@ -41,6 +45,20 @@ class PeerReception::Peer final : public proto::Peer::Server {
   }
 
  private:
+  kj::Promise<void> await_replies(PeerReception& reception, DeliverContext context) {
+    context.releaseParams();
+    context.allowCancellation();
+    auto pair = kj::newPromiseAndFulfiller<void>();
+    reception.waiting_calls_.push_back(kj::mv(pair.fulfiller));
+    return pair.promise.then(
+        [context, owner = kj::addRef(*owner_), began_ns = uv_hrtime()]() mutable {
+          const std::vector<Bytes> replies = std::exchange(owner->get().replies_, {});
+          auto results = context.getResults(size_with(replies));
+          write_frames(results.initReplies(static_cast<unsigned>(replies.size())), replies);
+          results.setWaitedUs((uv_hrtime() - began_ns) / 1000);
+        });
+  }
+
   kj::Own<Owner> owner_;
 };
 
@@ -230,9 +248,22 @@ void PeerReception::end_earlier_connections(const raft::ServerId& sender) {
   }
 }
 
-void PeerReception::take_in(proto::Peer::DeliverParams::Reader call) {
+bool PeerReception::return_reply(const Bytes& frame) {
+  constexpr std::size_t kRepliesPerCall = 64;
+  if (replies_.empty() ? waiting_calls_.empty() : replies_.size() == kRepliesPerCall) return false;
+  replies_.push_back(frame);
+  if (replies_.size() > 1) return true;
+  // Of several calls the newest keeps waiting, because its entries may not be durable yet.
+  do {
+    waiting_calls_.front()->fulfill();
+    waiting_calls_.pop_front();
+  } while (waiting_calls_.size() > 1);
+  return true;
+}
+
+void PeerReception::take_in(capnp::List<capnp::Data>::Reader frames) {
   const PeerMembership& us = *context_.membership;
-  for (const auto frame : call.getFrames()) {
+  for (const auto frame : frames) {
     // The only copy: the entries of the message are slices of it.
     auto message = codec::decode_message(us.cluster_id, Bytes::copy_of(wire::as_view(frame)));
     if (!message) return cut_off("a malformed message: " + message.error().message);

@@ -5,8 +5,10 @@
 #include <kj/async.h>
 #include <kj/refcount.h>
 
+#include <deque>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "io/peer/kj_stream.h"
 #include "io/peer/peer_context.h"
@@ -34,6 +36,11 @@ class PeerReception {
   // Ends the connection. Later input is ignored.
   void end();
 
+  // Passes messages from the sender to the handler. Requires: the handshake is done.
+  void take_in(capnp::List<capnp::Data>::Reader frames);
+  // Sends a small message in the answer to a waiting call. Returns false if no call can take it.
+  bool return_reply(const Bytes& frame);
+
  private:
   class Gate;
   class Peer;
@@ -55,7 +62,6 @@ class PeerReception {
   std::string check_joiner(const Bytes& message);
   // Cuts the connection off if no handshake comes in time.
   kj::Promise<void> await_handshake();
-  void take_in(proto::Peer::DeliverParams::Reader call);
   void end_earlier_connections(const raft::ServerId& sender);
 
   PeerContext& context_;
@@ -71,6 +77,9 @@ class PeerReception {
   bool ended_ = false;
   kj::Own<kj::PromiseFulfiller<void>> end_;
   kj::Promise<void> when_ended_ = nullptr;
+  // Calls that wait for replies, the oldest first, and the replies for the call that returns next.
+  std::deque<kj::Own<kj::PromiseFulfiller<void>>> waiting_calls_;
+  std::vector<Bytes> replies_;
 };
 
 }  // namespace anchor::io

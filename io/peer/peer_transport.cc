@@ -110,7 +110,7 @@ void PeerTransport::send(const raft::Message& message) {
   if (link == links_.end()) return;
   Bytes frame = codec::encode_message(context_.membership->cluster_id, message);
   ANCHOR_ASSERT(frame.size() <= context_.options.frame_bytes);
-  link->second->send(std::move(frame));
+  link->second->send(std::move(frame), message.body);
 }
 
 bool PeerTransport::connected(const raft::ServerId& peer) const {

@@ -33,6 +33,16 @@ capnp::ReaderOptions rpc_limits(const PeerTransportOptions& options) {
   return limits;
 }
 
+void write_frames(capnp::List<capnp::Data>::Builder list, const std::vector<Bytes>& frames) {
+  for (unsigned i = 0; i < list.size(); ++i) list.set(i, wire::as_data(frames[i].view()));
+}
+
+capnp::MessageSize size_with(const std::vector<Bytes>& frames) {
+  capnp::MessageSize size{16, 0};
+  for (const Bytes& frame : frames) size.wordCount += frame.size() / sizeof(capnp::word) + 2;
+  return size;
+}
+
 void write_hello(const PeerMembership& membership, proto::Hello::Builder hello) {
   hello.setProtocolVersion(codec::kPeerProtocol);
   hello.setClusterId(membership.cluster_id.value());
@@ -131,6 +141,13 @@ GateConnection::GateConnection(kj::Own<KjStream> stream, const PeerTransportOpti
 GateConnection::~GateConnection() noexcept(false) {
   // The other side should only see the connection end, and get no RPC message about it.
   stream_->mute();
+}
+
+void GateConnection::handshake_done() {
+  stream_->lift_input_limit();
+  // RPC follows each answer with a Finish of 40 bytes, which only frees memory at the other side.
+  // It can wait for the next call, and every call is larger than this.
+  stream_->hold_writes_below(64);
 }
 
 proto::Gate::Client GateConnection::gate() {

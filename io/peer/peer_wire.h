@@ -16,6 +16,11 @@ inline constexpr std::size_t kBytesBeforeHandshake = 64 << 10;
 // Returns the limits of an RPC message, in both directions: KJ sends only what it would accept.
 capnp::ReaderOptions rpc_limits(const PeerTransportOptions& options);
 
+// Requires: the list has room for all frames.
+void write_frames(capnp::List<capnp::Data>::Builder list, const std::vector<Bytes>& frames);
+// Returns the size of a call or an answer with these frames, so that it fits into one segment.
+capnp::MessageSize size_with(const std::vector<Bytes>& frames);
+
 void write_hello(const PeerMembership& membership, proto::Hello::Builder hello);
 PeerHello read_hello(proto::Hello::Reader hello);
 
@@ -48,7 +53,7 @@ class GateConnection {
   proto::Gate::Client gate();
   const KjStream& stream() const { return *stream_; }
   // Call when the handshake is done.
-  void lift_input_limit() { stream_->lift_input_limit(); }
+  void handshake_done();
   kj::Promise<void> when_disconnected() { return network_.onDisconnect(); }
 
  private:
