@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "io/http/append_text.h"
 
 namespace anchor::io {
 namespace {
@@ -84,10 +85,10 @@ void HttpClientCodec::append_request(HttpMethod method, std::string_view target,
                                      std::string_view header_lines, ByteView body,
                                      std::string& output) {
   ANCHOR_ASSERT(method != HttpMethod::kOther && target.starts_with('/'));
-  output.append(method_name(method)).append(" ").append(target).append(" HTTP/1.1\r\nHost: ");
-  output.append(host_).append("\r\n").append(header_lines);
+  append_text(output, method_name(method), " ", target, " HTTP/1.1\r\nHost: ", host_, "\r\n",
+              header_lines);
   if (method == HttpMethod::kPut || method == HttpMethod::kPost) {
-    output.append("Content-Length: ").append(std::to_string(body.size())).append("\r\n");
+    append_text(output, "Content-Length: ", std::uint64_t{body.size()}, "\r\n");
   } else {
     ANCHOR_ASSERT(body.empty());
   }

@@ -1,4 +1,5 @@
 #include "io/http/http_message.h"
+#include "io/http/append_text.h"
 
 #include <algorithm>
 
@@ -34,8 +35,8 @@ bool equals_ignoring_case(std::string_view a, std::string_view b) {
 }
 
 std::string_view without_trailing_space(std::string_view text) {
-  const std::size_t last = text.find_last_not_of(" \t");
-  return text.substr(0, last == std::string_view::npos ? 0 : last + 1);
+  while (text.ends_with(' ') || text.ends_with('\t')) text.remove_suffix(1);
+  return text;
 }
 
 std::optional<std::string_view> find_header(std::span<const HttpHeader> headers,
@@ -48,11 +49,11 @@ std::optional<std::string_view> find_header(std::span<const HttpHeader> headers,
 }
 
 void HttpResponse::add_header(std::string_view name, std::string_view value) {
-  header_lines.append(name).append(": ").append(value).append("\r\n");
+  append_text(header_lines, name, ": ", value, "\r\n");
 }
 
 void HttpResponse::add_header(std::string_view name, std::uint64_t value) {
-  add_header(name, std::to_string(value));
+  append_text(header_lines, name, ": ", value, "\r\n");
 }
 
 }  // namespace anchor::io

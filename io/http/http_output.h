@@ -8,6 +8,7 @@
 
 #include "core/base/bytes.h"
 #include "core/kv/item.h"
+#include "io/http/append_text.h"
 #include "io/http/http_message.h"
 
 namespace anchor::io {
@@ -17,6 +18,10 @@ namespace anchor::io {
 class HttpOutput {
  public:
   void append(std::string_view text) { text_.append(text); }
+  template <typename... Pieces>
+  [[gnu::always_inline]] void append_all(const Pieces&... pieces) {
+    append_text(text_, pieces...);
+  }
   void append_value(kv::ItemRef item);
   // Exchanges the text for another one. Requires: this object holds no values.
   void swap_text(std::string& text) { text_.swap(text); }

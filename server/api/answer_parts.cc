@@ -2,12 +2,14 @@
 
 #include <utility>
 
+#include "io/http/append_text.h"
 #include "io/http/json_bytes.h"
 
 namespace anchor::server {
 
 io::HttpResponse ok_answer() {
   io::HttpResponse response;
+  response.header_lines.reserve(kHeaderBytes);
   response.add_header("Content-Type", "text/plain; charset=utf-8");
   response.body = "OK\n";
   return response;
@@ -51,14 +53,9 @@ void append_item(std::string& json, const kv::Item& item, bool key_only) {
   json.push_back('{');
   io::append_bytes(json, "key", "key_encoding", item.key());
   if (!key_only) io::append_bytes(json, "value", "encoding", as_text(item.value()));
-  append_number(json, "create_revision", item.create_revision().value());
-  json.push_back(',');
-  append_number(json, "mod_revision", item.mod_revision().value());
-  json.push_back(',');
-  append_number(json, "version", item.version());
-  json.push_back(',');
-  append_number(json, "lease", item.lease().value());
-  json.push_back('}');
+  io::append_text(json, "\"create_revision\":", item.create_revision().value(),
+                  ",\"mod_revision\":", item.mod_revision().value(),
+                  ",\"version\":", item.version(), ",\"lease\":", item.lease().value(), "}");
 }
 
 void append_previous(std::string& json, const kv::ItemRef& previous) {
@@ -80,7 +77,7 @@ void append_items(std::string& json, const std::vector<kv::ItemRef>& items, bool
 }
 
 void append_number(std::string& json, std::string_view name, std::uint64_t number) {
-  json.append(1, '"').append(name).append("\":").append(std::to_string(number));
+  io::append_text(json, "\"", name, "\":", number);
 }
 
 std::uint64_t whole_milliseconds(Duration time) {

@@ -17,6 +17,9 @@ namespace anchor::server {
 
 // Parts of answers that several routes send.
 
+// Room for the header lines of an answer about one key.
+inline constexpr std::size_t kHeaderBytes = 383;
+
 // Returns the answer "OK" to a request that has nothing else to return.
 io::HttpResponse ok_answer();
 // Returns a response with status 200 and the JSON on one line.

@@ -6,6 +6,7 @@
 
 #include "core/base/text.h"
 #include "core/kv/limits.h"
+#include "io/http/append_text.h"
 #include "io/http/json_bytes.h"
 #include "io/http/percent_encoding.h"
 #include "server/api/answer_parts.h"
@@ -337,8 +338,8 @@ class KvParser {
 
 // --- Answers ------------------------------------------------------------------------------------
 
-std::string entity_tag(kv::Revision revision) {
-  return '"' + std::to_string(revision.value()) + '"';
+void add_entity_tag(kv::Revision revision, io::HttpResponse& response) {
+  io::append_text(response.header_lines, "ETag: \"", revision.value(), "\"\r\n");
 }
 
 // Any client may have stored the value: a browser must neither take it for a page nor run it.
@@ -371,7 +372,7 @@ io::HttpResponse render(const kv::PutDone& done, const AnswerOptions& options) {
   } else {
     response = ok_answer();
   }
-  response.add_header("ETag", entity_tag(done.revision));
+  add_entity_tag(done.revision, response);
   response.add_header("Anchor-Revision", done.revision.value());
   response.add_header("Anchor-Lease", done.lease.value());
   return response;
@@ -397,7 +398,7 @@ io::HttpResponse render(const kv::DeleteDone& done, const AnswerOptions& options
 io::HttpResponse render(const kv::ConditionFailed& failed, const AnswerOptions& options) {
   io::HttpResponse response =
       render_error(condition_failed(failed.mod_revision), options.error_style);
-  response.add_header("ETag", entity_tag(failed.mod_revision));
+  add_entity_tag(failed.mod_revision, response);
   response.add_header("Anchor-Revision", failed.revision.value());
   return response;
 }
@@ -427,13 +428,14 @@ io::HttpResponse render(const ReadDone& done, const AnswerOptions& options) {
   if (!done.item) {
     response = render_error(key_not_found(), options.error_style);
   } else {
+    response.header_lines.reserve(kHeaderBytes);
     if (options.known.match(current)) {
       response.status = 304;
     } else {
       add_value_headers(*done.item, response);
       response.body = done.item;
     }
-    response.add_header("ETag", entity_tag(current));
+    add_entity_tag(current, response);
     response.add_header("Cache-Control", "no-cache");
     response.add_header("Anchor-Create-Revision", done.item->create_revision().value());
     response.add_header("Anchor-Version", done.item->version());

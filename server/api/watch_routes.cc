@@ -6,6 +6,7 @@
 
 #include "core/base/text.h"
 #include "core/kv/limits.h"
+#include "io/http/append_text.h"
 #include "io/http/json_bytes.h"
 #include "server/api/answer_parts.h"
 
@@ -53,7 +54,7 @@ class WatchParser {
 };
 
 void append_id(std::string& text, kv::Revision revision) {
-  text.append("id: ").append(std::to_string(revision.value())).push_back('\n');
+  io::append_text(text, "id: ", revision.value(), "\n");
 }
 
 }  // namespace

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace anchor::io {
+
+// A text or a decimal number, as an argument of append_text().
+struct TextPiece {
+  static constexpr std::size_t kDigits = 20;
+
+  static std::size_t max_size(std::string_view text) { return text.size(); }
+  static std::size_t max_size(std::uint64_t /*number*/) { return kDigits; }
+  static std::size_t max_size(char) = delete;  // would be written as a number
+  static char* write(char* at, std::string_view text) {
+    return std::copy_n(text.data(), text.size(), at);
+  }
+  static char* write(char* at, std::uint64_t number) {
+    return std::to_chars(at, at + kDigits, number).ptr;
+  }
+};
+
+// Appends texts and unsigned numbers, much faster than one append() for each. Requires: no piece is
+// a part of `text`. Inlined, so that the sizes of literals are constants.
+template <typename... Pieces>
+[[gnu::always_inline]] inline void append_text(std::string& text, const Pieces&... pieces) {
+  const std::size_t size = text.size();
+  text.resize(size + (TextPiece::max_size(pieces) + ...));
+  char* at = text.data() + size;
+  ((at = TextPiece::write(at, pieces)), ...);
+  text.erase(static_cast<std::size_t>(at - text.data()));
+}
+
+}  // namespace anchor::io
