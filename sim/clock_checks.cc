@@ -32,9 +32,10 @@ void check_vote(const std::vector<Node>& nodes, const Node& voter, const raft::S
     if (node.replica->raft().term() >= campaign) continue;
     const raft::Progress* follower = leader->follower(voter.id);
     if (follower == nullptr || follower->peer.incarnation != incarnation) continue;
-    check(follower->promised_until <= node.clock.at(now), "promise-broken",
-          voter.id.name() + " votes for " + candidate.name() + ", although it has promised " +
-              node.id.name() + " not to");
+    check(follower->promised_until <= node.clock.at(now), "promise-broken", [&] {
+      return voter.id.name() + " votes for " + candidate.name() + ", although it has promised " +
+             node.id.name() + " not to";
+    });
   }
 }
 
@@ -60,8 +61,10 @@ void check_promise(const Node& leads, const raft::Progress& progress, const Node
   constexpr Duration kRounding{2};
   check(leads.clock.when(progress.promised_until, now) <=
             follower.clock.when(state.promise.until, now) + kRounding,
-        "promise-forgotten",
-        follower.id.name() + " made a longer promise to " + leads.id.name() + " than it remembers");
+        "promise-forgotten", [&] {
+          return follower.id.name() + " made a longer promise to " + leads.id.name() +
+                 " than it remembers";
+        });
 }
 
 void check_promises(const std::vector<Node>& nodes, const Node& stepped, Instant now) {
@@ -86,8 +89,9 @@ void check_elected(const std::vector<Node>& nodes, const Node& elected, raft::Te
     const raft::Raft& raft = node.replica->raft();
     // A server that is elected late, in a term that is already over, commits nothing.
     if (raft.term() > term) continue;
-    check(raft::lease_end(raft.state(), *leader) <= node.clock.at(now), "lease-outlived",
-          elected.id.name() + " is elected while " + node.id.name() + " still holds a lease");
+    check(raft::lease_end(raft.state(), *leader) <= node.clock.at(now), "lease-outlived", [&] {
+      return elected.id.name() + " is elected while " + node.id.name() + " still holds a lease";
+    });
   }
 }
 
@@ -106,9 +110,10 @@ void check_leases(const std::vector<Node>& nodes, const Node& stepped, const Out
   const raft::Leader* leader = leader_at(stepped);
   const raft::State& state = stepped.replica->raft().state();
   if (leader == nullptr || state.commit_index == cluster.commit_index()) return;
-  check(!raft::holds_lease(state, *leader), "lease-misses-commit",
-        stepped.id.name() + " holds a lease, but knows of commits up to " +
-            std::to_string(state.commit_index.value()) + " only");
+  check(!raft::holds_lease(state, *leader), "lease-misses-commit", [&] {
+    return stepped.id.name() + " holds a lease, but knows of commits up to " +
+           std::to_string(state.commit_index.value()) + " only";
+  });
 }
 
 }  // namespace
@@ -125,8 +130,9 @@ void check_clocks(const std::vector<Node>& nodes, const Node& stepped, const Out
 void check_age(const ClusterChecker& cluster, raft::Index applied, Duration age,
                std::uint32_t drift_ppm, Instant now, const std::string& what) {
   const Duration longest = age * 1'000'000 / (1'000'000 - drift_ppm) + 1us;
-  check(applied >= cluster.committed_by(now - longest), "stale-read-age",
-        what + " has data older than its reported age of " + std::to_string(age.count()) + " us");
+  check(applied >= cluster.committed_by(now - longest), "stale-read-age", [&] {
+    return what + " has data older than its reported age of " + std::to_string(age.count()) + " us";
+  });
 }
 
 }  // namespace anchor::sim

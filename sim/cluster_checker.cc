@@ -11,8 +11,11 @@
 namespace anchor::sim {
 namespace {
 
-std::string at(std::size_t node, raft::Index index) {
-  return "node " + std::to_string(node + 1) + ", index " + std::to_string(index.value());
+// Returns a function that describes the place.
+auto at(std::size_t node, raft::Index index) {
+  return [=] {
+    return "node " + std::to_string(node + 1) + ", index " + std::to_string(index.value());
+  };
 }
 
 std::uint64_t payload_hash(const raft::Entry& entry) {
@@ -166,7 +169,8 @@ void ClusterChecker::check_leadership(std::size_t node, const raft::Raft& raft) 
       const CommittedEntry& entry = committed_at(index);
       if (entry.commit_term >= term) continue;
       check(view.chain.size() >= index.value() && view.chain[index.value() - 1] == entry.chain,
-            "leader-completeness", at(node, index) + ", term " + std::to_string(term.value()));
+            "leader-completeness",
+            [&] { return at(node, index)() + ", term " + std::to_string(term.value()); });
     }
   }
   check(leadership.node == node, "election-safety",
@@ -183,7 +187,7 @@ void ClusterChecker::check_leadership(std::size_t node, const raft::Raft& raft) 
 // after it has committed an entry of its own term (Ongaro, raft-dev, 2015-07-10).
 void ClusterChecker::check_right_to_lead(std::size_t node, const raft::Raft& raft) const {
   const raft::ServerId& id = raft.state().self.id;
-  const std::string who = at(node, raft.log().configuration_index());
+  const std::string who = at(node, raft.log().configuration_index())();
   check(!raft.state().is_member() || !raft.configuration().is_learner(id), "learner-leads", who);
   const bool changed = raft.log().term_at(raft.log().configuration_index()) == raft.term();
   check(!changed || raft.log().term_at(raft.commit_index()) == raft.term(), "change-too-early",
@@ -220,7 +224,7 @@ void ClusterChecker::add_commit(std::size_t node, const raft::Raft& raft, raft::
   for (auto later = leaderships_.upper_bound(raft.term()); later != leaderships_.end(); ++later) {
     const auto& log = later->second.chain;
     check(log.size() >= index.value() && log[index.value() - 1] == chain, "leader-completeness",
-          at(node, index) + ", term " + std::to_string(later->first.value()));
+          [&] { return at(node, index)() + ", term " + std::to_string(later->first.value()); });
   }
 
   CommittedEntry committed{
@@ -285,7 +289,7 @@ void ClusterChecker::check_acknowledged(std::size_t node, const raft::Raft& raft
     if (disk == nullptr || disk->stable.hard_state.term > raft.term()) continue;
     const std::optional<raft::Term> term = raft.log().term_at(progress.match);
     check(progress.match <= disk->last() && (!term || disk->holds({progress.match, *term})),
-          "match-is-durable", at(node, progress.match) + ", " + id.name());
+          "match-is-durable", [&] { return at(node, progress.match)() + ", " + id.name(); });
   }
 }
 
@@ -307,7 +311,7 @@ void ClusterChecker::check_change(std::size_t node, const raft::Raft& raft,
                        : to.joint() ? to.outgoing_voters == from.voters
                                     : to.voters == from.voters;
   check(follows, "quorums-intersect", at(node, entry.index));
-  check_promotions(from, to, at(node, entry.index));
+  check_promotions(from, to, at(node, entry.index)());
 }
 
 // Checks that a learner that becomes a voter has started and holds what was committed before it was

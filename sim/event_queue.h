@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -20,7 +21,7 @@ class EventQueue {
   Instant next_time() const { return heap_.front().at; }
 
   void schedule(Instant at, Event event) {
-    heap_.push_back({at, ++last_ordinal_, std::move(event)});
+    heap_.push_back({at, ++last_ordinal_, std::make_unique<Event>(std::move(event))});
     std::ranges::push_heap(heap_, std::ranges::greater{}, &Entry::order);
   }
 
@@ -30,14 +31,14 @@ class EventQueue {
     std::ranges::pop_heap(heap_, std::ranges::greater{}, &Entry::order);
     Entry entry = std::move(heap_.back());
     heap_.pop_back();
-    return {entry.at, std::move(entry.event)};
+    return {entry.at, std::move(*entry.event)};
   }
 
  private:
   struct Entry {
     Instant at;
     std::uint64_t ordinal;
-    Event event;
+    std::unique_ptr<Event> event;  // events are large, and the heap moves its entries often
     std::pair<Instant, std::uint64_t> order() const { return {at, ordinal}; }
   };
 

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <concepts>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace anchor::sim {
@@ -27,8 +29,14 @@ struct Violation {
   throw Violation{kind, std::move(invariant), std::move(detail)};
 }
 
-inline void check(bool holds, const char* invariant, const std::string& detail) {
-  if (!holds) violated(ExitCode::kSafety, invariant, detail);
+inline void check(bool holds, const char* invariant, std::string_view detail) {
+  if (!holds) violated(ExitCode::kSafety, invariant, std::string(detail));
+}
+
+// For checks in every step: `describe` returns the detail, and is called only on a failure.
+template <std::invocable Describe>
+void check(bool holds, const char* invariant, const Describe& describe) {
+  if (!holds) violated(ExitCode::kSafety, invariant, describe());
 }
 
 }  // namespace anchor::sim
