@@ -16,7 +16,7 @@ std::uint64_t hash_of_change(Revision revision, std::uint64_t before, std::uint6
 }
 
 std::uint64_t hash_or_zero(const ItemRef& item) {
-  return item ? hash_item(*item) : 0;
+  return item ? item->hash() : 0;
 }
 
 // Stores the item, or erases the key if the item is null. Returns the key's previous item.
@@ -56,11 +56,10 @@ void History::append(Change change) {
   ANCHOR_ASSERT(change.before || change.after);
   ANCHOR_ASSERT(change.revision == newest_.next() || (size_ > 0 && change.revision == newest_));
   newest_ = change.revision;
-  const std::uint64_t hash_before = change.before ? change.before->hash() : 0;
-  const std::uint64_t hash_after = change.after ? change.after->hash() : 0;
   Kept kept{.change = std::move(change)};
   kept.prefix = prefix_of(kept.change.key());
-  kept.hash = hash_of_change(newest_, hash_before, hash_after);
+  kept.hash =
+      hash_of_change(newest_, hash_or_zero(kept.change.before), hash_or_zero(kept.change.after));
   kept.size_bytes = kept.change.size_bytes();
   ++size_;
   size_bytes_ += kept.size_bytes;
@@ -95,8 +94,8 @@ void History::let_go() {
   while (!full_.empty() && full_.front()->back().change.revision <= trees_.front().revision) {
     // Otherwise releasing the items would wait for one cache miss after another.
     for (const Kept& each : *full_.front()) {
-      __builtin_prefetch(each.change.before.get());
-      __builtin_prefetch(each.change.after.get());
+      each.change.before.prefetch();
+      each.change.after.prefetch();
     }
     full_.pop_front();
     dropped_ -= kChunkSize;
@@ -159,8 +158,11 @@ std::uint64_t History::recomputed_digest() const {
   std::uint64_t digest = 0;
   for (std::size_t at = 0; at < size_; ++at) {
     const Change& change = kept(at).change;
-    digest +=
-        hash_of_change(change.revision, hash_or_zero(change.before), hash_or_zero(change.after));
+    prefetch_after(at);
+    // The item after a change is also the item before the next one, or it is in the store's tree.
+    // It is hashed again there.
+    digest += hash_of_change(change.revision, change.before ? hash_item(*change.before) : 0,
+                             hash_or_zero(change.after));
   }
   return digest;
 }

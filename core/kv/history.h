@@ -75,6 +75,14 @@ class History {
 
   // Requires: at < size().
   const Change& operator[](std::size_t at) const { return kept(at).change; }
+  // Speeds up a loop over many changes that has reached `at`: starts to load later items.
+  [[gnu::always_inline]] void prefetch_after(std::size_t at) const {
+    constexpr std::size_t kAhead = 4;
+    if (at + kAhead >= size_) return;
+    const Change& change = kept(at + kAhead).change;
+    change.before.prefetch();
+    change.after.prefetch();
+  }
   // Returns the index of the first change after `revision`; size() if there is none.
   std::size_t first_after(Revision revision) const;
 

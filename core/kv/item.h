@@ -91,6 +91,10 @@ class ItemRef {
   const Item& operator*() const { return *item_; }
   const Item* operator->() const { return item_; }
   const Item* get() const { return item_; }
+  // Starts to load the item's first bytes into the processor's cache.
+  [[gnu::always_inline]] void prefetch() const {
+    if (item_ != nullptr) __builtin_prefetch(item_);
+  }
 
  private:
   friend class Item;

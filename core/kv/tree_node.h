@@ -53,10 +53,9 @@ struct Keys {
     if (count == 0 || !alike || items[0]->key().size() < skipped) compute_prefixes(count + 1);
   }
   // Starts to load all items, so that a loop over them does not wait for each in turn.
-  const Keys& prefetched() const {
-    for (const ItemRef& item : items) {
-      if (item) __builtin_prefetch(item.get());
-    }
+  // Inlined, because g++ drops calls of functions that only prefetch.
+  [[gnu::always_inline]] const Keys& prefetched() const {
+    for (const ItemRef& item : items) item.prefetch();
     return *this;
   }
 

@@ -83,6 +83,7 @@ std::optional<Bytes> SnapshotWriter::block() {
   } else if (change_ < store_.history().size()) {
     SnapshotChanges content;
     for (; size < kSnapshotBlockBytes && change_ < store_.history().size(); ++change_) {
+      store_.history().prefetch_after(change_);
       content.changes.push_back(store_.history()[change_]);
       size += snapshot_change_bytes(content.changes.back());
     }
