@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <string_view>
 
@@ -21,17 +22,28 @@ struct TextPiece {
   static char* write(char* at, std::uint64_t number) {
     return std::to_chars(at, at + kDigits, number).ptr;
   }
+  template <std::size_t size>
+  static std::size_t max_size(const char (& /*literal*/)[size]) {
+    return size - 1;
+  }
+  template <std::size_t size>
+  static char* write(char* at, const char (&literal)[size]) {
+    std::memcpy(at, literal, size - 1);
+    return at + size - 1;
+  }
 };
 
 // Appends texts and unsigned numbers, much faster than one append() for each. Requires: no piece is
-// a part of `text`. Inlined, so that the sizes of literals are constants.
+// a part of `text`, and arrays of characters are literals.
 template <typename... Pieces>
-[[gnu::always_inline]] inline void append_text(std::string& text, const Pieces&... pieces) {
+void append_text(std::string& text, const Pieces&... pieces) {
   const std::size_t size = text.size();
-  text.resize(size + (TextPiece::max_size(pieces) + ...));
-  char* at = text.data() + size;
-  ((at = TextPiece::write(at, pieces)), ...);
-  text.erase(static_cast<std::size_t>(at - text.data()));
+  text.resize_and_overwrite(size + (TextPiece::max_size(pieces) + ...),
+                            [&](char* begin, std::size_t) {
+                              char* at = begin + size;
+                              ((at = TextPiece::write(at, pieces)), ...);
+                              return static_cast<std::size_t>(at - begin);
+                            });
 }
 
 }  // namespace anchor::io

@@ -19,7 +19,7 @@ class HttpOutput {
  public:
   void append(std::string_view text) { text_.append(text); }
   template <typename... Pieces>
-  [[gnu::always_inline]] void append_all(const Pieces&... pieces) {
+  void append_all(const Pieces&... pieces) {
     append_text(text_, pieces...);
   }
   void append_value(kv::ItemRef item);

@@ -26,6 +26,7 @@ class Page {
   std::optional<std::string> next() {
     if (ended_) return std::nullopt;
     std::string part;
+    if (begun_) part.reserve(io::kPartBytes + io::kPartBytes / 8);
     if (!std::exchange(begun_, true)) {
       part.push_back('{');
       append_number(part, "revision", view_.revision().value());
