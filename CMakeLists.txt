@@ -62,6 +62,13 @@ pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
 find_package(Threads REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
+# The server and the simulator allocate with jemalloc. Sanitizers bring their own allocator.
+add_library(anchor_allocator INTERFACE)
+if(NOT ANCHOR_SANITIZE)
+  pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
+  target_link_libraries(anchor_allocator INTERFACE PkgConfig::JEMALLOC)
+endif()
+
 # Most of the time to compile a file goes into headers that the whole folder includes. So several
 # files are compiled as one, and names in their unnamed namespaces must differ within a target.
 option(ANCHOR_UNITY "compile several files of a folder as one" ON)

@@ -16,4 +16,4 @@ set_source_files_properties(version.cc PROPERTIES COMPILE_DEFINITIONS
   ANCHOR_VERSION="${PROJECT_VERSION}")
 
 add_executable(anchor main.cc)
-target_link_libraries(anchor PRIVATE anchor_server anchor_warnings)
+target_link_libraries(anchor PRIVATE anchor_server anchor_allocator anchor_warnings)

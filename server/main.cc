@@ -17,6 +17,12 @@
 
 extern char** environ;
 
+// Options of jemalloc, which the variable MALLOC_CONF overrides. A thread returns unused memory to
+// the system within two seconds, also while the server is idle.
+extern "C" {
+const char* malloc_conf = "background_thread:true,max_background_threads:1,dirty_decay_ms:2000";
+}
+
 namespace {
 
 anchor::server::Environment environment() {

@@ -9,4 +9,4 @@ anchor_compile_together(anchor_sim_lib)
 
 add_executable(anchor-sim main.cc)
 target_link_libraries(anchor-sim
-  PRIVATE anchor_sim_lib CLI11::CLI11 nlohmann_json::nlohmann_json anchor_warnings)
+  PRIVATE anchor_sim_lib anchor_allocator CLI11::CLI11 nlohmann_json::nlohmann_json anchor_warnings)
