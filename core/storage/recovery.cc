@@ -136,6 +136,8 @@ Result<void> continue_snapshot(const Snapshot& snapshot, std::vector<raft::Entry
 Result<RecoveredMember> recover_log(const StoredMember& stored, SnapshotFiles& snapshots) {
   Result<codec::StableState> state = newest_state(stored);
   if (!state) return std::unexpected(state.error());
+  if (!stored.write_ahead_damage.empty())
+    return refusal(stored.write_ahead_damage + ", so acknowledged entries may be missing");
   Result<std::vector<raft::Entry>> entries = read_records(stored, *state);
   if (!entries) return std::unexpected(entries.error());
   Result<RecoveredSnapshots> found = recover_snapshots(snapshots, state->cluster_id);

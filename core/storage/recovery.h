@@ -32,7 +32,9 @@ struct StoredMember {
   std::optional<Bytes> commit_index{};
   bool contradicted = false;  // raft::Recovered::contradicted
   raft::FeatureNote features{};
-  std::vector<StoredRecord> records;  // in the database's order
+  std::vector<StoredRecord> records;  // in the database's order, then the write-ahead file's
+  // Says why commits of the write-ahead file may be lost; else empty.
+  std::string write_ahead_damage{};
 };
 
 struct RecoveredMember {

@@ -23,6 +23,7 @@ std::vector<std::vector<StoredRecord>> intact_runs(const std::vector<StoredRecor
 Result<RecoveredMember> recover_intact_part(StoredMember stored, SnapshotFiles& snapshots) {
   const std::vector<StoredRecord> records = std::exchange(stored.records, {});
   const std::optional<Bytes> commit_index = std::exchange(stored.commit_index, std::nullopt);
+  stored.write_ahead_damage.clear();
   // The second copy of the hard state would only show that the end of the log may be lost.
   if (stored.stable_state && codec::decode_stable_state(*stored.stable_state))
     stored.hard_state_file.reset();

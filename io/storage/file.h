@@ -33,6 +33,7 @@ class File {
   ~File();
 
   int descriptor() const { return descriptor_; }
+  const std::string& path() const { return path_; }
 
   Result<std::uint64_t> size_bytes() const;
   // Returns the contents of the whole file.

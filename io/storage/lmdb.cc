@@ -105,6 +105,14 @@ Result<void> LmdbCursor::erase() {
   return {};
 }
 
+Result<void> LmdbCursor::append(ByteView key, ByteView value) {
+  MDB_val key_value = to_value(key);
+  MDB_val data = to_value(value);
+  const int code = mdb_cursor_put(cursor_.get(), &key_value, &data, MDB_APPEND);
+  if (code != 0) return lmdb_failure("cannot write", code);
+  return {};
+}
+
 Result<std::optional<ByteView>> LmdbBucket::get(ByteView key) const {
   MDB_val key_value = to_value(key);
   MDB_val found{};

@@ -35,8 +35,11 @@ class LmdbCursor {
   Result<std::optional<LmdbItem>> previous() { return move(MDB_PREV, {}); }
   // Moves to the first item whose key is not less than `key`.
   Result<std::optional<LmdbItem>> seek(ByteView key) { return move(MDB_SET_RANGE, key); }
-  // Erases the item at the cursor. Requires: the cursor is at an item.
+  // Erases the item at the cursor. next() then moves to its successor. Requires: the cursor is at
+  // an item.
   Result<void> erase();
+  // Does the same as LmdbBucket::append(), but faster for many items.
+  Result<void> append(ByteView key, ByteView value);
 
  private:
   friend class LmdbBucket;

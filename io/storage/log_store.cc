@@ -39,6 +39,8 @@ constexpr std::string_view kCommitIndexKey = "commitIndex";
 constexpr std::string_view kContradictedKey = "contradicted";
 // raft::FeatureNote::access_index. Absent or zero while access control is off.
 constexpr std::string_view kAccessControlKey = "accessControl";
+// A wal::Note. Absent if the directory never had a write-ahead file.
+constexpr std::string_view kWriteAheadKey = "writeAhead";
 
 // Big-endian, so that the bytes sort like the numbers.
 using NumberBytes = std::array<std::byte, 8>;
@@ -77,9 +79,43 @@ Result<void> put_features(const LmdbTransaction& transaction, const raft::Persis
                     to_big_endian(batch.features->access_index.value()));
 }
 
-Result<void> append_entry(LmdbBucket& logs, raft::ClusterId cluster_id, const raft::Entry& entry) {
-  return logs.append(to_big_endian(entry.index.value()),
-                     codec::encode_log_record(cluster_id, entry).view());
+Result<void> append_entries(const LmdbBucket& logs, raft::ClusterId cluster_id,
+                            std::span<const raft::Entry> entries) {
+  Result<LmdbCursor> cursor = logs.cursor();
+  if (!cursor) return std::unexpected(cursor.error());
+  for (const raft::Entry& entry : entries) {
+    Result<void> done = cursor->append(to_big_endian(entry.index.value()),
+                                       codec::encode_log_record(cluster_id, entry).view());
+    if (!done) return done;
+  }
+  return {};
+}
+
+// Returns the last index of a log that ends at `last`, after the entries are appended.
+raft::Index last_index_after(raft::Index last, std::span<const raft::Entry> entries) {
+  for (const raft::Entry& entry : entries) {
+    ANCHOR_ASSERT(entry.index == last.next());
+    last = entry.index;
+  }
+  return last;
+}
+
+// Stores the changes of the write-ahead file, except for the compaction, together with its note.
+Result<void> put_changes(const LmdbTransaction& transaction, const wal::Changes& changes,
+                         const wal::Note& note) {
+  Result<LmdbCursor> cursor = transaction.bucket(kLogs).cursor();
+  if (!cursor) return std::unexpected(cursor.error());
+  for (const wal::Item& record : changes.records) {
+    Result<void> done = cursor->append(to_big_endian(record.index.value()), record.bytes);
+    if (!done) return done;
+  }
+  LmdbBucket stable = transaction.bucket(kStable);
+  Result<void> done = stable.put(as_bytes(kWriteAheadKey), wal::encode_note(note).view());
+  if (done && changes.commit_index)
+    done = stable.put(as_bytes(kCommitIndexKey), *changes.commit_index);
+  if (done && changes.member_records)
+    done = stable.put(as_bytes(kMemberRecordsKey), *changes.member_records);
+  return done;
 }
 
 // Removes the entries from `from` on, the last one first.
@@ -155,6 +191,34 @@ Result<storage::StoredMember> read_member(const fs::path& directory, const Lmdb&
   });
   if (!viewed) return std::unexpected(viewed.error());
   return stored;
+}
+
+// Adds the contents of the write-ahead file to `stored`. Returns the move that retires the file;
+// nullopt if the database needs none.
+Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const fs::path& directory,
+                                                             const Lmdb& database,
+                                                             storage::StoredMember& stored) {
+  std::optional<wal::Note> note = wal::Note();
+  const Result<void> viewed = database.view([&](const LmdbTransaction& from) -> Result<void> {
+    const auto found = from.bucket(kStable).get(as_bytes(kWriteAheadKey));
+    if (!found) return std::unexpected(found.error());
+    if (*found) note = wal::decode_note(**found);
+    return {};
+  });
+  if (!viewed) return std::unexpected(viewed.error());
+  Result<wal::Contents> contents =
+      note ? WriteAheadFile::read(directory, *note)
+           : wal::Contents{.damage = "the note on raft.wal in raft.db is damaged"};
+  if (!contents) return std::unexpected(contents.error());
+  stored.write_ahead_damage = contents->damage;
+  if (!note || note->file_bytes == 0) return std::nullopt;
+
+  const wal::Changes changes = wal::changes_of(contents->items);
+  for (const wal::Item& record : changes.records)
+    stored.records.push_back({record.index, Bytes::copy_of(record.bytes)});
+  if (changes.commit_index) stored.commit_index = Bytes::copy_of(*changes.commit_index);
+  if (changes.member_records) stored.member_records = Bytes::copy_of(*changes.member_records);
+  return WriteAheadFile::Move{std::move(contents->items), note->retired()};
 }
 
 Result<Lmdb> open_database(const fs::path& directory, std::string_view name, Lmdb::Mode mode) {
@@ -247,6 +311,7 @@ Result<void> make_member(const DataDirectory& directory, const codec::StableStat
   ANCHOR_ASSERT(initial.boot == raft::Boot());
   Result<void> done =
       directory.write_file_durably(kHardStateFile, storage::new_hard_state_file(initial).view());
+  if (done) done = WriteAheadFile::remove(directory.path());
   if (done) done = write_new_database(directory, initial, fill);
   if (done) done = directory.remove_file(kNewDatabaseLockFile);
   if (done) done = directory.rename_file(kNewDatabaseFile, kDatabaseFile);
@@ -293,7 +358,12 @@ LogStore::LogStore(std::string directory, Lmdb database, HardStateCopy copy,
       database_(std::move(database)),
       copy_(std::move(copy)),
       stable_(storage::stable_state_of(recovered)),
-      last_index_(recovered.base.index + recovered.entries.size()) {}
+      last_index_(recovered.base.index + recovered.entries.size()),
+      format_(recovered.features.level) {}
+
+LogStore::~LogStore() {
+  if (!broken_) static_cast<void>(retire_write_ahead_file());
+}
 
 Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& directory) {
   const auto database = check_lmdb_file(directory.path_of(kDatabaseFile));
@@ -324,14 +394,20 @@ Result<storage::StoredMember> LogStore::read(const std::string& directory,
                                              const std::string& database_path) {
   const Result<Lmdb> database = open_database({}, database_path, Lmdb::Mode::kRead);
   if (!database) return std::unexpected(database.error());
-  return read_member(directory, *database);
+  Result<storage::StoredMember> stored = read_member(directory, *database);
+  if (!stored) return stored;
+  if (const auto added = read_write_ahead(directory, *database, *stored); !added)
+    return std::unexpected(added.error());
+  return stored;
 }
 
 Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
   Result<Lmdb> database = open_database(directory.path(), kDatabaseFile, Lmdb::Mode::kOpen);
   if (!database) return std::unexpected(database.error());
-  const Result<storage::StoredMember> stored = read_member(directory.path(), *database);
+  Result<storage::StoredMember> stored = read_member(directory.path(), *database);
   if (!stored) return std::unexpected(stored.error());
+  const auto replayed = read_write_ahead(directory.path(), *database, *stored);
+  if (!replayed) return std::unexpected(replayed.error());
   Result<SnapshotFiles> snapshots = SnapshotFiles::open(directory.path());
   if (!snapshots) return std::unexpected(snapshots.error());
   Result<storage::RecoveredMember> member = storage::recover(*stored, *snapshots);
@@ -345,6 +421,11 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
   const codec::StableState stable = storage::stable_state_of(member->raft);
   const Result<void> counted =
       database->update([&](const LmdbTransaction& transaction) -> Result<void> {
+        // The file's last commit may never have been synced. This makes it durable.
+        if (const auto& move = *replayed) {
+          Result<void> done = put_changes(transaction, wal::changes_of(move->items), move->note);
+          if (!done) return done;
+        }
         if (member->records_obsolete) {
           if (auto cut = truncate(transaction.bucket(kLogs), raft::Index()); !cut) return cut;
         }
@@ -356,6 +437,9 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
 
   std::unique_ptr<LogStore> store(
       new LogStore(directory.path(), *std::move(database), *std::move(copy), member->raft));
+  Result<void> renewed = WriteAheadFile::remove(directory.path());
+  if (renewed) renewed = store->fit_write_ahead_file();
+  if (!renewed) return std::unexpected(renewed.error());
   return OpenedLogStore{std::move(store), std::move(member->raft), std::move(member->store),
                         *std::move(snapshots), std::move(member->damaged_snapshots)};
 }
@@ -365,11 +449,7 @@ Result<OpenedLogStore> LogStore::create(const DataDirectory& directory,
                                         std::span<const raft::Entry> entries) {
   const Result<void> made =
       make_member(directory, initial, [&](const LmdbTransaction& transaction) -> Result<void> {
-        LmdbBucket logs = transaction.bucket(kLogs);
-        for (const raft::Entry& entry : entries) {
-          if (auto done = append_entry(logs, initial.cluster_id, entry); !done) return done;
-        }
-        return {};
+        return append_entries(transaction.bucket(kLogs), initial.cluster_id, entries);
       });
   if (!made) return std::unexpected(made.error());
   return open_member(directory);
@@ -395,19 +475,46 @@ Result<void> LogStore::commit(std::span<const raft::PersistBatch> batches) {
   if (broken_) return std::unexpected(*broken_);
   Result<void> written = write(batches);
   if (written && std::ranges::any_of(batches, &raft::PersistBatch::shrink)) written = shrink();
+  const auto changes_space_or_format = [](const raft::PersistBatch& batch) {
+    return batch.shrink || batch.compact_to || batch.features;
+  };
+  if (written && std::ranges::any_of(batches, changes_space_or_format))
+    written = fit_write_ahead_file();
   if (!written) broken_ = written.error();
   return written;
 }
 
 Result<void> LogStore::write(std::span<const raft::PersistBatch> batches) {
+  if (!write_ahead_) return write_to_database(batches, std::nullopt);
+  const Result<bool> taken = write_ahead_->commit(stable_.cluster_id, batches);
+  if (!taken) return std::unexpected(taken.error());
+  if (!*taken) {
+    Result<WriteAheadFile::Move> move = write_ahead_->drain();
+    if (!move) return std::unexpected(move.error());
+    return write_to_database(batches, *std::move(move));
+  }
+  for (const raft::PersistBatch& batch : batches) {
+    ANCHOR_ASSERT(batch.compact_to.value_or(last_index_) <= last_index_);
+    last_index_ = last_index_after(last_index_, batch.entries);
+    ANCHOR_ASSERT(batch.commit_index.value_or(last_index_) <= last_index_);
+  }
+  return {};
+}
+
+Result<void> LogStore::write_to_database(std::span<const raft::PersistBatch> batches,
+                                         const std::optional<WriteAheadFile::Move>& move) {
   codec::StableState stable = stable_;
   for (const raft::PersistBatch& batch : batches) {
     if (batch.hard_state) stable.hard_state = *batch.hard_state;
+    if (batch.features) format_ = batch.features->level;
   }
   ANCHOR_ASSERT(!storage::more_recent(stable_, stable));
   const bool compacting = compact_to_ != raft::Index();
   const Result<void> committed =
       database_.update([&](const LmdbTransaction& transaction) -> Result<void> {
+        if (move) {
+          if (Result<void> done = put_move(transaction, *move); !done) return done;
+        }
         LmdbBucket logs = transaction.bucket(kLogs);
         for (const raft::PersistBatch& batch : batches) {
           if (Result<void> done = write_batch(logs, batch); !done) return done;
@@ -464,12 +571,8 @@ Result<void> LogStore::write_batch(LmdbBucket& logs, const raft::PersistBatch& b
     last_index_ = compact_to_;
   }
   ANCHOR_ASSERT(last_index_ >= compact_to_);
-  for (const raft::Entry& entry : batch.entries) {
-    ANCHOR_ASSERT(entry.index == last_index_.next());
-    if (Result<void> done = append_entry(logs, stable_.cluster_id, entry); !done) return done;
-    last_index_ = entry.index;
-  }
-  return {};
+  last_index_ = last_index_after(last_index_, batch.entries);
+  return append_entries(logs, stable_.cluster_id, batch.entries);
 }
 
 // Removes a limited number of entries, because a long part of the log would delay the writes behind
@@ -481,7 +584,7 @@ Result<void> LogStore::compact(LmdbBucket& logs, std::size_t appended) {
   if (!cursor) return std::unexpected(cursor.error());
   const NumberBytes end = to_big_endian(compact_to_.value());
   for (std::size_t count = 0; count < most; ++count) {
-    const Result<std::optional<LmdbItem>> first = cursor->first();
+    const Result<std::optional<LmdbItem>> first = count == 0 ? cursor->first() : cursor->next();
     if (!first) return std::unexpected(first.error());
     if (!*first || as_text((*first)->key) > as_text(end)) {
       compact_to_ = {};
@@ -509,6 +612,54 @@ Result<void> LogStore::shrink() {
     database_ = *std::move(reopened);
   }
   return remove_new_database(directory);
+}
+
+Result<void> LogStore::put_move(const LmdbTransaction& transaction,
+                                const WriteAheadFile::Move& move) {
+  // A few large records need the space of many small ones.
+  constexpr std::size_t kSmallRecordBytes = 256;
+  const wal::Changes changes = wal::changes_of(move.items);
+  if (Result<void> done = put_changes(transaction, changes, move.note); !done) return done;
+  compact_to_ = std::max(compact_to_, changes.compact_to);
+  LmdbBucket logs = transaction.bucket(kLogs);
+  return compact(logs, std::max(changes.records.size(), move.items.size() / kSmallRecordBytes));
+}
+
+Result<void> LogStore::store_move(const WriteAheadFile::Move& move) {
+  Result<void> stored = database_.update(
+      [&](const LmdbTransaction& transaction) { return put_move(transaction, move); });
+  database_.release_pages();
+  return stored;
+}
+
+// Creates, replaces or removes the write-ahead file if its size is far from what suits the disk.
+// The format number is durable by now, so versions that would ignore the file refuse the directory.
+Result<void> LogStore::fit_write_ahead_file() {
+  if (format_ < kv::kWriteAheadLevel) return {};
+  const Result<VolumeBytes> volume = volume_of(directory_);
+  // Commits work with any file, and without one.
+  if (!volume) return {};
+  const std::size_t fitting = WriteAheadFile::fitting_bytes(*volume);
+  const std::size_t present = write_ahead_ ? write_ahead_->size_bytes() : 0;
+  if (fitting <= 2 * present && present <= 2 * fitting) return {};
+  if (Result<void> done = retire_write_ahead_file(); !done || fitting == 0) return done;
+  auto file = WriteAheadFile::create(
+      directory_, fitting, [this](const WriteAheadFile::Move& move) { return store_move(move); });
+  if (!file) return std::unexpected(file.error());
+  const Result<WriteAheadFile::Move> first = (*file)->drain();
+  if (!first) return std::unexpected(first.error());
+  if (Result<void> done = store_move(*first); !done) return done;
+  write_ahead_ = *std::move(file);
+  return {};
+}
+
+Result<void> LogStore::retire_write_ahead_file() {
+  if (!write_ahead_) return {};
+  Result<WriteAheadFile::Move> last = std::exchange(write_ahead_, nullptr)->drain();
+  if (!last) return std::unexpected(last.error());
+  last->note = last->note.retired();
+  if (Result<void> done = store_move(*last); !done) return done;
+  return WriteAheadFile::remove(directory_);
 }
 
 }  // namespace anchor::io

@@ -17,6 +17,7 @@
 #include "io/storage/disk_snapshot_files.h"
 #include "io/storage/file.h"
 #include "io/storage/lmdb.h"
+#include "io/storage/write_ahead_file.h"
 
 namespace anchor::io {
 
@@ -39,9 +40,9 @@ class HardStateCopy {
   storage::HardStateSlot next_;
 };
 
-// A member's log and hard state on disk: the database raft.db, and the file "hardstate" with a
-// second copy of the hard state. Changes are durable when `commit` has returned. Any thread may
-// call it, but only one at a time.
+// A member's log and hard state on disk: the database raft.db, the file "hardstate" with a
+// second copy of the hard state, and from feature level 3 on the write-ahead file raft.wal. Changes
+// are durable when `commit` has returned. Any thread may call it, but only one at a time.
 class LogStore {
  public:
   // Opens a member's state and counts this start, durably. Returns nullopt if the directory holds
@@ -67,6 +68,12 @@ class LogStore {
                                               const raft::Configuration& members,
                                               const raft::FeatureNote& features = {});
 
+  // Moves the write-ahead file's items into the database and removes the file. After an error, the
+  // next start does that instead. Requires: the directory is still locked.
+  ~LogStore();
+  LogStore(const LogStore&) = delete;
+  LogStore& operator=(const LogStore&) = delete;
+
   // Writes the batches in order and atomically: after a crash, all are present or none. After an
   // error the contents of the disk are unknown, and the process must end.
   Result<void> commit(std::span<const raft::PersistBatch> batches);
@@ -77,6 +84,8 @@ class LogStore {
 
   static Result<OpenedLogStore> open_member(const DataDirectory& directory);
   Result<void> write(std::span<const raft::PersistBatch> batches);
+  Result<void> write_to_database(std::span<const raft::PersistBatch> batches,
+                                 const std::optional<WriteAheadFile::Move>& move);
   Result<void> write_member_records(const LmdbTransaction& transaction,
                                     std::span<const raft::PersistBatch> batches) const;
   Result<void> write_batch(LmdbBucket& logs, const raft::PersistBatch& batch);
@@ -85,14 +94,23 @@ class LogStore {
                                 std::span<const raft::PersistBatch> batches) const;
   Result<void> shrink();
 
+  Result<void> put_move(const LmdbTransaction& transaction, const WriteAheadFile::Move& move);
+  Result<void> store_move(const WriteAheadFile::Move& move);
+  Result<void> fit_write_ahead_file();
+  Result<void> retire_write_ahead_file();
+
   std::string directory_;
   Lmdb database_;
   HardStateCopy copy_;
   codec::StableState stable_;  // as stored in both copies
   raft::Index last_index_;
-  // The log up to this entry is no longer needed. Each commit removes a part of it.
+  // The log up to this entry is no longer needed. Each transaction removes a part of it.
   raft::Index compact_to_;
+  std::uint64_t format_;
   std::optional<Error> broken_;
+  // Null in older formats and on a nearly full disk. Its thread uses `database_` and `compact_to_`,
+  // so drain it before using them.
+  std::unique_ptr<WriteAheadFile> write_ahead_;
 };
 
 struct OpenedLogStore {

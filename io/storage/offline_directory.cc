@@ -79,7 +79,7 @@ Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta m
 
 Result<void> check_accessible(const std::string& directory) {
   bool has_files = false;
-  for (const char* name : {"/raft.db", "/hardstate", "/snapshots"}) {
+  for (const char* name : {"/raft.db", "/raft.wal", "/hardstate", "/snapshots"}) {
     const auto file = File::open_if_exists(directory + name, O_RDONLY | O_NONBLOCK);
     if (!file) return std::unexpected(file.error());
     has_files |= file->has_value();

@@ -43,6 +43,10 @@ void wait_for_the_disk() {
   }
 }
 
+bool is_synchronous(int file) {
+  return (::fcntl(file, F_GETFL) & O_DSYNC) != 0;
+}
+
 template <typename Function>
 Function* next(const char* name) {
   return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
@@ -54,8 +58,10 @@ extern "C" {
 
 ssize_t pwrite(int file, const void* data, size_t size, off_t offset) {
   static auto* const real = next<ssize_t(int, const void*, size_t, off_t)>("pwrite");
+  // A synchronous write of whole blocks is the sync of the write-ahead file.
+  if (state().delay_us > 0 && size % 4096 == 0 && is_synchronous(file)) wait_for_the_disk();
   const ssize_t written = real(file, data, size, offset);
-  if (!state().fails_durable_write || (::fcntl(file, F_GETFL) & O_DSYNC) == 0) return written;
+  if (!state().fails_durable_write || !is_synchronous(file)) return written;
   state().fails_durable_write = false;
   errno = EIO;
   return -1;
