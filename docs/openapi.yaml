@@ -2862,11 +2862,11 @@ components:
       maximum: 10000000
     FeatureLevel:
       description: >-
-        Which commands can be used. All members must know them. Level 2 adds users and roles. The
-        level can never be lowered.
+        Which commands can be used. All members must know them. Level 2 adds users and roles, and
+        level 3 a data format with faster writes. The level can never be lowered.
       type: integer
       minimum: 1
-      maximum: 2
+      maximum: 3
     Settings:
       type: object
       additionalProperties: false
