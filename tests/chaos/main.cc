@@ -77,6 +77,7 @@ class Run {
     }
     if (std::string wrong = nemesis_.mend(); !wrong.empty()) violations_.push_back(wrong);
     if (violations_.empty()) keep_little_of_the_past(endpoints.front());
+    if (violations_.empty()) raise_feature_level(endpoints.front());
     ClientsOptions clients = options_.clients;
     clients.seed = options_.seed;
     clients_.emplace(clients, here, endpoints);
@@ -136,6 +137,17 @@ class Run {
   void keep_little_of_the_past(const cluster::Endpoint& server) {
     const auto answer = cluster::HttpClient(server).put("/settings", kSettings);
     if (!answer || answer->status != 200) violations_.push_back("the settings cannot be changed");
+  }
+
+  // Two thirds of the seeds test the write-ahead file. The others stay at level 1.
+  void raise_feature_level(const cluster::Endpoint& server) {
+    if (options_.seed % 3 == 0) return;
+    std::cout << "feature level 3" << std::endl;
+    const bool raised = cluster::eventually([&] {
+      const auto answer = cluster::HttpClient(server).put("/settings", R"({"feature_level": 3})");
+      return answer && answer->status == 200;
+    });
+    if (!raised) violations_.push_back("the feature level cannot be raised");
   }
 
   // Checks the final state. Clients no longer send requests, and nothing is broken.

@@ -409,7 +409,7 @@ TEST(FeatureLevel, IsNotRaisedWhileMemberIsDown) {
   for (const Node* node : cluster.others(down)) {
     // After this read, the server has also seen the end of the member's connections.
     expect_ok(node->client(), "GET /auth");
-    const HttpAnswer refused = request_level_2(*node);
+    const HttpAnswer refused = request_level(*node, 2);
     EXPECT_EQ(verdict(refused), "409 feature_level");
     EXPECT_TRUE(refused.body.contains(down.id() + " (not connected)")) << refused.body;
     EXPECT_EQ(verdict(node->client(), "POST /auth/users/anna"), "409 feature_level");

@@ -7,6 +7,7 @@
 
 #include "tests/cluster/load.h"
 #include "tests/cluster/test_cluster.h"
+#include "tests/cluster/test_users.h"
 
 namespace anchor::cluster::crash_test {
 namespace {
@@ -39,6 +40,25 @@ TEST(Crash, AcknowledgedWritesSurviveKillingLeaderAndThenAllServers) {
 
   for (const auto& node : cluster.nodes()) node->start();
   ASSERT_TRUE(cluster.wait_until_ready());
+  expect_what_was_told(cluster, load);
+}
+
+// The level rises under load. The large values fill the write-ahead files, so that the kills come
+// before, during and after moves to the database.
+TEST(Crash, AcknowledgedWritesSurviveKillingAllServersAtLevel3) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.start());
+  Load load(cluster);
+  raise_feature_level(cluster.leader(), 3);
+  for (const int large_values : {0, 2, 7}) {
+    ASSERT_TRUE(load.wait_for_acknowledged(100));
+    for (int i = 0; i < large_values; ++i)
+      static_cast<void>(cluster[0].put("/kv/large", std::string(1 << 20, 'v')));
+    for (const auto& node : cluster.nodes()) node->kill();
+    for (const auto& node : cluster.nodes()) node->start();
+    ASSERT_TRUE(cluster.wait_until_ready());
+  }
+  load.stop();
   expect_what_was_told(cluster, load);
 }
 

@@ -120,7 +120,9 @@ json read_data_sample(HttpClient client, const json& written) {
 }
 
 json write_newest_sample(Node& node) {
-  if (request_level_2(node).status == 400) return write_data_sample(node.client());
+  if (request_level(node, 2).status == 400) return write_data_sample(node.client());
+  // A server that knows only level 2 refuses this.
+  request_level(node, 3);
   node.access().authorization = add_root(node).bearer;
   expect_ok(node.client(), "POST /auth/enable", kInsecurePeers);
   const json in_snapshot = write_sample_user(node, "anna");

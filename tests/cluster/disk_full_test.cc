@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tests/cluster/test_cluster.h"
+#include "tests/cluster/test_users.h"
 #include "tests/io/small_disk.h"
 
 namespace anchor::cluster::disk_full_test {
@@ -129,15 +130,24 @@ TEST(SmallVolume, AcceptsMoreOverwritesThanItsSize) {
 }
 
 // The log's limits fit the volume at the start. Then most of the space is taken away.
-TEST(SmallVolume, GetsSpaceBackFromLog) {
+void expect_space_back_from_log(int level) {
   Cluster cluster(1);
   io::SmallDisk disk(cluster[0].data_directory(), "1g");
   if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
   cluster[0].start({"--disk-reserve", "32MiB", "--history-bytes", "0"});
   ASSERT_TRUE(cluster.wait_until_ready());
+  raise_feature_level(cluster[0], level);
   ASSERT_TRUE(disk.resize("100m"));
   expect_overwrites_to_continue(cluster[0], 1);
   cluster[0].kill();
+}
+
+TEST(SmallVolume, GetsSpaceBackFromLog) {
+  expect_space_back_from_log(1);
+}
+
+TEST(SmallVolume, GetsSpaceBackFromLogAtLevel3) {
+  expect_space_back_from_log(3);
 }
 
 // Three servers, each with a small file system. They fill up together. The tests are skipped where

@@ -74,13 +74,13 @@ std::string unknown_bearer() {
   return "Bearer anchor_" + std::string(64, 'e');
 }
 
-HttpAnswer request_level_2(const Node& node) {
-  return answer_to(node.client(), "PUT /settings", R"({"feature_level": 2})");
+HttpAnswer request_level(const Node& node, int level) {
+  return answer_to(node.client(), "PUT /settings", nlohmann::json{{"feature_level", level}}.dump());
 }
 
-void raise_feature_level(const Node& node) {
-  EXPECT_TRUE(eventually([&] { return request_level_2(node).status == 200; }))
-      << request_level_2(node).body;
+void raise_feature_level(const Node& node, int level) {
+  EXPECT_TRUE(eventually([&] { return request_level(node, level).status == 200; }))
+      << request_level(node, level).body;
 }
 
 TestUser add_root(const Node& node) {

@@ -35,9 +35,9 @@ struct TestUser {
   std::string token_id;
 };
 
-HttpAnswer request_level_2(const Node& node);
+HttpAnswer request_level(const Node& node, int level);
 // Repeats the request until all members have reported the level.
-void raise_feature_level(const Node& node);
+void raise_feature_level(const Node& node, int level = 2);
 // Adds the user "root" with the role "root".
 TestUser add_root(const Node& node);
 // Adds a user and a role of the same name. `role` is JSON.

@@ -66,6 +66,9 @@ TEST_F(Compatibility, RollingUpgradeAndDowngradeFailNoRequest) {
   EXPECT_EQ(post_json(leader.client(), "/transfer", to_released)->status, 200);
   ASSERT_TRUE(clients.wait_for_acknowledged(500));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
+  raise_feature_level(leader, 3);
+  ASSERT_TRUE(clients.wait_for_acknowledged(500));
+  ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
 
   clients.stop();
   EXPECT_EQ(clients.failures(), std::vector<std::string>());
@@ -124,7 +127,8 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
   const nlohmann::json written = write_newest_sample(node);
   const nlohmann::json found = read_newest_sample(node, written);
-  ASSERT_EQ(node.terminate(), Ended{.exit_code = 0});
+  // A planned stop would leave no write-ahead file.
+  node.kill();
   if (const char* kept = std::getenv("ANCHOR_KEEP_DATA")) {
     std::filesystem::copy(node.data_directory(), std::string(kept) + "/data",
                           std::filesystem::copy_options::recursive);
@@ -136,17 +140,24 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
   node.start();
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
   EXPECT_EQ(cluster::without_new_fields(read_newest_sample(node, written), found), found);
+
+  raise_feature_level(node, 3);
+  const nlohmann::json raised = read_newest_sample(node, written);
+  node.kill();
+  node.start();
+  ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
+  EXPECT_EQ(read_newest_sample(node, written), raised);
   expect_lock_is_held(node.client(), written);
 }
 
-// --- Feature level 2 ----------------------------------------------------------------------------
+// --- Feature levels -----------------------------------------------------------------------------
 
-class FeatureLevel : public Compatibility {
+class FeatureLevel : public Compatibility, public testing::WithParamInterface<int> {
  protected:
   // Starts n1 with this version, as a cluster of its own.
   void SetUp() override {
     ASSERT_NO_FATAL_FAILURE(Compatibility::SetUp());
-    if (released_knows_level()) GTEST_SKIP() << "the released server knows feature level 2";
+    if (released_knows_level()) GTEST_SKIP() << "the released server knows this level";
     built_.start();
     ASSERT_TRUE(cluster_.wait_until_ready());
     released_.set_program(released_program());
@@ -156,16 +167,16 @@ class FeatureLevel : public Compatibility {
     const Cluster alone(1);
     alone[0].set_program(released_program());
     alone[0].start();
-    return alone.wait_until_ready() && request_level_2(alone[0]).status == 200;
+    return alone.wait_until_ready() && request_level(alone[0], GetParam()).status == 200;
   }
 
   void expect_level_rises_only_after_upgrade() {
     released_.start({"--peers", built_.peer_address()});
     ASSERT_TRUE(cluster_.wait_until_ready()) << released_.output();
-    const cluster::HttpAnswer refused = request_level_2(built_);
+    const cluster::HttpAnswer refused = request_level(built_, GetParam());
     EXPECT_EQ(verdict(refused), "409 feature_level");
     EXPECT_TRUE(refused.body.contains("n2 (older version)")) << refused.body;
-    EXPECT_EQ(request_level_2(released_).status, 400);
+    EXPECT_EQ(request_level(released_, GetParam()).status, 400);
     EXPECT_EQ(verdict(built_.client(), "POST /auth/users/anna"), "409 feature_level");
     EXPECT_TRUE(cluster_.wait_until_equal());
 
@@ -174,6 +185,7 @@ class FeatureLevel : public Compatibility {
     released_.start();
     ASSERT_TRUE(cluster_.wait_until_ready());
     enable_access_control(cluster_);
+    raise_feature_level(built_, GetParam());
     EXPECT_TRUE(cluster_.wait_until_equal());
   }
 
@@ -182,11 +194,11 @@ class FeatureLevel : public Compatibility {
   Node& released_ = cluster_[1];
 };
 
-TEST_F(FeatureLevel, IsNotRaisedWhileVoterRunsReleasedVersion) {
+TEST_P(FeatureLevel, IsNotRaisedWhileVoterRunsReleasedVersion) {
   expect_level_rises_only_after_upgrade();
 }
 
-TEST_F(FeatureLevel, IsNotRaisedWhileLearnerRunsReleasedVersion) {
+TEST_P(FeatureLevel, IsNotRaisedWhileLearnerRunsReleasedVersion) {
   const nlohmann::json learner{
       {"id", released_.id()}, {"address", released_.peer_address()}, {"learner", true}};
   expect_ok(built_.client(), "POST /join", learner.dump());
@@ -194,9 +206,9 @@ TEST_F(FeatureLevel, IsNotRaisedWhileLearnerRunsReleasedVersion) {
   EXPECT_EQ(released_.status()->at("role"), "Learner");
 }
 
-TEST_F(FeatureLevel, ReleasedServerRefusesDirectoryAfterRaise) {
+TEST_P(FeatureLevel, ReleasedServerRefusesDirectoryAfterRaise) {
+  raise_feature_level(built_, GetParam());
   expect_ok(built_.client(), "PUT /kv/a", "1");
-  raise_feature_level(built_);
   built_.kill();
   const std::size_t logged = built_.output().size();
   built_.set_program(released_program());
@@ -210,15 +222,18 @@ TEST_F(FeatureLevel, ReleasedServerRefusesDirectoryAfterRaise) {
   EXPECT_EQ(built_.get("/kv/a")->body, "1");
 }
 
-TEST_F(FeatureLevel, ReleasedServerCannotJoinAfterRaise) {
-  raise_feature_level(built_);
+TEST_P(FeatureLevel, ReleasedServerCannotJoinAfterRaise) {
+  raise_feature_level(built_, GetParam());
   released_.start({"--peers", built_.peer_address()});
   for (const auto& node : cluster_.nodes()) {
-    EXPECT_TRUE(node->logs("the server 'n2' knows only level 1")) << node->output();
+    EXPECT_TRUE(node->logs("the server 'n2' knows only level")) << node->output();
   }
   EXPECT_FALSE(released_.is_ready());
   EXPECT_EQ(expect_ok(built_.client(), "GET /members").at("members").size(), 1U);
 }
+
+INSTANTIATE_TEST_SUITE_P(Each, FeatureLevel, testing::Values(2, 3),
+                         testing::PrintToStringParamName());
 
 }  // namespace
 }  // namespace anchor::compat

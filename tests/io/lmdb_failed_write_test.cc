@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -29,9 +30,13 @@ struct Fault {
 };
 
 // The fault to inject into the writes of this process, and the number of writes and syncs since it
-// was set. They need no lock, because only the test's own thread writes.
+// was set. Change the fault only while no other thread writes.
 std::optional<Fault> fault;
-int seen = 0;
+std::atomic<int> seen = 0;
+// The number of syncs and synchronous writes.
+std::atomic<int> syncs = 0;
+// Imitates a file system that accepts O_DIRECT, but not the alignment.
+bool refuses_direct_writes = false;
 
 // Counts a write or sync. Returns how it fails; nullopt if it succeeds.
 std::optional<Fault::Written> next_failure() {
@@ -54,6 +59,12 @@ ssize_t write_with_faults(std::size_t size, const Write& write) {
 }
 
 ssize_t write_to(int file, const void* data, std::size_t size, off_t offset) {
+  const int flags = ::fcntl(file, F_GETFL);
+  if (refuses_direct_writes && (flags & O_DIRECT) != 0) {
+    errno = EINVAL;
+    return -1;
+  }
+  if ((flags & O_DSYNC) != 0) ++syncs;
   return ::syscall(SYS_pwrite64, file, data, size, offset);
 }
 
@@ -85,6 +96,7 @@ int fdatasync(int file) {
     errno = fault->error;
     return -1;
   }
+  ++syncs;
   return static_cast<int>(::syscall(SYS_fdatasync, file));
 }
 }
@@ -109,6 +121,20 @@ std::vector<raft::PersistBatch> batches() {
           {.id = raft::WriteId(4),
            .hard_state = raft::HardState{raft::Term(3), {}},
            .entries = {entry_of(5, 3, 20000)}}};
+}
+
+// Returns batches that create the write-ahead file, fill one of its halves and truncate the log.
+std::vector<raft::PersistBatch> level_3_batches() {
+  constexpr std::size_t kLarge = wal::kLargestFileBytes / 4;
+  return {{.id = {}, .entries = {entry_of(1, 1, 10)}, .features = raft::FeatureNote{3}},
+          {.id = {}, .entries = {entry_of(2, 1, kLarge), entry_of(3, 1, 10)}},
+          {.id = {}, .commit_index = raft::Index(3), .entries = {entry_of(4, 1, kLarge)}},
+          {.id = {}, .entries = {entry_of(5, 1, 9000)}},
+          {.id = {},
+           .hard_state = raft::HardState{raft::Term(2), kSelf},
+           .truncate_from = raft::Index(4),
+           .entries = {entry_of(4, 2, 7)}},
+          {.id = {}, .entries = {entry_of(5, 2, 100)}}};
 }
 
 struct State {
@@ -138,7 +164,10 @@ class FailedWrite : public testing::Test {
     const auto created = create_in(directory_);
     ASSERT_TRUE(created) << created.error().message;
   }
-  void TearDown() override { fault.reset(); }
+  void TearDown() override {
+    fault.reset();
+    refuses_direct_writes = false;
+  }
 
   // Opens the member from its files, as a start of the server does.
   Result<OpenedLogStore> open() const {
@@ -149,19 +178,20 @@ class FailedWrite : public testing::Test {
   }
 
   // Commits the batches until the fault `tried` makes one fail. Returns whether the fault occurred.
-  bool meets(const Fault& tried) {
+  bool meets(const Fault& tried, const std::vector<raft::PersistBatch>& all) {
     Result<OpenedLogStore> opened = open();
     EXPECT_TRUE(opened) << opened.error().message;
     if (!opened) return false;
     fault = tried;
     seen = 0;
     before_ = after_ = State();
-    for (const raft::PersistBatch& batch : batches()) {
+    for (const raft::PersistBatch& batch : all) {
       before_ = after_;
       after_.apply(batch);
       if (!opened->store->commit(std::span(&batch, 1))) break;
       before_ = after_;
     }
+    opened->store.reset();
     const bool met = seen > tried.at;
     fault.reset();
     return met;
@@ -180,6 +210,47 @@ class FailedWrite : public testing::Test {
     }
   }
 
+  void save_files() const { std::filesystem::copy(directory_.path(), temporary_.path_of("saved")); }
+  void restore_files() const {
+    std::filesystem::remove(directory_.path_of("raft.wal"));
+    for (const auto& file : std::filesystem::directory_iterator(temporary_.path_of("saved"))) {
+      std::filesystem::copy(file, directory_.path(),
+                            std::filesystem::copy_options::overwrite_existing);
+    }
+  }
+
+  // Lets each write and sync of the batches fail in turn. Returns how many there are.
+  int fail_each_write(Fault tried, const std::vector<raft::PersistBatch>& all) {
+    for (; !HasFailure(); ++tried.at) {
+      restore_files();
+      tried.error = tried.at % 2 == 0 ? EIO : ENOSPC;
+      if (!meets(tried, all)) break;
+      SCOPED_TRACE("write " + std::to_string(tried.at) + ", kind " +
+                   std::to_string(static_cast<int>(tried.written)) +
+                   (tried.others_fail ? ", and those that follow" : ""));
+      expect_nothing_lost();
+    }
+    return tried.at;
+  }
+
+  // Raises the level, commits 100 entries one by one, and saves the files as a kill leaves them.
+  // Returns the number of syncs for the entries.
+  int commit_entries_at(std::uint64_t level) {
+    const OpenedLogStore opened = open().value();
+    raft::PersistBatch batch{.id = {}, .features = raft::FeatureNote{level}};
+    EXPECT_TRUE(opened.store->commit(std::span(&batch, 1)));
+    syncs = 0;
+    for (std::uint64_t index = 1; index <= 100; ++index) {
+      batch = {
+          .id = {}, .commit_index = raft::Index(index - 1), .entries = {entry_of(index, 1, 9)}};
+      EXPECT_TRUE(opened.store->commit(std::span(&batch, 1)));
+      after_.apply(batch);
+    }
+    before_ = after_;
+    save_files();
+    return syncs;
+  }
+
   TemporaryDirectory temporary_;
   DataDirectory directory_ = *DataDirectory::open(temporary_.path_of("member"));
   State before_;
@@ -187,32 +258,54 @@ class FailedWrite : public testing::Test {
 };
 
 TEST_F(FailedWrite, LosesNothingDuringCommit) {
-  const std::string initial = temporary_.path_of("initial");
-  std::filesystem::copy(directory_.path(), initial, std::filesystem::copy_options::recursive);
-  int failures = 0;
-  for (const auto written :
-       {Fault::Written::kNothing, Fault::Written::kHalf, Fault::Written::kAll}) {
+  using enum Fault::Written;
+  save_files();
+  for (const auto written : {kNothing, kHalf, kAll}) {
     for (const bool others_fail : {false, true}) {
-      for (int at = 0;; ++at) {
-        for (const char* file : {"raft.db", "hardstate"}) {
-          std::filesystem::copy_file(initial + "/" + file, directory_.path_of(file),
-                                     std::filesystem::copy_options::overwrite_existing);
-        }
-        const Fault tried{.at = at,
-                          .written = written,
-                          .error = at % 2 == 0 ? EIO : ENOSPC,
-                          .others_fail = others_fail};
-        if (!meets(tried)) break;
-        SCOPED_TRACE("write " + std::to_string(at) + ", kind " +
-                     std::to_string(static_cast<int>(written)) +
-                     (others_fail ? ", and those that follow" : ""));
-        ASSERT_NO_FATAL_FAILURE(expect_nothing_lost());
-        ++failures;
-      }
+      // Each of the four commits writes pages, syncs them and writes a meta page.
+      EXPECT_GE(fail_each_write({.written = written, .others_fail = others_fail}, batches()),
+                4 * 3);
     }
   }
-  // Each of the four commits writes pages, syncs them and writes a meta page.
-  EXPECT_GE(failures, 6 * 4 * 3);
+}
+
+TEST_F(FailedWrite, LosesNothingDuringMigrationMoveAndStop) {
+  using enum Fault::Written;
+  save_files();
+  for (const Fault& tried : {Fault{.written = kNothing, .others_fail = true},
+                             Fault{.written = kHalf, .others_fail = true}, Fault{.written = kAll}})
+    EXPECT_GE(fail_each_write(tried, level_3_batches()), 25);
+}
+
+TEST_F(FailedWrite, LosesNothingDuringReplay) {
+  commit_entries_at(3);
+  bool failed = true;
+  for (int at = 0; failed; ++at) {
+    restore_files();
+    fault = Fault{.at = at, .others_fail = true};
+    seen = 0;
+    failed = !open();
+    fault.reset();
+    ASSERT_NO_FATAL_FAILURE(expect_nothing_lost()) << at;
+  }
+}
+
+using SyncsPerCommit = FailedWrite;
+
+TEST_F(SyncsPerCommit, TwoAtLevel2) {
+  EXPECT_EQ(commit_entries_at(2), 200);
+  EXPECT_FALSE(std::filesystem::exists(temporary_.path_of("saved/raft.wal")));
+}
+
+TEST_F(SyncsPerCommit, OneAtLevel3) {
+  EXPECT_EQ(commit_entries_at(3), 100);
+}
+
+TEST_F(SyncsPerCommit, OneWithoutDirectWrites) {
+  refuses_direct_writes = true;
+  EXPECT_EQ(commit_entries_at(3), 100);
+  restore_files();
+  expect_nothing_lost();
 }
 
 // A start writes too: it increases the boot number in the database.

@@ -9,6 +9,7 @@
 #include "core/raft/configuration.h"
 #include "core/storage/snapshot_save.h"
 #include "io/storage/log_store.h"
+#include "tests/io/small_disk.h"
 #include "tests/io/temporary_directory.h"
 
 // Logs that begin after a snapshot.
@@ -34,7 +35,8 @@ std::vector<raft::Entry> entries_of(std::uint64_t first, std::uint64_t last, std
 // A member's data directory with an open log store.
 class Member {
  public:
-  Member() : directory_(*DataDirectory::open(temporary_.path())) {
+  explicit Member(const std::optional<std::string>& path = {})
+      : directory_(*DataDirectory::open(path.value_or(temporary_.path()))) {
     take(LogStore::create(directory_,
                           {.cluster_id = kCluster,
                            .self = kSelf,
@@ -56,6 +58,17 @@ class Member {
     if (!opened) throw std::runtime_error(opened.error().message);
     take(**std::move(opened));
   }
+  // Leaves the files as a killed process does. Requires: no move to the database is in progress.
+  void kill() {
+    const TemporaryDirectory saved;
+    std::filesystem::copy(directory_.path(), saved.path());
+    opened_.reset();
+    for (const auto& file : std::filesystem::directory_iterator(saved.path())) {
+      std::filesystem::copy(file, directory_.path(),
+                            std::filesystem::copy_options::overwrite_existing);
+    }
+  }
+  bool raise_to_level_3() { return commit({.id = {}, .features = raft::FeatureNote{3}}); }
   // Saves a snapshot as the snapshot worker does. Afterwards the log may be compacted up to it.
   void save_snapshot(raft::LogPosition position) {
     auto files = *SnapshotFiles::open(directory_.path());
@@ -167,9 +180,11 @@ TEST(LogStoreCompaction, MatchesModelAfterRandomBatchesAndRestarts) {
   EXPECT_TRUE(rc::check([] {
     Member member;
     Model model;
+    if (*rc::gen::arbitrary<bool>()) RC_ASSERT(member.raise_to_level_3());
     for (int commits = *rc::gen::inRange(1, 12); commits > 0; --commits) {
       RC_ASSERT(member.commit(any_batch(member, model)));
       if (commits != 1 && *rc::gen::inRange(0, 3) != 0) continue;
+      if (*rc::gen::arbitrary<bool>()) member.kill();
       member.restart();
       const raft::Recovered& recovered = member.recovered();
       // Some obsolete entries may still be there.
@@ -204,6 +219,58 @@ TEST(LogStoreCompaction, ShrinksFileAndKeepsItsContents) {
   EXPECT_EQ(member.recovered().hard_state, term_of(5));
   EXPECT_EQ(member.recovered().commit_index, raft::Index(29'950));
   EXPECT_TRUE(member.recovered().contradicted);
+}
+
+TEST(LogStoreWriteAhead, KeepsCommitIndexAndMemberRecords) {
+  Member member;
+  ASSERT_TRUE(member.raise_to_level_3());
+  std::vector<raft::MemberRecord> records(1);
+  records[0].peer = kSelf;
+  ASSERT_TRUE(member.commit({.id = {},
+                             .commit_index = raft::Index(2),
+                             .entries = entries_of(1, 3, 1),
+                             .member_records = records}));
+  // The first start reads them from the write-ahead file, and the second from the database.
+  for (int start = 0; start < 2; ++start) {
+    member.kill();
+    member.restart();
+    EXPECT_EQ(member.recovered().commit_index, raft::Index(2));
+    EXPECT_EQ(member.recovered().member_records, records);
+  }
+}
+
+TEST(LogStoreWriteAhead, MovesRemoveObsoleteRecords) {
+  Member member;
+  ASSERT_TRUE(member.raise_to_level_3());
+  for (std::uint64_t last = 0; last < 60'000; last += 2000) {
+    ASSERT_TRUE(member.commit({.id = {},
+                               .compact_to = raft::Index(last),
+                               .entries = entries_of(last + 1, last + 2000, 1)}));
+  }
+  member.save_snapshot(position(58'000, 1));
+  member.restart();
+  EXPECT_EQ(member.recovered().entries, entries_of(58'001, 60'000, 1));
+}
+
+TEST(LogStoreWriteAhead, FileFollowsFreeSpace) {
+  const TemporaryDirectory temporary;
+  SmallDisk disk(temporary.path_of("disk"), "1m");
+  if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
+  Member member(temporary.path_of("disk"));
+  ASSERT_TRUE(member.raise_to_level_3());
+  const std::string path = member.path_of("raft.wal");
+  std::uint64_t last = 0;
+  for (const auto& [size, kib] :
+       {std::pair("1g", 4096U), {"24m", 256U}, {"1m", 0U}, {"1g", 4096U}}) {
+    ASSERT_TRUE(disk.resize(size));
+    for (const bool shrink : {true, false}) {
+      ASSERT_TRUE(member.commit({.id = {}, .entries = {entry_of(++last, 1)}, .shrink = shrink}));
+    }
+    EXPECT_EQ(std::filesystem::exists(path) ? std::filesystem::file_size(path) : 0, kib << 10);
+  }
+  member.kill();
+  member.restart();
+  EXPECT_EQ(member.recovered().entries, entries_of(1, last, 1));
 }
 
 }  // namespace
