@@ -106,21 +106,25 @@ void TcpListener::start() {
   }
 }
 
+void TcpListener::pause(std::uint64_t milliseconds) {
+  for (const Socket& socket : sockets_) uv_poll_stop(&socket.poll->handle);
+  uv_timer_start(
+      &pause_->handle,
+      [](uv_timer_t* timer) { static_cast<Handle<uv_timer_t>*>(timer->data)->listener->start(); },
+      milliseconds, /*repeat=*/0);
+}
+
 void TcpListener::accept_waiting() {
   for (const Socket& socket : sockets_) {
     const int error = accept_from(socket.descriptor);
     if (error == 0) continue;
-    for (const Socket& each : sockets_) uv_poll_stop(&each.poll->handle);
-    uv_timer_start(
-        &pause_->handle,
-        [](uv_timer_t* timer) { static_cast<Handle<uv_timer_t>*>(timer->data)->listener->start(); },
-        kPauseMs, /*repeat=*/0);
+    pause(kPauseMs);
     return handlers_.failed(Error{describe_uv_error("cannot accept a connection", error)});
   }
 }
 
 int TcpListener::accept_from(int socket) {
-  while (true) {
+  while (!handlers_.has_room || handlers_.has_room()) {
     const int connection = ::accept4(socket, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (connection >= 0) {
       hand_on(connection);
@@ -128,9 +132,12 @@ int TcpListener::accept_from(int socket) {
       return errno == EAGAIN ? 0 : -errno;
     }
   }
+  pause(1);
+  return 0;
 }
 
 void TcpListener::hand_on(int connection) {
+  if (handlers_.accepted) return handlers_.accepted(connection);
   bool taken = false;
   handlers_.waiting([&](uv_tcp_t& tcp) {
     const int error = uv_tcp_open(&tcp, connection);

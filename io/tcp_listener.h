@@ -22,10 +22,14 @@ class TcpListener {
  public:
   struct Handlers {
     // A connection waits. It is closed if the handler does not accept it during the call.
-    std::function<void(const TcpAccept&)> waiting;
+    std::function<void(const TcpAccept&)> waiting{};
     // A connection could not be accepted, most likely because this process has too many open files.
     // The connection keeps waiting, and the listener soon tries again.
     std::function<void(const Error&)> failed;
+    // If set, this is called instead of `waiting`, and owns the connection's socket.
+    std::function<void(int socket)> accepted{};
+    // Connections keep waiting while this returns false. May be empty.
+    std::function<bool()> has_room{};
   };
 
   // Listens at every address of `host`, on one port; port 0 picks a free port. `open_handles`
@@ -65,6 +69,7 @@ class TcpListener {
   TcpListener(uv_loop_t* loop, HandleCount& open_handles, const std::vector<int>& sockets,
               Handlers handlers);
   void start();
+  void pause(std::uint64_t milliseconds);
   // Accepts the waiting connections. Returns zero, or libuv's error.
   int accept_from(int socket);
   void hand_on(int connection);

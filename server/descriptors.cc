@@ -12,6 +12,9 @@ namespace {
 constexpr std::size_t kMostHttpConnections = 16384;
 // For connections of peers in both directions, the data directory, and files of libraries.
 constexpr std::size_t kReserved = 256;
+// The reserve suffices for this many I/O threads. Each further one needs descriptors for its loop.
+constexpr std::size_t kThreadsInReserve = 4;
+constexpr std::size_t kDescriptorsPerThread = 8;
 
 }  // namespace
 
@@ -24,14 +27,21 @@ std::size_t raise_descriptor_limit() {
   return limit.rlim_cur;
 }
 
-std::size_t http_connection_count(std::size_t descriptor_limit) {
-  const std::size_t reserved = std::min(kReserved, descriptor_limit / 2);
+std::size_t http_connection_count(std::size_t descriptor_limit, std::size_t io_threads) {
+  const std::size_t further = io_threads - std::min(io_threads, kThreadsInReserve);
+  const std::size_t reserved =
+      std::min(kReserved, descriptor_limit / 2) + further * kDescriptorsPerThread;
   // A ninth remains for connections that are only told that there are too many.
   return std::min(kMostHttpConnections, (descriptor_limit - reserved) * 8 / 9);
 }
 
-std::string describe_full(std::size_t descriptor_limit) {
-  const std::size_t connections = http_connection_count(descriptor_limit);
+// The threads get at most an eighth of the descriptors.
+std::size_t most_io_threads(std::size_t descriptor_limit) {
+  return descriptor_limit / 8 / kDescriptorsPerThread;
+}
+
+std::string describe_full(std::size_t descriptor_limit, std::size_t io_threads) {
+  const std::size_t connections = http_connection_count(descriptor_limit, io_threads);
   const std::string problem = "too many client connections: new ones are refused while " +
                               std::to_string(connections) +
                               " are open. Close those that are not needed";

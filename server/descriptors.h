@@ -13,10 +13,13 @@ std::size_t raise_descriptor_limit();
 inline constexpr const char* kMoreDescriptors =
     "raise the limit of open files (ulimit -n, or LimitNOFILE= of a systemd service)";
 // Returns the warning that clients use all connections that http_connection_count() allows.
-std::string describe_full(std::size_t descriptor_limit);
+std::string describe_full(std::size_t descriptor_limit, std::size_t io_threads = 0);
 
-// Returns how many of the descriptors HTTP clients may use. The others are reserved for peers and
-// the disk.
-std::size_t http_connection_count(std::size_t descriptor_limit);
+// Returns how many of the descriptors HTTP clients may use. The others are reserved for peers,
+// the disk and the I/O threads. Requires: at most most_io_threads().
+std::size_t http_connection_count(std::size_t descriptor_limit, std::size_t io_threads = 0);
+
+// Returns for how many I/O threads there are enough descriptors.
+std::size_t most_io_threads(std::size_t descriptor_limit);
 
 }  // namespace anchor::server

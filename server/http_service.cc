@@ -8,12 +8,10 @@
 
 namespace anchor::server {
 
-HttpService::HttpService(uv_loop_t* loop, const io::HttpServerOptions& options,
-                         WebOrigins web_origins, ClientAuth client_auth, std::string id, Log& log,
-                         Handlers handlers)
+HttpService::HttpService(uv_loop_t* loop, const ClientPort::Options& options,
+                         ClientAuth client_auth, std::string id, Log& log, Handlers handlers)
     : id_(std::move(id)),
       started_(boottime_now()),
-      web_origins_(std::move(web_origins)),
       log_(log),
       handlers_(std::move(handlers)),
       http_(loop, options, *this),
@@ -24,6 +22,7 @@ HttpService::HttpService(uv_loop_t* loop, const io::HttpServerOptions& options,
 
 void HttpService::turn(Instant now) {
   audit_.turn(now);
+  authenticator_.turn(now);
   if (node_ != nullptr) events_->check_rights(node_->access());
   events_->turn(now);
   http_.flush();
@@ -35,17 +34,9 @@ void HttpService::begin_drain() {
   events_->end();
 }
 
-bool HttpService::admit(const io::HttpRequest& request, std::uint64_t connection) {
-  admitted_ = authenticator_.admit(request, connection);
-  return !std::holds_alternative<Authenticator::Wait>(admitted_);
-}
-
-void HttpService::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
-  if (const auto* error = std::get_if<ApiError>(&admitted_))
-    return http_.respond(ticket, render_refusal(*error, request));
-  ParsedRequest parsed = parse_request(request, web_origins_);
-  audit(request, parsed, ticket);
-  std::visit([&](auto& kind) { answer(std::move(kind), ticket); }, parsed);
+void HttpService::handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by) {
+  caller_ = by;
+  std::visit([&](auto& kind) { answer(std::move(kind), ticket); }, request);
 }
 
 ApiError HttpService::deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied) {
@@ -54,24 +45,13 @@ ApiError HttpService::deny(io::HttpTicket ticket, const Caller& caller, const kv
   return error;
 }
 
-void HttpService::audit(const io::HttpRequest& request, const ParsedRequest& parsed,
-                        io::HttpTicket ticket) {
+void HttpService::audit(std::uint64_t connection, const Caller& by, const std::string& what,
+                        bool changes_access) {
   if (node_ == nullptr) return;
   // Without users, there is no name to log.
-  if (node_->access().users().empty() && !std::holds_alternative<AccessRequest>(parsed)) return;
-  const std::optional<std::string> details = administrative_details(parsed);
-  if (!details) return;
-  const kv::User* user = node_->access().user_of(caller());
-  audit_.administers(
-      {ticket.connection, user != nullptr ? user->name : std::string_view()},
-      std::string(io::method_name(request.method)) + " " + std::string(request.target) + *details);
-}
-
-io::HttpResponse HttpService::refuse(const io::HttpRefusal& refusal,
-                                     const io::HttpRequest* partial) {
-  times_.refused(server::kind_of(partial == nullptr ? io::HttpRequest() : *partial),
-                 refusal.status);
-  return render_refusal(refusal, partial);
+  if (node_->access().users().empty() && !changes_access) return;
+  const kv::User* user = node_->access().user_of(by);
+  audit_.administers({connection, user != nullptr ? user->name : std::string_view()}, what);
 }
 
 // Returns why this server cannot take requests now; nullopt if it can.
@@ -79,31 +59,33 @@ std::optional<ApiError> HttpService::takes_no_requests() const {
   if (draining_) return shutting_down();
   if (node_ == nullptr) return not_in_cluster();
   if (node_->removed()) return removed_from_cluster();
+  // The request may have been admitted before this server had a node.
+  if (!node_->rights_known()) return rights_unknown();
   return std::nullopt;
 }
 
-void HttpService::answer(ReplicaRequest request, io::HttpTicket ticket) {
+void HttpService::answer(ReplicaRequest&& request, io::HttpTicket ticket) {
   if (const auto error = takes_no_requests()) {
     return http_.respond(ticket, render_error(*error, request.answer.error_style, leader()));
   }
   if (request.answer.large && http_.crowded()) {
     return http_.respond(ticket, render_error(clients_too_slow(), request.answer.error_style));
   }
-  node_->take(std::move(request), ticket, caller());
+  node_->take(std::move(request), ticket, caller_);
 }
 
 void HttpService::answer(const WatchRequest& request, io::HttpTicket ticket) {
   auto error = takes_no_requests();
   if (!error && !node_->serves()) error = state_distrusted();
   if (!error && http_.crowded()) error = clients_too_slow();
-  if (!error) return node_->take(request, ticket, caller());
+  if (!error) return node_->take(request, ticket, caller_);
   http_.respond(ticket, render_error(*error, request.error_style, leader()));
 }
 
 // Servers that are not in a cluster have events, too.
 void HttpService::answer(const EventsRequest& request, io::HttpTicket ticket) {
   if (request.as_list) return http_.respond(ticket, render_events(log_.events(), request));
-  if (!draining_ && !http_.crowded()) return events_->open(request, ticket, caller());
+  if (!draining_ && !http_.crowded()) return events_->open(request, ticket, caller_);
   http_.respond(
       ticket, render_error(draining_ ? shutting_down() : clients_too_slow(), request.error_style));
 }
@@ -112,7 +94,7 @@ void HttpService::answer(const raft::AdminRequest& request, io::HttpTicket ticke
   if (const auto error = takes_no_requests()) {
     return http_.respond(ticket, render_admin_error(*error, leader()));
   }
-  node_->submit(request, caller(), [this, request, ticket, by = caller()](const Outcome& outcome) {
+  node_->submit(request, caller_, [this, request, ticket, by = caller_](const Outcome& outcome) {
     if (const kv::Denied* denied = denial_in(outcome)) {
       return http_.respond(ticket, render_admin_error(deny(ticket, by, *denied)));
     }
@@ -142,8 +124,10 @@ void HttpService::answer(StatusRequest /*request*/, io::HttpTicket ticket) {
   };
   NodeStatus status =
       node_ != nullptr ? node_->status() : NodeStatus{.node_id = id_, .version = version()};
-  status.writes = summary(times_.writes());
-  status.reads = summary(times_.reads());
+  http_.read_times([&](const RequestTimes& times) {
+    status.writes = summary(times.writes());
+    status.reads = summary(times.reads());
+  });
   status.tls = handlers_.tls();
   status.uptime_ms = ceil_ms(boottime_now() - started_);
   http_.respond(ticket, render_status(status));
@@ -170,7 +154,7 @@ void HttpService::answer(MetricsRequest /*request*/, io::HttpTicket ticket) {
   } else {
     Node::collect_leadership(metrics, /*has_leader=*/false, /*is_leader=*/false);
   }
-  times_.collect(metrics);
+  http_.read_times([&](const RequestTimes& times) { times.collect(metrics); });
   handlers_.collect(metrics);
   http_.respond(ticket, metrics.render());
 }
@@ -178,7 +162,7 @@ void HttpService::answer(MetricsRequest /*request*/, io::HttpTicket ticket) {
 void HttpService::answer(const SnapshotRequest& request, io::HttpTicket ticket) {
   auto error = takes_no_requests();
   if (!error && request.wants_file && http_.crowded()) error = clients_too_slow();
-  if (!error) return node_->take(request, ticket, caller());
+  if (!error) return node_->take(request, ticket, caller_);
   http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
 }
 
@@ -192,7 +176,7 @@ void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
     if (!insecure.empty()) return fail(insecure_peers(insecure));
   }
   const auto propose = [this, request, ticket, fail,
-                        by = caller()](const Result<std::string>& password_hash) {
+                        by = caller_](const Result<std::string>& password_hash) {
     if (!password_hash) return fail(passwords_busy());
     node_->take(with_secrets(request, *password_hash), ticket, by);
   };

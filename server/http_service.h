@@ -9,20 +9,18 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "io/http/http_server.h"
 #include "server/access/authenticator.h"
 #include "server/api/event_routes.h"
-#include "server/api/request_times.h"
 #include "server/api/routes.h"
-#include "server/api/web_origins.h"
+#include "server/clients/client_port.h"
 #include "server/node/node.h"
 #include "server/server_log.h"
 
 namespace anchor::server {
 
-// The HTTP side of a server. Parses the requests of clients, and answers them or passes them to the
+// The HTTP side of the main loop. Answers the parsed requests of clients, or passes them to the
 // node.
-class HttpService final : public io::HttpHandler {
+class HttpService final : public ClientHandler {
  public:
   struct Handlers {
     // Returns the result of each check of this process. The node's checks come first.
@@ -33,10 +31,10 @@ class HttpService final : public io::HttpHandler {
     std::function<std::optional<NodeStatus::Tls>()> tls;
   };
   // `loop` and `log` must outlive this object.
-  HttpService(uv_loop_t* loop, const io::HttpServerOptions& options, WebOrigins web_origins,
-              ClientAuth client_auth, std::string id, Log& log, Handlers handlers);
+  HttpService(uv_loop_t* loop, const ClientPort::Options& options, ClientAuth client_auth,
+              std::string id, Log& log, Handlers handlers);
 
-  io::HttpServer& http() { return http_; }
+  ClientPort& http() { return http_; }
   // Sets the node once this server is a member of a cluster. It must outlive all requests.
   void set_node(Node& node) {
     node_ = &node;
@@ -55,29 +53,21 @@ class HttpService final : public io::HttpHandler {
   }
 
  private:
-  // io::HttpHandler:
-  bool admit(const io::HttpRequest& request, std::uint64_t connection) override;
-  void handle(const io::HttpRequest& request, io::HttpTicket ticket) override;
-  void abandoned(io::HttpTicket ticket) override {
+  // ClientHandler:
+  void authenticate(AdmissionRequest&& request) override {
+    authenticator_.authenticate(std::move(request));
+  }
+  void audit(std::uint64_t connection, const Caller& by, const std::string& what,
+             bool changes_access) override;
+  void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by) override;
+  void lock_abandoned(io::HttpTicket ticket) override {
     if (node_ != nullptr) node_->abandon(ticket);
   }
-  io::HttpResponse refuse(const io::HttpRefusal& refusal, const io::HttpRequest* partial) override;
-  io::HttpOverlap overlap_of(const io::HttpRequest& request) override {
-    return server::overlap_of(request);
-  }
-  std::string header_lines_for(const io::HttpRequest& request) override {
-    return web_origins_.header_lines_for(request);
-  }
-  bool answers_when_full(const io::HttpRequest& request) override {
-    return is_answered_when_full(request);
-  }
-  std::size_t kind_of(const io::HttpRequest& request) override { return server::kind_of(request); }
-  void answered(std::size_t kind, int status, Duration took) override {
-    times_.answered(kind, status, took);
-  }
+  void lock_undelivered(kv::LeaseId lease) override { node_->end_lease(lease); }
+  void write_failed() override { node_->count_failed_write(); }
 
   // Answer a request, or pass it to the node.
-  void answer(ReplicaRequest request, io::HttpTicket ticket);
+  void answer(ReplicaRequest&& request, io::HttpTicket ticket);
   void answer(const WatchRequest& request, io::HttpTicket ticket);
   void answer(const EventsRequest& request, io::HttpTicket ticket);
   void answer(const raft::AdminRequest& request, io::HttpTicket ticket);
@@ -89,28 +79,23 @@ class HttpService final : public io::HttpHandler {
   void answer(const SnapshotRequest& request, io::HttpTicket ticket);
   void answer(const AccessRequest& request, io::HttpTicket ticket);
   void answer(io::HttpResponse response, io::HttpTicket ticket);
-  // Returns the caller of the request that is being handled. Valid only during handle().
-  Caller caller() const { return std::get<Caller>(admitted_); }
-  void audit(const io::HttpRequest& request, const ParsedRequest& parsed, io::HttpTicket ticket);
   std::optional<ApiError> takes_no_requests() const;
   std::optional<LeaderInfo> leader() const { return node_ ? node_->leader() : std::nullopt; }
 
   const std::string id_;
   const Instant started_;
-  const WebOrigins web_origins_;
   Log& log_;
   const Handlers handlers_;
   Node* node_ = nullptr;
   bool draining_ = false;
-  RequestTimes times_;
   // Outlives the answers that http_ holds.
   std::optional<EventStreams> events_;
-  io::HttpServer http_;
+  ClientPort http_;
   Passwords passwords_;
   AuditLog audit_{log_, http_};
   Authenticator authenticator_;
-  // Passed from admit() to handle().
-  Authenticator::Verdict admitted_;
+  // The caller of the request that is being handled. Valid only during handle().
+  Caller caller_;
 };
 
 }  // namespace anchor::server

@@ -9,6 +9,7 @@
 #include "io/host_port.h"
 #include "io/server_name.h"
 #include "server/api/web_origins.h"
+#include "server/usable_cores.h"
 
 namespace anchor::server {
 namespace {
@@ -37,6 +38,13 @@ Result<void> set_http_idle_timeout(Options& options, std::string_view text) {
   auto set = set_duration(options.http_idle_timeout, text);
   if (set && options.http_idle_timeout < 1s) return failure("it must be at least 1s");
   return set;
+}
+
+Result<void> set_io_threads(Options& options, std::string_view text) {
+  const auto number = parse_number(text, 0, 64);
+  if (!number) return std::unexpected(number.error());
+  options.io_threads = *number;
+  return {};
 }
 
 Result<void> set_max_clock_drift(Options& options, std::string_view text) {
@@ -226,6 +234,10 @@ constexpr auto kOptions = std::to_array<Option>({
      "time after which a client's idle connection is closed, from 1s to 1h; load balancers must "
      "close theirs first",
      set_http_idle_timeout, "2m"},
+    {"io-threads", "N",
+     "threads for the connections of clients, up to 64 (0: the main thread serves them)",
+     set_io_threads, "0 on up to 3 cores, else half of the cores, at most 4",
+     [](const Options& o) { return std::to_string(o.io_threads.value_or(default_io_threads())); }},
     {"cors-origin", "ORIGIN,...",
      "origins of web pages that may use this server from a browser, such as https://example.com",
      [](Options& o, std::string_view text) { return set_web_origins(o.cors_origins, text); }},

@@ -14,6 +14,7 @@
 #include "server/descriptors.h"
 #include "server/lone_server.h"
 #include "server/system.h"
+#include "server/usable_cores.h"
 #include "server/version.h"
 
 namespace anchor::server {
@@ -103,6 +104,8 @@ Server::Server(const Options& options, StartUp start_up, CertificateFiles certif
       full_warnings_(1, kAcceptFailurePeriod),
       strangers_(1, kStrangerPeriod),
       descriptor_limit_(raise_descriptor_limit()),
+      io_threads_(std::min(options.io_threads.value_or(default_io_threads()),
+                           most_io_threads(descriptor_limit_))),
       directory_(std::move(start_up.directory)),
       certificates_(std::move(certificates)),
       beginning_(std::move(start_up.beginning)) {
@@ -110,15 +113,7 @@ Server::Server(const Options& options, StartUp start_up, CertificateFiles certif
   port_.emplace(&loop_);
   transport_.emplace(*port_, io::PeerTransportOptions{.seed = fresh_seed()}, *this);
   clients_.emplace(
-      &loop_,
-      io::HttpServerOptions{
-          .limits = {.idle_timeout = options.http_idle_timeout},
-          .connection_count = http_connection_count(descriptor_limit_),
-          .accept_failed = [this](const Error& error) { on_accept_failed(error); },
-          .full = [this] { on_connections_full(); },
-          .tls_refused = [this](const auto& address,
-                                const auto& reason) { on_cut_off(address, reason); }},
-      web_origins_of(options), options.tls.client_auth, id_, log_,
+      &loop_, client_port_options(), options.tls.client_auth, id_, log_,
       HttpService::Handlers{
           .health = [this] { return health(); },
           .collect =
@@ -148,6 +143,16 @@ Server::Server(const Options& options, StartUp start_up, CertificateFiles certif
 }
 
 Server::~Server() = default;
+
+ClientPort::Options Server::client_port_options() {
+  return {.io_threads = io_threads_,
+          .http = {.limits = {.idle_timeout = options_.http_idle_timeout},
+                   .connection_count = http_connection_count(descriptor_limit_, io_threads_),
+                   .accept_failed = [this](const Error& error) { on_accept_failed(error); },
+                   .full = [this] { on_connections_full(); },
+                   .tls_refused = std::bind_front(&Server::on_cut_off, this)},
+          .web_origins = web_origins_of(options_)};
+}
 
 int Server::run(const std::function<void()>& listening) {
   looked_at_ = boottime_now();
@@ -214,7 +219,12 @@ bool Server::listen() {
   fields.add("dir", directory_.path());
   fields.add("peer_address", options_.advertise);
   fields.add("http_address", options_.http_advertise);
+  fields.add("io_threads", io_threads_);
   log_.info("started", fields);
+  if (io_threads_ < options_.io_threads.value_or(0)) {
+    log_.warn("too few file descriptors for --io-threads: using " + std::to_string(io_threads_) +
+              " threads; " + kMoreDescriptors);
+  }
   return true;
 }
 
@@ -458,8 +468,8 @@ void Server::turn() {
   port_->drain();
   report_cut_offs();
   // If flush() made room for requests that waited in a connection, the next turn follows directly.
-  const bool more = node_ && node_->has_inputs();
-  if (more) {
+  const bool more = (node_ && node_->has_inputs()) || clients_->http().has_parts_due();
+  if (more && uv_is_closing(as_uv_handle(again_)) == 0) {
     uv_idle_start(&again_, [](uv_idle_t*) {});
   } else {
     uv_idle_stop(&again_);

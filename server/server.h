@@ -62,6 +62,7 @@ class Server final : public io::PeerTransportHandler {
   void on_join_message(const Bytes& message, std::function<void(Bytes)> reply) override;
 
   // --- For clients ---
+  ClientPort::Options client_port_options();
   std::vector<HealthCheck> health() const;
   std::optional<NodeStatus::Tls> tls_status();
 
@@ -109,6 +110,7 @@ class Server final : public io::PeerTransportHandler {
   LogLimit full_warnings_;
   LogLimit strangers_;
   const std::size_t descriptor_limit_;
+  const std::size_t io_threads_;
   uv_loop_t loop_{};
   io::DataDirectory directory_;
   CertificateFiles certificates_;

@@ -39,7 +39,7 @@ void Server::on_accept_failed(const Error& error) {
 
 void Server::on_connections_full() {
   if (!full_warnings_.admits(loop_now())) return;
-  log_.warn(describe_full(descriptor_limit_));
+  log_.warn(describe_full(descriptor_limit_, io_threads_));
 }
 
 void Server::on_connect_failed(const raft::ServerId& peer, const Error& error) {

@@ -80,18 +80,24 @@ void HttpConnection::abandon() {
   }
 }
 
-HttpConnection::Answered HttpConnection::respond(std::uint64_t sequence, HttpResponse response) {
+HttpAnswered HttpConnection::respond(std::uint64_t sequence, HttpResponse&& response) {
   ANCHOR_ASSERT(sequence >= first_sequence_ && sequence - first_sequence_ < slots_.size());
   Slot& slot = slots_[sequence - first_sequence_];
   ANCHOR_ASSERT(!slot.interim && !slot.response, "a request is answered once");
   --unanswered_;
-  held_bytes_ -= slot.held_bytes;
+  const HttpAnswered answered{slot.asked.kind, slot.asked.arrived, response.status};
   if (slot.framing.version_1_0) make_whole(response);
-  // An item's value counts too: it may have been overwritten, and exist only for this answer.
-  slot.held_bytes = body_bytes(response);
-  held_bytes_ += slot.held_bytes;
-  slot.response = std::move(response);
-  const Answered answered = slot.asked;
+  const bool is_due = sequence == first_sequence_ && output_.size_bytes() < limits_.output_bytes;
+  if (is_due && !std::holds_alternative<HttpParts>(response.body)) {
+    append_response(response, slot.framing, common_lines_, output_);
+    drop_first_slot();
+  } else {
+    held_bytes_ -= slot.held_bytes;
+    // An item's value counts too: it may have been overwritten, and exist only for this answer.
+    slot.held_bytes = body_bytes(response);
+    held_bytes_ += slot.held_bytes;
+    slot.response = std::move(response);
+  }
   serialise();
   return answered;
 }
@@ -138,6 +144,7 @@ void HttpConnection::take_waiting(Instant now) {
 }
 
 bool HttpConnection::expire(Instant now) {
+  slots_.trim();
   if (write_began_) return now - *write_began_ >= limits_.write_timeout;
   if (finished()) {
     if (!finished_since_) finished_since_ = now;
@@ -174,15 +181,16 @@ void HttpConnection::take_requests(Instant now, std::string_view& input) {
       continue;
     }
     if (input.empty()) break;
-    const HttpParsed parsed = codec_.parse(input);
+    HttpParsed parsed = codec_.parse(input);
     if (surplus_ && is_too_many(parsed)) {
       take(HttpRefusal{503, "overloaded", "too many connections; the request was not applied"});
     } else if (std::holds_alternative<HttpNeedsMore>(parsed)) {
       break;
     } else if (std::holds_alternative<HttpExpectsContinue>(parsed)) {
       slots_.push_back({.interim = true});
-    } else if (const auto* request = std::get_if<HttpRequest>(&parsed)) {
-      next_ = *request;
+    } else if (auto* request = std::get_if<HttpRequest>(&parsed)) {
+      request->kind = handler_.kind_of(*request);
+      next_ = std::move(*request);
       continue;
     } else {
       take(std::get<HttpRefusal>(parsed));
@@ -212,7 +220,7 @@ void HttpConnection::take(Instant now, const HttpRequest& request) {
                    .keep_alive = keep_alive,
                    .idle_timeout = std::chrono::floor<std::chrono::seconds>(limits_.idle_timeout),
                    .header_lines = handler_.header_lines_for(request)},
-       .asked = {.kind = handler_.kind_of(request), .arrived = now},
+       .asked = {.kind = *request.kind, .arrived = now},
        .held_bytes = request.body.size()});
   held_bytes_ += request.body.size();
   accepts_ = keep_alive;

@@ -3,8 +3,8 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -12,6 +12,7 @@
 #include "io/http/http_codec.h"
 #include "io/http/http_message.h"
 #include "io/http/http_output.h"
+#include "io/ring_queue.h"
 
 namespace anchor::io {
 
@@ -23,10 +24,26 @@ struct HttpTicket {
   friend auto operator<=>(const HttpTicket&, const HttpTicket&) = default;
 };
 
+// Describes an answered request.
+struct HttpAnswered {
+  std::size_t kind = 0;  // HttpHandler::kind_of
+  Instant arrived{};     // when it was taken, after any wait for other requests
+  int status = 0;
+};
+
+struct HttpPeer;
+
 // Answers requests.
 class HttpHandler {
  public:
   virtual ~HttpHandler() = default;
+  // Called before the first request of a connection, when it is known whether it uses TLS.
+  virtual void connected(std::uint64_t /*connection*/, const HttpPeer& /*peer*/) {}
+  // The last call about a connection, even if connected() was never called.
+  virtual void disconnected(std::uint64_t /*connection*/) {}
+  // Called after the server has written its output, and so each time before its loop waits.
+  virtual void flushed() {}
+
   // Called when it is the request's turn. If the result is true, handle() follows immediately.
   // Otherwise the request and all later ones of its connection wait for HttpServer::proceed(), and
   // then this function is called again.
@@ -55,11 +72,10 @@ class HttpHandler {
   // requests are answered without delay.
   virtual bool answers_when_full(const HttpRequest& /*request*/) { return false; }
 
-  // For metrics: returns a number for this kind of request.
+  // Returns a number for this kind of request. Later calls find it in HttpRequest::kind.
   virtual std::size_t kind_of(const HttpRequest& /*request*/) { return 0; }
-  // For metrics: a request of this kind was answered, `took` after it was taken. The time in which
-  // it waited for others is not counted. If the answer is in parts, they are still to come.
-  virtual void answered(std::size_t /*kind*/, int /*status*/, Duration /*took*/) {}
+  // For metrics: these answers are about to be written. Their parts, if any, are still to come.
+  virtual void answered(std::span<const HttpAnswered> /*answers*/, Instant /*now*/) {}
 };
 
 // An HTTP connection without its socket: it takes and returns bytes, and gets the time as an
@@ -79,13 +95,8 @@ class HttpConnection {
   void proceed(Instant now);
   // Answers with this refusal instead of reading a request, and ends the connection.
   void reject(const HttpRefusal& refusal);
-  // Describes an answered request.
-  struct Answered {
-    std::size_t kind = 0;  // HttpHandler::kind_of
-    Instant arrived{};
-  };
   // Answers a request. Requires: the handler was given the request and has not answered it.
-  Answered respond(std::uint64_t sequence, HttpResponse response);
+  HttpAnswered respond(std::uint64_t sequence, HttpResponse&& response);
   // Accepts one more request if one is arriving or no answer is due, and ends the connection with
   // its answer. Otherwise ends the connection with the answers that are due.
   void drain(Instant now);
@@ -138,7 +149,7 @@ class HttpConnection {
   // A request or an interim response, until its answer is serialised.
   struct Slot {
     HttpFraming framing{};
-    Answered asked{};
+    HttpAnswered asked{};
     bool interim = false;  // "100 Continue"
     std::size_t held_bytes = 0;
     std::optional<HttpResponse> response{};
@@ -168,7 +179,7 @@ class HttpConnection {
   HttpHandler& handler_;
   HttpCodec codec_;
 
-  std::deque<Slot> slots_;
+  RingQueue<Slot> slots_;
   std::uint64_t first_sequence_ = 1;  // of slots_.front()
   std::size_t held_bytes_ = 0;        // the sum over the slots
   std::size_t unanswered_ = 0;        // requests in the slots without an answer

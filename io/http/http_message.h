@@ -51,6 +51,8 @@ struct HttpRequest {
   bool version_1_0 = false;
   // The client may send another request on this connection.
   bool keep_alive = true;
+  // The result of HttpHandler::kind_of(), once the connection has asked for it.
+  std::optional<std::size_t> kind{};
 
   std::optional<std::string_view> header(std::string_view name) const {
     return find_header(headers, name);
@@ -74,6 +76,8 @@ struct HttpRefusal {
 // 7.1). HTTP/1.0 has no chunks: its clients get the whole body, so no part may be empty.
 using HttpParts = std::move_only_function<std::optional<std::string>()>;
 inline constexpr std::size_t kPartBytes = 64 << 10;
+// Minimum cost of a part in the budget of a turn, however few bytes it yields.
+inline constexpr std::size_t kPartCost = 4 << 10;
 
 struct HttpResponse {
   int status = 200;

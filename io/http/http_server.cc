@@ -1,5 +1,7 @@
 #include "io/http/http_server.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -68,7 +70,10 @@ struct HttpServer::Connection {
 };
 
 HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHandler& handler)
-    : loop_(loop), options_(options), handler_(handler) {
+    : loop_(loop),
+      options_(options),
+      handler_(handler),
+      group_(options.group != nullptr ? *options.group : own_group_) {
   prepare_.data = check_.data = more_parts_.data = sweep_timer_.data = this;
   uv_prepare_init(loop_, &prepare_);
   uv_prepare_start(&prepare_,
@@ -101,38 +106,48 @@ Result<void> HttpServer::listen(const std::string& host, std::uint16_t port) {
   };
   auto listener = TcpListener::listen(
       loop_, open_handles_, host, port,
-      {.waiting = [this](const TcpAccept& into) { accept(into); }, .failed = failed});
+      {.failed = failed, .accepted = [this](int socket) { adopt(socket, ++last_id_); }});
   if (!listener) return std::unexpected(listener.error());
   listener_ = std::move(*listener);
   port_ = listener_->port();
   return {};
 }
 
-void HttpServer::accept(const TcpAccept& into) {
-  const std::uint64_t id = ++last_id_;
+void HttpServer::adopt(int socket, std::uint64_t id) {
   Connection& connection = *(connections_[id] = std::make_unique<Connection>(*this, id));
-  ++open_count_;
   uv_tcp_init(loop_, &connection.tcp);
   open_handles_.add();
   connection.tcp.data = &connection;
-  if (into(connection.tcp) != 0) return close_connection(connection);
+  const std::optional<std::size_t> served = take_place();
+  if (!served) take_as_surplus(connection);
+  if (uv_tcp_open(&connection.tcp, socket) != 0) {
+    ::close(socket);
+    return close_connection(connection);
+  }
   uv_tcp_nodelay(&connection.tcp, 1);
   probe_when_idle(connection.tcp);
   connection.peer.address = peer_address(connection.tcp);
-  const std::size_t served = served_count();
-  if (served > options_.connection_count) take_as_surplus(connection);
   // The last places are for one request each, so that clients take turns.
-  const bool scarce = served > options_.connection_count - options_.connection_count / 64;
+  const bool scarce =
+      !served || *served > options_.connection_count - options_.connection_count / 64;
   if (scarce) connection.http.limit_to_one_request();
   if (draining_) connection.http.drain(now());
   after_progress(connection);
+}
+
+std::optional<std::size_t> HttpServer::take_place() {
+  std::size_t served = group_.served_count;
+  while (served < options_.connection_count) {
+    if (group_.served_count.compare_exchange_weak(served, served + 1)) return served + 1;
+  }
+  return std::nullopt;
 }
 
 void HttpServer::take_as_surplus(Connection& connection) {
   connection.surplus = true;
   connection.http.set_surplus(true);
   surplus_.push_back(&connection);
-  if (surplus_.size() > options_.connection_count / 8 + 1) close_connection(*surplus_.front());
+  if (surplus_.size() > options_.surplus_count()) close_connection(*surplus_.front());
   if (options_.full) options_.full();
 }
 
@@ -152,26 +167,30 @@ bool HttpServer::reaches(HttpTicket ticket) const {
   return connection != nullptr && hears_peer(connection->tcp);
 }
 
-void HttpServer::respond(HttpTicket ticket, HttpResponse response) {
-  if (find(ticket) == nullptr) return;
-  Connection& connection = *find(ticket);
-  const int status = response.status;
-  const auto [kind, arrived] = connection.http.respond(ticket.sequence, std::move(response));
-  handler_.answered(kind, status, exact_now() - arrived);
-  count_held(connection);
-  mark_dirty(connection);
+void HttpServer::respond(HttpTicket ticket, HttpResponse&& response) {
+  Connection* connection = find(ticket);
+  if (connection == nullptr) return;
+  answered_.push_back(connection->http.respond(ticket.sequence, std::move(response)));
+  count_held(*connection);
+  mark_dirty(*connection);
+}
+
+void HttpServer::report_answers() {
+  if (answered_.empty()) return;
+  handler_.answered(answered_, exact_now());
+  answered_.clear();
+}
+
+Instant HttpServer::arrival_time() {
+  if (!arrival_time_) arrival_time_ = exact_now();
+  return *arrival_time_;
 }
 
 void HttpServer::proceed(std::uint64_t connection) {
   Connection* waiting = find({connection});
   if (waiting == nullptr) return;
-  waiting->http.proceed(exact_now());
+  waiting->http.proceed(arrival_time());
   after_progress(*waiting);
-}
-
-const HttpPeer* HttpServer::peer_of(std::uint64_t connection) const {
-  const auto found = connections_.find(connection);
-  return found == connections_.end() ? nullptr : &found->second->peer;
 }
 
 void HttpServer::resume(HttpTicket ticket) {
@@ -184,6 +203,13 @@ void HttpServer::resume(HttpTicket ticket) {
 void HttpServer::count_held(Connection& connection) {
   const std::size_t held = connection.http.held_bytes() + connection.writing.size_bytes();
   held_bytes_ += held - std::exchange(connection.held_bytes, held);
+  // Small changes wait for flush(), because all threads write to the group's counter.
+  if (held_bytes_ >= published_bytes_ + kPartBytes) publish_held();
+}
+
+void HttpServer::publish_held() {
+  if (held_bytes_ == published_bytes_) return;
+  group_.held_bytes += held_bytes_ - std::exchange(published_bytes_, held_bytes_);
 }
 
 void HttpServer::mark_dirty(Connection& connection) {
@@ -199,16 +225,21 @@ void HttpServer::flush() {
   for (std::size_t i = 0; i < dirty_.size(); ++i) {
     Connection& connection = *dirty_[i];
     connection.dirty = false;
+    report_answers();
     write(connection);
   }
   dirty_.clear();
   flushing_ = false;
   make_room();
+  publish_held();
+  arrival_time_.reset();
+  handler_.flushed();
 }
 
-// Closes the connections that hold the most.
+// Closes the connections that hold the most, unless this server holds less than its share.
 void HttpServer::make_room() {
-  while (held_bytes_ >= 2 * options_.held_bytes) {
+  const std::size_t limit = 2 * options_.held_bytes;
+  while (held_bytes_ >= limit / group_.server_count && held_by_group() >= limit) {
     Connection* most = nullptr;
     for (const auto& [id, connection] : connections_) {
       if (connection->closing) continue;
@@ -269,8 +300,6 @@ void HttpServer::await_part(Connection& connection) {
 }
 
 void HttpServer::make_parts() {
-  // Minimum cost of a part, however few bytes it yields.
-  constexpr std::size_t kPartCost = 4 << 10;
   std::size_t made = 0;
   while (!awaiting_parts_.empty() && made < options_.turn_bytes) {
     Connection& connection = *awaiting_parts_.front();
@@ -352,13 +381,13 @@ void HttpServer::received(Connection& connection, ssize_t size_or_error) {
     return close_connection(connection);
   } else {
     connection.share -= static_cast<unsigned>(size_or_error);
-    if (served_count() < options_.connection_count) end_surplus(connection);
+    if (connection.surplus && take_place()) end_surplus(connection);
     const std::string_view bytes(read_buffer_.data(), static_cast<std::size_t>(size_or_error));
     if (!std::exchange(connection.received_any, true)) detect_tls(connection, bytes.front());
     if (connection.tls) {
       decrypt(connection, bytes);
     } else {
-      connection.http.receive(exact_now(), bytes);
+      connection.http.receive(arrival_time(), bytes);
     }
   }
   after_progress(connection);
@@ -426,8 +455,9 @@ void HttpServer::close(std::function<void()> closed) {
 void HttpServer::close_connection(Connection& connection) {
   if (connection.closing) return;
   connection.closing = true;
+  if (!connection.surplus) --group_.served_count;
+  ++group_.closed_count;
   end_surplus(connection);
-  --open_count_;
   connection.http.abandon();
   uv_close(as_uv_handle(connection.tcp), [](uv_handle_t* handle) {
     auto& gone = *static_cast<Connection*>(handle->data);
@@ -435,6 +465,7 @@ void HttpServer::close_connection(Connection& connection) {
     if (gone.dirty) std::erase(server.dirty_, &gone);
     std::erase(server.awaiting_parts_, &gone);
     server.held_bytes_ -= gone.held_bytes;
+    server.handler_.disconnected(gone.id);
     server.connections_.erase(gone.id);
     server.report_drained();
     // Must come last, because it may destroy the server.
@@ -463,6 +494,7 @@ void HttpServer::detect_tls(Connection& connection, char first) {
     report_tls(connection, "plain request to an HTTP port that requires TLS");
     connection.http.reject({400, "tls_required", "this port uses TLS: use https://"});
   }
+  if (!connection.tls) handler_.connected(connection.id, connection.peer);
 }
 
 void HttpServer::decrypt(Connection& connection, std::string_view bytes) {
@@ -479,8 +511,11 @@ void HttpServer::decrypt(Connection& connection, std::string_view bytes) {
   // A client that does not read could make TLS produce alerts without end.
   if (connection.tls->output().size() > options_.limits.output_bytes)
     return close_connection(connection);
-  if (shakes_hands) connection.peer.certificate = connection.tls->certificate();
-  if (!decrypted_.empty()) connection.http.receive(exact_now(), decrypted_);
+  if (shakes_hands && connection.tls->established()) {
+    connection.peer.certificate = connection.tls->certificate();
+    handler_.connected(connection.id, connection.peer);
+  }
+  if (!decrypted_.empty()) connection.http.receive(arrival_time(), decrypted_);
 }
 
 // Replaces the output that is about to be written by its encrypted form.
@@ -494,17 +529,6 @@ void HttpServer::encrypt(Connection& connection) {
 
 void HttpServer::report_tls(const Connection& connection, const std::string& reason) const {
   if (options_.tls_refused) options_.tls_refused(connection.peer.address, reason);
-}
-
-std::set<std::string> HttpServer::plain_hosts(std::size_t limit) const {
-  std::set<std::string> hosts;
-  for (const auto& [id, connection] : connections_) {
-    if (!tls_.allows_plain || hosts.size() == limit) break;
-    const std::string& address = connection->peer.address;
-    if (connection->received_any && !connection->tls)
-      hosts.insert(address.substr(0, address.rfind(':')));
-  }
-  return hosts;
 }
 
 }  // namespace anchor::io

@@ -2,15 +2,14 @@
 
 #include <uv.h>
 
-#include <any>
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -26,6 +25,14 @@
 #include "io/uv_support.h"
 
 namespace anchor::io {
+
+// The totals of HTTP servers on several threads that share their limits.
+struct HttpServerGroup {
+  const std::size_t server_count = 1;
+  std::atomic<std::size_t> served_count = 0;    // open connections, without those beyond the limit
+  std::atomic<std::uint64_t> closed_count = 0;  // connections that have ended
+  std::atomic<std::size_t> held_bytes = 0;
+};
 
 struct HttpServerOptions {
   HttpLimits limits{};
@@ -46,6 +53,13 @@ struct HttpServerOptions {
   std::function<void()> full{};
   // Called when a connection is refused because of TLS, or its lack. May be empty.
   std::function<void(const std::string& address, const std::string& reason)> tls_refused{};
+  // If set, `connection_count` and `held_bytes` limit this group, which must outlive the server.
+  HttpServerGroup* group = nullptr;
+
+  // Returns how many connections beyond `connection_count` one server keeps open.
+  std::size_t surplus_count() const {
+    return connection_count / 8 / (group != nullptr ? group->server_count : 1) + 1;
+  }
 };
 
 // The other side of a connection.
@@ -53,18 +67,27 @@ struct HttpPeer {
   std::string address{};  // "host:port"
   bool uses_tls = false;
   std::optional<Certificate> certificate{};  // verified when it was first presented
-  // What the handler remembers about this client, until the connection ends.
-  mutable std::any memo{};
+};
+
+// Takes the answers to requests.
+class HttpResponder {
+ public:
+  virtual ~HttpResponder() = default;
+  // Answers a request. The answer is dropped if the connection is gone.
+  virtual void respond(HttpTicket ticket, HttpResponse&& response) = 0;
+  // Continues a paused answer in parts: call when its next part is ready. No effect if the
+  // connection is closed, or if earlier answers are still to be sent.
+  virtual void resume(HttpTicket ticket) = 0;
 };
 
 // An HTTP server over TCP on a libuv loop. Everything happens on the loop's thread. All answers of
 // a turn of the loop leave in one write per connection.
-class HttpServer {
+class HttpServer final : public HttpResponder {
  public:
   // `loop` and `handler` must outlive the server.
   HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHandler& handler);
   // Requires: closed.
-  ~HttpServer();
+  ~HttpServer() override;
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
@@ -72,26 +95,22 @@ class HttpServer {
   Result<void> listen(const std::string& host, std::uint16_t port);
   // Returns the port that the server listens on; zero before listen().
   std::uint16_t port() const { return port_; }
+  // Serves a socket that was accepted elsewhere, as the connection with this unique id. Use either
+  // this function or listen().
+  void adopt(int socket, std::uint64_t id);
 
   // Sets how new connections use TLS.
   void set_tls(TlsPolicy policy) { tls_ = std::move(policy); }
-  // Returns the client of a connection; null if the connection is closed.
-  const HttpPeer* peer_of(std::uint64_t connection) const;
-  // Returns up to `limit` hosts that have plain connections.
-  std::set<std::string> plain_hosts(std::size_t limit) const;
 
   // Continues with a request that the handler has not admitted. Calls the handler.
   void proceed(std::uint64_t connection);
-  // Answers a request. The answer is dropped if the connection is gone.
-  void respond(HttpTicket ticket, HttpResponse response);
-  // Continues a paused answer in parts: call when its next part is ready. No effect if the
-  // connection is closed, or if earlier answers are still to be sent.
-  void resume(HttpTicket ticket);
+  void respond(HttpTicket ticket, HttpResponse&& response) override;
+  void resume(HttpTicket ticket) override;
   // Returns whether the request's connection is open and the client's machine still responds. Check
   // this before you send an answer that must not be lost.
   bool reaches(HttpTicket ticket) const;
   // Returns whether clients read their answers too slowly. If so, do not make large answers.
-  bool crowded() const { return held_bytes_ >= options_.held_bytes; }
+  bool crowded() const { return held_by_group() >= options_.held_bytes; }
   // Writes all output now, and not later in this turn of the loop. May call the handler, with
   // requests that had to wait for room.
   void flush();
@@ -117,9 +136,10 @@ class HttpServer {
   static Instant exact_now() { return Instant(Duration(uv_hrtime() / 1000)); }
   // Returns null if the connection is closed or being closed.
   Connection* find(HttpTicket ticket) const;
-  void accept(const TcpAccept& into);
-  // Returns the number of open connections, without those beyond the limit.
-  std::size_t served_count() const { return open_count_ - surplus_.size(); }
+  // Returns the precise time of the first input since the last flush().
+  Instant arrival_time();
+  // Counts one more served connection, and returns their number; nullopt at the limit.
+  std::optional<std::size_t> take_place();
   void take_as_surplus(Connection& connection);
   void end_surplus(Connection& connection);
   unsigned share_of_turn() const;
@@ -137,6 +157,9 @@ class HttpServer {
   void mark_dirty(Connection& connection);
   // Call after every change of what the connection holds.
   void count_held(Connection& connection);
+  std::size_t held_by_group() const { return group_.held_bytes + held_bytes_ - published_bytes_; }
+  void publish_held();
+  void report_answers();
   void make_room();
   void close_connection(Connection& connection);
   void sweep();
@@ -147,6 +170,8 @@ class HttpServer {
   uv_loop_t* loop_;
   const HttpServerOptions options_;
   HttpHandler& handler_;
+  HttpServerGroup own_group_;  // used if the options name no group
+  HttpServerGroup& group_;
 
   HandleCount open_handles_;
   std::unique_ptr<TcpListener> listener_;
@@ -163,9 +188,11 @@ class HttpServer {
 
   std::unordered_map<std::uint64_t, std::unique_ptr<Connection>> connections_;
   std::uint64_t last_id_ = 0;
-  std::size_t open_count_ = 0;         // connections_ that are not being closed
   std::deque<Connection*> surplus_{};  // open connections beyond the limit, oldest first
   std::size_t held_bytes_ = 0;         // the sum over the connections
+  std::size_t published_bytes_ = 0;    // held_bytes_ as the group has counted it
+  std::optional<Instant> arrival_time_;
+  std::vector<HttpAnswered> answered_;  // not reported to the handler yet
   std::vector<Connection*> dirty_;
   // Connections with a part to make; those that have waited longest come first.
   std::deque<Connection*> awaiting_parts_;

@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
-#include "io/http/http_server.h"
 #include "server/api/api_errors.h"
 #include "server/api/routes.h"
+#include "server/clients/client_port.h"
 #include "server/server_log.h"
 
 namespace anchor::server {
@@ -22,7 +22,7 @@ class AuditLog {
   };
 
   // Both must outlive this object.
-  AuditLog(Log& log, const io::HttpServer& http) : log_(log), http_(http) {}
+  AuditLog(Log& log, const ClientPort& http) : log_(log), http_(http) {}
 
   // Call for each authenticated request. Logs a credential once in five minutes.
   void authenticated(const Who& who, std::uint64_t credential, std::string_view kind);
@@ -40,7 +40,7 @@ class AuditLog {
   Fields fields_of(const Subject& subject, const Who& who) const;
 
   Log& log_;
-  const io::HttpServer& http_;
+  const ClientPort& http_;
   Instant now_{};
   Subject logins_{"login", {10, 10s}};
   Subject refusals_{"access_refused", {10, 10s}};

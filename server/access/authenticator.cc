@@ -2,34 +2,40 @@
 
 #include "core/base/text.h"
 #include "io/secrets.h"
-#include "server/api/request_parts.h"
 #include "server/api/routes.h"
 #include "server/system.h"
 
 namespace anchor::server {
 namespace {
 
-// The last valid token of a connection. Clients repeat it, and comparing costs less than hashing.
-struct KnownToken {
-  std::string header;
-  Caller caller;
-};
+// Maximum time for which an admission is reused. Certificates and remembered passwords expire
+// without a change of the rights, and the audit log must see which credentials are in use.
+constexpr Duration kAdmissionLifetime = 1s;
 
 }  // namespace
 
-Authenticator::Verdict Authenticator::admit(const io::HttpRequest& request,
-                                            std::uint64_t connection) {
-  Attempt attempt = std::exchange(resumed_, std::nullopt).value_or(Attempt{connection});
-  ANCHOR_ASSERT(attempt.connection == connection);
-  Verdict verdict = judge(request, attempt);
-  if (const auto* error = std::get_if<ApiError>(&verdict))
-    audit_.refused({connection, attempt.user}, *error);
-  return verdict;
+void Authenticator::turn(Instant now) {
+  std::optional<std::uint64_t> version;
+  if (node_ != nullptr && node_->rights_known()) version = node_->access().version();
+  if (version == rights_version_ && now - expired_at_ < kAdmissionLifetime) return;
+  rights_version_ = version;
+  expired_at_ = now;
+  http_.expire_admissions();
 }
 
-Authenticator::Verdict Authenticator::judge(const io::HttpRequest& request, Attempt& attempt) {
-  const Needs needs = needs_of(request);
-  if (needs == Needs::kNothing) return Caller();
+void Authenticator::decide(Attempt attempt) {
+  if (http_.peer_of(attempt.connection) == nullptr) return;
+  const Verdict verdict = judge(attempt);
+  if (const auto* error = std::get_if<ApiError>(&verdict)) {
+    audit_.refused({attempt.connection, attempt.user}, *error);
+    http_.admit(attempt.connection, std::unexpected(*error));
+  } else if (const auto* caller = std::get_if<Caller>(&verdict)) {
+    http_.admit(attempt.connection, *caller);
+  }
+}
+
+Authenticator::Verdict Authenticator::judge(Attempt& attempt) {
+  const Needs needs = attempt.needs;
   if (client_auth_ == ClientAuth::kRequire && certificate_of(attempt.connection) == nullptr) {
     return unauthenticated("this server requires a valid client certificate");
   }
@@ -38,7 +44,7 @@ Authenticator::Verdict Authenticator::judge(const io::HttpRequest& request, Atte
   if (!node_->rights_known()) return rights_unknown();
 
   attempt.strict = node_->access().enabled() || needs == Needs::kRootEvenIfOff;
-  Verdict verdict = identify(request, attempt);
+  Verdict verdict = identify(attempt);
   if (!attempt.strict && std::holds_alternative<ApiError>(verdict)) return kUnrecognisedCaller;
   const auto* caller = std::get_if<Caller>(&verdict);
   if (caller == nullptr || right_for(needs) == kv::Right::kUser) return verdict;
@@ -50,24 +56,17 @@ Authenticator::Verdict Authenticator::judge(const io::HttpRequest& request, Atte
 
 // --- Credentials --------------------------------------------------------------------------------
 
-Authenticator::Verdict Authenticator::identify(const io::HttpRequest& request, Attempt& attempt) {
-  const auto header = single_header(request, "Authorization");
-  if (header && !*header) return by_certificate(attempt);
-  std::any& memo = http_.peer_of(attempt.connection)->memo;
-  const auto* known = std::any_cast<KnownToken>(&memo);
-  if (header && known != nullptr && io::equal_in_constant_time(known->header, **header)) {
-    Verdict verdict = accept(known->caller, "token", attempt);
-    if (std::holds_alternative<Caller>(verdict)) return verdict;
-  }
-
-  const Result<Credentials> credentials = credentials_of(request);
+Authenticator::Verdict Authenticator::identify(Attempt& attempt) {
+  const auto& header = attempt.authorization;
+  if (!header) return unauthenticated(header.error().message);
+  if (!*header) return by_certificate(attempt);
+  const Result<Credentials> credentials = parse_authorization(**header);
   if (!credentials) return unauthenticated(credentials.error().message);
   if (const auto* given = std::get_if<UserPassword>(&*credentials))
     return by_password(*given, attempt);
   const auto caller =
       node_->access().find_token(io::sha256(std::get<BearerToken>(*credentials).token));
   if (!caller) return reject("the token is unknown or was revoked", attempt);
-  memo = KnownToken{std::string(**header), *caller};
   return accept(*caller, "token", attempt);
 }
 
@@ -138,7 +137,7 @@ Authenticator::Verdict Authenticator::verify(const UserPassword& given, const Ca
     if (correct == false && !attempt.counted) guesses_.count_failure(address, boottime_now());
     attempt.verified =
         correct ? Result<Caller>(*correct ? caller : Caller()) : std::unexpected(correct.error());
-    resume(attempt);
+    decide(attempt);
   };
   if (passwords_.verify(given, stored, done)) return Wait();
   return passwords_busy();
@@ -176,16 +175,10 @@ void Authenticator::begin_catching_up() {
   node_->catch_up([this](bool caught_up) {
     for (Attempt& attempt : std::exchange(catching_up_, {})) {
       attempt.caught_up = caught_up;
-      resume(attempt);
+      decide(attempt);
     }
     begin_catching_up();
   });
-}
-
-void Authenticator::resume(const Attempt& attempt) {
-  resumed_ = attempt;
-  http_.proceed(attempt.connection);
-  resumed_.reset();
 }
 
 }  // namespace anchor::server

@@ -1,13 +1,14 @@
 #pragma once
 
 #include <optional>
+#include <utility>
 #include <variant>
 #include <vector>
 
 #include "core/base/caller.h"
-#include "io/http/http_server.h"
 #include "server/access/audit_log.h"
 #include "server/access/passwords.h"
+#include "server/clients/client_port.h"
 #include "server/node/node.h"
 
 namespace anchor::server {
@@ -25,21 +26,27 @@ inline constexpr Caller kUnrecognisedCaller{.credential = 1};
 // verified, the request stays in its connection, which keeps the order of pipelined requests.
 class Authenticator {
  public:
-  // The request must wait until this class calls io::HttpServer::proceed().
+  // All references must outlive this object.
+  Authenticator(ClientPort& http, Passwords& passwords, AuditLog& audit, ClientAuth client_auth)
+      : http_(http), passwords_(passwords), audit_(audit), client_auth_(client_auth) {}
+
+  void set_node(Node& node) {
+    node_ = &node;
+    http_.expire_admissions();
+  }
+  // Passes the result to ClientPort::admit(), during this call or later.
+  void authenticate(AdmissionRequest&& request) { decide({std::move(request)}); }
+  // Expires the admissions that connections reuse, if they may be outdated. Call after each step,
+  // before its answers are sent.
+  void turn(Instant now);
+
+ private:
+  // The request must wait, and is then judged again.
   struct Wait {};
   using Verdict = std::variant<Wait, Caller, ApiError>;
 
-  // All references must outlive this object.
-  Authenticator(io::HttpServer& http, Passwords& passwords, AuditLog& audit, ClientAuth client_auth)
-      : http_(http), passwords_(passwords), audit_(audit), client_auth_(client_auth) {}
-
-  void set_node(Node& node) { node_ = &node; }
-  Verdict admit(const io::HttpRequest& request, std::uint64_t connection);
-
- private:
-  // What was found out about a request while it waited.
-  struct Attempt {
-    std::uint64_t connection = 0;
+  // A request, and what was found out about it while it waited.
+  struct Attempt : AdmissionRequest {
     // Whether a request without valid credentials is refused.
     bool strict = false;
     // Whether this server has caught up since the request arrived; nullopt if it has not tried.
@@ -52,8 +59,9 @@ class Authenticator {
     std::string user{};
   };
 
-  Verdict judge(const io::HttpRequest& request, Attempt& attempt);
-  Verdict identify(const io::HttpRequest& request, Attempt& attempt);
+  void decide(Attempt attempt);
+  Verdict judge(Attempt& attempt);
+  Verdict identify(Attempt& attempt);
   Verdict by_certificate(Attempt& attempt);
   Verdict by_password(const UserPassword& given, Attempt& attempt);
   Verdict verify(const UserPassword& given, const Caller& caller, const kv::Credential& stored,
@@ -66,9 +74,8 @@ class Authenticator {
   // Returns whether the request now waits for this server to catch up.
   bool catches_up(Attempt& attempt);
   void begin_catching_up();
-  void resume(const Attempt& attempt);
 
-  io::HttpServer& http_;
+  ClientPort& http_;
   Passwords& passwords_;
   AuditLog& audit_;
   const ClientAuth client_auth_;
@@ -77,8 +84,9 @@ class Authenticator {
   // One read serves all requests that arrived before it, so strangers cannot overload the replica.
   std::vector<Attempt> catching_up_;
   std::vector<Attempt> awaiting_next_read_;
-  // Set only while proceed() offers this attempt's request again.
-  std::optional<Attempt> resumed_;
+  // When admissions last expired, and the version of the rights then; nullopt if they were unknown.
+  Instant expired_at_{};
+  std::optional<std::uint64_t> rights_version_;
 };
 
 }  // namespace anchor::server

@@ -38,8 +38,12 @@ Result<Credentials> credentials_of(const io::HttpRequest& request) {
   const auto header = single_header(request, "Authorization");
   if (!header) return failure(header.error().message);
   if (!*header) return NoCredentials();
-  const std::string_view scheme = (*header)->substr(0, (*header)->find(' '));
-  const std::string_view value = trimmed((*header)->substr(scheme.size()));
+  return parse_authorization(**header);
+}
+
+Result<Credentials> parse_authorization(std::string_view header) {
+  const std::string_view scheme = header.substr(0, header.find(' '));
+  const std::string_view value = trimmed(header.substr(scheme.size()));
   if (io::equals_ignoring_case(scheme, "Basic")) return parse_basic(value);
   if (!io::equals_ignoring_case(scheme, "Bearer"))
     return failure("the header Authorization must begin with Bearer or Basic");

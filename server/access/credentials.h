@@ -23,6 +23,8 @@ using Credentials = std::variant<NoCredentials, BearerToken, UserPassword>;
 
 // Parses the request's Authorization header (RFC 6750, RFC 7617). An error never quotes the header.
 Result<Credentials> credentials_of(const io::HttpRequest& request);
+// The same for the value of that header, into which a token then points.
+Result<Credentials> parse_authorization(std::string_view header);
 
 // Returns whether the text can be sent as a bearer token.
 bool well_formed_token(std::string_view token);

@@ -18,6 +18,8 @@ namespace anchor::server {
 struct LeaderInfo {
   std::string id;
   std::string http_address;  // host:port
+
+  friend bool operator==(const LeaderInfo&, const LeaderInfo&) = default;
 };
 
 // The form in which a client wants errors: one line, or JSON. An EventSource, which is a browser's

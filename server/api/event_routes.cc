@@ -77,6 +77,8 @@ class EventStreams::Body {
 };
 
 void EventStreams::open(const EventsRequest& request, io::HttpTicket ticket, const Caller& caller) {
+  // The rights may have changed since the request was admitted.
+  checked_version_ = 0;
   const std::uint64_t id = ++last_stream_;
   const std::uint64_t from = request.from ? events_.from(*request.from) : events_.next_id();
   streams_.emplace(id, Stream{.ticket = ticket, .caller = caller, .next_id = from});

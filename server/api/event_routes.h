@@ -38,7 +38,8 @@ class EventStreams {
   static constexpr Duration kHeartbeatInterval = 10s;
 
   // `events` must outlive this object, which must outlive the answers that `http` holds.
-  EventStreams(const RecentEvents& events, io::HttpServer& http) : events_(events), http_(http) {}
+  EventStreams(const RecentEvents& events, io::HttpResponder& http)
+      : events_(events), http_(http) {}
   EventStreams(const EventStreams&) = delete;
   EventStreams& operator=(const EventStreams&) = delete;
 
@@ -64,7 +65,7 @@ class EventStreams {
   class Body;
 
   const RecentEvents& events_;
-  io::HttpServer& http_;
+  io::HttpResponder& http_;
   std::map<std::uint64_t, Stream> streams_;
   std::uint64_t last_stream_ = 0;
   std::uint64_t shown_up_to_ = 0;

@@ -65,7 +65,7 @@ template <auto parser>
 Parsed by(const io::HttpRequest& request, const HttpTarget& target) {
   auto parsed = parser(request, target);
   if (!parsed) return std::unexpected(std::move(parsed.error()));
-  return ParsedRequest(*std::move(parsed));
+  return Parsed(std::in_place, *std::move(parsed));
 }
 // For requests in which there is nothing to parse.
 template <auto request>
@@ -148,6 +148,12 @@ const Route* find_route(std::string_view target) {
   return found == kRoutes.end() ? nullptr : &*found;
 }
 
+// Avoids the search if the request's kind is known.
+const Route* route_of(const io::HttpRequest& request) {
+  const std::size_t place = request.kind ? *request.kind / kMethods.size() : kRoutes.size();
+  return place < kRoutes.size() ? &kRoutes[place] : find_route(request.target);
+}
+
 HttpResponse refused(const ApiError& error, const Route* route, const io::HttpRequest& request) {
   if (route != nullptr && route->rules.administers) return render_admin_error(error);
   return render_error(error, error_style(request));
@@ -214,7 +220,7 @@ Parsed parse(const Route& route, const io::HttpRequest& request) {
 }  // namespace
 
 ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& origins) {
-  const Route* route = find_route(request.target);
+  const Route* route = route_of(request);
   if (const auto error = origins.refuse(request)) return refused(*error, route, request);
   if (auto preflight = origins.answer_preflight(request)) return *std::move(preflight);
   if (route == nullptr) return refused(route_not_found(), nullptr, request);
@@ -227,7 +233,7 @@ ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& or
 Needs needs_of(const io::HttpRequest& request) {
   // No route has such a method, and browsers send their preflights without credentials.
   if (request.method == HttpMethod::kOther) return Needs::kNothing;
-  const Route* route = find_route(request.target);
+  const Route* route = route_of(request);
   return route == nullptr ? Needs::kUser : route->needs;
 }
 
@@ -253,21 +259,21 @@ kv::Right right_for(Needs needs) {
 }
 
 bool is_answered_when_full(const io::HttpRequest& request) {
-  const Route* route = find_route(request.target);
+  const Route* route = route_of(request);
   return route != nullptr && route->rules.answered_when_full;
 }
 
 io::HttpOverlap overlap_of(const io::HttpRequest& request) {
   const MethodSet method = set_of(request.method);
   if ((kReads & method) != 0) return io::HttpOverlap::kReads;
-  const Route* route = find_route(request.target);
+  const Route* route = route_of(request);
   const bool writes_keys = route != nullptr && (route->rules.with_session & method) != 0;
   return writes_keys ? io::HttpOverlap::kWrites : io::HttpOverlap::kNone;
 }
 
 // The kind combines the positions of the route and of the method.
 std::size_t kind_of(const io::HttpRequest& request) {
-  const Route* route = find_route(request.target);
+  const Route* route = route_of(request);
   const bool other = route == nullptr || route == &kServer;
   const std::size_t place = other ? kRoutes.size() : route - kRoutes.data();
   return place * kMethods.size() + static_cast<std::size_t>(request.method);
@@ -304,7 +310,7 @@ HttpResponse render_refusal(const io::HttpRefusal& refusal, const io::HttpReques
 }
 
 HttpResponse render_refusal(const ApiError& error, const io::HttpRequest& request) {
-  return refused(error, find_route(request.target), request);
+  return refused(error, route_of(request), request);
 }
 
 }  // namespace anchor::server

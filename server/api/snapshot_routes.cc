@@ -54,7 +54,7 @@ class SnapshotRequests::Sending : public std::enable_shared_from_this<Sending> {
 };
 
 SnapshotRequests::SnapshotRequests(uv_loop_t* loop, const io::SnapshotFiles& files,
-                                   const Replica& replica, io::HttpServer& http, Log& log,
+                                   const Replica& replica, io::HttpResponder& http, Log& log,
                                    Handlers handlers)
     : replica_(replica),
       http_(http),

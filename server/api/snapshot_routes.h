@@ -36,7 +36,7 @@ class SnapshotRequests {
   };
   // All references must outlive this object, except `files`.
   SnapshotRequests(uv_loop_t* loop, const io::SnapshotFiles& files, const Replica& replica,
-                   io::HttpServer& http, Log& log, Handlers handlers);
+                   io::HttpResponder& http, Log& log, Handlers handlers);
 
   void take(const SnapshotRequest& request, io::HttpTicket ticket, const Caller& caller);
   // Checks for a new snapshot. Call after each step.
@@ -67,7 +67,7 @@ class SnapshotRequests {
   void refuse_all(const ApiError& error);
 
   const Replica& replica_;
-  io::HttpServer& http_;
+  io::HttpResponder& http_;
   Log& log_;
   const Handlers handlers_;
   io::SnapshotBackups backups_;

@@ -170,7 +170,7 @@ class WatchStreams::Body {
   WatchId id_;
 };
 
-WatchStreams::WatchStreams(const kv::Store& store, io::HttpServer& http)
+WatchStreams::WatchStreams(const kv::Store& store, io::HttpResponder& http)
     : http_(http), streams_(std::make_shared<Streams>(&store)) {}
 
 void WatchStreams::open(const WatchRequest& request, kv::Revision from, io::HttpTicket ticket,

@@ -60,7 +60,7 @@ class WatchStreams {
   static constexpr Duration kTick = 100ms;
 
   // Both must outlive this object.
-  WatchStreams(const kv::Store& store, io::HttpServer& http);
+  WatchStreams(const kv::Store& store, io::HttpResponder& http);
   ~WatchStreams() { streams_->store = nullptr; }
   WatchStreams(const WatchStreams&) = delete;
   WatchStreams& operator=(const WatchStreams&) = delete;
@@ -97,7 +97,7 @@ class WatchStreams {
   // The body of one stream. Its destructor closes the watch.
   class Body;
 
-  io::HttpServer& http_;
+  io::HttpResponder& http_;
   std::shared_ptr<Streams> streams_;
   // Within the current kHeartbeatInterval: the number of calls of send_heartbeats(), and the last
   // stream that had its turn.

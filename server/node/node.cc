@@ -43,7 +43,7 @@ Replica::Options seeded(Replica::Options options) {
 }  // namespace
 
 Node::Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
-           io::PeerTransport& transport, io::HttpServer& http, Log& log, const Handlers& handlers)
+           io::PeerTransport& transport, ClientPort& http, Log& log, const Handlers& handlers)
     : options_(options),
       handlers_(handlers),
       transport_(transport),
@@ -119,18 +119,24 @@ std::optional<LeaderInfo> Node::address_of(const raft::ServerId& id) const {
 
 // --- Inputs -------------------------------------------------------------------------------------
 
-void Node::take(ReplicaRequest request, io::HttpTicket ticket, const Caller& caller) {
+Instant Node::request_deadline() {
+  if (!request_deadline_) request_deadline_ = boottime_now() + options_.request_timeout;
+  return *request_deadline_;
+}
+
+void Node::take(ReplicaRequest&& request, io::HttpTicket ticket, const Caller& caller) {
   if (request.redirect_target && !raft().is_leader()) {
     const bool uses_tls = http_.peer_of(ticket.connection)->uses_tls;
     return http_.respond(ticket, render_redirect(request, leader(), uses_tls));
   }
   const RequestId id(++last_request_);
-  Instant deadline = boottime_now() + options_.request_timeout;
+  Instant deadline = request_deadline();
   const auto* acquire = std::get_if<AcquireLock>(&request.body);
   if (acquire != nullptr) {
     deadline += acquire->wait;
     locking_.emplace(ticket, id);
   }
+  if (request.answer.writes) ++pending_writes_;
   waiting_.emplace(id.value(),
                    Waiting{ticket, caller, std::move(request.answer), {}, acquire != nullptr});
   inputs_.emplace_back(
@@ -158,9 +164,9 @@ void Node::take(const WatchRequest& request, io::HttpTicket ticket, const Caller
   }
   const RequestId id(++last_request_);
   const AnswerOptions answer{.error_style = request.error_style};
-  waiting_.emplace(id.value(), Waiting{ticket, caller, answer, request});
-  inputs_.emplace_back(std::in_place_type<ClientRequest>, id,
-                       boottime_now() + options_.request_timeout,
+  waiting_.emplace(id.value(),
+                   Waiting{ticket, caller, answer, std::make_unique<WatchRequest>(request)});
+  inputs_.emplace_back(std::in_place_type<ClientRequest>, id, request_deadline(),
                        RequestBody(Read{.of = request.keys.range()}), caller);
 }
 
@@ -179,8 +185,8 @@ void Node::take(const SnapshotRequest& request, io::HttpTicket ticket, const Cal
 void Node::submit(RequestBody body, const Caller& caller, AdminCallback answered) {
   const RequestId id(++last_request_);
   administering_.emplace(id.value(), std::move(answered));
-  inputs_.emplace_back(std::in_place_type<ClientRequest>, id,
-                       boottime_now() + options_.request_timeout, std::move(body), caller);
+  inputs_.emplace_back(std::in_place_type<ClientRequest>, id, request_deadline(), std::move(body),
+                       caller);
 }
 
 void Node::catch_up(std::function<void(bool)> done) {
@@ -270,6 +276,7 @@ void Node::turn() {
 
 void Node::step(Instant now) {
   due_ = false;
+  request_deadline_.reset();
   stepping_.clear();
   stepping_.swap(inputs_);
   const bool had_leader = raft().leader().has_value();
@@ -311,21 +318,24 @@ void Node::carry_out(Output output) {
   snapshots_.carry_out(output);
   for (const raft::Event& event : output.events) node_log_.report(event, raft());
   if (output.replies.empty()) return;
-  const auto known_leader = leader();
-  for (const Reply& reply : output.replies) answer(reply, known_leader);
+  http_.set_leader(leader());
+  for (Reply& reply : output.replies) answer(reply);
 }
 
-void Node::answer(const Reply& reply, const std::optional<LeaderInfo>& known_leader) {
-  if (auto waiting = waiting_.extract(reply.id.value())) {
-    return answer(std::move(waiting.mapped()), reply.outcome, known_leader);
+void Node::answer(Reply& reply) {
+  if (const auto found = waiting_.find(reply.id.value()); found != waiting_.end()) {
+    // An answer takes no new request, so waiting_ does not change during this call.
+    answer(found->second, std::move(reply.outcome));
+    waiting_.erase(reply.id.value());
+    return;
   }
   const auto administering = administering_.extract(reply.id.value());
   ANCHOR_ASSERT(!administering.empty(), "each request is answered once");
   administering.mapped()(reply.outcome);
 }
 
-void Node::answer(Waiting waiting, const Outcome& outcome,
-                  const std::optional<LeaderInfo>& known_leader) {
+void Node::answer(Waiting& waiting, Outcome&& outcome) {
+  if (waiting.writes()) --pending_writes_;
   if (waiting.locks) locking_.erase(waiting.ticket);
   if (const kv::Denied* denied = denial_in(outcome)) {
     const ApiError error = handlers_.denied(waiting.ticket, waiting.caller, *denied);
@@ -333,12 +343,6 @@ void Node::answer(Waiting waiting, const Outcome& outcome,
   }
   const auto* lock = std::get_if<LockAnswer>(&outcome);
   const bool held = lock != nullptr && std::holds_alternative<LockBusy>(*lock);
-  const auto* acquired = lock == nullptr ? nullptr : std::get_if<LockAcquired>(lock);
-  if (acquired != nullptr && !http_.reaches(waiting.ticket)) {
-    end_lease(acquired->lease);
-    return http_.respond(waiting.ticket, render_error(lock_client_unreachable(),
-                                                      waiting.answer.error_style, known_leader));
-  }
   if (waits_ended_ && (held || waiting.watch)) {
     // The client should wait for the lock, or watch, on another server.
     return http_.respond(waiting.ticket, render_error(shutting_down(), waiting.answer.error_style));
@@ -348,14 +352,9 @@ void Node::answer(Waiting waiting, const Outcome& outcome,
     return watches_.open(*waiting.watch, waiting.watch->from.value_or(read->revision.next()),
                          waiting.ticket, waiting.caller);
   }
-  io::HttpResponse response = render(outcome, waiting.answer, known_leader);
-  const bool failed = response.status == 429 || response.status >= 500;
-  if (failed && waiting.writes()) ++failed_writes_;
-  http_.respond(waiting.ticket, std::move(response));
+  http_.answer(waiting.ticket, std::move(outcome), std::move(waiting.answer));
 }
 
-// Revokes the lease, so that the next client in the queue gets the lock. If that fails, the lease
-// expires by itself.
 void Node::end_lease(kv::LeaseId lease) {
   submit(kv::Command(kv::RevokeLease{lease}), Caller::server(), [](const Outcome&) {});
 }

@@ -15,7 +15,6 @@
 #include "core/raft/no_leader.h"
 #include "core/replica/replica.h"
 #include "io/http/http_connection.h"
-#include "io/http/http_server.h"
 #include "io/peer/peer_transport.h"
 #include "io/storage/disk_reserve.h"
 #include "io/storage/disk_writer.h"
@@ -26,6 +25,7 @@
 #include "server/api/snapshot_routes.h"
 #include "server/api/status_routes.h"
 #include "server/api/watch_routes.h"
+#include "server/clients/client_port.h"
 #include "server/node/node_log.h"
 #include "server/node/node_snapshots.h"
 #include "server/node/step_meters.h"
@@ -63,7 +63,7 @@ class Node {
 
   // Joins the transport to the member's cluster. All references must outlive the node.
   Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
-       io::PeerTransport& transport, io::HttpServer& http, Log& log, const Handlers& handlers);
+       io::PeerTransport& transport, ClientPort& http, Log& log, const Handlers& handlers);
   // Requires: close() has called `closed`.
   ~Node();
   Node(const Node&) = delete;
@@ -87,11 +87,14 @@ class Node {
   }
   // Takes the report of `peer` that this server was removed from the cluster.
   void take_removal(const io::PeerHello& peer, raft::Index configuration_index);
-  void take(ReplicaRequest request, io::HttpTicket ticket, const Caller& caller);
+  void take(ReplicaRequest&& request, io::HttpTicket ticket, const Caller& caller);
   void take(const WatchRequest& request, io::HttpTicket ticket, const Caller& caller);
   void take(const SnapshotRequest& request, io::HttpTicket ticket, const Caller& caller);
   // Gives up the wait for a lock, if the request is one, since its client has disconnected.
   void abandon(io::HttpTicket ticket);
+  // Revokes the lease of a lock, so that the next client in the queue gets it. If that fails, the
+  // lease expires by itself.
+  void end_lease(kv::LeaseId lease);
   // Calls `answered` once, in a later turn.
   void submit(RequestBody body, const Caller& caller, AdminCallback answered);
   // Calls `done` in a later turn, with true if this server then has all writes that were
@@ -134,6 +137,7 @@ class Node {
   std::vector<HealthCheck> health() const;
   // Returns why there is no leader; nullopt if there is one or an election may be in progress.
   std::optional<raft::NoLeader> no_leader() const;
+  void count_failed_write() { ++failed_writes_; }
   void collect(Metrics& metrics) const;
   // Adds the metrics that every server reports, even without a cluster.
   static void collect_leadership(Metrics& metrics, bool has_leader, bool is_leader);
@@ -151,7 +155,7 @@ class Node {
     Caller caller;
     AnswerOptions answer;
     // Set if the request only finds the revision at which this watch begins.
-    std::optional<WatchRequest> watch{};
+    std::unique_ptr<WatchRequest> watch{};
     bool locks = false;
 
     bool writes() const { return answer.writes; }
@@ -160,10 +164,11 @@ class Node {
   void step(Instant now);
   void send(const raft::Message& message);
   void carry_out(Output output);
-  void answer(Waiting waiting, const Outcome& outcome, const std::optional<LeaderInfo>& leader);
-  void answer(const Reply& reply, const std::optional<LeaderInfo>& known_leader);
+  void answer(Waiting& waiting, Outcome&& outcome);
+  void answer(Reply& reply);
+  // Returns the deadline of a request that arrives now. Reads the clock once for each step.
+  Instant request_deadline();
 
-  void end_lease(kv::LeaseId lease);
   void follow_configuration(Instant now);
   bool was_removed(const io::PeerHello& hello) const;
   void durable(raft::WriteId id);
@@ -183,7 +188,7 @@ class Node {
   const Options options_;
   const Handlers handlers_;
   io::PeerTransport& transport_;
-  io::HttpServer& http_;
+  ClientPort& http_;
   Log& log_;
   NodeLog node_log_{log_};
   Instant leader_known_at_;  // when a leader was last known; at first, the start of this server
@@ -216,7 +221,9 @@ class Node {
 
   std::uint64_t last_request_ = 0;
   std::unordered_map<std::uint64_t, Waiting> waiting_;
-  std::uint64_t failed_writes_ = 0;  // rejected, or with an unknown outcome
+  std::optional<Instant> request_deadline_;  // of the requests for the next step
+  std::uint64_t pending_writes_ = 0;         // the writes in waiting_
+  std::uint64_t failed_writes_ = 0;          // rejected, or with an unknown outcome
   // Requests that may wait for a lock, by ticket.
   std::map<io::HttpTicket, RequestId> locking_;
   std::unordered_map<std::uint64_t, AdminCallback> administering_;

@@ -15,7 +15,7 @@ constexpr Duration kPause = 5s;
 
 NodeSnapshots::NodeSnapshots(uv_loop_t* loop, const io::SnapshotFiles& files,
                              std::uint64_t disk_reserve_bytes, Replica& replica,
-                             io::HttpServer& http, Log& log, Handlers handlers)
+                             io::HttpResponder& http, Log& log, Handlers handlers)
     : disk_reserve_bytes_(disk_reserve_bytes),
       replica_(replica),
       log_(log),

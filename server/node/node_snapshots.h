@@ -37,7 +37,7 @@ class NodeSnapshots {
 
   // All references must outlive this object, except `files`.
   NodeSnapshots(uv_loop_t* loop, const io::SnapshotFiles& files, std::uint64_t disk_reserve_bytes,
-                Replica& replica, io::HttpServer& http, Log& log, Handlers handlers);
+                Replica& replica, io::HttpResponder& http, Log& log, Handlers handlers);
 
   // Carries out the part of the output that concerns snapshots.
   void carry_out(Output& output);

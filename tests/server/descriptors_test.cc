@@ -23,6 +23,7 @@ TEST(Descriptors, RaisesLimitToHardLimit) {
 TEST(Descriptors, ReservesDescriptorsForPeers) {
   EXPECT_EQ(http_connection_count(1'000'000), 16384U);
   EXPECT_EQ(http_connection_count(1024), 682U);
+  EXPECT_EQ(http_connection_count(1024, most_io_threads(1024)), 597U);
   EXPECT_EQ(http_connection_count(512), 227U);
   // A reserve that is too small is better than no clients at all.
   EXPECT_EQ(http_connection_count(256), 113U);

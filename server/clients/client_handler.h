@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+
+#include "core/base/caller.h"
+#include "io/http/http_connection.h"
+#include "server/api/routes.h"
+
+namespace anchor::server {
+
+// What authentication needs to know about the next request of a connection.
+struct AdmissionRequest {
+  std::uint64_t connection = 0;
+  Needs needs{};
+  // The value of the Authorization header; an error if the header is repeated.
+  Result<std::optional<std::string>> authorization{};
+};
+// The caller of that request, or why the request is refused.
+using Admission = std::expected<Caller, ApiError>;
+
+// The work for clients that needs the server's state. Every function is called on the main loop.
+class ClientHandler {
+ public:
+  virtual ~ClientHandler() = default;
+
+  // Must lead to one call of ClientPort::admit(), now or later, unless the connection closes.
+  virtual void authenticate(AdmissionRequest&& request) = 0;
+  // Precedes handle() for an administrative request, which `what` describes.
+  virtual void audit(std::uint64_t connection, const Caller& caller, const std::string& what,
+                     bool changes_access) = 0;
+  // Must lead to one answer under `ticket`, now or later.
+  virtual void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& caller) = 0;
+
+  // A client that waits for a lock has disconnected.
+  virtual void lock_abandoned(io::HttpTicket ticket) = 0;
+  // A lock was acquired with this lease, but its client cannot be reached.
+  virtual void lock_undelivered(kv::LeaseId lease) = 0;
+  // A client was told that its write was rejected, or has an unknown outcome.
+  virtual void write_failed() = 0;
+};
+
+}  // namespace anchor::server

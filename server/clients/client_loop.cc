@@ -1,0 +1,190 @@
+#include "server/clients/client_loop.h"
+
+#include <utility>
+#include <variant>
+
+#include "io/secrets.h"
+#include "server/access/audit_log.h"
+#include "server/api/request_parts.h"
+
+namespace anchor::server {
+namespace {
+
+io::HttpServerOptions with_callbacks_through(io::CallChannel& channel,
+                                             io::HttpServerOptions options) {
+  const auto relayed = [&channel](const auto& callback) {
+    return [&channel, callback](const auto&... arguments) { channel.call(callback, arguments...); };
+  };
+  if (options.full) options.full = relayed(options.full);
+  if (options.tls_refused) options.tls_refused = relayed(options.tls_refused);
+  return options;
+}
+
+Result<std::optional<std::string>> authorization_of(const io::HttpRequest& request) {
+  const auto header = single_header(request, "Authorization");
+  if (!header) return failure(header.error().message);
+  return std::optional<std::string>(*header);
+}
+
+}  // namespace
+
+ClientLoop::ClientLoop(io::SideLoop& side, const io::HttpServerOptions& options,
+                       ClientContext& context)
+    : side_(side),
+      context_(context),
+      http_(side.loop(), with_callbacks_through(side.to_main(), options), *this),
+      window_bytes_(options.turn_bytes / options.group->server_count) {}
+
+void ClientLoop::connected(std::uint64_t connection, const io::HttpPeer& peer) {
+  clients_.emplace(connection, Client());
+  side_.to_main().call(
+      [this, connection](const io::HttpPeer& copy) { context_.peers.emplace(connection, copy); },
+      peer);
+}
+
+void ClientLoop::disconnected(std::uint64_t connection) {
+  if (clients_.erase(connection) == 0) return;
+  side_.to_main().call([this, connection] { context_.peers.erase(connection); });
+}
+
+// --- Admission ----------------------------------------------------------------------------------
+
+bool ClientLoop::Pass::fits(const io::HttpRequest& request) const {
+  const auto header = single_header(request, "Authorization");
+  if (!header || header->has_value() != authorization.has_value()) return false;
+  return !authorization || io::equal_in_constant_time(*authorization, **header);
+}
+
+bool ClientLoop::admit(const io::HttpRequest& request, std::uint64_t connection) {
+  // A request that comes back with its admission has entered the window before.
+  if (!admission_ && !enter_window(request)) {
+    awaiting_window_.push_back(connection);
+    return false;
+  }
+  const Needs needs = needs_of(request);
+  if (needs == Needs::kNothing) {
+    admission_ = Caller();
+    return true;
+  }
+  Client& client = clients_.at(connection);
+  const bool uses_pass = right_for(needs) == kv::Right::kUser;
+  if (!admission_) {
+    const std::uint64_t epoch = context_.admission_epoch;
+    if (uses_pass && client.pass.epoch == epoch && client.pass.fits(request)) {
+      admission_ = client.pass.caller;
+      return true;
+    }
+    client.asked_in_epoch = epoch;
+    request_admission(request, connection);
+    if (!admission_) return false;
+  }
+  if (auto authorization = authorization_of(request); authorization && uses_pass && *admission_) {
+    client.pass = {client.asked_in_epoch, *std::move(authorization), **admission_};
+  }
+  return true;
+}
+
+// Without threads, the admission usually arrives during this call.
+void ClientLoop::request_admission(const io::HttpRequest& request, std::uint64_t connection) {
+  requesting_admission_ = true;
+  side_.to_main().call(&ClientHandler::authenticate, &context_.handler,
+                       AdmissionRequest{connection, needs_of(request), authorization_of(request)});
+  requesting_admission_ = false;
+}
+
+void ClientLoop::take_admission(std::uint64_t connection, Admission&& admission) {
+  admission_ = std::move(admission);
+  if (requesting_admission_) return;
+  http_.proceed(connection);
+  // A connection that has no room for its request now asks again later.
+  admission_.reset();
+}
+
+// --- The window ---------------------------------------------------------------------------------
+
+bool ClientLoop::enter_window(const io::HttpRequest& request) {
+  // The cost of a request beside its target and its body.
+  constexpr std::size_t kRequestCost = 256;
+  if (!context_.threaded) return true;
+  if (bytes_in_window_ >= window_bytes_) return false;
+  const std::size_t cost = kRequestCost + request.target.size() + request.body.size();
+  bytes_in_window_ += cost;
+  bytes_for_next_receipt_ += cost;
+  if (bytes_for_next_receipt_ >= window_bytes_ / 4) {
+    side_.to_main().call([this, bytes = std::exchange(bytes_for_next_receipt_, 0)] {
+      side_.from_main().call(&ClientLoop::leave_window, this, bytes);
+    });
+  }
+  return true;
+}
+
+void ClientLoop::leave_window(std::size_t bytes) {
+  bytes_in_window_ -= bytes;
+  while (bytes_in_window_ < window_bytes_ && !awaiting_window_.empty()) {
+    http_.proceed(awaiting_window_.front());
+    awaiting_window_.pop_front();
+  }
+}
+
+// --- Requests and answers -----------------------------------------------------------------------
+
+void ClientLoop::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
+  const Admission caller = *std::exchange(admission_, std::nullopt);
+  if (!caller) return http_.respond(ticket, render_refusal(caller.error(), request));
+  ParsedRequest parsed = parse_request(request, context_.web_origins);
+  if (auto* response = std::get_if<io::HttpResponse>(&parsed)) {
+    return http_.respond(ticket, std::move(*response));
+  }
+  if (const auto details = administrative_details(parsed)) {
+    side_.to_main().call(
+        &ClientHandler::audit, &context_.handler, ticket.connection, *caller,
+        std::string(io::method_name(request.method)) + " " + std::string(request.target) + *details,
+        std::holds_alternative<AccessRequest>(parsed));
+  }
+  const auto* for_replica = std::get_if<ReplicaRequest>(&parsed);
+  if (for_replica != nullptr && std::holds_alternative<AcquireLock>(for_replica->body)) {
+    clients_.at(ticket.connection).locking = ticket;
+  }
+  side_.to_main().call(&ClientHandler::handle, &context_.handler, std::move(parsed), ticket,
+                       *caller);
+}
+
+void ClientLoop::abandoned(io::HttpTicket ticket) {
+  Client& client = clients_.at(ticket.connection);
+  if (client.locking != ticket) return;
+  client.locking = {};
+  side_.to_main().call(&ClientHandler::lock_abandoned, &context_.handler, ticket);
+}
+
+void ClientLoop::answer(io::HttpTicket ticket, const Outcome& outcome,
+                        const AnswerOptions& options) {
+  const auto* acquired = std::get_if<LockAcquired>(std::get_if<LockAnswer>(&outcome));
+  if (acquired != nullptr && !http_.reaches(ticket)) {
+    side_.to_main().call(&ClientHandler::lock_undelivered, &context_.handler, acquired->lease);
+    return http_.respond(ticket,
+                         render_error(lock_client_unreachable(), options.error_style, leader_));
+  }
+  io::HttpResponse response = render(outcome, options, leader_);
+  if (options.writes && (response.status == 429 || response.status >= 500)) {
+    side_.to_main().call(&ClientHandler::write_failed, &context_.handler);
+  }
+  http_.respond(ticket, std::move(response));
+}
+
+io::HttpResponse ClientLoop::refuse(const io::HttpRefusal& refusal,
+                                    const io::HttpRequest* partial) {
+  io::HttpResponse response = render_refusal(refusal, partial);
+  const std::size_t kind = kind_of(partial == nullptr ? io::HttpRequest() : *partial);
+  const auto lock = context_.lock_times();
+  context_.times.refused(kind, refusal.status);
+  return response;
+}
+
+void ClientLoop::answered(std::span<const io::HttpAnswered> answers, Instant now) {
+  const auto lock = context_.lock_times();
+  for (const auto& [kind, arrived, status] : answers) {
+    context_.times.answered(kind, status, now - arrived);
+  }
+}
+
+}  // namespace anchor::server

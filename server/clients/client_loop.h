@@ -1,0 +1,109 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string>
+#include <unordered_map>
+
+#include "io/http/http_server.h"
+#include "io/side_loop.h"
+#include "server/api/request_times.h"
+#include "server/clients/client_handler.h"
+
+namespace anchor::server {
+
+// All that the client loops share with the main loop and with each other.
+struct ClientContext {
+  std::unique_lock<std::mutex> lock_times() {
+    return threaded ? std::unique_lock(times_mutex) : std::unique_lock<std::mutex>();
+  }
+
+  const bool threaded;
+  const WebOrigins web_origins;
+  // An admission may be reused until the main loop changes this number.
+  std::atomic<std::uint64_t> admission_epoch = 1;
+  RequestTimes times{};  // use with lock_times()
+  std::mutex times_mutex{};
+
+  // Used only on the main loop.
+  ClientHandler& handler;
+  std::unordered_map<std::uint64_t, io::HttpPeer> peers{};  // by connection
+};
+
+// Serves the client connections of one event loop: parses their requests, passes them to the main
+// loop, and renders their outcomes. Every function runs on that event loop.
+class ClientLoop final : public io::HttpHandler {
+ public:
+  // Both references must outlive this object. The callbacks in `options` run on the main loop.
+  ClientLoop(io::SideLoop& side, const io::HttpServerOptions& options, ClientContext& context);
+
+  io::HttpServer& http() { return http_; }
+  // Continues with the request that waits for this admission.
+  void take_admission(std::uint64_t connection, Admission&& admission);
+  void answer(io::HttpTicket ticket, const Outcome& outcome, const AnswerOptions& options);
+  void set_leader(const std::optional<LeaderInfo>& leader) { leader_ = leader; }
+
+ private:
+  // An admission that also holds for later requests of its connection with the same credentials.
+  struct Pass {
+    std::uint64_t epoch = 0;
+    std::optional<std::string> authorization{};
+    Caller caller{};
+
+    bool fits(const io::HttpRequest& request) const;
+  };
+  struct Client {
+    Pass pass{};
+    std::uint64_t asked_in_epoch = 0;  // when the last admission was requested
+    // The last request for a lock. Such requests do not overlap with others.
+    io::HttpTicket locking{};
+  };
+
+  // io::HttpHandler:
+  void connected(std::uint64_t connection, const io::HttpPeer& peer) override;
+  void disconnected(std::uint64_t connection) override;
+  bool admit(const io::HttpRequest& request, std::uint64_t connection) override;
+  void handle(const io::HttpRequest& request, io::HttpTicket ticket) override;
+  void abandoned(io::HttpTicket ticket) override;
+  io::HttpResponse refuse(const io::HttpRefusal& refusal, const io::HttpRequest* partial) override;
+  io::HttpOverlap overlap_of(const io::HttpRequest& request) override {
+    return server::overlap_of(request);
+  }
+  std::string header_lines_for(const io::HttpRequest& request) override {
+    return context_.web_origins.header_lines_for(request);
+  }
+  bool answers_when_full(const io::HttpRequest& request) override {
+    return is_answered_when_full(request);
+  }
+  std::size_t kind_of(const io::HttpRequest& request) override { return server::kind_of(request); }
+  void answered(std::span<const io::HttpAnswered> answers, Instant now) override;
+  void flushed() override { side_.to_main().flush(); }
+
+  void request_admission(const io::HttpRequest& request, std::uint64_t connection);
+  // Counts a request against the window. Returns false if the window is full.
+  bool enter_window(const io::HttpRequest& request);
+  void leave_window(std::size_t bytes);
+
+  io::SideLoop& side_;
+  ClientContext& context_;
+  io::HttpServer http_;
+  std::unordered_map<std::uint64_t, Client> clients_;
+  std::optional<LeaderInfo> leader_;
+  // The admission of the request that is being taken, until handle().
+  std::optional<Admission> admission_;
+  bool requesting_admission_ = false;
+
+  // The window limits the bytes of requests for which the main loop has not sent a receipt. That
+  // bounds both the channel and the main loop's work in one turn.
+  const std::size_t window_bytes_;
+  std::size_t bytes_in_window_ = 0;
+  std::size_t bytes_for_next_receipt_ = 0;
+  std::deque<std::uint64_t> awaiting_window_;  // connections, oldest first
+};
+
+}  // namespace anchor::server

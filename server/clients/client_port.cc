@@ -1,0 +1,180 @@
+#include "server/clients/client_port.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "io/http/http_part_relay.h"
+
+namespace anchor::server {
+
+struct ClientPort::Lane {
+  explicit Lane(ClientPort& port)
+      : side(port.loop_, port.context_.threaded),
+        clients(side, port.options_, port.context_),
+        parts(side, clients.http()) {}
+
+  // Call a member function of the ClientLoop, or of its HTTP server, on the lane's thread.
+  template <typename Member, typename... Arguments>
+  void call(Member member, Arguments&&... arguments) {
+    side.from_main().call(member, &clients, std::forward<Arguments>(arguments)...);
+  }
+  template <typename Member, typename... Arguments>
+  void call_http(Member member, Arguments&&... arguments) {
+    side.from_main().call(member, &clients.http(), std::forward<Arguments>(arguments)...);
+  }
+
+  io::SideLoop side;
+  ClientLoop clients;
+  io::HttpPartRelay parts;
+};
+
+ClientPort::ClientPort(uv_loop_t* loop, const Options& options, ClientHandler& handler)
+    : loop_(loop),
+      group_{.server_count = std::max<std::size_t>(options.io_threads, 1)},
+      options_(options.http),
+      context_{.threaded = options.io_threads > 0,
+               .web_origins = options.web_origins,
+               .handler = handler} {
+  options_.group = &group_;
+  while (lanes_.size() < group_.server_count) {
+    lanes_.push_back(std::make_unique<Lane>(*this));
+    lanes_.back()->side.start("io-" + std::to_string(lanes_.size()));
+  }
+}
+
+ClientPort::~ClientPort() = default;
+
+// --- Connections --------------------------------------------------------------------------------
+
+Result<void> ClientPort::listen(const std::string& host, std::uint16_t port) {
+  const auto failed = [this](const Error& error) {
+    if (options_.accept_failed) options_.accept_failed(error);
+  };
+  auto listener = io::TcpListener::listen(loop_, listener_handles_, host, port,
+                                          {.failed = failed,
+                                           .accepted = [this](int socket) { assign(socket); },
+                                           .has_room = [this] { return has_room(); }});
+  if (!listener) return std::unexpected(listener.error());
+  listener_ = std::move(*listener);
+  return {};
+}
+
+void ClientPort::assign(int socket) {
+  const std::uint64_t connection = ++accepted_count_;
+  lane_of(connection).call_http(&io::HttpServer::adopt, socket, connection);
+}
+
+// Sockets on their way to a busy thread must not use up the descriptors of peers and the disk.
+bool ClientPort::has_room() const {
+  constexpr std::size_t kSpareSockets = 8;
+  const std::size_t kept = options_.connection_count + lanes_.size() * options_.surplus_count();
+  return accepted_count_ - group_.closed_count < kept + kSpareSockets;
+}
+
+void ClientPort::set_tls(const io::TlsPolicy& policy) {
+  allows_plain_ = policy.allows_plain;
+  for (const auto& lane : lanes_) lane->call_http(&io::HttpServer::set_tls, policy);
+}
+
+const io::HttpPeer* ClientPort::peer_of(std::uint64_t connection) const {
+  const auto found = context_.peers.find(connection);
+  return found == context_.peers.end() ? nullptr : &found->second;
+}
+
+std::set<std::string> ClientPort::plain_hosts(std::size_t limit) const {
+  std::set<std::string> hosts;
+  for (const auto& [connection, peer] : context_.peers) {
+    if (!allows_plain_ || hosts.size() == limit) break;
+    if (!peer.uses_tls) hosts.insert(peer.address.substr(0, peer.address.rfind(':')));
+  }
+  return hosts;
+}
+
+void ClientPort::read_times(const std::function<void(const RequestTimes&)>& read) {
+  const auto lock = context_.lock_times();
+  read(context_.times);
+}
+
+// --- Answers ------------------------------------------------------------------------------------
+
+void ClientPort::admit(std::uint64_t connection, Admission&& admission) {
+  lane_of(connection).call(&ClientLoop::take_admission, connection, std::move(admission));
+}
+
+void ClientPort::respond(io::HttpTicket ticket, io::HttpResponse&& response) {
+  Lane& lane = lane_of(ticket.connection);
+  if (context_.threaded && std::holds_alternative<io::HttpParts>(response.body)) {
+    return lane.parts.respond(ticket, std::move(response));
+  }
+  lane.call_http(&io::HttpServer::respond, ticket, std::move(response));
+}
+
+void ClientPort::resume(io::HttpTicket ticket) {
+  Lane& lane = lane_of(ticket.connection);
+  if (context_.threaded) return lane.parts.resume(ticket);
+  lane.clients.http().resume(ticket);
+}
+
+void ClientPort::answer(io::HttpTicket ticket, Outcome&& outcome, AnswerOptions&& options) {
+  Lane& lane = lane_of(ticket.connection);
+  lane.call(&ClientLoop::answer, ticket, std::move(outcome), std::move(options));
+}
+
+void ClientPort::set_leader(const std::optional<LeaderInfo>& leader) {
+  if (leader == leader_) return;
+  leader_ = leader;
+  for (const auto& lane : lanes_) lane->call(&ClientLoop::set_leader, leader);
+}
+
+void ClientPort::flush() {
+  if (!context_.threaded) return lanes_.front()->clients.http().flush();
+  for (const auto& lane : lanes_) {
+    // This function runs twice in a turn: before and after the loop waits.
+    lane->parts.make_parts(options_.turn_bytes / 2 / lanes_.size());
+    lane->side.from_main().flush();
+  }
+}
+
+bool ClientPort::has_parts_due() const {
+  return std::ranges::any_of(lanes_, [](const auto& lane) { return lane->parts.has_parts_due(); });
+}
+
+// --- Shutdown -----------------------------------------------------------------------------------
+
+void ClientPort::begin_drain() {
+  for (const auto& lane : lanes_) lane->call_http(&io::HttpServer::begin_drain);
+}
+
+void ClientPort::stop_listening() {
+  if (listener_) listener_->accept_waiting();
+  listener_.reset();
+}
+
+void ClientPort::drain(std::function<void()> drained) {
+  stop_listening();
+  in_all_lanes(&io::HttpServer::drain, std::move(drained));
+}
+
+void ClientPort::close(std::function<void()> closed) {
+  listener_.reset();
+  in_all_lanes(&io::HttpServer::close, [this, closed = std::move(closed)] {
+    for (const auto& lane : lanes_) lane->side.stop();
+    listener_handles_.when_none_left(closed);
+  });
+}
+
+void ClientPort::in_all_lanes(ShutdownStep step, std::function<void()> done) {
+  const auto count = [left = std::make_shared<std::size_t>(lanes_.size()), done = std::move(done)] {
+    if (--*left == 0) done();
+  };
+  for (const auto& lane : lanes_) {
+    lane->call_http(step, [&to_main = lane->side.to_main(), count] {
+      to_main.call(count);
+      // A closed server does not flush the channel.
+      to_main.flush();
+    });
+  }
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,96 @@
+#pragma once
+
+#include <uv.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "io/http/http_server.h"
+#include "io/tcp_listener.h"
+#include "server/clients/client_loop.h"
+
+namespace anchor::server {
+
+// The HTTP port as the main loop sees it. Accepts connections, assigns each to a ClientLoop, and
+// passes answers to that loop (docs/decisions/0029-io-threads-serve-the-clients.md). Call every
+// function on the main loop.
+class ClientPort final : public io::HttpResponder {
+ public:
+  struct Options {
+    // Zero: the only ClientLoop runs on the main loop.
+    std::size_t io_threads = 0;
+    // The limits apply to all threads together. The callbacks run on the main loop.
+    io::HttpServerOptions http{};
+    WebOrigins web_origins{};
+  };
+
+  // `loop` and `handler` must outlive this object.
+  ClientPort(uv_loop_t* loop, const Options& options, ClientHandler& handler);
+  // Requires: closed, and the loop has ended.
+  ~ClientPort() override;
+
+  Result<void> listen(const std::string& host, std::uint16_t port);
+  // Sets how new connections use TLS.
+  void set_tls(const io::TlsPolicy& policy);
+  // Returns the client of a connection; null if the connection is closed.
+  const io::HttpPeer* peer_of(std::uint64_t connection) const;
+  // Returns up to `limit` hosts that have plain connections.
+  std::set<std::string> plain_hosts(std::size_t limit) const;
+  // Returns whether clients read their answers too slowly. If so, do not make large answers.
+  bool crowded() const { return group_.held_bytes >= options_.held_bytes; }
+  // Calls `read` with the statistics of all requests. The I/O threads may have to wait meanwhile.
+  void read_times(const std::function<void(const RequestTimes&)>& read);
+
+  // Answers ClientHandler::authenticate().
+  void admit(std::uint64_t connection, Admission&& admission);
+  // Makes each connection authenticate its next request again.
+  void expire_admissions() { ++context_.admission_epoch; }
+
+  // The parts of such a response are made on the main loop.
+  void respond(io::HttpTicket ticket, io::HttpResponse&& response) override;
+  void resume(io::HttpTicket ticket) override;
+  // Answers with an outcome, which is rendered on the connection's thread.
+  void answer(io::HttpTicket ticket, Outcome&& outcome, AnswerOptions&& options);
+  // Sets the leader that later calls of answer() name in errors.
+  void set_leader(const std::optional<LeaderInfo>& leader);
+  // Sends the output of a turn of the loop. May call the handler.
+  void flush();
+  // Returns whether flush() has left work for the next turn.
+  bool has_parts_due() const;
+
+  // The steps of a shutdown, as in io::HttpServer. close() also ends the threads.
+  void begin_drain();
+  void stop_listening();
+  void drain(std::function<void()> drained);
+  void close(std::function<void()> closed);
+
+ private:
+  // A ClientLoop, and the means to reach it.
+  struct Lane;
+  using ShutdownStep = void (io::HttpServer::*)(std::function<void()>);
+
+  Lane& lane_of(std::uint64_t connection) const { return *lanes_[connection % lanes_.size()]; }
+  void assign(int socket);
+  bool has_room() const;
+  // Begins `step` in every lane, and calls `done` when all have completed it.
+  void in_all_lanes(ShutdownStep step, std::function<void()> done);
+
+  uv_loop_t* loop_;
+  io::HttpServerGroup group_;
+  io::HttpServerOptions options_;
+  ClientContext context_;
+  std::vector<std::unique_ptr<Lane>> lanes_;
+  io::HandleCount listener_handles_;
+  std::unique_ptr<io::TcpListener> listener_;
+  std::uint64_t accepted_count_ = 0;
+  std::optional<LeaderInfo> leader_;
+  bool allows_plain_ = true;
+};
+
+}  // namespace anchor::server
