@@ -26,11 +26,15 @@ std::vector<char*> pointers_to(std::vector<std::string>& texts) {
   return pointers;
 }
 
-// Returns the environment without variables that anchor would read as options.
+// Returns the environment without variables that anchor would read as options. Only
+// ANCHOR_IO_THREADS stays, so that all tests can run with and without threads.
 std::vector<std::string> clean_environment() {
   std::vector<std::string> variables;
   for (char** variable = environ; *variable != nullptr; ++variable) {
-    if (!std::string_view(*variable).starts_with("ANCHOR_")) variables.emplace_back(*variable);
+    const std::string_view text = *variable;
+    if (!text.starts_with("ANCHOR_") || text.starts_with("ANCHOR_IO_THREADS=")) {
+      variables.emplace_back(text);
+    }
   }
   return variables;
 }
