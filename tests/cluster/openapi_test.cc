@@ -12,6 +12,7 @@
 #include <regex>
 #include <set>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -82,6 +83,8 @@ class OpenApi : public testing::Test {
       const auto live = outside_[1].get("/livez");
       return live && live->status == 200;
     }));
+    // libuv opens a spare descriptor with the first connection of each I/O thread.
+    for (int i = 0; i < 64; ++i) EXPECT_TRUE(outside_[1].get("/livez"));
     files_before_ = open_files(outside_[1]);
     return outside_[1];
   }
@@ -95,6 +98,8 @@ class OpenApi : public testing::Test {
     const auto send = [&](HttpMethod method, const Exchange& exchange) {
       const std::string target =
           std::regex_replace(exchange.target, std::regex("\\{token\\}"), token_);
+      // I/O threads keep no order between connections, but a conflict needs an earlier request.
+      if (pace == Pace::kConcurrent && exchange.status == 409) std::this_thread::sleep_for(30ms);
       if (clients.empty() || pace == Pace::kConcurrent) clients.push_back(node.client());
       ASSERT_TRUE(clients.back().send(method, target, extra_of(method, exchange)));
     };
@@ -168,6 +173,7 @@ class OpenApi : public testing::Test {
     for (int i = 0; i < 92; ++i) {
       crowd.push_back(Connection::open(node.http_port().number()).value());
     }
+    ASSERT_TRUE(node.logs("too many client connections"));
     for (const ApiOperation& operation : api_.operations()) {
       // Health checks, metrics and the status are answered even then.
       const std::set<std::string> answered{"/livez", "/metrics", "/status"};
