@@ -1,13 +1,17 @@
 #include "io/storage/background_job.h"
 
+#include <pthread.h>
 #include <utility>
 
 #include "core/base/assert.h"
 
 namespace anchor::io {
 
-BackgroundJob::BackgroundJob(std::function<Result<void>()> job)
-    : job_(std::move(job)), thread_([this] { run(); }) {}
+BackgroundJob::BackgroundJob(const char* name, std::function<Result<void>()> job)
+    : job_(std::move(job)), thread_([this, name] {
+        ::pthread_setname_np(::pthread_self(), name);
+        run();
+      }) {}
 
 BackgroundJob::~BackgroundJob() {
   {

@@ -13,7 +13,8 @@ namespace anchor::io {
 // event loop.
 class BackgroundJob {
  public:
-  explicit BackgroundJob(std::function<Result<void>()> job);
+  // `name` is a literal that names the thread.
+  BackgroundJob(const char* name, std::function<Result<void>()> job);
   // Waits for a started run.
   ~BackgroundJob();
   BackgroundJob(const BackgroundJob&) = delete;

@@ -1,5 +1,6 @@
 #include "io/storage/disk_writer.h"
 
+#include <pthread.h>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -13,30 +14,33 @@ DiskWriter::DiskWriter(uv_loop_t* loop, Handlers handlers) : handlers_(std::move
   });
   ANCHOR_ASSERT(error == 0, uv_strerror(error));
   reported_.data = this;
+  ANCHOR_ASSERT(uv_sem_init(&work_, 0) == 0);
   thread_ = std::thread([this] { run(); });
 }
 
 DiskWriter::~DiskWriter() {
   ANCHOR_ASSERT(!open_handle_);
+  uv_sem_destroy(&work_);
 }
 
 void DiskWriter::write(raft::PersistBatch batch) {
   if (failed_ || stopped_) return;
   ANCHOR_ASSERT(pending_.empty() || pending_.back().id < batch.id);
   pending_.push_back({batch.id, Clock::now()});
-  {
-    const std::lock_guard lock(mutex_);
-    waiting_.push_back(std::move(batch));
-  }
-  changed_.notify_one();
+  std::unique_lock lock(mutex_);
+  const bool first = waiting_.empty();
+  waiting_.push_back(std::move(batch));
+  lock.unlock();
+  if (first) uv_sem_post(&work_);
 }
 
 void DiskWriter::run() {
+  ::pthread_setname_np(::pthread_self(), "disk");
   std::vector<raft::PersistBatch> batches;
   while (true) {
+    uv_sem_wait(&work_);
     {
-      std::unique_lock lock(mutex_);
-      changed_.wait(lock, [this] { return stop_ || !waiting_.empty(); });
+      const std::lock_guard lock(mutex_);
       if (waiting_.empty()) return;
       std::swap(batches, waiting_);
     }
@@ -87,11 +91,7 @@ std::optional<DiskWriter::Clock::time_point> DiskWriter::oldest_pending_since() 
 void DiskWriter::stop() {
   if (stopped_) return;
   stopped_ = true;
-  {
-    const std::lock_guard lock(mutex_);
-    stop_ = true;
-  }
-  changed_.notify_one();
+  uv_sem_post(&work_);
   thread_.join();
   deliver();
 }

@@ -3,7 +3,6 @@
 #include <uv.h>
 
 #include <chrono>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -91,9 +90,10 @@ class DiskWriter {
 
   // Shared with the disk thread. Each thread holds the mutex only for a swap or an assignment.
   std::mutex mutex_;
-  std::condition_variable changed_;
+  // Posted for the first waiting batch, and for a stop. A condition variable needs more system
+  // calls.
+  uv_sem_t work_{};
   std::vector<raft::PersistBatch> waiting_;
-  bool stop_ = false;
   Report report_;
 
   std::thread thread_;  // last: the other members exist when the thread starts

@@ -509,7 +509,11 @@ Result<void> LogStore::write_to_database(std::span<const raft::PersistBatch> bat
     if (batch.features) format_ = batch.features->level;
   }
   ANCHOR_ASSERT(!storage::more_recent(stable_, stable));
-  const bool compacting = compact_to_ != raft::Index();
+  const auto compacts = [](const raft::PersistBatch& batch) {
+    return batch.compact_to.has_value();
+  };
+  const bool compacting =
+      move || compact_to_ != raft::Index() || std::ranges::any_of(batches, compacts);
   const Result<void> committed =
       database_.update([&](const LmdbTransaction& transaction) -> Result<void> {
         if (move) {
@@ -529,7 +533,7 @@ Result<void> LogStore::write_to_database(std::span<const raft::PersistBatch> bat
         if (stable == stable_) return {};
         return put_stable_state(transaction, stable);
       });
-  if (compacting && compact_to_ == raft::Index()) database_.release_pages();
+  if (compacting) database_.release_pages();
   if (!committed || stable == stable_) return committed;
 
   // The copy is always written after the database, so the older of the two missed a write.

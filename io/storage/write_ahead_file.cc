@@ -89,7 +89,7 @@ WriteAheadFile::WriteAheadFile(File file, std::uint64_t id, std::size_t bytes, S
     : file_(std::move(file)),
       id_(id),
       half_bytes_(bytes / 2),
-      mover_([this, store = std::move(store)] { return store(moving_); }) {}
+      mover_("lmdb", [this, store = std::move(store)] { return store(moving_); }) {}
 
 Result<std::unique_ptr<WriteAheadFile>> WriteAheadFile::create(const std::string& directory,
                                                                std::size_t bytes, Store store) {
