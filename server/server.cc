@@ -464,6 +464,8 @@ void Server::turn() {
   if (replaced_ && loop_now() >= replaced_->exit_at) fail(kExitIdentity, replaced_->advice);
   // A removed member cannot register its address.
   if (joiner_ && node_ && node_->removed()) joiner_->close();
+  // Messages leave first, so that the other servers work while this one answers its clients.
+  port_->drain();
   clients_->turn(loop_now());
   port_->drain();
   report_cut_offs();

@@ -68,7 +68,8 @@ std::vector<WatchId> Watches::notice_changes(const kv::Store& store) {
     }
   } else {
     Place place;
-    for (std::size_t at = history.first_after(seen_); at < history.size(); ++at) {
+    const std::size_t first = watches_.empty() ? history.size() : history.first_after(seen_);
+    for (std::size_t at = first; at < history.size(); ++at) {
       const kv::Change& change = history[at];
       place = {change.revision, change.revision == place.revision ? place.at + 1 : 0};
       note(change.key(), place, due);
@@ -143,6 +144,7 @@ void Watches::read_on(Watch& watch, const kv::History& history, std::size_t byte
     read.events.push_back({change, last_of_revision});
   };
 
+  read.events.reserve(std::min<std::size_t>(end - std::min(end, begin), 128));
   std::size_t looked_at = 0;
   for (std::size_t at = begin + watch.skipped; at < end || watch.held; ++at) {
     watch.skipped = at - begin;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "core/base/text.h"
@@ -135,7 +136,7 @@ class WatchStreams::Body {
     Stream& stream = streams_->of.at(id_);
     if (streams_->store == nullptr || stream.ended) return std::nullopt;
     std::string part;
-    const auto read = streams_->watches.read(id_, *streams_->store, io::kPartBytes);
+    auto read = streams_->watches.read(id_, *streams_->store, io::kPartBytes);
     if (std::holds_alternative<kv::Denied>(read)) {
       stream.ended = true;
       return ": the right to watch these keys has ended\n\n";
@@ -147,8 +148,8 @@ class WatchStreams::Body {
     }
     // A client that is cut off before the first event reconnects with this id, and misses nothing.
     if (!std::exchange(stream.begun, true)) append_position(part, stream.position);
-    const auto& [events, revision, more] = std::get<Watches::Events>(read);
-    for (const Watches::Event& event : events) append_event(part, event, stream.previous);
+    auto& [events, revision, more] = std::get<Watches::Events>(read);
+    if (!events.empty()) part += text_of(std::move(events), stream.previous);
     if (!part.empty()) return part;
     // A long history is searched in pieces, so that other clients are served in between.
     if (more) return std::string(kHeartbeat);
@@ -157,6 +158,22 @@ class WatchStreams::Body {
   }
 
  private:
+  const std::string& text_of(std::vector<Watches::Event> events, bool previous) {
+    const auto identity = [](const Watches::Event& event) {
+      const auto& [revision, before, after] = event.change;
+      return std::tuple(revision, before.get(), after.get(), event.last_of_revision);
+    };
+    Rendered& last = streams_->last;
+    if (previous != last.previous ||
+        !std::ranges::equal(events, last.events, {}, identity, identity)) {
+      last.events = std::move(events);
+      last.previous = previous;
+      last.text.clear();
+      for (const Watches::Event& event : last.events) append_event(last.text, event, previous);
+    }
+    return last.text;
+  }
+
   // Sends the position with the heartbeat: an older position may be compacted while other keys
   // change.
   static void append_heartbeat(Stream& stream, kv::Revision revision, std::string& part) {
@@ -176,7 +193,7 @@ WatchStreams::WatchStreams(const kv::Store& store, io::HttpResponder& http)
 void WatchStreams::open(const WatchRequest& request, kv::Revision from, io::HttpTicket ticket,
                         const Caller& caller) {
   // Otherwise the new watch would be notified of earlier changes.
-  send_changes();
+  notice_changes();
   const WatchId id = streams_->watches.open(request.keys, from, caller);
   // No change is older than revision 2: revision 1 is that of the empty store.
   streams_->of.emplace(id, Stream{.ticket = ticket,
@@ -189,10 +206,28 @@ void WatchStreams::open(const WatchRequest& request, kv::Revision from, io::Http
   http_.respond(ticket, std::move(response));
 }
 
-void WatchStreams::send_changes() {
+void WatchStreams::notice_changes() {
   for (const WatchId id : streams_->watches.notice(*streams_->store)) {
-    http_.resume(streams_->of.at(id).ticket);
+    due_.push_back(streams_->of.at(id).ticket);
   }
+}
+
+void WatchStreams::send_changes(Instant now) {
+  // A pause is about ten times as long as small writes to these sockets take.
+  constexpr Duration kPausePerStream = 100us;
+  constexpr Duration kLongestPause = 10ms;
+  constexpr std::size_t kFewStreams = 16;
+  notice_changes();
+  if (due_.empty()) return;
+  // A short history must not lose events because they were held back.
+  const kv::History& history = streams_->store->history();
+  const bool safe =
+      4 * (history.newest().value() - sent_up_to_.value()) < history.newest() - history.compacted();
+  if (now < next_send_ && safe) return;
+  sent_up_to_ = history.newest();
+  const Duration pause = std::min(kLongestPause, kPausePerStream * std::ssize(due_));
+  if (due_.size() > kFewStreams) next_send_ = now + pause;
+  for (const io::HttpTicket ticket : std::exchange(due_, {})) http_.resume(ticket);
 }
 
 void WatchStreams::send_heartbeats() {
@@ -212,6 +247,7 @@ void WatchStreams::send_heartbeats() {
 }
 
 void WatchStreams::end() {
+  due_.clear();
   for (auto& [id, stream] : streams_->of) {
     stream.ended = true;
     http_.resume(stream.ticket);

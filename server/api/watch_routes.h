@@ -68,8 +68,12 @@ class WatchStreams {
   // Answers the request with a stream of changes from revision `from` on.
   void open(const WatchRequest& request, kv::Revision from, io::HttpTicket ticket,
             const Caller& caller);
-  // Call when the store may have changed.
-  void send_changes();
+  // Call when the store may have changed, and at deadline(). After many streams had events, the
+  // next events wait for a moment, so that they share a write on each socket.
+  void send_changes(Instant now);
+  std::optional<Instant> deadline() const {
+    return due_.empty() ? std::nullopt : std::optional(next_send_);
+  }
   // Sends heartbeats on some of the silent streams. Each stream gets its turn.
   void send_heartbeats();
   // Ends all open streams. Clients reconnect here or elsewhere with the last id that they saw.
@@ -88,17 +92,31 @@ class WatchStreams {
     bool heartbeat_due = false;
     bool ended = false;
   };
+  // Events with their text. Streams of the same keys mostly read the same events, one after
+  // another.
+  struct Rendered {
+    std::vector<Watches::Event> events{};
+    bool previous = false;
+    std::string text{};
+  };
   // Shared with the answers, which the HTTP server may drop after this object is destroyed.
   struct Streams {
     const kv::Store* store;  // null: this object was destroyed
     Watches watches{};
     std::map<WatchId, Stream> of{};
+    Rendered last{};
   };
   // The body of one stream. Its destructor closes the watch.
   class Body;
 
+  void notice_changes();
+
   io::HttpResponder& http_;
   std::shared_ptr<Streams> streams_;
+  // Streams with new events, which are sent no earlier than `next_send_`.
+  std::vector<io::HttpTicket> due_;
+  Instant next_send_{};
+  kv::Revision sent_up_to_;  // the store's revision when events were last sent
   // Within the current kHeartbeatInterval: the number of calls of send_heartbeats(), and the last
   // stream that had its turn.
   std::size_t ticks_ = 0;

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "core/replica/deadlines.h"
 #include "io/server_name.h"
 #include "io/uv_support.h"
 #include "server/system.h"
@@ -137,8 +138,13 @@ void Node::take(ReplicaRequest&& request, io::HttpTicket ticket, const Caller& c
     locking_.emplace(ticket, id);
   }
   if (request.answer.writes) ++pending_writes_;
-  waiting_.emplace(id.value(),
-                   Waiting{ticket, caller, std::move(request.answer), {}, acquire != nullptr});
+  auto* command = std::get_if<kv::Command>(&request.body);
+  waiting_.insert(id.value(), {.ticket = ticket,
+                               .caller = caller,
+                               .answer = std::move(request.answer),
+                               .locks = acquire != nullptr,
+                               .gathered = command != nullptr});
+  if (command != nullptr) return gatherer_.add({id, deadline, std::move(*command), caller});
   inputs_.emplace_back(
       std::in_place_type<ClientRequest>, id, deadline,
       std::visit([](auto& body) { return RequestBody(std::move(body)); }, request.body), caller);
@@ -164,8 +170,8 @@ void Node::take(const WatchRequest& request, io::HttpTicket ticket, const Caller
   }
   const RequestId id(++last_request_);
   const AnswerOptions answer{.error_style = request.error_style};
-  waiting_.emplace(id.value(),
-                   Waiting{ticket, caller, answer, std::make_unique<WatchRequest>(request)});
+  waiting_.insert(id.value(),
+                  Waiting{ticket, caller, answer, std::make_unique<WatchRequest>(request)});
   inputs_.emplace_back(std::in_place_type<ClientRequest>, id, request_deadline(),
                        RequestBody(Read{.of = request.keys.range()}), caller);
 }
@@ -267,10 +273,11 @@ bool Node::was_removed(const io::PeerHello& hello) const {
 // --- Steps --------------------------------------------------------------------------------------
 
 void Node::turn() {
-  if (closing_ || (inputs_.empty() && !due_)) return;
+  if (closing_ || (!has_inputs() && !due_)) return;
   // Read the clock after the last input has arrived.
   const Instant now = boottime_now();
-  step(now);
+  gatherer_.release(now, inputs_);
+  if (due_ || !inputs_.empty()) step(now);
   arm_timer(now);
 }
 
@@ -289,7 +296,7 @@ void Node::step(Instant now) {
   snapshots_.requests().turn();
   // A state that may be wrong is not shown to clients.
   if (replica_.serves()) {
-    watches_.send_changes();
+    watches_.send_changes(now);
   } else {
     watches_.end();
   }
@@ -323,9 +330,9 @@ void Node::carry_out(Output output) {
 }
 
 void Node::answer(Reply& reply) {
-  if (const auto found = waiting_.find(reply.id.value()); found != waiting_.end()) {
+  if (Waiting* waiting = waiting_.find(reply.id.value())) {
     // An answer takes no new request, so waiting_ does not change during this call.
-    answer(found->second, std::move(reply.outcome));
+    answer(*waiting, std::move(reply.outcome));
     waiting_.erase(reply.id.value());
     return;
   }
@@ -336,6 +343,7 @@ void Node::answer(Reply& reply) {
 
 void Node::answer(Waiting& waiting, Outcome&& outcome) {
   if (waiting.writes()) --pending_writes_;
+  if (waiting.gathered) gatherer_.answered();
   if (waiting.locks) locking_.erase(waiting.ticket);
   if (const kv::Denied* denied = denial_in(outcome)) {
     const ApiError error = handlers_.denied(waiting.ticket, waiting.caller, *denied);
@@ -388,7 +396,8 @@ void Node::take(const io::DiskRoomFound& found) {
 // Starts the timer with the time that remains, since libuv uses CLOCK_MONOTONIC and the core
 // CLOCK_BOOTTIME. If the timer fires early, the next step starts it again.
 void Node::arm_timer(Instant now) {
-  const auto deadline = replica_.deadline();
+  const auto deadline =
+      earlier(replica_.deadline(), earlier(gatherer_.deadline(), watches_.deadline()));
   if (!deadline) {
     uv_timer_stop(&timer_);
     return;

@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "core/base/id_table.h"
 #include "core/discovery/joining.h"
 #include "core/discovery/peer_book.h"
 #include "core/raft/no_leader.h"
@@ -29,6 +30,7 @@
 #include "server/node/node_log.h"
 #include "server/node/node_snapshots.h"
 #include "server/node/step_meters.h"
+#include "server/node/write_gatherer.h"
 #include "server/server_log.h"
 
 namespace anchor::server {
@@ -121,7 +123,7 @@ class Node {
   // Runs a step if there are inputs or a deadline has passed. Call in each turn of the loop.
   void turn();
   // Returns whether there are inputs for the next turn.
-  bool has_inputs() const { return !closing_ && !inputs_.empty(); }
+  bool has_inputs() const { return !closing_ && (!inputs_.empty() || gatherer_.needs_release()); }
 
   NodeStatus status() const;
   ClusterMembers members() const;
@@ -157,6 +159,7 @@ class Node {
     // Set if the request only finds the revision at which this watch begins.
     std::unique_ptr<WatchRequest> watch{};
     bool locks = false;
+    bool gathered = false;
 
     bool writes() const { return answer.writes; }
   };
@@ -202,6 +205,7 @@ class Node {
   std::optional<io::DiskWatch> disk_watch_;
   DeferredMessages deferred_;
 
+  WriteGatherer gatherer_;
   std::vector<Input> inputs_;
   std::vector<Input> stepping_;
   uv_timer_t timer_{};
@@ -220,7 +224,7 @@ class Node {
   std::optional<raft::KnownLeader> ended_under_;
 
   std::uint64_t last_request_ = 0;
-  std::unordered_map<std::uint64_t, Waiting> waiting_;
+  IdTable<Waiting> waiting_;
   std::optional<Instant> request_deadline_;  // of the requests for the next step
   std::uint64_t pending_writes_ = 0;         // the writes in waiting_
   std::uint64_t failed_writes_ = 0;          // rejected, or with an unknown outcome

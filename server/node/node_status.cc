@@ -299,10 +299,8 @@ void Node::collect_consensus(Metrics& metrics) const {
 }
 
 void Node::collect_writes(Metrics& metrics) const {
-  std::uint64_t pending = 0;
-  for (const auto& [id, waiting] : waiting_) pending += waiting.writes() ? 1 : 0;
   metrics.gauge("proposals_pending", "writes of this server's clients that have no outcome yet")
-      .add(pending);
+      .add(pending_writes_);
   metrics
       .counter("proposals_failed_total",
                "writes of this server's clients that were refused, or whose outcome is unknown")

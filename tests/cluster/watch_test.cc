@@ -147,6 +147,23 @@ TEST_F(WatchesOfACluster, ShowNewWritesOnEveryNode) {
   }
 }
 
+// So many streams are served with pauses, and share the text of their events.
+TEST_F(WatchesOfACluster, ManyStreamsEachGetTheirOwnEvents) {
+  const std::array queries = {"key=a", "key=a", "key=a&prev=true", "prefix="};
+  std::vector<Stream> streams;
+  streams.reserve(40);
+  for (std::size_t i = 0; i < 40; ++i) streams.emplace_back(cluster_.leader(), queries[i % 4]);
+  for (int i = 0; i < 50; ++i) {
+    put("b", "other");
+    put("a", i < 49 ? "early" : "last");
+  }
+  for (std::size_t i = 0; i < streams.size(); ++i) {
+    ASSERT_TRUE(streams[i].read_until(R"("value":"last")")) << i;
+    EXPECT_EQ(streams[i].events().size(), i % 4 == 3 ? 100U : 50U) << i;
+    EXPECT_EQ(streams[i].text().contains(R"("prev":)"), i % 4 == 2) << i;
+  }
+}
+
 TEST_F(WatchesOfACluster, CanBeginAtFutureRevision) {
   const std::uint64_t next = std::stoull(put("a", "1")) + 1;
   Stream stream(cluster_.follower(), "key=a&from=" + std::to_string(next + 1));
