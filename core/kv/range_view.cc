@@ -19,31 +19,30 @@ RangeView::Reader::Reader(const RangeView& view, bool reverse) : view_(&view), r
     change_at_ = view.changes_.size();
     return;
   }
-  if (!reverse) {
-    tree_at_ = view.tree_.lower_bound(range.start);
-  } else {
-    tree_at_ = range.end ? view.tree_.lower_bound(*range.end) : Tree::Cursor();
-    if (tree_at_.valid()) {
-      tree_at_.previous();
-    } else {
-      tree_at_ = view.tree_.last();
+  tree_at_ = view.tree_.lower_bound(range.start);
+  Tree::Cursor beyond = range.end ? view.tree_.lower_bound(*range.end) : Tree::Cursor();
+  if (reverse) {
+    std::swap(tree_at_, beyond);
+    for (Tree::Cursor* cursor : {&tree_at_, &beyond}) {
+      if (cursor->valid()) {
+        cursor->previous();
+      } else {
+        *cursor = view.tree_.last();
+      }
     }
   }
+  if (beyond.valid()) beyond_ = beyond.item().get();
   settle();
 }
 
-ItemRef RangeView::Reader::next() {
-  ItemRef item = std::move(current_);
+const ItemRef& RangeView::Reader::next() {
+  const ItemRef& item = peek();
   settle();
   return item;
 }
 
 bool RangeView::Reader::in_tree() const {
-  if (!tree_at_.valid()) return false;
-  // The cursor starts at one bound of the range, so it can only pass the other.
-  const KeyRange& range = view_->range_;
-  const std::string_view key = tree_at_.item()->key();
-  return reverse_ ? key >= range.start : !range.end || key < *range.end;
+  return tree_at_.valid() && tree_at_.item().get() != beyond_;
 }
 
 void RangeView::Reader::advance_tree() {
@@ -56,23 +55,23 @@ void RangeView::Reader::advance_tree() {
 
 // Finds the next item. If a key has changed since the tree, the change replaces the tree's item.
 void RangeView::Reader::settle() {
-  current_ = {};
+  current_ = nullptr;
   const auto& changes = view_->changes_;
-  while (!current_ && (in_tree() || any_change())) {
+  while (!peek() && (in_tree() || any_change())) {
     if (!any_change()) {
-      current_ = tree_at_.item();
+      current_ = &tree_at_.item();
       return advance_tree();
     }
     const Change& change = changes[reverse_ ? changes.size() - 1 - change_at_ : change_at_];
     int order = in_tree() ? tree_at_.item()->key().compare(change.key()) : 1;
     if (reverse_ && in_tree()) order = -order;
     if (order < 0) {
-      current_ = tree_at_.item();
+      current_ = &tree_at_.item();
       return advance_tree();
     }
     if (order == 0) advance_tree();
     ++change_at_;
-    current_ = change.after;
+    current_ = &change.after;
   }
 }
 

@@ -44,8 +44,9 @@ class RangeView::Reader {
   explicit Reader(const RangeView& view, bool reverse = false);
 
   // Returns the next item; null at the end.
-  const ItemRef& peek() const { return current_; }
-  ItemRef next();
+  const ItemRef& peek() const { return current_ != nullptr ? *current_ : none_; }
+  // Returns the next item and moves on. An item stays valid as long as the view.
+  const ItemRef& next();
 
  private:
   bool in_tree() const;
@@ -56,8 +57,10 @@ class RangeView::Reader {
   const RangeView* view_;
   bool reverse_;
   Tree::Cursor tree_at_;
-  std::size_t change_at_ = 0;  // from the end, if reversed
-  ItemRef current_;
+  std::size_t change_at_ = 0;     // from the end, if reversed
+  const Item* beyond_ = nullptr;  // the tree's first item after the range, in the reader's order
+  const ItemRef* current_ = nullptr;
+  ItemRef none_;
 };
 
 }  // namespace anchor::kv

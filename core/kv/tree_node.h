@@ -78,10 +78,16 @@ struct Keys {
   // that is above it.
   std::size_t bound(std::size_t count, std::string_view key, bool after) const {
     if (count == 0) return 0;
-    // Counting has no branch to mispredict, unlike a binary search.
+    // Counts the lower prefixes in steps of 8, 2 and 1, without a branch to mispredict.
     const std::uint64_t prefix = prefix_for(key);
     std::size_t low = 0;
-    for (std::size_t at = 0; at < count; ++at) low += prefixes[at] < prefix ? 1 : 0;
+    const auto is_below = [&](std::size_t at) {
+      return static_cast<std::size_t>(at < count) & static_cast<std::size_t>(prefixes[at] < prefix);
+    };
+    static_assert(kCapacity == 31);
+    low += 8 * (is_below(7) + is_below(15) + is_below(23));
+    low += 2 * (is_below(low + 1) + is_below(low + 3) + is_below(low + 5));
+    low += is_below(low);
     // Any key has the skipped bytes. This one is likely to be needed anyway.
     const std::string_view near = items[std::min(low, count - 1)]->key();
     const int order = key.substr(0, skipped).compare(near.substr(0, skipped));

@@ -38,7 +38,7 @@ std::uint64_t Store::Writing::erase_range(const KeyRange& range, Show show) {
   RangeView::Reader reader(view);
   std::uint64_t count = 0;
   for (; reader.peek(); ++count) {
-    const ItemRef item = reader.next();
+    const ItemRef& item = reader.next();
     show(erase(item->key()));
   }
   return count;

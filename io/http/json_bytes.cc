@@ -30,7 +30,8 @@ void append_escaped(std::string& json, std::string_view text) {
   }
 }
 
-// Returns whether all bytes are ASCII and need no escape. Checks 16 bytes at a time.
+}  // namespace
+
 bool is_plain_json(std::string_view bytes) {
   // As a signed number, a byte outside ASCII is below the space too.
   const auto special = [](auto byte) { return (byte < ' ') | (byte == '"') | (byte == '\\'); };
@@ -51,8 +52,6 @@ bool is_plain_json(std::string_view bytes) {
   std::memcpy(halves.data(), &found, sizeof(found));
   return (halves[0] | halves[1]) == 0;
 }
-
-}  // namespace
 
 void append_bytes(std::string& json, std::string_view name, std::string_view encoding_name,
                   std::string_view bytes) {

@@ -28,4 +28,7 @@ void put_bytes(Json& json, const char* name, const char* encoding_name, std::str
 void append_bytes(std::string& json, std::string_view name, std::string_view encoding_name,
                   std::string_view bytes);
 
+// Returns whether all bytes are ASCII and need no escape in a JSON string.
+bool is_plain_json(std::string_view bytes);
+
 }  // namespace anchor::io

@@ -34,7 +34,7 @@ class Page {
     }
     while (part.size() < io::kPartBytes && !full() && reader_.peek()) {
       if (count_++ > 0) part.push_back(',');
-      last_ = reader_.next();
+      last_ = reader_.next().get();
       append_item(part, *last_, options_.keys_only);
       if (bytes_ + part.size() >= kPageBytes) break;
     }
@@ -57,7 +57,7 @@ class Page {
     part.append(more ? ",\"more\":true," : ",\"more\":false}");
     if (more) {
       // The next page starts at this key; in reverse order, it starts below this key.
-      const kv::ItemRef& next = options_.reverse ? last_ : reader_.peek();
+      const kv::Item* next = options_.reverse ? last_ : reader_.peek().get();
       io::append_bytes(part, "next", "next_encoding", next->key());
       part.back() = '}';
     }
@@ -69,7 +69,7 @@ class Page {
   kv::RangeView::Reader reader_;
   std::uint64_t count_ = 0;
   std::size_t bytes_ = 0;
-  kv::ItemRef last_;
+  const kv::Item* last_ = nullptr;
   bool begun_ = false;
   bool ended_ = false;
 };
