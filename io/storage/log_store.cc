@@ -620,13 +620,13 @@ Result<void> LogStore::shrink() {
 
 Result<void> LogStore::put_move(const LmdbTransaction& transaction,
                                 const WriteAheadFile::Move& move) {
-  // A few large records need the space of many small ones.
-  constexpr std::size_t kSmallRecordBytes = 256;
+  // Deletes as if the move were full of small records, also if it has only a few.
+  constexpr std::size_t kSmallRecords = wal::kLargestFileBytes / 2 / 256;
   const wal::Changes changes = wal::changes_of(move.items);
   if (Result<void> done = put_changes(transaction, changes, move.note); !done) return done;
   compact_to_ = std::max(compact_to_, changes.compact_to);
   LmdbBucket logs = transaction.bucket(kLogs);
-  return compact(logs, std::max(changes.records.size(), move.items.size() / kSmallRecordBytes));
+  return compact(logs, std::max(changes.records.size(), kSmallRecords));
 }
 
 Result<void> LogStore::store_move(const WriteAheadFile::Move& move) {
