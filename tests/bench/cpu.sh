@@ -35,7 +35,7 @@ thread_times() {
     [[ $leader != *$number ]] || process=leader
     for task in "/proc/${pids[$number]}/task/"*; do
       read -r name <"$task/comm" && read -r nanoseconds _ <"$task/schedstat" || continue
-      [[ $name != anchor ]] || name=workers
+      [[ $name != anchor && $name != jemalloc* ]] || name=workers
       [[ ${task##*/} != "${pids[$number]}" ]] || name=loop
       echo "$1 ${task##*/} $process $name $nanoseconds"
     done

@@ -66,6 +66,27 @@ load_keys() {
 resident() { awk '/^VmRSS:/ { print $2 }' "/proc/$1/status"; }
 most_resident() { awk '/^VmHWM:/ { print $2 }' "/proc/$1/status"; }
 
+print_memory() {
+  local i
+  echo "resident memory $1:"
+  for i in 1 2 3; do
+    awk -v node="n$i" -v raw=$((keys * 288)) -v resident="$(resident "${pids[$i]}")" \
+      -v most="$(most_resident "${pids[$i]}")" 'BEGIN {
+        printf "  %s: %d MB, %.2f times the size of the data; maximum %d MB\n",
+               node, resident * 1.024e-3, resident * 1024 / raw, most * 1.024e-3 }'
+  done
+}
+
+# Waits until no server has written a snapshot for four seconds. The log stays in memory until a
+# snapshot replaces it.
+await_snapshots() {
+  local quiet
+  for ((quiet = 0; quiet < 20; ++quiet)); do
+    ! compgen -G "$data/anchor/n*/snapshots/*.new" >/dev/null || quiet=0
+    sleep 0.2
+  done
+}
+
 # Prints a line for each page, with its size in bytes and its time in seconds, and the line "list"
 # after each complete list.
 list_again_and_again() {
@@ -123,13 +144,9 @@ leader_pid=${pids[${leader: -1}]}
 echo "writing $keys keys to $leader"
 load_keys "$leader"
 
-raw=$((keys * 288))
-for i in 1 2 3; do
-  awk -v node="n$i" -v raw="$raw" -v resident="$(resident "${pids[$i]}")" \
-    -v most="$(most_resident "${pids[$i]}")" 'BEGIN {
-      printf "%s: resident memory %d MB, %.2f times the size of the data; maximum %d MB\n",
-             node, resident * 1.024e-3, resident * 1024 / raw, most * 1.024e-3 }'
-done
+print_memory "directly after the last write"
+await_snapshots
+print_memory "when the snapshots are saved"
 restart_follower
 
 puts "alone, before the lists"

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <numeric>
 #include <string>
 #include <vector>
 
@@ -234,6 +236,58 @@ TEST_F(PeerTransportTest, DeliversNoMessagesAfterClose) {
   ASSERT_TRUE(run_until([&] { return closed; }));
   EXPECT_EQ(b.received.size(), 1U);
   std::erase_if(nodes_, [&](const auto& node) { return node.get() == &b; });
+}
+
+// --- Replies in the answers to calls ------------------------------------------------------------
+
+class PeerReplies : public PeerTransportTest {
+ protected:
+  void connect_both(const PeerTransportOptions& options = {}) {
+    leader_ = &start_member("a", options);
+    follower_ = &start_member("b", options);
+    ASSERT_TRUE(connect(*leader_, *follower_) && connect(*follower_, *leader_));
+  }
+
+  void reply(std::uint64_t number) {
+    raft::Message message = follower_->message(*leader_, number);
+    message.body = raft::AppendAccepted{};
+    follower_->transport.send(message);
+  }
+
+  Node* leader_ = nullptr;
+  Node* follower_ = nullptr;
+};
+
+TEST_F(PeerReplies, ArriveOnceAndMostlyWithoutCallsOfTheirOwn) {
+  connect_both();
+  std::vector<std::uint64_t> sent;
+  for (int round = 0; round < 100; ++round) {
+    ASSERT_TRUE(goes_through(*leader_, *follower_));
+    // One round has more replies than an answer takes.
+    for (int left = round == 50 ? 200 : 2; left > 0; --left) reply(sent.emplace_back(sent.size()));
+    ASSERT_TRUE(run_until([&] { return leader_->received.size() == sent.size(); }));
+  }
+  EXPECT_TRUE(std::ranges::is_permutation(numbers_of(*leader_), sent));
+  const auto& calls = follower_->transport.round_trips(id("a"))->counts();
+  EXPECT_LT(std::reduce(calls.begin(), calls.end()), 90U);
+}
+
+TEST_F(PeerReplies, ThatNeverComeDoNotBlockTheConnection) {
+  connect_both({.frame_bytes = 16 << 10, .queue_bytes = 64 << 10});
+  for (std::size_t count = 1; count <= 60; ++count) {
+    leader_->send(*follower_, count, std::string(count < 30 ? 10'000 : 1, 'x'));
+    ASSERT_TRUE(run_until([&] { return follower_->received.size() == count; }));
+  }
+}
+
+TEST_F(PeerReplies, AreIgnoredOnceTheirSenderIsRefused) {
+  connect_both();
+  ASSERT_TRUE(goes_through(*follower_, *leader_) && goes_through(*leader_, *follower_));
+  reply(2);
+  leader_->removed_at = raft::Index(9);
+  leader_->transport.end_connections([](const PeerHello&) { return true; });
+  ASSERT_TRUE(run_until([&] { return !follower_->removals.empty(); }));
+  EXPECT_EQ(leader_->received.size(), 1U);
 }
 
 }  // namespace

@@ -420,5 +420,29 @@ TEST(Tree, TwoThreadsCanWriteToTheirCopies) {
   EXPECT_NE(theirs.find(numbered_key(1)), nullptr);
 }
 
+// Nodes skip the bytes that their keys share. These keys share parts of many lengths, and end in
+// zero bytes, which look like the padding of a short key.
+TEST(Tree, FindsKeysWithSharedPartsOfAnyLength) {
+  const std::array parts = {"\0"s, "a"s, "\xff"s, "/registry/"s, "/registry/pods/"s};
+  Random random(1);
+  Tree tree;
+  Model model;
+  for (int step = 0; step < 120'000; ++step) {
+    std::string key;
+    for (std::uint64_t left = 1 + random.below(7); left > 0; --left) key += parts[random.below(5)];
+    const auto next = model.lower_bound(key);
+    const Tree::Cursor found = tree.lower_bound(key);
+    ASSERT_EQ(found.valid() ? found.item()->key() : "", next != model.end() ? next->first : "");
+    const bool shrinks = step / 20'000 % 2 == 1;
+    if (next != model.end() && random.one_in(8) != shrinks) {
+      ASSERT_TRUE(tree.erase(next->first));
+      model.erase(next);
+    } else {
+      ASSERT_EQ(!tree.put(make_item(key)), model.emplace(key, "").second);
+    }
+    if (step % 200 == 0) tree.check_invariants();
+  }
+}
+
 }  // namespace
 }  // namespace anchor::kv::tree_test
