@@ -213,20 +213,17 @@ void WatchStreams::notice_changes() {
 }
 
 void WatchStreams::send_changes(Instant now) {
-  // A pause is about ten times as long as small writes to these sockets take.
   constexpr Duration kPausePerStream = 100us;
   constexpr Duration kLongestPause = 10ms;
   constexpr std::size_t kFewStreams = 16;
   notice_changes();
-  if (due_.empty()) return;
-  // A short history must not lose events because they were held back.
-  const kv::History& history = streams_->store->history();
-  const bool safe =
-      4 * (history.newest().value() - sent_up_to_.value()) < history.newest() - history.compacted();
-  if (now < next_send_ && safe) return;
-  sent_up_to_ = history.newest();
-  const Duration pause = std::min(kLongestPause, kPausePerStream * std::ssize(due_));
-  if (due_.size() > kFewStreams) next_send_ = now + pause;
+  // A short history could lose the events during a pause.
+  const kv::Settings& settings = streams_->store->settings();
+  const bool pauses = settings.history_revisions >= 50'000 && settings.history_bytes >= 64 << 20;
+  if (pauses && now < next_send_) return;
+  if (due_.size() > kFewStreams) {
+    next_send_ = now + std::min(kLongestPause, kPausePerStream * std::ssize(due_));
+  }
   for (const io::HttpTicket ticket : std::exchange(due_, {})) http_.resume(ticket);
 }
 

@@ -116,7 +116,7 @@ class WatchStreams {
   // Streams with new events, which are sent no earlier than `next_send_`.
   std::vector<io::HttpTicket> due_;
   Instant next_send_{};
-  kv::Revision sent_up_to_;  // the store's revision when events were last sent
+
   // Within the current kHeartbeatInterval: the number of calls of send_heartbeats(), and the last
   // stream that had its turn.
   std::size_t ticks_ = 0;
