@@ -12,7 +12,9 @@ namespace anchor::server {
 namespace {
 
 void check(const io::HttpRequest& request, std::string_view input) {
-  const Result<Credentials> parsed = credentials_of(request);
+  const auto header = authorization_of(request);
+  if (!header) return;
+  const Result<Credentials> parsed = parse_authorization(header->value());
   if (!parsed) {
     static std::set<std::string> messages;
     messages.insert(parsed.error().message);

@@ -184,6 +184,7 @@ void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
   if (!passwords_.hash(*request.password, propose)) fail(passwords_busy());
 }
 
+// Completes the cases of ParsedRequest. ClientLoop sends such answers without the main loop.
 void HttpService::answer(io::HttpResponse response, io::HttpTicket ticket) {
   http_.respond(ticket, std::move(response));
 }

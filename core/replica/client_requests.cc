@@ -1,8 +1,9 @@
 #include "core/replica/client_requests.h"
-#include "core/replica/features.h"
 
 #include <algorithm>
 #include <iterator>
+
+#include "core/replica/features.h"
 
 namespace anchor {
 namespace {

@@ -1,5 +1,7 @@
 #include "core/replica/proposals.h"
+
 #include <algorithm>
+
 #include "core/replica/features.h"
 
 namespace anchor {

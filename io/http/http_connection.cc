@@ -173,9 +173,10 @@ void HttpConnection::take_requests(Instant now, std::string_view& input) {
   while (accepts_ && !full()) {
     if (next_) {
       if (next_waits()) break;
+      if (!offered_) offered_ = now;
       awaits_admission_ = !handler_.admit(*next_, id_);
       if (awaits_admission_) break;
-      take(now, *std::exchange(next_, std::nullopt));
+      take(*std::exchange(offered_, std::nullopt), *std::exchange(next_, std::nullopt));
       since_ = now;
       serialise();
       continue;

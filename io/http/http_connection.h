@@ -187,6 +187,7 @@ class HttpConnection {
   // The request after the slots. It views the codec, so nothing is parsed until it is taken.
   std::optional<HttpRequest> next_;
   bool awaits_admission_ = false;
+  std::optional<Instant> offered_;  // when the handler was first asked to admit next_
   // Bytes that arrived while there was no room, or after next_.
   std::string unparsed_;
   HttpOutput output_;

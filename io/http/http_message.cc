@@ -1,7 +1,8 @@
 #include "io/http/http_message.h"
-#include "io/http/append_text.h"
 
 #include <algorithm>
+
+#include "io/http/append_text.h"
 
 namespace anchor::io {
 namespace {

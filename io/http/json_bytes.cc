@@ -1,7 +1,9 @@
 #include "io/http/json_bytes.h"
+
 #include <algorithm>
 #include <array>
 #include <cstring>
+
 #include "io/http/append_text.h"
 
 namespace anchor::io {

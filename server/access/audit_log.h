@@ -24,7 +24,7 @@ class AuditLog {
   // Both must outlive this object.
   AuditLog(Log& log, const ClientPort& http) : log_(log), http_(http) {}
 
-  // Call for each authenticated request. Logs a credential once in five minutes.
+  // Call when credentials were accepted. Logs a credential once in five minutes.
   void authenticated(const Who& who, std::uint64_t credential, std::string_view kind);
   void refused(const Who& who, const ApiError& error);
   void administers(const Who& who, const std::string& what);

@@ -34,11 +34,10 @@ bool well_formed_token(std::string_view token) {
          std::ranges::all_of(token, [](unsigned char c) { return kAllowed[c]; });
 }
 
-Result<Credentials> credentials_of(const io::HttpRequest& request) {
+Result<std::optional<std::string>> authorization_of(const io::HttpRequest& request) {
   const auto header = single_header(request, "Authorization");
   if (!header) return failure(header.error().message);
-  if (!*header) return NoCredentials();
-  return parse_authorization(**header);
+  return std::optional<std::string>(*header);
 }
 
 Result<Credentials> parse_authorization(std::string_view header) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -21,9 +22,11 @@ struct UserPassword {
 };
 using Credentials = std::variant<NoCredentials, BearerToken, UserPassword>;
 
-// Parses the request's Authorization header (RFC 6750, RFC 7617). An error never quotes the header.
-Result<Credentials> credentials_of(const io::HttpRequest& request);
-// The same for the value of that header, into which a token then points.
+// Returns the request's Authorization header; nullopt if it has none, and an error if it has
+// several.
+Result<std::optional<std::string>> authorization_of(const io::HttpRequest& request);
+// Parses that header (RFC 6750, RFC 7617), into which a token then points. An error never quotes
+// it.
 Result<Credentials> parse_authorization(std::string_view header);
 
 // Returns whether the text can be sent as a bearer token.

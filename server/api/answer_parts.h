@@ -17,7 +17,8 @@ namespace anchor::server {
 
 // Parts of answers that several routes send.
 
-// Room for the header lines of an answer about one key.
+// Room for the header lines of an answer about one key. With its final zero, the text fills a size
+// class of the allocator.
 inline constexpr std::size_t kHeaderBytes = 383;
 
 // Returns the answer "OK" to a request that has nothing else to return.

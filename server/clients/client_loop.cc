@@ -5,6 +5,7 @@
 
 #include "io/secrets.h"
 #include "server/access/audit_log.h"
+#include "server/access/credentials.h"
 #include "server/api/request_parts.h"
 
 namespace anchor::server {
@@ -18,12 +19,6 @@ io::HttpServerOptions with_callbacks_through(io::CallChannel& channel,
   if (options.full) options.full = relayed(options.full);
   if (options.tls_refused) options.tls_refused = relayed(options.tls_refused);
   return options;
-}
-
-Result<std::optional<std::string>> authorization_of(const io::HttpRequest& request) {
-  const auto header = single_header(request, "Authorization");
-  if (!header) return failure(header.error().message);
-  return std::optional<std::string>(*header);
 }
 
 }  // namespace

@@ -72,14 +72,13 @@ TEST_F(IoThreads, AnswersInPartsArriveWhole) {
 // Each write drops the previous one from the history, so events must not wait for a thread or a
 // pause.
 TEST_F(IoThreads, WatchersKeepUpWithTheShortestHistory) {
-  HttpClient writer = node_.client();
-  expect_ok(writer, "PUT /settings", R"({"history_revisions":1})");
+  expect_ok(node_.client(), "PUT /settings", R"({"history_revisions":1})");
   std::vector<HttpClient> watchers;
   for (int i = 0; i < 20; ++i) {
     ASSERT_TRUE(watchers.emplace_back(node_.client()).send(HttpMethod::kGet, "/watch?key=k"));
     ASSERT_TRUE(watchers.back().peek_until("id: "));
   }
-  for (int i = 0; i < 200; ++i) expect_ok(writer, "PUT /kv/k", i < 199 ? "early" : "last");
+  for (int i = 0; i < 200; ++i) expect_ok(node_.client(), "PUT /kv/k", i < 199 ? "early" : "last");
   for (HttpClient& watcher : watchers) {
     EXPECT_TRUE(watcher.receive_until(R"("last")").value().body.contains(R"("version":200)"));
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -40,10 +41,15 @@ void Node::start(const std::vector<std::string>& more) {
 
 void Node::start_with(const std::vector<std::string>& arguments) {
   ANCHOR_ASSERT(!runs());
-  process_ = std::make_unique<Process>(arguments, output_path_,
-                                       Surroundings{.program = program_,
-                                                    .descriptor_limit = descriptor_limit_,
-                                                    .environment = disk_.environment()});
+  // On any machine, clusters have servers with and without I/O threads.
+  auto environment = disk_.environment();
+  if (std::getenv("ANCHOR_IO_THREADS") == nullptr) {
+    environment.emplace_back(id_ == "n2" ? "ANCHOR_IO_THREADS=2" : "ANCHOR_IO_THREADS=0");
+  }
+  process_ = std::make_unique<Process>(
+      arguments, output_path_,
+      Surroundings{
+          .program = program_, .descriptor_limit = descriptor_limit_, .environment = environment});
 }
 
 void Node::pause() {

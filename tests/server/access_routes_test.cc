@@ -42,7 +42,7 @@ TEST(RouteRights, EveryRouteIsInOpenApiDocument) {
 }
 
 Result<Credentials> credentials(std::string_view header) {
-  return credentials_of({.headers = Headers{{"authorization", header}}});
+  return parse_authorization(header);
 }
 
 TEST(AuthorizationHeader, HasTokenOrPassword) {
@@ -59,7 +59,7 @@ TEST(AuthorizationHeader, ErrorsDoNotQuoteIt) {
     ASSERT_FALSE(credentials(header)) << header;
     EXPECT_FALSE(credentials(header).error().message.contains("hunter2"));
   }
-  EXPECT_FALSE(credentials_of({.headers = Headers(2, {"Authorization", "Bearer a"})}));
+  EXPECT_FALSE(authorization_of({.headers = Headers(2, {"Authorization", "Bearer a"})}));
 }
 
 TEST(AccessRoutes, ErrorsDoNotQuotePasswords) {

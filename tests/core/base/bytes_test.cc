@@ -86,8 +86,8 @@ TEST(BytesDeathTest, SliceBeyondEndAborts) {
   EXPECT_DEATH(static_cast<void>(bytes.slice(other.view())), "assertion failed");
 }
 
-TEST(Buffer, StartsZeroedAndAligned) {
-  Buffer buffer(13);
+TEST(Buffer, CanStartZeroedAndIsAligned) {
+  Buffer buffer = Buffer::zeroed(13);
   EXPECT_EQ(buffer.size(), 13U);
   EXPECT_EQ(reinterpret_cast<std::uintptr_t>(buffer.data()) % 8, 0U);
   for (const std::byte byte : buffer.span()) EXPECT_EQ(byte, std::byte{0});
