@@ -252,7 +252,7 @@ class Access::Editor {
   }
 
   void erase_record(std::string_view key) {
-    if (const ItemRef erased = tables_.records.erase(key)) tables_.digest -= erased->hash();
+    if (const ItemRef erased = tables_.records.erase(key)) tables_.digest -= hash_item(*erased);
   }
 
   Tables tables_;

@@ -48,14 +48,14 @@ void NumberedTable::set(std::uint64_t number, std::string_view value, Ownership 
   size_bytes_ += item_bytes(*item);
   const ItemRef previous = tree_.put(std::move(item));
   if (!previous) return;
-  hashes_ -= previous->hash();
+  hashes_ -= hash_item(*previous);
   size_bytes_ -= item_bytes(*previous);
 }
 
 bool NumberedTable::erase(std::uint64_t number) {
   const ItemRef previous = tree_.erase(key_of(number));
   if (!previous) return false;
-  hashes_ -= previous->hash();
+  hashes_ -= hash_item(*previous);
   size_bytes_ -= item_bytes(*previous);
   return true;
 }

@@ -70,7 +70,7 @@ struct Keys {
     std::move(&items[at] + 1, items.data() + count, &items[at]);
     items[count - 1] = {};
   }
-  // Moves `count` keys from position `from` to position `at` of another node.
+  // Moves `count` keys from position `from` to position `at` of another node, without prefixes.
   void move_to(Keys& to, std::size_t from, std::size_t count, std::size_t at) {
     std::move(items.data() + from, items.data() + from + count, to.items.data() + at);
   }
@@ -88,7 +88,7 @@ struct Keys {
     low += 8 * (is_below(7) + is_below(15) + is_below(23));
     low += 2 * (is_below(low + 1) + is_below(low + 3) + is_below(low + 5));
     low += is_below(low);
-    // Any key has the skipped bytes. This one is likely to be needed anyway.
+    // Every key here has the skipped bytes. This one is likely to be needed anyway.
     const std::string_view near = items[std::min(low, count - 1)]->key();
     const int order = key.substr(0, skipped).compare(near.substr(0, skipped));
     if (order != 0) return order < 0 ? 0 : count;
