@@ -67,6 +67,7 @@ add_library(anchor_allocator INTERFACE)
 if(NOT ANCHOR_SANITIZE)
   pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
   target_link_libraries(anchor_allocator INTERFACE PkgConfig::JEMALLOC)
+  target_compile_definitions(anchor_allocator INTERFACE ANCHOR_JEMALLOC)
 endif()
 
 # Most of the time to compile a file goes into headers that the whole folder includes. So several

@@ -17,11 +17,12 @@
 
 extern char** environ;
 
-// Options of jemalloc, which the variable MALLOC_CONF overrides. A thread returns unused memory to
-// the system within two seconds, also while the server is idle.
-extern "C" {
-const char* malloc_conf = "background_thread:true,max_background_threads:1,dirty_decay_ms:2000";
-}
+#ifdef ANCHOR_JEMALLOC
+#include <jemalloc/jemalloc.h>
+
+// Unused memory returns to the system within two seconds. The variable MALLOC_CONF overrides this.
+const char* malloc_conf = "max_background_threads:1,dirty_decay_ms:2000";
+#endif
 
 namespace {
 
@@ -67,9 +68,19 @@ void hold_back_hangups() {
   ::pthread_sigmask(SIG_BLOCK, &hangup, nullptr);
 }
 
+// Starts the thread that returns memory while the server is idle. It would not survive the fork for
+// --tui. If it cannot start, memory returns with later allocations.
+void start_allocator_thread() {
+#ifdef ANCHOR_JEMALLOC
+  bool enabled = true;
+  ::mallctl("background_thread", nullptr, nullptr, &enabled, sizeof(enabled));
+#endif
+}
+
 int run(anchor::server::Options options, const anchor::server::RunHooks& hooks) {
   namespace server = anchor::server;
   hold_back_hangups();
+  start_allocator_thread();
   options.ends_with_terminal = ends_with_terminal();
   auto begun = server::start_up(options);
   if (!begun) return ends(begun.error(), options);

@@ -250,6 +250,9 @@ void PeerReception::end_earlier_connections(const raft::ServerId& sender) {
 
 bool PeerReception::return_reply(const Bytes& frame) {
   constexpr std::size_t kRepliesPerCall = 64;
+  // The sender may have cancelled calls.
+  while (!waiting_calls_.empty() && !waiting_calls_.front()->isWaiting())
+    waiting_calls_.pop_front();
   if (replies_.empty() ? waiting_calls_.empty() : replies_.size() == kRepliesPerCall) return false;
   replies_.push_back(frame);
   if (replies_.size() > 1) return true;

@@ -60,6 +60,8 @@ start_anchor() {
   for i in 1 2 3; do start_node "$i"; done
   wait_for anchor "$anchorctl" --endpoints "$anchor_endpoints" status
   raise_feature_level
+  echo "anchor runs at feature level" \
+    "$(curl --silent http://127.0.0.1:19201/settings | field feature_level)" >&2
 }
 
 # Raises the level until the servers answer that they do not know the next one.
@@ -70,7 +72,7 @@ raise_feature_level() {
     case $(curl --silent --output /dev/null --write-out '%{http_code}' --request PUT \
       --json "{\"feature_level\":$level}" http://127.0.0.1:19201/settings) in
       200) ((++level)) ;;
-      400) return 0 ;;
+      400) [[ -z ${BENCH_LEVEL:-} ]] && return 0 || break ;;
       *) sleep 0.2 ;;
     esac
   done

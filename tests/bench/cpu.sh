@@ -56,7 +56,7 @@ measure() {
   "${load[@]}" --duration 2s >/dev/null
   thread_times before
   json=$("${counters[@]}" /usr/bin/time --output "$data/client-time" --format 'client %U %S %x' \
-    "${load[@]}" --duration "${seconds}s")
+    "${load[@]}" --duration "${seconds}s") || true
   thread_times after
   grep '^client .* 0$' "$data/client-time" || fail "the load had errors: $json"
   sed -nE 's/^.*-([0-9]+) ([0-9]+) .*/calls \1 \2/p' "$data/server-calls"
