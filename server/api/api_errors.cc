@@ -455,6 +455,14 @@ ApiError change_refused(const kv::ChangeRefused& refused) {
   return bad_request(refused.message);
 }
 
+ApiError feature_level_lowered() {
+  return {.status = 409,
+          .code = "feature_level",
+          .message =
+              "the cluster has a higher feature level, which includes this one and cannot be "
+              "lowered; no setting was changed"};
+}
+
 ApiError feature_level_too_low() {
   return {.status = 409,
           .code = "feature_level",

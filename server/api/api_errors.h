@@ -130,6 +130,7 @@ ApiError too_many_attempts(std::uint64_t wait_ms);
 ApiError passwords_busy();
 ApiError change_refused(const kv::ChangeRefused& refused);
 ApiError feature_level_too_low();
+ApiError feature_level_lowered();
 // `members` are those whose peer ports may accept plain connections.
 ApiError insecure_peers(const std::vector<raft::ServerId>& members);
 

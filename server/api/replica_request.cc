@@ -58,6 +58,8 @@ struct OutcomeRenderer {
     return error(previous_values_too_large());
   }
   io::HttpResponse operator()(const kv::InvalidCommand&) const {
+    // The route has checked everything else about the settings.
+    if (options.changes_settings) return error(feature_level_lowered());
     return error(options.access ? feature_level_too_low() : command_refused());
   }
   io::HttpResponse operator()(const kv::Denied& denied) const {

@@ -42,6 +42,7 @@ struct AnswerOptions {
   // The write is in a transaction that compares the key's revision with several entity tags
   // (key_routes.cc).
   bool compares_tags = false;
+  bool changes_settings = false;
   kv::LeaseId lease{};  // the one asked about, or the one that such a write gives the key
   PageOptions page{};
   std::shared_ptr<const AccessAnswer> access{};

@@ -24,7 +24,9 @@ std::expected<ReplicaRequest, ApiError> parse_change_settings(const io::HttpRequ
     change.values.push_back({name, *value});
   }
   if (auto error = fields->error()) return std::unexpected(*std::move(error));
-  return json_write(std::move(change));
+  ReplicaRequest write = json_write(std::move(change));
+  write.answer.changes_settings = true;
+  return write;
 }
 
 io::HttpResponse render_settings(const kv::Settings& settings) {

@@ -417,6 +417,7 @@ TEST(FeatureLevel, IsNotRaisedWhileMemberIsDown) {
   down.start();
   raise_feature_level(down);
   EXPECT_EQ(expect_ok(cluster.leader().client(), "GET /auth").at("feature_level"), 2);
+  EXPECT_EQ(verdict(request_level(down, 1)), "409 feature_level");
 }
 
 // One server restarts from a snapshot in which access control is off, one from a snapshot in which
