@@ -18,6 +18,12 @@ namespace {
 // about a millisecond.
 constexpr std::size_t kPageBytes = 4 << 20;
 
+// Starts to load the first cache lines of a value. Neighbouring keys are often far apart in memory.
+[[gnu::always_inline]] inline void prefetch(ByteView value) {
+  for (std::size_t at = 0; at < value.size() && at < 512; at += 64) __builtin_prefetch(&value[at]);
+  if (!value.empty()) __builtin_prefetch(&value.back());
+}
+
 class Page {
  public:
   Page(kv::RangeView view, const PageOptions& options)
@@ -35,6 +41,7 @@ class Page {
     while (part.size() < io::kPartBytes && !full() && reader_.peek()) {
       if (count_++ > 0) part.push_back(',');
       last_ = reader_.next().get();
+      if (reader_.peek() && !options_.keys_only) prefetch(reader_.peek()->value());
       append_item(part, *last_, options_.keys_only);
       if (bytes_ + part.size() >= kPageBytes) break;
     }

@@ -90,7 +90,10 @@ await_snapshots() {
 # Prints a line for each page, with its size in bytes and its time in seconds, and the line "list"
 # after each complete list.
 list_again_and_again() {
-  local page=$data/page at next revision
+  local at next revision
+  # On the servers' disk, these writes would delay their syncs.
+  page=$(mktemp --tmpdir=/dev/shm)
+  trap 'rm -f "$page"' EXIT
   while :; do
     next=key/ revision=
     while [[ -n $next ]]; do
@@ -147,7 +150,7 @@ load_keys "$leader"
 print_memory "directly after the last write"
 await_snapshots
 print_memory "when the snapshots are saved"
-restart_follower
+for _ in 1 2 3; do restart_follower; done
 
 puts "alone, before the lists"
 before=$(resident "$leader_pid")
@@ -172,6 +175,7 @@ echo "leader's resident memory: $((before / 1024)) MiB before the lists," \
 
 delete_all &
 deleter=$!
-puts "while all keys are deleted"
+# The delete may depose the leader, which leaves writes with an unknown outcome.
+puts "while all keys are deleted" || true
 wait "$deleter"
 echo "deleted $(field deleted <"$data/deleted") keys in $(tail -n 1 "$data/deleted") s"
