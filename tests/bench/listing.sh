@@ -175,7 +175,6 @@ echo "leader's resident memory: $((before / 1024)) MiB before the lists," \
 
 delete_all &
 deleter=$!
-# The delete may depose the leader, which leaves writes with an unknown outcome.
-puts "while all keys are deleted" || true
+puts "while all keys are deleted"
 wait "$deleter"
 echo "deleted $(field deleted <"$data/deleted") keys in $(tail -n 1 "$data/deleted") s"
