@@ -33,11 +33,11 @@ start_cluster() {
   done
   first_server[$kind]=$!
   wait_for "$kind" client "$kind" cluster transfer n1
+  wait_for "$kind" client "$kind" settings "feature_level=${BENCH_LEVEL:-3}"
 }
 
 enable_tokens() {
   local writer
-  wait_for token client token settings feature_level=2
   client token -q role set writer --write ''
   writer=$(client token -q user add writer --role writer)
   token=$(client token -q user add root --role root)
