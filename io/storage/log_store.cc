@@ -1,7 +1,6 @@
 #include "io/storage/log_store.h"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <filesystem>
 #include <string>
@@ -12,84 +11,12 @@
 #include "core/codec/format_versions.h"
 #include "core/storage/recovery.h"
 #include "io/storage/lmdb_check.h"
+#include "io/storage/log_database.h"
 
 namespace anchor::io {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::string_view kDatabaseFile = "raft.db";
-constexpr std::string_view kNewDatabaseFile = "raft.db.new";
-constexpr std::string_view kNewDatabaseLockFile = "raft.db.new-lock";
-constexpr std::string_view kHardStateFile = "hardstate";
-
-constexpr std::string_view kLogs = "logs";
-constexpr std::string_view kStable = "stable";
-
-constexpr std::string_view kFormatVersionKey = "formatVersion";
-// Term, vote and identity are one value, although bbolt users may expect a key for each: they
-// change together, one checksum covers them, and the second copy in "hardstate" has the same bytes.
-constexpr std::string_view kStateKey = "state";
-// Only for a member that joined: the members that it was told of.
-constexpr std::string_view kMembershipKey = "membership";
-// The member records (core/raft/member_records.h).
-constexpr std::string_view kMemberRecordsKey = "memberRecords";
-constexpr std::string_view kCommitIndexKey = "commitIndex";
-// Exists, with an empty value, after a leader's log has contradicted this one.
-constexpr std::string_view kContradictedKey = "contradicted";
-// raft::FeatureNote::access_index. Absent or zero while access control is off.
-constexpr std::string_view kAccessControlKey = "accessControl";
-// A wal::Note. Absent if the directory never had a write-ahead file.
-constexpr std::string_view kWriteAheadKey = "writeAhead";
-
-// Big-endian, so that the bytes sort like the numbers.
-using NumberBytes = std::array<std::byte, 8>;
-NumberBytes to_big_endian(std::uint64_t number) {
-  NumberBytes bytes{};
-  for (std::size_t i = 0; i < bytes.size(); ++i) bytes[i] = std::byte(number >> (56 - 8 * i));
-  return bytes;
-}
-// Requires: `bytes` has 8 bytes.
-std::uint64_t from_big_endian(ByteView bytes) {
-  std::uint64_t number = 0;
-  for (const std::byte byte : bytes) number = number << 8 | std::to_integer<std::uint64_t>(byte);
-  return number;
-}
-
-Result<void> put_stable_state(const LmdbTransaction& transaction, const codec::StableState& state) {
-  return transaction.bucket(kStable).put(as_bytes(kStateKey),
-                                         codec::encode_stable_state(state).view());
-}
-
-Result<void> put_contradicted(const LmdbTransaction& transaction, const raft::PersistBatch& batch) {
-  if (!batch.contradicted) return {};
-  LmdbBucket stable = transaction.bucket(kStable);
-  if (*batch.contradicted) return stable.put(as_bytes(kContradictedKey), as_bytes(""));
-  const Result<bool> erased = stable.erase(as_bytes(kContradictedKey));
-  if (!erased) return std::unexpected(erased.error());
-  return {};
-}
-
-Result<void> put_features(const LmdbTransaction& transaction, const raft::PersistBatch& batch) {
-  if (!batch.features) return {};
-  LmdbBucket stable = transaction.bucket(kStable);
-  Result<void> done = stable.put(as_bytes(kFormatVersionKey), to_big_endian(batch.features->level));
-  if (!done) return done;
-  return stable.put(as_bytes(kAccessControlKey),
-                    to_big_endian(batch.features->access_index.value()));
-}
-
-Result<void> append_entries(const LmdbBucket& logs, raft::ClusterId cluster_id,
-                            std::span<const raft::Entry> entries) {
-  Result<LmdbCursor> cursor = logs.cursor();
-  if (!cursor) return std::unexpected(cursor.error());
-  for (const raft::Entry& entry : entries) {
-    Result<void> done = cursor->append(to_big_endian(entry.index.value()),
-                                       codec::encode_log_record(cluster_id, entry).view());
-    if (!done) return done;
-  }
-  return {};
-}
 
 // Returns the last index of a log that ends at `last`, after the entries are appended.
 raft::Index last_index_after(raft::Index last, std::span<const raft::Entry> entries) {
@@ -100,204 +27,19 @@ raft::Index last_index_after(raft::Index last, std::span<const raft::Entry> entr
   return last;
 }
 
-// Stores the changes of the write-ahead file, except for the compaction, together with its note.
-Result<void> put_changes(const LmdbTransaction& transaction, const wal::Changes& changes,
-                         const wal::Note& note) {
-  Result<LmdbCursor> cursor = transaction.bucket(kLogs).cursor();
-  if (!cursor) return std::unexpected(cursor.error());
-  for (const wal::Item& record : changes.records) {
-    Result<void> done = cursor->append(to_big_endian(record.index.value()), record.bytes);
-    if (!done) return done;
-  }
-  LmdbBucket stable = transaction.bucket(kStable);
-  Result<void> done = stable.put(as_bytes(kWriteAheadKey), wal::encode_note(note).view());
-  if (done && changes.commit_index)
-    done = stable.put(as_bytes(kCommitIndexKey), *changes.commit_index);
-  if (done && changes.member_records)
-    done = stable.put(as_bytes(kMemberRecordsKey), *changes.member_records);
-  return done;
-}
-
-// Removes the entries from `from` on, the last one first.
-Result<void> truncate(const LmdbBucket& logs, raft::Index from) {
-  Result<LmdbCursor> cursor = logs.cursor();
-  if (!cursor) return std::unexpected(cursor.error());
-  const NumberBytes first = to_big_endian(from.value());
-  while (true) {
-    const Result<std::optional<LmdbItem>> last = cursor->last();
-    if (!last) return std::unexpected(last.error());
-    if (!*last || as_text((*last)->key) < as_text(first)) return {};
-    if (Result<void> erased = cursor->erase(); !erased) return erased;
-  }
-}
-
-// Fails if this version does not know the format.
-Result<raft::FeatureNote> read_features(const LmdbTransaction& transaction) {
-  const Result<std::optional<ByteView>> version =
-      transaction.bucket(kStable).get(as_bytes(kFormatVersionKey));
-  if (!version) return std::unexpected(version.error());
-  if (!*version || (*version)->size() != sizeof(NumberBytes)) {
-    return storage::refusal("the format version is missing");
-  }
-  const std::uint64_t number = from_big_endian(**version);
-  if (number < codec::kFirstDirectoryFormat || number > kv::kFeatureLevel) {
-    return failure("raft.db has the unsupported format version " + std::to_string(number) +
-                   "; this server supports versions up to " + std::to_string(kv::kFeatureLevel));
-  }
-  const Result<std::optional<ByteView>> index =
-      transaction.bucket(kStable).get(as_bytes(kAccessControlKey));
-  if (!index) return std::unexpected(index.error());
-  if (!*index) return raft::FeatureNote{number};
-  if ((*index)->size() != sizeof(NumberBytes))
-    return storage::refusal("the note on access control is damaged");
-  return raft::FeatureNote{number, raft::Index(from_big_endian(**index))};
-}
-
-Result<void> read_records(const LmdbBucket& logs, std::vector<storage::StoredRecord>& records) {
-  Result<LmdbCursor> cursor = logs.cursor();
-  if (!cursor) return std::unexpected(cursor.error());
-  Result<std::optional<LmdbItem>> item = cursor->first();
-  for (; item && *item; item = cursor->next()) {
-    if ((*item)->key.size() != sizeof(NumberBytes)) {
-      return storage::refusal("a key of the log is not an index");
-    }
-    records.push_back({raft::Index(from_big_endian((*item)->key)), Bytes::copy_of((*item)->value)});
-  }
-  if (!item) return std::unexpected(item.error());
-  return {};
-}
-
-Result<storage::StoredMember> read_member(const fs::path& directory, const Lmdb& database) {
-  storage::StoredMember stored;
-  Result<std::optional<Bytes>> file = read_file(directory / kHardStateFile);
-  if (!file) return std::unexpected(file.error());
-  stored.hard_state_file = *std::move(file);
-  const Result<void> viewed = database.view([&](const LmdbTransaction& transaction) {
-    const Result<raft::FeatureNote> features = read_features(transaction);
-    if (!features) return Result<void>(std::unexpected(features.error()));
-    stored.features = *features;
-    std::optional<Bytes> contradicted;
-    for (const auto& [key, value] :
-         {std::pair(kStateKey, &stored.stable_state), std::pair(kMembershipKey, &stored.membership),
-          std::pair(kCommitIndexKey, &stored.commit_index),
-          std::pair(kContradictedKey, &contradicted),
-          std::pair(kMemberRecordsKey, &stored.member_records)}) {
-      const Result<std::optional<ByteView>> found = transaction.bucket(kStable).get(as_bytes(key));
-      if (!found) return Result<void>(std::unexpected(found.error()));
-      if (*found) *value = Bytes::copy_of(**found);
-    }
-    stored.contradicted = contradicted.has_value();
-    return read_records(transaction.bucket(kLogs), stored.records);
-  });
-  if (!viewed) return std::unexpected(viewed.error());
-  return stored;
-}
-
-// Adds the contents of the write-ahead file to `stored`. Returns the move that retires the file;
-// nullopt if the database needs none.
-Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const fs::path& directory,
-                                                             const Lmdb& database,
-                                                             storage::StoredMember& stored) {
-  std::optional<wal::Note> note = wal::Note();
-  const Result<void> viewed = database.view([&](const LmdbTransaction& from) -> Result<void> {
-    const auto found = from.bucket(kStable).get(as_bytes(kWriteAheadKey));
-    if (!found) return std::unexpected(found.error());
-    if (*found) note = wal::decode_note(**found);
-    return {};
-  });
-  if (!viewed) return std::unexpected(viewed.error());
-  Result<wal::Contents> contents =
-      note ? WriteAheadFile::read(directory, *note)
-           : wal::Contents{.damage = "the note on raft.wal in raft.db is damaged"};
-  if (!contents) return std::unexpected(contents.error());
-  stored.write_ahead_damage = contents->damage;
-  if (!note || note->file_bytes == 0) return std::nullopt;
-
-  const wal::Changes changes = wal::changes_of(contents->items);
-  for (const wal::Item& record : changes.records)
-    stored.records.push_back({record.index, Bytes::copy_of(record.bytes)});
-  if (changes.commit_index) stored.commit_index = Bytes::copy_of(*changes.commit_index);
-  if (changes.member_records) stored.member_records = Bytes::copy_of(*changes.member_records);
-  return WriteAheadFile::Move{std::move(contents->items), note->retired()};
-}
-
-Result<Lmdb> open_database(const fs::path& directory, std::string_view name, Lmdb::Mode mode) {
-  return Lmdb::open(directory / name, mode, {std::string(kLogs), std::string(kStable)});
-}
-
-// Removes a database that was not completed.
-Result<void> remove_new_database(const fs::path& directory) {
-  for (const std::string_view name : {kNewDatabaseFile, kNewDatabaseLockFile}) {
-    std::error_code error;
-    fs::remove(directory / name, error);
-    if (error)
-      return std::unexpected(
-          system_error("cannot remove " + (directory / name).string(), error.value()));
-  }
-  return {};
-}
-
-// Appends the items of `from` to `to`, beginning at the key `first`.
-Result<void> copy_bucket(const LmdbBucket& from, ByteView first, LmdbBucket to) {
-  Result<LmdbCursor> cursor = from.cursor();
-  if (!cursor) return std::unexpected(cursor.error());
-  Result<std::optional<LmdbItem>> item = first.empty() ? cursor->first() : cursor->seek(first);
-  for (; item && *item; item = cursor->next()) {
-    if (Result<void> done = to.append((*item)->key, (*item)->value); !done) return done;
-  }
-  if (!item) return std::unexpected(item.error());
-  return {};
-}
-
-// Returns whether the records from `first` on can be read and have at most `bytes` in total.
-bool records_fit(const LmdbBucket& logs, raft::Index first, std::uint64_t bytes) {
-  Result<LmdbCursor> cursor = logs.cursor();
-  if (!cursor) return false;
-  Result<std::optional<LmdbItem>> item = cursor->seek(to_big_endian(first.value()));
-  for (; item && *item; item = cursor->next()) {
-    if ((*item)->value.size() > bytes) return false;
-    bytes -= (*item)->value.size();
-  }
-  return item.has_value();
-}
-
-// Copies the database to a temporary name, without the records before `first`. Returns false if
-// the copy would save little space, would take long, or has failed.
-bool write_smaller_copy(const fs::path& directory, const Lmdb& database, raft::Index first) {
-  constexpr std::uint64_t kSmallestFileBytes = 1 << 20;
-  // Later batches wait for the copy.
-  constexpr std::uint64_t kLargestCopyBytes = 256 << 20;
-  std::error_code error;
-  const std::uint64_t file_bytes = fs::file_size(directory / kDatabaseFile, error);
-  const Result<VolumeBytes> volume = volume_of(directory);
-  if (error || !volume || file_bytes < kSmallestFileBytes) return false;
-  // A record takes up to twice its size in the file.
-  const std::uint64_t limit = std::min({file_bytes / 3, volume->free / 3, kLargestCopyBytes});
-  const Result<void> copied = database.view([&](const LmdbTransaction& from) -> Result<void> {
-    if (!records_fit(from.bucket(kLogs), first, limit)) return failure("the log is too large");
-    Result<Lmdb> copy = open_database(directory, kNewDatabaseFile, Lmdb::Mode::kCreate);
-    if (!copy) return std::unexpected(copy.error());
-    return copy->update([&](const LmdbTransaction& to) {
-      Result<void> done = copy_bucket(from.bucket(kStable), {}, to.bucket(kStable));
-      if (done)
-        done = copy_bucket(from.bucket(kLogs), to_big_endian(first.value()), to.bucket(kLogs));
-      return done;
-    });
-  });
-  return copied.has_value();
-}
-
 // Writes a complete database under a temporary name. `fill` adds the member's initial state.
 template <typename Fill>
 Result<void> write_new_database(const DataDirectory& directory, const codec::StableState& initial,
                                 const Fill& fill) {
-  if (Result<void> removed = remove_new_database(directory.path()); !removed) return removed;
-  Result<Lmdb> database = open_database(directory.path(), kNewDatabaseFile, Lmdb::Mode::kCreate);
+  if (Result<void> removed = db::remove_new_database(directory.path()); !removed) return removed;
+  Result<Lmdb> database =
+      db::open_database(directory.path(), db::kNewDatabaseFile, Lmdb::Mode::kCreate);
   if (!database) return std::unexpected(database.error());
   return database->update([&](const LmdbTransaction& transaction) {
-    Result<void> done = transaction.bucket(kStable).put(
-        as_bytes(kFormatVersionKey), to_big_endian(codec::kFirstDirectoryFormat));
-    if (done) done = put_stable_state(transaction, initial);
+    Result<void> done =
+        transaction.bucket(db::kStable)
+            .put(as_bytes(db::kFormatVersionKey), db::to_big_endian(codec::kFirstDirectoryFormat));
+    if (done) done = db::put_stable_state(transaction, initial);
     if (done) done = fill(transaction);
     return done;
   });
@@ -309,12 +51,12 @@ template <typename Fill>
 Result<void> make_member(const DataDirectory& directory, const codec::StableState& initial,
                          const Fill& fill) {
   ANCHOR_ASSERT(initial.boot == raft::Boot());
-  Result<void> done =
-      directory.write_file_durably(kHardStateFile, storage::new_hard_state_file(initial).view());
+  Result<void> done = directory.write_file_durably(db::kHardStateFile,
+                                                   storage::new_hard_state_file(initial).view());
   if (done) done = WriteAheadFile::remove(directory.path());
   if (done) done = write_new_database(directory, initial, fill);
-  if (done) done = directory.remove_file(kNewDatabaseLockFile);
-  if (done) done = directory.rename_file(kNewDatabaseFile, kDatabaseFile);
+  if (done) done = directory.remove_file(db::kNewDatabaseLockFile);
+  if (done) done = directory.rename_file(db::kNewDatabaseFile, db::kDatabaseFile);
   return done;
 }
 
@@ -322,16 +64,16 @@ Result<void> make_member(const DataDirectory& directory, const codec::StableStat
 
 Result<HardStateCopy> HardStateCopy::open(const DataDirectory& directory,
                                           const codec::StableState& state) {
-  const Result<std::optional<Bytes>> bytes = directory.read_file(kHardStateFile);
+  const Result<std::optional<Bytes>> bytes = directory.read_file(db::kHardStateFile);
   if (!bytes) return std::unexpected(bytes.error());
   const Result<storage::HardStateFile> old =
       *bytes ? storage::read_hard_state_file(**bytes) : failure("the file does not exist");
   if (!old) {
-    const Result<void> written =
-        directory.write_file_durably(kHardStateFile, storage::new_hard_state_file(state).view());
+    const Result<void> written = directory.write_file_durably(
+        db::kHardStateFile, storage::new_hard_state_file(state).view());
     if (!written) return std::unexpected(written.error());
   }
-  Result<File> file = File::open(directory.path_of(kHardStateFile), O_RDWR);
+  Result<File> file = File::open(directory.path_of(db::kHardStateFile), O_RDWR);
   if (!file) return std::unexpected(file.error());
   HardStateCopy copy(*std::move(file), old ? old->next : storage::kSecondHardStateSlot);
   if (old) {
@@ -366,7 +108,7 @@ LogStore::~LogStore() {
 }
 
 Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& directory) {
-  const auto database = check_lmdb_file(directory.path_of(kDatabaseFile));
+  const auto database = check_lmdb_file(directory.path_of(db::kDatabaseFile));
   if (!database) {
     const auto* damage = std::get_if<LmdbDamage>(&database.error());
     if (damage != nullptr) return storage::refusal(damage->message);
@@ -379,34 +121,34 @@ Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& direct
     opened->failed_commit = database->failed_commit;
     return *std::move(opened);
   }
-  const Result<std::optional<Bytes>> file = directory.read_file(kHardStateFile);
+  const Result<std::optional<Bytes>> file = directory.read_file(db::kHardStateFile);
   if (!file) return std::unexpected(file.error());
   if (!*file) return std::nullopt;
   // The creation was interrupted, before this member sent anything.
   const Result<storage::HardStateFile> state = storage::read_hard_state_file(**file);
   if (state && state->state.boot == raft::Boot()) return std::nullopt;
-  return storage::refusal(directory.path_of(kDatabaseFile) +
+  return storage::refusal(directory.path_of(db::kDatabaseFile) +
                           " is missing or empty, but hardstate shows that this directory "
                           "belongs to a member");
 }
 
 Result<storage::StoredMember> LogStore::read(const std::string& directory,
                                              const std::string& database_path) {
-  const Result<Lmdb> database = open_database({}, database_path, Lmdb::Mode::kRead);
+  const Result<Lmdb> database = db::open_database({}, database_path, Lmdb::Mode::kRead);
   if (!database) return std::unexpected(database.error());
-  Result<storage::StoredMember> stored = read_member(directory, *database);
+  Result<storage::StoredMember> stored = db::read_member(directory, *database);
   if (!stored) return stored;
-  if (const auto added = read_write_ahead(directory, *database, *stored); !added)
+  if (const auto added = db::read_write_ahead(directory, *database, *stored); !added)
     return std::unexpected(added.error());
   return stored;
 }
 
 Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
-  Result<Lmdb> database = open_database(directory.path(), kDatabaseFile, Lmdb::Mode::kOpen);
+  Result<Lmdb> database = db::open_database(directory.path(), db::kDatabaseFile, Lmdb::Mode::kOpen);
   if (!database) return std::unexpected(database.error());
-  Result<storage::StoredMember> stored = read_member(directory.path(), *database);
+  Result<storage::StoredMember> stored = db::read_member(directory.path(), *database);
   if (!stored) return std::unexpected(stored.error());
-  const auto replayed = read_write_ahead(directory.path(), *database, *stored);
+  const auto replayed = db::read_write_ahead(directory.path(), *database, *stored);
   if (!replayed) return std::unexpected(replayed.error());
   Result<SnapshotFiles> snapshots = SnapshotFiles::open(directory.path());
   if (!snapshots) return std::unexpected(snapshots.error());
@@ -414,7 +156,7 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
   if (!member) return std::unexpected(member.error());
 
   // The previous process may have stopped in shrink().
-  if (auto removed = remove_new_database(directory.path()); !removed)
+  if (auto removed = db::remove_new_database(directory.path()); !removed)
     return std::unexpected(removed.error());
 
   // Counts this start in both copies before other servers learn of it.
@@ -423,13 +165,15 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
       database->update([&](const LmdbTransaction& transaction) -> Result<void> {
         // The file's last commit may never have been synced. This makes it durable.
         if (const auto& move = *replayed) {
-          Result<void> done = put_changes(transaction, wal::changes_of(move->items), move->note);
+          Result<void> done =
+              db::put_changes(transaction, wal::changes_of(move->items), move->note);
           if (!done) return done;
         }
         if (member->records_obsolete) {
-          if (auto cut = truncate(transaction.bucket(kLogs), raft::Index()); !cut) return cut;
+          if (auto cut = db::truncate(transaction.bucket(db::kLogs), raft::Index()); !cut)
+            return cut;
         }
-        return put_stable_state(transaction, stable);
+        return db::put_stable_state(transaction, stable);
       });
   if (!counted) return std::unexpected(counted.error());
   Result<HardStateCopy> copy = HardStateCopy::open(directory, stable);
@@ -449,7 +193,7 @@ Result<OpenedLogStore> LogStore::create(const DataDirectory& directory,
                                         std::span<const raft::Entry> entries) {
   const Result<void> made =
       make_member(directory, initial, [&](const LmdbTransaction& transaction) -> Result<void> {
-        return append_entries(transaction.bucket(kLogs), initial.cluster_id, entries);
+        return db::append_entries(transaction.bucket(db::kLogs), initial.cluster_id, entries);
       });
   if (!made) return std::unexpected(made.error());
   return open_member(directory);
@@ -462,10 +206,11 @@ Result<OpenedLogStore> LogStore::create_joiner(const DataDirectory& directory,
   ANCHOR_ASSERT(members.has(initial.self) && initial.hard_state == raft::HardState());
   const Result<void> made =
       make_member(directory, initial, [&](const LmdbTransaction& transaction) {
-        if (Result<void> done = put_features(transaction, {.id = {}, .features = features}); !done)
+        if (Result<void> done = db::put_features(transaction, {.id = {}, .features = features});
+            !done)
           return done;
         const Bytes record = codec::encode_membership(initial.cluster_id, members);
-        return transaction.bucket(kStable).put(as_bytes(kMembershipKey), record.view());
+        return transaction.bucket(db::kStable).put(as_bytes(db::kMembershipKey), record.view());
       });
   if (!made) return std::unexpected(made.error());
   return open_member(directory);
@@ -519,11 +264,11 @@ Result<void> LogStore::write_to_database(std::span<const raft::PersistBatch> bat
         if (move) {
           if (Result<void> done = put_move(transaction, *move); !done) return done;
         }
-        LmdbBucket logs = transaction.bucket(kLogs);
+        LmdbBucket logs = transaction.bucket(db::kLogs);
         for (const raft::PersistBatch& batch : batches) {
           if (Result<void> done = write_batch(logs, batch); !done) return done;
-          if (Result<void> done = put_contradicted(transaction, batch); !done) return done;
-          if (Result<void> done = put_features(transaction, batch); !done) return done;
+          if (Result<void> done = db::put_contradicted(transaction, batch); !done) return done;
+          if (Result<void> done = db::put_features(transaction, batch); !done) return done;
         }
         if (Result<void> done = write_member_records(transaction, batches); !done) return done;
         std::size_t appended = 0;
@@ -531,7 +276,7 @@ Result<void> LogStore::write_to_database(std::span<const raft::PersistBatch> bat
         if (Result<void> done = compact(logs, appended); !done) return done;
         if (Result<void> done = put_commit_index(transaction, batches); !done) return done;
         if (stable == stable_) return {};
-        return put_stable_state(transaction, stable);
+        return db::put_stable_state(transaction, stable);
       });
   if (compacting) database_.release_pages();
   if (!committed || stable == stable_) return committed;
@@ -548,7 +293,7 @@ Result<void> LogStore::write_member_records(const LmdbTransaction& transaction,
   for (auto batch = batches.rbegin(); batch != batches.rend(); ++batch) {
     if (!batch->member_records) continue;
     const Bytes record = codec::encode_member_records(stable_.cluster_id, *batch->member_records);
-    return transaction.bucket(kStable).put(as_bytes(kMemberRecordsKey), record.view());
+    return transaction.bucket(db::kStable).put(as_bytes(db::kMemberRecordsKey), record.view());
   }
   return {};
 }
@@ -560,23 +305,24 @@ Result<void> LogStore::put_commit_index(const LmdbTransaction& transaction,
   for (const raft::PersistBatch& batch : batches) newest = std::max(newest, batch.commit_index);
   if (!newest) return {};
   ANCHOR_ASSERT(*newest <= last_index_);
-  return transaction.bucket(kStable).put(
-      as_bytes(kCommitIndexKey), storage::encode_commit_index(stable_.cluster_id, *newest).view());
+  return transaction.bucket(db::kStable)
+      .put(as_bytes(db::kCommitIndexKey),
+           storage::encode_commit_index(stable_.cluster_id, *newest).view());
 }
 
 Result<void> LogStore::write_batch(LmdbBucket& logs, const raft::PersistBatch& batch) {
   if (batch.truncate_from && *batch.truncate_from <= last_index_) {
-    if (Result<void> cut = truncate(logs, *batch.truncate_from); !cut) return cut;
+    if (Result<void> cut = db::truncate(logs, *batch.truncate_from); !cut) return cut;
     last_index_ = batch.truncate_from->previous();
   }
   if (batch.compact_to) compact_to_ = std::max(compact_to_, *batch.compact_to);
   if (batch.resets_log) {
-    if (Result<void> cut = truncate(logs, raft::Index()); !cut) return cut;
+    if (Result<void> cut = db::truncate(logs, raft::Index()); !cut) return cut;
     last_index_ = compact_to_;
   }
   ANCHOR_ASSERT(last_index_ >= compact_to_);
   last_index_ = last_index_after(last_index_, batch.entries);
-  return append_entries(logs, stable_.cluster_id, batch.entries);
+  return db::append_entries(logs, stable_.cluster_id, batch.entries);
 }
 
 // Removes a limited number of entries, because a long part of the log would delay the writes behind
@@ -586,7 +332,7 @@ Result<void> LogStore::compact(LmdbBucket& logs, std::size_t appended) {
   if (compact_to_ == raft::Index()) return {};
   Result<LmdbCursor> cursor = logs.cursor();
   if (!cursor) return std::unexpected(cursor.error());
-  const NumberBytes end = to_big_endian(compact_to_.value());
+  const db::NumberBytes end = db::to_big_endian(compact_to_.value());
   for (std::size_t count = 0; count < most; ++count) {
     const Result<std::optional<LmdbItem>> first = count == 0 ? cursor->first() : cursor->next();
     if (!first) return std::unexpected(first.error());
@@ -603,19 +349,19 @@ Result<void> LogStore::compact(LmdbBucket& logs, std::size_t appended) {
 // files hold all committed batches, so a crash may leave either one.
 Result<void> LogStore::shrink() {
   const fs::path directory = directory_;
-  if (write_smaller_copy(directory, database_, compact_to_.next())) {
+  if (db::write_smaller_copy(directory, database_, compact_to_.next())) {
     database_.close();
     std::error_code error;
-    fs::rename(directory / kNewDatabaseFile, directory / kDatabaseFile, error);
+    fs::rename(directory / db::kNewDatabaseFile, directory / db::kDatabaseFile, error);
     if (error)
       return std::unexpected(
           system_error("cannot replace raft.db in " + directory_, error.value()));
     if (Result<void> synced = sync_directory(directory_); !synced) return synced;
-    Result<Lmdb> reopened = open_database(directory, kDatabaseFile, Lmdb::Mode::kOpen);
+    Result<Lmdb> reopened = db::open_database(directory, db::kDatabaseFile, Lmdb::Mode::kOpen);
     if (!reopened) return std::unexpected(reopened.error());
     database_ = *std::move(reopened);
   }
-  return remove_new_database(directory);
+  return db::remove_new_database(directory);
 }
 
 Result<void> LogStore::put_move(const LmdbTransaction& transaction,
@@ -623,9 +369,9 @@ Result<void> LogStore::put_move(const LmdbTransaction& transaction,
   // Deletes as if the move were full of small records, also if it has only a few.
   constexpr std::size_t kSmallRecords = wal::kLargestFileBytes / 2 / 256;
   const wal::Changes changes = wal::changes_of(move.items);
-  if (Result<void> done = put_changes(transaction, changes, move.note); !done) return done;
+  if (Result<void> done = db::put_changes(transaction, changes, move.note); !done) return done;
   compact_to_ = std::max(compact_to_, changes.compact_to);
-  LmdbBucket logs = transaction.bucket(kLogs);
+  LmdbBucket logs = transaction.bucket(db::kLogs);
   return compact(logs, std::max(changes.records.size(), kSmallRecords));
 }
 

@@ -1,0 +1,245 @@
+#include "io/storage/log_database.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "core/codec/format_versions.h"
+#include "io/storage/file.h"
+
+namespace anchor::io::db {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Requires: `bytes` has 8 bytes.
+std::uint64_t from_big_endian(ByteView bytes) {
+  std::uint64_t number = 0;
+  for (const std::byte byte : bytes) number = number << 8 | std::to_integer<std::uint64_t>(byte);
+  return number;
+}
+
+// Fails if this version does not know the format.
+Result<raft::FeatureNote> read_features(const LmdbTransaction& transaction) {
+  const Result<std::optional<ByteView>> version =
+      transaction.bucket(kStable).get(as_bytes(kFormatVersionKey));
+  if (!version) return std::unexpected(version.error());
+  if (!*version || (*version)->size() != sizeof(NumberBytes)) {
+    return storage::refusal("the format version is missing");
+  }
+  const std::uint64_t number = from_big_endian(**version);
+  if (number < codec::kFirstDirectoryFormat || number > kv::kFeatureLevel) {
+    return failure("raft.db has the unsupported format version " + std::to_string(number) +
+                   "; this server supports versions up to " + std::to_string(kv::kFeatureLevel));
+  }
+  const Result<std::optional<ByteView>> index =
+      transaction.bucket(kStable).get(as_bytes(kAccessControlKey));
+  if (!index) return std::unexpected(index.error());
+  if (!*index) return raft::FeatureNote{number};
+  if ((*index)->size() != sizeof(NumberBytes))
+    return storage::refusal("the note on access control is damaged");
+  return raft::FeatureNote{number, raft::Index(from_big_endian(**index))};
+}
+
+Result<void> read_records(const LmdbBucket& logs, std::vector<storage::StoredRecord>& records) {
+  Result<LmdbCursor> cursor = logs.cursor();
+  if (!cursor) return std::unexpected(cursor.error());
+  Result<std::optional<LmdbItem>> item = cursor->first();
+  for (; item && *item; item = cursor->next()) {
+    if ((*item)->key.size() != sizeof(NumberBytes)) {
+      return storage::refusal("a key of the log is not an index");
+    }
+    records.push_back({raft::Index(from_big_endian((*item)->key)), Bytes::copy_of((*item)->value)});
+  }
+  if (!item) return std::unexpected(item.error());
+  return {};
+}
+
+// Appends the items of `from` to `to`, beginning at the key `first`.
+Result<void> copy_bucket(const LmdbBucket& from, ByteView first, LmdbBucket to) {
+  Result<LmdbCursor> cursor = from.cursor();
+  if (!cursor) return std::unexpected(cursor.error());
+  Result<std::optional<LmdbItem>> item = first.empty() ? cursor->first() : cursor->seek(first);
+  for (; item && *item; item = cursor->next()) {
+    if (Result<void> done = to.append((*item)->key, (*item)->value); !done) return done;
+  }
+  if (!item) return std::unexpected(item.error());
+  return {};
+}
+
+// Returns whether the records from `first` on can be read and have at most `bytes` in total.
+bool records_fit(const LmdbBucket& logs, raft::Index first, std::uint64_t bytes) {
+  Result<LmdbCursor> cursor = logs.cursor();
+  if (!cursor) return false;
+  Result<std::optional<LmdbItem>> item = cursor->seek(to_big_endian(first.value()));
+  for (; item && *item; item = cursor->next()) {
+    if ((*item)->value.size() > bytes) return false;
+    bytes -= (*item)->value.size();
+  }
+  return item.has_value();
+}
+
+}  // namespace
+
+NumberBytes to_big_endian(std::uint64_t number) {
+  NumberBytes bytes{};
+  for (std::size_t i = 0; i < bytes.size(); ++i) bytes[i] = std::byte(number >> (56 - 8 * i));
+  return bytes;
+}
+
+Result<Lmdb> open_database(const fs::path& directory, std::string_view name, Lmdb::Mode mode) {
+  return Lmdb::open(directory / name, mode, {std::string(kLogs), std::string(kStable)});
+}
+
+Result<void> remove_new_database(const fs::path& directory) {
+  for (const std::string_view name : {kNewDatabaseFile, kNewDatabaseLockFile}) {
+    std::error_code error;
+    fs::remove(directory / name, error);
+    if (error)
+      return std::unexpected(
+          system_error("cannot remove " + (directory / name).string(), error.value()));
+  }
+  return {};
+}
+
+bool write_smaller_copy(const fs::path& directory, const Lmdb& database, raft::Index first) {
+  constexpr std::uint64_t kSmallestFileBytes = 1 << 20;
+  // Later batches wait for the copy.
+  constexpr std::uint64_t kLargestCopyBytes = 256 << 20;
+  std::error_code error;
+  const std::uint64_t file_bytes = fs::file_size(directory / kDatabaseFile, error);
+  const Result<VolumeBytes> volume = volume_of(directory);
+  if (error || !volume || file_bytes < kSmallestFileBytes) return false;
+  // A record takes up to twice its size in the file.
+  const std::uint64_t limit = std::min({file_bytes / 3, volume->free / 3, kLargestCopyBytes});
+  const Result<void> copied = database.view([&](const LmdbTransaction& from) -> Result<void> {
+    if (!records_fit(from.bucket(kLogs), first, limit)) return failure("the log is too large");
+    Result<Lmdb> copy = open_database(directory, kNewDatabaseFile, Lmdb::Mode::kCreate);
+    if (!copy) return std::unexpected(copy.error());
+    return copy->update([&](const LmdbTransaction& to) {
+      Result<void> done = copy_bucket(from.bucket(kStable), {}, to.bucket(kStable));
+      if (done)
+        done = copy_bucket(from.bucket(kLogs), to_big_endian(first.value()), to.bucket(kLogs));
+      return done;
+    });
+  });
+  return copied.has_value();
+}
+
+Result<storage::StoredMember> read_member(const fs::path& directory, const Lmdb& database) {
+  storage::StoredMember stored;
+  Result<std::optional<Bytes>> file = read_file(directory / kHardStateFile);
+  if (!file) return std::unexpected(file.error());
+  stored.hard_state_file = *std::move(file);
+  const Result<void> viewed = database.view([&](const LmdbTransaction& transaction) {
+    const Result<raft::FeatureNote> features = read_features(transaction);
+    if (!features) return Result<void>(std::unexpected(features.error()));
+    stored.features = *features;
+    std::optional<Bytes> contradicted;
+    for (const auto& [key, value] :
+         {std::pair(kStateKey, &stored.stable_state), std::pair(kMembershipKey, &stored.membership),
+          std::pair(kCommitIndexKey, &stored.commit_index),
+          std::pair(kContradictedKey, &contradicted),
+          std::pair(kMemberRecordsKey, &stored.member_records)}) {
+      const Result<std::optional<ByteView>> found = transaction.bucket(kStable).get(as_bytes(key));
+      if (!found) return Result<void>(std::unexpected(found.error()));
+      if (*found) *value = Bytes::copy_of(**found);
+    }
+    stored.contradicted = contradicted.has_value();
+    return read_records(transaction.bucket(kLogs), stored.records);
+  });
+  if (!viewed) return std::unexpected(viewed.error());
+  return stored;
+}
+
+Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const fs::path& directory,
+                                                             const Lmdb& database,
+                                                             storage::StoredMember& stored) {
+  std::optional<wal::Note> note = wal::Note();
+  const Result<void> viewed = database.view([&](const LmdbTransaction& from) -> Result<void> {
+    const auto found = from.bucket(kStable).get(as_bytes(kWriteAheadKey));
+    if (!found) return std::unexpected(found.error());
+    if (*found) note = wal::decode_note(**found);
+    return {};
+  });
+  if (!viewed) return std::unexpected(viewed.error());
+  Result<wal::Contents> contents =
+      note ? WriteAheadFile::read(directory, *note)
+           : wal::Contents{.damage = "the note on raft.wal in raft.db is damaged"};
+  if (!contents) return std::unexpected(contents.error());
+  stored.write_ahead_damage = contents->damage;
+  if (!note || note->file_bytes == 0) return std::nullopt;
+
+  const wal::Changes changes = wal::changes_of(contents->items);
+  for (const wal::Item& record : changes.records)
+    stored.records.push_back({record.index, Bytes::copy_of(record.bytes)});
+  if (changes.commit_index) stored.commit_index = Bytes::copy_of(*changes.commit_index);
+  if (changes.member_records) stored.member_records = Bytes::copy_of(*changes.member_records);
+  return WriteAheadFile::Move{std::move(contents->items), note->retired()};
+}
+
+Result<void> put_stable_state(const LmdbTransaction& transaction, const codec::StableState& state) {
+  return transaction.bucket(kStable).put(as_bytes(kStateKey),
+                                         codec::encode_stable_state(state).view());
+}
+
+Result<void> put_contradicted(const LmdbTransaction& transaction, const raft::PersistBatch& batch) {
+  if (!batch.contradicted) return {};
+  LmdbBucket stable = transaction.bucket(kStable);
+  if (*batch.contradicted) return stable.put(as_bytes(kContradictedKey), as_bytes(""));
+  const Result<bool> erased = stable.erase(as_bytes(kContradictedKey));
+  if (!erased) return std::unexpected(erased.error());
+  return {};
+}
+
+Result<void> put_features(const LmdbTransaction& transaction, const raft::PersistBatch& batch) {
+  if (!batch.features) return {};
+  LmdbBucket stable = transaction.bucket(kStable);
+  Result<void> done = stable.put(as_bytes(kFormatVersionKey), to_big_endian(batch.features->level));
+  if (!done) return done;
+  return stable.put(as_bytes(kAccessControlKey),
+                    to_big_endian(batch.features->access_index.value()));
+}
+
+Result<void> append_entries(const LmdbBucket& logs, raft::ClusterId cluster_id,
+                            std::span<const raft::Entry> entries) {
+  Result<LmdbCursor> cursor = logs.cursor();
+  if (!cursor) return std::unexpected(cursor.error());
+  for (const raft::Entry& entry : entries) {
+    Result<void> done = cursor->append(to_big_endian(entry.index.value()),
+                                       codec::encode_log_record(cluster_id, entry).view());
+    if (!done) return done;
+  }
+  return {};
+}
+
+Result<void> put_changes(const LmdbTransaction& transaction, const wal::Changes& changes,
+                         const wal::Note& note) {
+  Result<LmdbCursor> cursor = transaction.bucket(kLogs).cursor();
+  if (!cursor) return std::unexpected(cursor.error());
+  for (const wal::Item& record : changes.records) {
+    Result<void> done = cursor->append(to_big_endian(record.index.value()), record.bytes);
+    if (!done) return done;
+  }
+  LmdbBucket stable = transaction.bucket(kStable);
+  Result<void> done = stable.put(as_bytes(kWriteAheadKey), wal::encode_note(note).view());
+  if (done && changes.commit_index)
+    done = stable.put(as_bytes(kCommitIndexKey), *changes.commit_index);
+  if (done && changes.member_records)
+    done = stable.put(as_bytes(kMemberRecordsKey), *changes.member_records);
+  return done;
+}
+
+Result<void> truncate(const LmdbBucket& logs, raft::Index from) {
+  Result<LmdbCursor> cursor = logs.cursor();
+  if (!cursor) return std::unexpected(cursor.error());
+  const NumberBytes first = to_big_endian(from.value());
+  while (true) {
+    const Result<std::optional<LmdbItem>> last = cursor->last();
+    if (!last) return std::unexpected(last.error());
+    if (!*last || as_text((*last)->key) < as_text(first)) return {};
+    if (Result<void> erased = cursor->erase(); !erased) return erased;
+  }
+}
+
+}  // namespace anchor::io::db

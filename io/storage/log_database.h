@@ -1,0 +1,75 @@
+#pragma once
+
+// The buckets and keys of raft.db (docs/data-format.md). LogStore decides when they are written.
+
+#include <array>
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "core/codec/record_codec.h"
+#include "core/storage/recovery.h"
+#include "io/storage/lmdb.h"
+#include "io/storage/write_ahead_file.h"
+
+namespace anchor::io::db {
+
+inline constexpr std::string_view kDatabaseFile = "raft.db";
+inline constexpr std::string_view kNewDatabaseFile = "raft.db.new";
+inline constexpr std::string_view kNewDatabaseLockFile = "raft.db.new-lock";
+inline constexpr std::string_view kHardStateFile = "hardstate";
+
+inline constexpr std::string_view kLogs = "logs";
+inline constexpr std::string_view kStable = "stable";
+
+inline constexpr std::string_view kFormatVersionKey = "formatVersion";
+// Term, vote and identity are one value, although bbolt users may expect a key for each: they
+// change together, one checksum covers them, and the second copy in "hardstate" has the same bytes.
+inline constexpr std::string_view kStateKey = "state";
+// Only for a member that joined: the members that it was told of.
+inline constexpr std::string_view kMembershipKey = "membership";
+// The member records (core/raft/member_records.h).
+inline constexpr std::string_view kMemberRecordsKey = "memberRecords";
+inline constexpr std::string_view kCommitIndexKey = "commitIndex";
+// Exists, with an empty value, after a leader's log has contradicted this one.
+inline constexpr std::string_view kContradictedKey = "contradicted";
+// raft::FeatureNote::access_index. Absent or zero while access control is off.
+inline constexpr std::string_view kAccessControlKey = "accessControl";
+// A wal::Note. Absent if the directory never had a write-ahead file.
+inline constexpr std::string_view kWriteAheadKey = "writeAhead";
+
+// Big-endian, so that the bytes sort like the numbers.
+using NumberBytes = std::array<std::byte, 8>;
+NumberBytes to_big_endian(std::uint64_t number);
+
+Result<Lmdb> open_database(const std::filesystem::path& directory, std::string_view name,
+                           Lmdb::Mode mode);
+// Removes a database that was not completed.
+Result<void> remove_new_database(const std::filesystem::path& directory);
+// Copies the database to a temporary name, without the records before `first`. Returns false if
+// the copy would save little space, would take long, or has failed.
+bool write_smaller_copy(const std::filesystem::path& directory, const Lmdb& database,
+                        raft::Index first);
+
+Result<storage::StoredMember> read_member(const std::filesystem::path& directory,
+                                          const Lmdb& database);
+// Adds the contents of the write-ahead file to `stored`. Returns the move that retires the file;
+// nullopt if the database needs none.
+Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const std::filesystem::path& directory,
+                                                             const Lmdb& database,
+                                                             storage::StoredMember& stored);
+
+Result<void> put_stable_state(const LmdbTransaction& transaction, const codec::StableState& state);
+Result<void> put_contradicted(const LmdbTransaction& transaction, const raft::PersistBatch& batch);
+Result<void> put_features(const LmdbTransaction& transaction, const raft::PersistBatch& batch);
+Result<void> append_entries(const LmdbBucket& logs, raft::ClusterId cluster_id,
+                            std::span<const raft::Entry> entries);
+// Stores the changes of the write-ahead file, except for the compaction, together with its note.
+Result<void> put_changes(const LmdbTransaction& transaction, const wal::Changes& changes,
+                         const wal::Note& note);
+// Removes the entries from `from` on, the last one first.
+Result<void> truncate(const LmdbBucket& logs, raft::Index from);
+
+}  // namespace anchor::io::db
