@@ -4,6 +4,8 @@
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 
+#include <algorithm>
+
 #include "core/base/assert.h"
 #include "core/base/text.h"
 
@@ -57,7 +59,16 @@ std::string sha256(std::string_view bytes) {
 }
 
 bool equal_in_constant_time(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+  // OpenSSL compares this size in two steps, and every other size byte by byte.
+  constexpr std::size_t kBlock = 16;
+  if (a.size() != b.size()) return false;
+  const std::size_t size = std::min(kBlock, a.size());
+  int differs = 0;
+  for (std::size_t next = 0; next < a.size(); next += size) {
+    const std::size_t at = std::min(next, a.size() - size);
+    differs |= CRYPTO_memcmp(a.data() + at, b.data() + at, size);
+  }
+  return differs == 0;
 }
 
 Result<std::string> hash_password(std::string_view password) {

@@ -27,7 +27,7 @@ struct HttpTicket {
 // Describes an answered request.
 struct HttpAnswered {
   std::size_t kind = 0;  // HttpHandler::kind_of
-  Instant arrived{};     // when it was taken, after any wait for other requests
+  Instant arrived{};     // after any wait for other requests, and before any for admission
   int status = 0;
 };
 

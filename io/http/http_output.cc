@@ -63,8 +63,8 @@ void append_connection_lines(const HttpFraming& framing, HttpOutput& output) {
   const bool tells_time = framing.idle_timeout.count() > 0;
   if (framing.version_1_0 || tells_time) output.append("Connection: keep-alive\r\n");
   if (!tells_time) return;
-  output.append_all(
-      "Keep-Alive: timeout=", static_cast<std::uint64_t>(framing.idle_timeout.count()), "\r\n");
+  output.append("Keep-Alive: timeout=", static_cast<std::uint64_t>(framing.idle_timeout.count()),
+                "\r\n");
 }
 
 }  // namespace
@@ -107,9 +107,9 @@ void append_response(const HttpResponse& response, const HttpFraming& framing,
                      std::string_view common_lines, HttpOutput& output) {
   ANCHOR_ASSERT(response.status >= 200 && response.status <= 999);
   // The space before the phrase is required, even if the phrase is empty.
-  output.append_all("HTTP/1.1 ", static_cast<std::uint64_t>(response.status), " ",
-                    reason_phrase(response.status), "\r\n", common_lines, framing.header_lines,
-                    response.header_lines);
+  output.append("HTTP/1.1 ", static_cast<std::uint64_t>(response.status), " ",
+                reason_phrase(response.status), "\r\n", common_lines, framing.header_lines,
+                response.header_lines);
   append_connection_lines(framing, output);
   // Neither status has a body or a Content-Length. That of a 304 would be the length of the body
   // which it makes unnecessary (RFC 9110, 8.6).
@@ -120,7 +120,7 @@ void append_response(const HttpResponse& response, const HttpFraming& framing,
     return output.append("Transfer-Encoding: chunked\r\n\r\n");
   }
   const std::uint64_t length = in_parts ? *response.parts_bytes : body_view(response).size();
-  output.append_all("Content-Length: ", length, "\r\n\r\n");
+  output.append("Content-Length: ", length, "\r\n\r\n");
   if (framing.head || in_parts) return;
   if (const auto* text = std::get_if<std::string>(&response.body)) return output.append(*text);
   output.append_value(std::get<kv::ItemRef>(response.body));
@@ -129,7 +129,7 @@ void append_response(const HttpResponse& response, const HttpFraming& framing,
 void append_chunk(std::string_view part, HttpOutput& output) {
   std::array<char, 16> size{};
   const auto end = std::to_chars(size.data(), size.data() + size.size(), part.size(), 16).ptr;
-  output.append_all(std::string_view(size.data(), end), "\r\n", part, "\r\n");
+  output.append(std::string_view(size.data(), end), "\r\n", part, "\r\n");
 }
 
 void append_last_chunk(HttpOutput& output) {

@@ -17,9 +17,8 @@ namespace anchor::io {
 // not copied.
 class HttpOutput {
  public:
-  void append(std::string_view text) { text_.append(text); }
   template <typename... Pieces>
-  void append_all(const Pieces&... pieces) {
+  void append(const Pieces&... pieces) {
     append_text(text_, pieces...);
   }
   void append_value(kv::ItemRef item);

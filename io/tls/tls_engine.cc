@@ -124,8 +124,7 @@ bool set_protocol(SSL_CTX* context) {
   SSL_CTX_set_security_level(context, 2);
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
                                    SSL_OP_PRIORITIZE_CHACHA);
-  // Connections return their buffers after each use. The allocator hands the same ones to the next
-  // connection, so they stay in the processor's cache, and an idle connection saves 33 kB.
+  // Releasing the buffers saves 33 kB for each idle connection.
   SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN | SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_read_ahead(context, 1);
   SSL_CTX_set_client_hello_cb(context, prefer_fast_groups, nullptr);

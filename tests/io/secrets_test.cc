@@ -29,5 +29,16 @@ TEST(Secrets, PasswordHashesAreSalted) {
   EXPECT_EQ(verify_password("", ""), false);
 }
 
+TEST(Secrets, ComparisonFindsDifferenceAtEveryPlace) {
+  for (std::size_t size = 0; size < 50; ++size) {
+    const std::string secret(size, 'a');
+    EXPECT_TRUE(equal_in_constant_time(secret, secret));
+    EXPECT_FALSE(equal_in_constant_time(secret, secret + 'a'));
+    for (std::size_t at = 0; at < size; ++at) {
+      EXPECT_FALSE(equal_in_constant_time(secret, std::string(secret).replace(at, 1, "b")));
+    }
+  }
+}
+
 }  // namespace
 }  // namespace anchor::io::secrets_test
