@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 
 namespace anchor::cli {
 namespace {
@@ -115,12 +116,6 @@ std::string printable(std::string_view text) {
     }
   }
   return clean;
-}
-
-std::string grouped(std::uint64_t number) {
-  std::string digits = std::to_string(number);
-  for (std::size_t i = digits.size(); i > 3; i -= 3) digits.insert(i - 3, 1, ',');
-  return digits;
 }
 
 void ProgressBar::draw(std::string_view what, unsigned percent, std::string_view detail) {

@@ -61,9 +61,6 @@ void print_fields(const nlohmann::ordered_json& fields, const Context& context);
 // Returns text of unknown origin without control characters, which could manipulate the terminal.
 std::string printable(std::string_view text);
 
-// Formats 1234567 as "1,234,567".
-std::string grouped(std::uint64_t number);
-
 // Shows the progress of long work in a line of the terminal, which is redrawn and finally erased.
 // Draws nothing without a terminal, with --quiet, or with --debug, whose lines it would overwrite.
 class ProgressBar {

@@ -13,5 +13,6 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
 add_library(anchor_io STATIC ${sources})
 target_link_libraries(anchor_io
   PUBLIC anchor_core anchor_proto_rpc anchor_llhttp PkgConfig::UV PkgConfig::LMDB Threads::Threads
+    nlohmann_json::nlohmann_json
   PRIVATE OpenSSL::SSL simdjson::simdjson anchor_warnings)
 anchor_compile_together(anchor_io 1)

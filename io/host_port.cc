@@ -123,4 +123,14 @@ bool is_wildcard(const std::string& host) {
   return ::inet_pton(AF_INET6, host.c_str(), &ipv6) == 1 && IN6_IS_ADDR_UNSPECIFIED(&ipv6) != 0;
 }
 
+bool same_endpoint(std::string_view a, std::string_view b) {
+  const auto here = [](std::string_view endpoint) {
+    for (const std::string_view name : {"localhost:", "127.0.0.1:"}) {
+      if (endpoint.starts_with(name)) return endpoint.substr(name.size());
+    }
+    return std::string_view();
+  };
+  return a == b || (!here(a).empty() && here(a) == here(b));
+}
+
 }  // namespace anchor::io

@@ -42,4 +42,8 @@ Result<HostPort> parse_written_host(std::string_view text);
 // interface, to which no other host can connect.
 bool is_wildcard(const std::string& host);
 
+// Returns whether two endpoints are equal as text; localhost equals 127.0.0.1. Other names are not
+// resolved.
+bool same_endpoint(std::string_view a, std::string_view b);
+
 }  // namespace anchor::io

@@ -10,6 +10,7 @@
 #include "cli/arguments.h"
 #include "cli/http/answer.h"
 #include "cli/process/signal_queue.h"
+#include "core/base/text.h"
 #include "core/kv/key_range.h"
 #include "core/kv/transaction.h"
 

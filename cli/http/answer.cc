@@ -24,25 +24,6 @@ std::expected<Json, Failure> ask_json(Client& client, HttpRequestOut request) {
   return json_of(*reply);
 }
 
-std::string text_in(const Json& object, const char* name) {
-  if (!object.is_object()) return {};
-  const auto found = object.find(name);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
-}
-
-std::uint64_t number_in(const Json& object, const char* name) {
-  if (!object.is_object()) return 0;
-  const auto found = object.find(name);
-  return found != object.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
-}
-
-const Json& list_in(const Json& object, const char* name) {
-  static const Json kNone = Json::array();
-  if (!object.is_object()) return kNone;
-  const auto found = object.find(name);
-  return found != object.end() && found->is_array() ? *found : kNone;
-}
-
 std::expected<std::string, Failure> bytes_in(const Json& object, const char* name,
                                              const char* encoding_name) {
   if (!object.is_object() || !object.contains(name) || !object[name].is_string()) {
@@ -64,29 +45,6 @@ std::expected<std::uint64_t, Failure> number_header(const HttpReplyIn& reply,
   const auto number = text ? parse_number(*text) : std::nullopt;
   if (!number) return std::unexpected(foreign_reply(name));
   return *number;
-}
-
-std::string failed_checks(std::string_view lines) {
-  // All other checks fail for the same reason.
-  if (says_removed(lines)) return "member removed";
-  std::string failed;
-  while (!lines.empty()) {
-    const std::size_t size = std::min(lines.find('\n'), lines.size());
-    std::string_view line = lines.substr(0, size);
-    lines.remove_prefix(std::min(size + 1, lines.size()));
-    if (!line.starts_with("[-]")) continue;
-    line.remove_prefix(3);
-    // Shorten "leader no leader: ..." to "no leader: ...".
-    const std::size_t space = line.find(' ');
-    const std::string_view reason = line.substr(std::min(space + 1, line.size()));
-    if (reason.starts_with("no " + std::string(line.substr(0, space)))) line = reason;
-    failed.append(failed.empty() ? "" : "; ").append(line);
-  }
-  return failed.empty() ? "not ready" : failed;
-}
-
-bool says_removed(std::string_view lines) {
-  return lines.contains("[-]member removed");
 }
 
 std::expected<std::map<std::uint64_t, std::uint64_t>, Failure> lease_ttls_ms(Client& client) {

@@ -10,10 +10,14 @@
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
 #include "cli/output.h"
+#include "io/json_fields.h"
 
 namespace anchor::cli {
 
-using Json = nlohmann::ordered_json;
+using io::Json;
+using io::list_in;
+using io::number_in;
+using io::text_in;
 
 // Functions to read the replies of nodes. A reply may come from a server that is not anchor, so
 // every part is checked.
@@ -27,12 +31,6 @@ std::expected<Json, Failure> json_of(const HttpReplyIn& reply);
 // Sends a request and parses the reply's body, which must be a JSON object.
 std::expected<Json, Failure> ask_json(Client& client, HttpRequestOut request);
 
-// Return a field's value; an empty string, zero or an empty list if the field is missing or has
-// another type.
-std::string text_in(const Json& object, const char* name);
-std::uint64_t number_in(const Json& object, const char* name);
-const Json& list_in(const Json& object, const char* name);
-
 // Returns the bytes of a field. They are decoded from base64 if the object has a field
 // `encoding_name`.
 std::expected<std::string, Failure> bytes_in(const Json& object, const char* name,
@@ -44,10 +42,5 @@ std::expected<std::uint64_t, Failure> number_header(const HttpReplyIn& reply,
 
 // Asks for all leases, and returns their TTLs by id.
 std::expected<std::map<std::uint64_t, std::uint64_t>, Failure> lease_ttls_ms(Client& client);
-
-// Returns the failed checks in the reply of /readyz, whose lines are "[-]name reason". Never empty.
-std::string failed_checks(std::string_view lines);
-// Returns whether the reply of /readyz says that the server was removed from the cluster.
-bool says_removed(std::string_view lines);
 
 }  // namespace anchor::cli

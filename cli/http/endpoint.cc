@@ -41,7 +41,7 @@ Result<std::vector<std::string>> parse_endpoints(std::string_view list) {
   std::vector<std::string> endpoints;
   for (const io::HostPort& address : *addresses) {
     std::string endpoint = io::to_text(address);
-    const auto same = [&](const std::string& other) { return same_endpoint(other, endpoint); };
+    const auto same = [&](const std::string& other) { return io::same_endpoint(other, endpoint); };
     if (std::ranges::none_of(endpoints, same)) endpoints.push_back(std::move(endpoint));
   }
   return endpoints;
@@ -76,16 +76,6 @@ std::vector<std::string> first_that_listens(const std::vector<std::string>& endp
   if (listening.empty()) return endpoints;
   const auto foreign = [&](const std::string& each) { return is_another_program(each, security); };
   return {*std::find_if_not(listening.begin(), listening.end() - 1, foreign)};
-}
-
-bool same_endpoint(std::string_view a, std::string_view b) {
-  const auto here = [](std::string_view endpoint) {
-    for (const std::string_view name : {"localhost:", "127.0.0.1:"}) {
-      if (endpoint.starts_with(name)) return endpoint.substr(name.size());
-    }
-    return std::string_view();
-  };
-  return a == b || (!here(a).empty() && here(a) == here(b));
 }
 
 std::string joined(const std::vector<std::string>& endpoints, const std::string& scheme) {

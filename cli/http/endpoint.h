@@ -30,10 +30,6 @@ inline constexpr std::string_view kDefaultEndpoints = "127.0.0.1:8001,127.0.0.1:
 std::vector<std::string> first_that_listens(const std::vector<std::string>& endpoints,
                                             const Security& security = {});
 
-// Returns whether two endpoints are equal as text; localhost equals 127.0.0.1. Other names are not
-// resolved.
-bool same_endpoint(std::string_view a, std::string_view b);
-
 // Returns the endpoints as one comma-separated list, as --endpoints takes it.
 std::string joined(const std::vector<std::string>& endpoints, const std::string& scheme = "");
 

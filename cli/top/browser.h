@@ -4,9 +4,12 @@
 #include <optional>
 #include <string>
 
-#include "cli/top/answers.h"
+#include "io/monitor/answers.h"
 
 namespace anchor::cli::top {
+
+using monitor::KeyPage;
+using monitor::KeyValue;
 
 // Browses keys one page at a time, because the store may hold many millions.
 class Browser {

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "cli/output.h"
-#include "cli/top/diagnosis.h"
-#include "cli/top/format.h"
 #include "cli/top/panels.h"
 #include "core/base/text.h"
+#include "io/monitor/diagnosis.h"
+#include "io/monitor/format.h"
 
 namespace anchor::cli::top {
 namespace {

@@ -3,7 +3,7 @@
 namespace anchor::cli::top {
 namespace {
 
-Style style_of(const std::string& level) {
+Style level_style(const std::string& level) {
   if (level == "error") return kBad;
   return level == "warn" ? kWarning : kFaint;
 }
@@ -29,7 +29,7 @@ void draw_events(const Area& area, const Model& model) {
     const bool marked = model.view.panel == Panel::kEvents && first + row == chosen;
     if (marked) area.write(row, 0, area.caps().unicode ? "\u25b8" : ">", kAccent);
     area.write(row, 2, time_of_day(event), kFaint);
-    area.write(row, 11, level, style_of(event.level));
+    area.write(row, 11, level, level_style(event.level));
     int column = area.write(row, 17, event.node, kStrong);
     column = area.write(row, column + 1, event.message);
     area.write(row, column + 1, event.fields, kFaint);

@@ -1,9 +1,10 @@
 #include <array>
 
 #include "cli/output.h"
-#include "cli/top/format.h"
 #include "cli/top/page.h"
 #include "cli/top/panels.h"
+#include "core/base/text.h"
+#include "io/monitor/format.h"
 
 namespace anchor::cli::top {
 

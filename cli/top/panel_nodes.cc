@@ -2,9 +2,9 @@
 #include <array>
 #include <functional>
 
-#include "cli/output.h"
-#include "cli/top/format.h"
 #include "cli/top/panels.h"
+#include "core/base/text.h"
+#include "io/monitor/format.h"
 
 namespace anchor::cli::top {
 namespace {
@@ -19,52 +19,21 @@ struct Text {
 };
 
 struct Column {
-  const char* title;
   int width;
   bool right;
-  int priority;  // columns with the highest value are dropped first if space is short
-  std::function<Text(const Node&)> text;
+  int priority;           // columns with the highest value are dropped first if space is short
+  std::size_t index = 0;  // in kNodeColumns
 };
+constexpr std::size_t kNameColumn = 0;
+constexpr std::size_t kRoleColumn = 1;
 
-// Returns a function that formats a value from the node's own status.
-template <typename Value>
-std::function<Text(const Node&)> told(Value value) {
-  return [value](const Node& node) { return Text{node.status ? value(*node.status) : "-"}; };
-}
-
-Text role_text(const Cluster& cluster, const Node& node, Instant now, Caps caps) {
-  const std::string role = role_of(cluster, node);
-  if (role == "LEADER") {
-    return {std::string(caps.unicode ? "\u25cf" : "*") + " LEADER", {Tone::kGood, true}};
+Text styled(const TonedText& cell, std::size_t column, Caps caps) {
+  if (column == kNameColumn) return {cell.text, kStrong};
+  if (column == kRoleColumn && cell.text == "ASKING") return {cell.text, kFaint};
+  if (column == kRoleColumn && cell.text == "LEADER") {
+    return {(caps.unicode ? "\u25cf " : "* ") + cell.text, {Tone::kGood, true}};
   }
-  // The time since the last reply is also the age of the other columns.
-  if (role == "DOWN") {
-    return {node.answered ? role + " " + age(now - *node.answered) : role, kBad};
-  }
-  if (role == "FOLLOWER") return {role};
-  return {role, role == "ASKING" ? kFaint : kWarning};
-}
-
-Text lag_text(const Cluster& cluster, const Node& node) {
-  const auto lag = match_lag(cluster, node);
-  if (!lag) return {"-"};
-  return *lag < kMuchLag ? Text{grouped(*lag)} : Text{grouped(*lag) + " !", kWarning};
-}
-
-// Returns when the leader last heard the node. If that is unknown and the node does not answer,
-// returns when it last answered.
-Text contact_text(const Cluster& cluster, const Node& node, Instant now) {
-  const Node* const leader = cluster.leader();
-  if (leader == &node) return {"-"};
-  const Peer* const peer = leader == nullptr ? nullptr : leader->status->peer(node.id);
-  std::optional<Duration> silence;
-  if (peer != nullptr && peer->last_contact_ms) {
-    silence = std::chrono::milliseconds(*peer->last_contact_ms);
-  } else if (!node.problem.empty() && node.answered) {
-    silence = now - *node.answered;
-  }
-  if (!silence) return {"-"};
-  return *silence < 2s ? Text{span_of_time(*silence)} : Text{span_of_time(*silence) + " !", kBad};
+  return {cell.text, style_of(cell.tone)};
 }
 
 int widest(const std::vector<const Node*>& nodes, int least,
@@ -74,31 +43,25 @@ int widest(const std::vector<const Node*>& nodes, int least,
   return width;
 }
 
-std::vector<Column> all_columns(const Model& model, const std::vector<const Node*>& nodes,
-                                Caps caps) {
-  const Cluster& cluster = model.cluster;
-  const auto commit = told([](const Status& status) { return grouped(status.commit_index); });
-  const auto applied = told([](const Status& status) { return grouped(status.applied_index); });
+std::vector<Column> all_columns(const std::vector<const Node*>& nodes) {
   const int name = std::min(widest(nodes, 4, &Node::name), 21);
-  const int index = widest(nodes, 7, [&](const Node& node) { return commit(node).text; });
-  return {
-      {"NODE", name, false, 0, [](const Node& node) { return Text{node.name(), kStrong}; }},
-      {"ROLE", 9, false, 0,
-       [&, caps](const Node& node) { return role_text(cluster, node, model.moment.now, caps); }},
-      {"TERM", 6, true, 1, told([](const Status& status) { return grouped(status.term); })},
-      {"COMMIT", index, true, 2, commit},
-      {"APPLIED", index, true, 6, applied},
-      {"MATCH-LAG", 9, true, 4, [&](const Node& node) { return lag_text(cluster, node); }},
-      {"LASTCONT", 8, true, 5,
-       [&](const Node& node) { return contact_text(cluster, node, model.moment.now); }},
-      {"FSYNCp99", 8, true, 7, told([](const Status& s) { return latency(s.fsync_p99_us); })},
-      {"VERSION", 7, false, 8, told([](const Status& status) { return status.version; })},
-      {"OPS/s", 5, true, 3,
-       [](const Node& node) {
-         const auto operations = node.operations_per_second();
-         return Text{operations ? short_number(*operations) : "-"};
-       }},
+  const int index = widest(nodes, 7, [](const Node& node) {
+    return grouped(node.status ? node.status->commit_index : 0);
+  });
+  std::vector<Column> columns{
+      {name, false, 0},  // NODE
+      {9, false, 0},     // ROLE
+      {6, true, 1},      // TERM
+      {index, true, 2},  // COMMIT
+      {index, true, 6},  // APPLIED
+      {9, true, 4},      // MATCH-LAG
+      {8, true, 5},      // LASTCONT
+      {8, true, 7},      // FSYNCp99
+      {7, false, 8},     // VERSION
+      {5, true, 3},      // OPS/s
   };
+  for (std::size_t i = 0; i < columns.size(); ++i) columns[i].index = i;
+  return columns;
 }
 
 int total_width(const std::vector<Column>& columns) {
@@ -189,28 +152,18 @@ void draw_cells(const Area& area, int row, const std::vector<Column>& columns,
 
 }  // namespace
 
-std::string role_of(const Cluster& cluster, const Node& node) {
-  if (!node.problem.empty()) return "DOWN";
-  if (!node.status) return "ASKING";
-  const Members* const members = cluster.members();
-  const bool listed = members == nullptr || members->member(node.id) != nullptr;
-  if (node.removed() || !listed) return "REMOVED";
-  std::string role = node.status->role;
-  for (char& c : role) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return role;
-}
-
 int first_seen(int chosen, int count, int rows) {
   return std::clamp(chosen - rows / 2, 0, std::max(count - rows, 0));
 }
 
 void draw_nodes(const Area& area, const Model& model) {
   const auto nodes = shown_nodes(model);
-  const auto columns = fitting(all_columns(model, nodes, area.caps()), area.columns());
+  const auto columns = fitting(all_columns(nodes), area.columns());
   const int history = total_width(columns);
   const int history_columns = std::min(area.columns() - history - 1, kMostHistory);
   const bool has_history = history_columns >= kLeastHistory - 1;
-  draw_cells(area, 0, columns, [](const Column& column) { return Text{column.title, kFaint}; });
+  draw_cells(area, 0, columns,
+             [](const Column& column) { return Text{kNodeColumns[column.index], kFaint}; });
   if (has_history) area.write(0, history, history_columns < 8 ? "60s" : "LAST 60s", kFaint);
 
   const double highest = highest_sample(nodes);
@@ -221,8 +174,9 @@ void draw_nodes(const Area& area, const Model& model) {
     const int number = first + row - 1;
     const Node& node = *nodes[static_cast<std::size_t>(number)];
     if (number == chosen) area.write(row, 0, area.caps().unicode ? "\u25b8" : ">", kAccent);
+    const NodeRow cells = row_of(model.cluster, node, model.moment.now);
     draw_cells(area, row, columns, [&](const Column& column) {
-      Text text = column.text(node);
+      Text text = styled(cells[column.index], column.index, area.caps());
       // Values from before the node stopped answering may be outdated.
       if (!node.problem.empty() && text.style == kPlain) text.style = kFaint;
       return text;

@@ -1,46 +1,14 @@
 #include <algorithm>
 #include <cmath>
 
-#include "cli/output.h"
-#include "cli/top/format.h"
 #include "cli/top/panels.h"
+#include "core/base/text.h"
+#include "io/monitor/format.h"
 
 namespace anchor::cli::top {
 namespace {
 
 constexpr int kStateColumns = 13;
-
-struct State {
-  std::string text{};
-  Style style{};
-};
-
-State state_of(const Peer& peer) {
-  constexpr std::uint64_t kSilentMs = 2000;
-  const std::uint64_t silence = peer.last_contact_ms.value_or(0);
-  if (silence >= kSilentMs) {
-    return {"SILENT " + span_of_time(std::chrono::milliseconds(silence)), kBad};
-  }
-  if (!peer.replication) return {"", kFaint};
-  const Replication& replication = *peer.replication;
-  if (replication.state == "replicate") {
-    return {"PIPELINE " + std::to_string(replication.in_flight), kGood};
-  }
-  if (replication.state == "snapshot") return {"SNAPSHOT", kAccent};
-  return {"PROBE", kWarning};
-}
-
-double share_of(std::uint64_t part, std::uint64_t whole) {
-  if (whole == 0) return 0;
-  return std::min(static_cast<double>(part) / static_cast<double>(whole), 1.0);
-}
-
-// Returns the length of a follower's bar: 1 up to a lag of 1,000 entries, which is normal under
-// load. Each quarter less means ten times the lag.
-double nearness(std::uint64_t lag) {
-  constexpr double kNear = 1000;
-  return std::clamp(1 - std::log10(static_cast<double>(lag + 1) / kNear) / 4, 0.0, 1.0);
-}
 
 // Draws a progress bar: a heavy line up to `share`, and a faint one after it.
 void draw_bar(const Area& area, double share, Style style) {
@@ -58,42 +26,19 @@ void draw_bar(const Area& area, double share, Style style) {
   if (!unicode) area.write(0, column, "]", kFaint);
 }
 
-// Returns " snapshot 61%  410 MiB of 672 MiB  38 MiB/s  ETA 7.0 s ".
-std::string snapshot_text(const Replication& replication, double rate) {
-  if (replication.sent_bytes >= replication.total_bytes && replication.total_bytes > 0) {
-    return " snapshot of " + amount(replication.total_bytes) + " sent, being installed ";
-  }
-  const double share = share_of(replication.sent_bytes, replication.total_bytes);
-  std::string text = " snapshot " + std::to_string(static_cast<int>(share * 100)) + "%  " +
-                     amount(replication.sent_bytes) + " of " + amount(replication.total_bytes);
-  if (rate >= 1) {
-    const auto left = static_cast<double>(replication.total_bytes - replication.sent_bytes) / rate;
-    text += "  " + amount(static_cast<std::uint64_t>(rate)) + "/s  ETA " +
-            span_of_time(std::chrono::seconds(std::llround(left)));
-  }
-  return text + " ";
-}
-
 void draw_follower(const Area& row, const Node& leader, const Peer& peer, int name_columns) {
   const std::uint64_t match_index = peer.match_index.value_or(0);
   const std::string match = match_index > 0 ? grouped(match_index) : "-";
-  const State state = state_of(peer);
+  const auto [state, progress, snapshot] = replication_row(leader, peer);
   const int right = row.columns() - kStateColumns - 1;
   row.write(0, 2, peer.id, kStrong);
-  row.write(0, right + 1, state.text, state.style);
+  row.write(0, right + 1, state.text, style_of(state.tone));
   row.write_left_of(0, right, match);
   const int left = name_columns + 3;
   const Area bar = row.part(0, left, {1, right - 13 - left});
-  if (!peer.replication || peer.replication->state != "snapshot") {
-    const std::uint64_t commit = leader.status->commit_index;
-    const double share = match_index == 0 ? 0 : nearness(commit - std::min(match_index, commit));
-    return draw_bar(bar, share, state.style == kBad ? kFaint : kGood);
-  }
-  const Replication& replication = *peer.replication;
-  draw_bar(bar, share_of(replication.sent_bytes, replication.total_bytes), kAccent);
-  const auto rate = leader.snapshot_rates.find(peer.id);
-  const std::string text =
-      snapshot_text(replication, rate == leader.snapshot_rates.end() ? 0 : rate->second);
+  if (snapshot.empty()) return draw_bar(bar, progress, state.tone == Tone::kBad ? kFaint : kGood);
+  draw_bar(bar, progress, kAccent);
+  const std::string text = " " + snapshot + " ";
   bar.write(0, std::max((bar.columns() - width_of(text)) / 2, 0), text);
 }
 

@@ -3,9 +3,10 @@
 #include <string>
 #include <string_view>
 
-#include "cli/top/diagnosis.h"
 #include "cli/top/screen_frame.h"
 #include "cli/top/top_model.h"
+#include "io/monitor/diagnosis.h"
+#include "io/monitor/display.h"
 
 namespace anchor::cli::top {
 
@@ -19,10 +20,6 @@ void draw_value(const Area& area, const Model& model);
 
 // Returns the panel's title without its number.
 std::string title_of(Panel panel, const Model& model);
-
-// Returns "LEADER", "FOLLOWER", "CANDIDATE", "LEARNER", "REMOVED", "DOWN" or, before the first
-// reply, "ASKING".
-std::string role_of(const Cluster& cluster, const Node& node);
 
 // Returns the index of the first visible item of a list, chosen so that the selected one is in the
 // middle if possible.

@@ -6,6 +6,7 @@
 
 #include "cli/http/answer.h"
 #include "cli/top/layout.h"
+#include "io/monitor/answers.h"
 
 namespace anchor::cli::top {
 namespace {
@@ -132,7 +133,7 @@ void Poller::ask_readiness(const std::string& endpoint) {
   get(endpoint, "/readyz", [this, endpoint](const HttpExchanges::Answer& answer) {
     if (answer) {
       const bool ready = answer->status == 200;
-      model_.cluster.take_readiness(endpoint, ready ? "" : failed_checks(answer->body));
+      model_.cluster.take_readiness(endpoint, ready ? "" : monitor::failed_checks(answer->body));
     }
     ask_members(endpoint);
   });

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cli/top/diagnosis.h"
+#include "io/monitor/diagnosis.h"
 
 namespace anchor::cli::top {
 namespace {

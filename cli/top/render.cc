@@ -8,14 +8,15 @@
 #include <vector>
 
 #include "cli/output.h"
-#include "cli/top/diagnosis.h"
-#include "cli/top/format.h"
 #include "cli/top/layout.h"
 #include "cli/top/page.h"
 #include "cli/top/panels.h"
 #include "cli/top/question.h"
 #include "cli/top/screen_frame.h"
 #include "cli/top/top_model.h"
+#include "core/base/text.h"
+#include "io/monitor/diagnosis.h"
+#include "io/monitor/format.h"
 
 namespace anchor::cli::top {
 namespace {

@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "cli/output.h"
-#include "cli/top/diagnosis.h"
-#include "cli/top/format.h"
 #include "cli/top/panels.h"
 #include "cli/top/poller.h"
 #include "cli/top/render.h"
+#include "io/monitor/diagnosis.h"
+#include "io/monitor/format.h"
 
 namespace anchor::cli::top {
 namespace {

@@ -5,7 +5,11 @@
 #include <string_view>
 #include <vector>
 
+#include "io/monitor/format.h"
+
 namespace anchor::cli::top {
+
+using namespace monitor;
 
 // A size in terminal cells. Signed, because positions are computed by subtraction.
 struct Size {
@@ -20,9 +24,6 @@ struct Caps {
   bool unicode = false;
   bool color = false;
 };
-
-// The meaning of a text. The terminal chooses the colour for it.
-enum class Tone : std::uint8_t { kPlain, kGood, kWarning, kBad, kAccent };
 
 struct Style {
   Tone tone = Tone::kPlain;
@@ -41,6 +42,10 @@ inline constexpr Style kGood{.tone = Tone::kGood};
 inline constexpr Style kWarning{.tone = Tone::kWarning};
 inline constexpr Style kBad{.tone = Tone::kBad, .bold = true};
 inline constexpr Style kAccent{.tone = Tone::kAccent};
+
+inline Style style_of(Tone tone) {
+  return {.tone = tone, .bold = tone == Tone::kBad};
+}
 
 // One character with its combining marks. An empty text marks the right half of a wide character.
 struct Cell {

@@ -71,16 +71,6 @@ const Node* chosen_node(const Model& model) {
   return nodes[static_cast<std::size_t>(chosen_node_index(model, nodes))];
 }
 
-std::optional<std::uint64_t> match_lag(const Cluster& cluster, const Node& node) {
-  const Node* const leader = cluster.leader();
-  if (leader == nullptr || leader == &node) return std::nullopt;
-  const Peer* const peer = leader->status->peer(node.id);
-  // A new leader knows the match index only after the follower's first reply.
-  if (peer == nullptr || peer->match_index.value_or(0) == 0) return std::nullopt;
-  const std::uint64_t commit = leader->status->commit_index;
-  return commit - std::min(*peer->match_index, commit);
-}
-
 std::string command_endpoint(const Cluster& cluster) {
   if (const Node* leader = cluster.leader()) return leader->endpoint;
   const auto& nodes = cluster.nodes();

@@ -8,8 +8,8 @@
 
 #include "cli/top/browser.h"
 #include "cli/top/screen_frame.h"
-#include "cli/top/top_cluster.h"
 #include "core/base/time.h"
+#include "io/monitor/known_cluster.h"
 
 namespace anchor::cli::top {
 
@@ -90,11 +90,6 @@ int chosen_node_index(const Model& model, const std::vector<const Node*>& nodes)
 int chosen_event_index(const Model& model, const std::vector<const Event*>& events);
 // Returns the selected node; null if no nodes are shown.
 const Node* chosen_node(const Model& model);
-
-// Returns how many entries the node's log is behind the leader's commit index; nullopt if unknown.
-std::optional<std::uint64_t> match_lag(const Cluster& cluster, const Node& node);
-// From this lag on, a node is reported as behind.
-inline constexpr std::uint64_t kMuchLag = 10'000;
 
 // Returns the endpoint that commands are sent to: the leader's, otherwise that of a node that
 // answers, otherwise the first one.

@@ -13,6 +13,7 @@
 #include "cli/bench/bench_run.h"
 #include "cli/output.h"
 #include "cli/verbs/verbs.h"
+#include "core/base/text.h"
 
 namespace anchor::cli {
 namespace {

@@ -9,10 +9,10 @@
 
 #include "cli/http/answer.h"
 #include "cli/process/signal_queue.h"
-#include "cli/top/format.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "io/host_port.h"
+#include "io/monitor/format.h"
 #include "io/server_name.h"
 #include "io/storage/file.h"
 #include "io/tls/certificates.h"
@@ -160,7 +160,7 @@ ExitCode CertVerb::run(const Context& context) const {
   if (expires < wanted) print_note("the certificate expires early, together with its CA", context);
   const Json fields{{"certificate", new_file(".crt")},
                     {"key", new_file(".key")},
-                    {"expires", top::time_text(expires)}};
+                    {"expires", monitor::time_text(expires)}};
   if (context.options.format == OutputFormat::kJson) {
     print_json(fields, context);
   } else {

@@ -9,9 +9,9 @@
 
 #include "cli/http/answer.h"
 #include "cli/http/verdict.h"
-#include "cli/top/diagnosis.h"
 #include "cli/verbs/cluster_view.h"
 #include "cli/verbs/verbs.h"
+#include "io/monitor/diagnosis.h"
 
 namespace anchor::cli {
 namespace {
@@ -161,17 +161,17 @@ class ClusterStatusVerb final : public StatusVerb {
   }
 };
 
-Color color_of(top::Tone tone) {
-  if (tone == top::Tone::kBad) return Color::kRed;
-  if (tone == top::Tone::kWarning) return Color::kYellow;
-  return tone == top::Tone::kGood ? Color::kGreen : Color::kNone;
+Color color_of(monitor::Tone tone) {
+  if (tone == monitor::Tone::kBad) return Color::kRed;
+  if (tone == monitor::Tone::kWarning) return Color::kYellow;
+  return tone == monitor::Tone::kGood ? Color::kGreen : Color::kNone;
 }
 
 // Prints the verdict and further findings, each with its recommended action.
-void print_diagnosis(const top::Diagnosis& diagnosis, const Context& context) {
+void print_diagnosis(const monitor::Diagnosis& diagnosis, const Context& context) {
   std::vector<std::vector<Cell>> lines{
-      {{printable(diagnosis.verdict()), color_of(top::tone_of(diagnosis.health))}}};
-  for (const top::Finding& finding : diagnosis.findings) {
+      {{printable(diagnosis.verdict()), color_of(monitor::tone_of(diagnosis.health))}}};
+  for (const monitor::Finding& finding : diagnosis.findings) {
     if (!diagnosis.verdict().ends_with(finding.text)) {
       lines.push_back({{"also: " + printable(finding.text), color_of(finding.tone)}});
     }
@@ -226,24 +226,24 @@ void print_plain_connections(const std::vector<NodeView>& views, const Context& 
 }
 
 // Converts the views for the diagnosis.
-top::Cluster judged_cluster(const std::vector<NodeView>& views) {
+monitor::Cluster judged_cluster(const std::vector<NodeView>& views) {
   std::vector<std::string> endpoints;
   for (const bool foreign : {false, true}) {
     for (const NodeView& view : views) {
       if (view.foreign == foreign && !view.endpoint.empty()) endpoints.push_back(view.endpoint);
     }
   }
-  top::Cluster cluster(endpoints);
+  monitor::Cluster cluster(endpoints);
   for (const std::string& endpoint : endpoints) {
     const NodeView& view = *std::ranges::find(views, endpoint, &NodeView::endpoint);
-    auto status = view.status ? top::parse_status(view.status->dump()) : std::nullopt;
+    auto status = view.status ? monitor::parse_status(view.status->dump()) : std::nullopt;
     if (!status) {
       cluster.take_failure(endpoint, view.problem, {});
       continue;
     }
     cluster.take(endpoint, std::move(*status), {});
     cluster.take_readiness(endpoint, view.ready ? "" : view.problem);
-    if (auto members = top::parse_members(view.members)) {
+    if (auto members = monitor::parse_members(view.members)) {
       cluster.take(endpoint, std::move(*members));
     }
   }
@@ -258,8 +258,8 @@ class HealthVerb final : public Verb {
   }
   ExitCode run(const Context& context) const override {
     const std::vector<NodeView> views = view_cluster(context);
-    const top::Diagnosis diagnosis = top::diagnose(judged_cluster(views));
-    const bool lacks_quorum = diagnosis.health == top::Health::kNoQuorum;
+    const monitor::Diagnosis diagnosis = monitor::diagnose(judged_cluster(views));
+    const bool lacks_quorum = diagnosis.health == monitor::Health::kNoQuorum;
     if (const auto failed = access_failure(views, lacks_quorum)) return report(*failed, context);
     if (context.options.format == OutputFormat::kJson) {
       Json list = Json::array();
@@ -267,7 +267,7 @@ class HealthVerb final : public Verb {
         list.push_back({{"node_id", view.id},
                         {"endpoint", view.endpoint},
                         {"ready", view.ready},
-                        {"health", top::name_of(diagnosis.health)},
+                        {"health", monitor::name_of(diagnosis.health)},
                         {"verdict", diagnosis.verdict()},
                         {"next", diagnosis.next_step()}});
         if (has_tls(view)) list.back()["tls"] = view.status->at("tls");

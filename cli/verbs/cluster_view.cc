@@ -8,6 +8,8 @@
 
 #include "cli/http/answer.h"
 #include "cli/http/endpoint.h"
+#include "io/host_port.h"
+#include "io/monitor/answers.h"
 
 namespace anchor::cli {
 namespace {
@@ -34,8 +36,8 @@ NodeView view_node(Client& client, const std::string& endpoint, Duration timeout
   view.status = std::move(json);
   const auto ready = client.ask(endpoint, {.target = "/readyz"}, timeouts);
   view.ready = ready && ready->status == 200;
-  if (!view.ready) view.problem = ready ? failed_checks(ready->body) : ready.error().cause;
-  view.removed = ready && says_removed(ready->body);
+  if (!view.ready) view.problem = ready ? monitor::failed_checks(ready->body) : ready.error().cause;
+  view.removed = ready && monitor::says_removed(ready->body);
   const auto members = client.ask(endpoint, {.target = "/members"}, timeouts);
   if (members && members->status == 200) view.members = members->body;
   return view;
@@ -123,7 +125,7 @@ std::vector<NodeView> view_cluster(const Context& context) {
   std::vector<NodeView> views;
   for (NodeView& view : answers) {
     const auto named = std::ranges::find_if(
-        peers, [&](const Peer& peer) { return same_endpoint(peer.endpoint, view.endpoint); });
+        peers, [&](const Peer& peer) { return io::same_endpoint(peer.endpoint, view.endpoint); });
     if (view.id.empty() && named != peers.end()) view.id = named->id;
     add(views, std::move(view));
   }

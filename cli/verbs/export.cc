@@ -9,6 +9,7 @@
 #include "cli/data/text_formats.h"
 #include "cli/verbs/key_list.h"
 #include "cli/verbs/verbs.h"
+#include "core/base/text.h"
 #include "io/storage/offline_directory.h"
 
 namespace anchor::cli {

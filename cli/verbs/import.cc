@@ -7,6 +7,7 @@
 #include "cli/data/upload.h"
 #include "cli/http/answer.h"
 #include "cli/verbs/verbs.h"
+#include "core/base/text.h"
 
 namespace anchor::cli {
 namespace {

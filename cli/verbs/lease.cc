@@ -10,6 +10,7 @@
 #include "cli/http/http_exchange.h"
 #include "cli/process/boot_clock.h"
 #include "cli/verbs/verbs.h"
+#include "core/base/text.h"
 #include "core/kv/limits.h"
 
 namespace anchor::cli {

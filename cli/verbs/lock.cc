@@ -22,6 +22,7 @@
 #include "cli/verbs/held_locks.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "core/kv/limits.h"
 #include "io/http/json_bytes.h"
 

@@ -10,6 +10,7 @@
 #include "cli/verbs/cluster_view.h"
 #include "cli/verbs/verbs.h"
 #include "io/host_port.h"
+#include "io/monitor/answers.h"
 
 namespace anchor::cli {
 namespace {
@@ -146,7 +147,7 @@ class AddVerb final : public Verb {
 std::expected<std::string, Failure> AddVerb::outcome(const Json& members) const {
   for (const Json& other : members) {
     const std::string id = text_in(other, "id");
-    if (id == id_ || !same_endpoint(text_in(other, "address"), address_)) continue;
+    if (id == id_ || !io::same_endpoint(text_in(other, "address"), address_)) continue;
     return std::unexpected(Failure{
         ExitCode::kFailed, address_ + " is the address of " + id,
         "each member needs its own address; if " + id + " is permanently lost, remove it first"});
@@ -160,7 +161,7 @@ std::expected<std::string, Failure> AddVerb::outcome(const Json& members) const 
   }
   const std::string before = text_in(*member, "address");
   // The request is repeated, perhaps because the server has not started yet.
-  if (same_endpoint(before, address_)) return "added " + id_;
+  if (io::same_endpoint(before, address_)) return "added " + id_;
   if (move_) return "moved " + id_ + " from " + before + " to " + address_;
   return std::unexpected(
       Failure{ExitCode::kFailed, id_ + " is already a member, at " + before,
@@ -179,7 +180,7 @@ bool AddVerb::removed_server_runs(const Context& context) const {
     const auto status = context.client.ask(endpoint, {.target = "/status"}, timeouts);
     if (!status || text_in(json_of(*status).value_or(Json()), "node_id") != id_) return false;
     const auto ready = context.client.ask(endpoint, {.target = "/readyz"}, timeouts);
-    return ready && says_removed(ready->body);
+    return ready && monitor::says_removed(ready->body);
   });
 }
 

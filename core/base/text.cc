@@ -277,4 +277,10 @@ std::string in_quotes(std::string_view text) {
   return '\'' + std::string(shown) + (shown.size() < text.size() ? "...'" : "'");
 }
 
+std::string grouped(std::uint64_t number) {
+  std::string digits = std::to_string(number);
+  for (std::size_t i = digits.size(); i > 3; i -= 3) digits.insert(i - 3, 1, ',');
+  return digits;
+}
+
 }  // namespace anchor

@@ -63,4 +63,7 @@ Result<std::uint64_t> parse_size(std::string_view text);
 // Parses a size from `low` to `high`. An error names both limits.
 Result<std::uint64_t> parse_size(std::string_view text, std::uint64_t low, std::uint64_t high);
 
+// Formats 1234567 as "1,234,567".
+std::string grouped(std::uint64_t number);
+
 }  // namespace anchor

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "io/host_port.h"
 #include "io/reserved_port.h"
 #include "tests/cli/fake_node.h"
 
@@ -58,11 +59,11 @@ TEST(FirstThatListens, SkipsAnotherProgram) {
 }
 
 TEST(SameEndpoint, TreatsLocalhostAndItsAddressAsOne) {
-  EXPECT_TRUE(same_endpoint("localhost:8001", "127.0.0.1:8001"));
-  EXPECT_TRUE(same_endpoint("a:1", "a:1"));
-  EXPECT_FALSE(same_endpoint("localhost:8001", "127.0.0.1:8002"));
-  EXPECT_FALSE(same_endpoint("a:1", "b:1"));
-  EXPECT_FALSE(same_endpoint("", "a:1"));
+  EXPECT_TRUE(io::same_endpoint("localhost:8001", "127.0.0.1:8001"));
+  EXPECT_TRUE(io::same_endpoint("a:1", "a:1"));
+  EXPECT_FALSE(io::same_endpoint("localhost:8001", "127.0.0.1:8002"));
+  EXPECT_FALSE(io::same_endpoint("a:1", "b:1"));
+  EXPECT_FALSE(io::same_endpoint("", "a:1"));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "cli/http/client.h"
+#include "core/base/text.h"
 #include "tests/cli/run_cli.h"
 
 namespace anchor::cli::output_test {

@@ -1,8 +1,8 @@
-#include "cli/top/top_cluster.h"
+#include "io/monitor/known_cluster.h"
 
 #include <gtest/gtest.h>
 
-#include "cli/top/diagnosis.h"
+#include "io/monitor/diagnosis.h"
 #include "tests/cli/top_cluster_sample.h"
 
 namespace anchor::cli::top::top_cluster_test {

@@ -58,7 +58,7 @@ const std::vector<Library> kLibraries{
     {"<llhttp.h", {"io"}},
     {"<openssl/", {"io", "cli"}},
     {"<uv.h", {"io", "server", "cli"}},
-    {"<nlohmann/", {"server", "cli", "sim"}},
+    {"<nlohmann/", {"io", "server", "cli", "sim"}},
     {"<prometheus/", {"server"}},
     {"<spdlog/", {"server"}},
     {"<toml++/", {"server", "cli"}},

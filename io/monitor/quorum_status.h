@@ -4,9 +4,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/top/top_cluster.h"
+#include "io/monitor/known_cluster.h"
 
-namespace anchor::cli::top {
+namespace anchor::monitor {
 
 // A set of voters that needs a majority, and how many of them are up.
 struct Quorum {
@@ -42,4 +42,4 @@ std::string share_up(const Quorum& quorum);
 // writes".
 std::string consequence(const Quorum& quorum);
 
-}  // namespace anchor::cli::top
+}  // namespace anchor::monitor

@@ -5,7 +5,10 @@
 
 #include "core/base/time.h"
 
-namespace anchor::cli::top {
+namespace anchor::monitor {
+
+// The meaning of a text. The terminal or the console chooses the colour for it.
+enum class Tone : std::uint8_t { kPlain, kGood, kWarning, kBad, kAccent };
 
 // Format numbers compactly.
 
@@ -22,4 +25,4 @@ std::string amount(std::uint64_t bytes);
 // "2026-01-01T00:00:00.000Z", the format of nodes' events.
 std::string time_text(std::chrono::sys_time<std::chrono::milliseconds> time);
 
-}  // namespace anchor::cli::top
+}  // namespace anchor::monitor

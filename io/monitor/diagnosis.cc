@@ -1,13 +1,12 @@
-#include "cli/top/diagnosis.h"
+#include "io/monitor/diagnosis.h"
 
 #include <algorithm>
 #include <map>
 
-#include "cli/output.h"
-#include "cli/top/format.h"
-#include "cli/top/top_model.h"
+#include "core/base/text.h"
+#include "io/monitor/format.h"
 
-namespace anchor::cli::top {
+namespace anchor::monitor {
 namespace {
 
 constexpr std::uint64_t kNearlyFullPercent = 90;
@@ -270,6 +269,7 @@ class Examination {
       return add(Tone::kAccent, node.id + " was removed from the cluster, and still runs",
                  "stop " + node.id + "; to let it join again, empty its directory first");
     }
+    look_at_disk_speed(node);
     look_at_progress(node);
     look_at_quota(node);
   }
@@ -280,7 +280,7 @@ class Examination {
       add(Tone::kWarning,
           node.name() +
               (node.endpoint.empty() ? " was not asked: " + node.problem
-                                     : " does not answer anchorctl") +
+                                     : " does not answer " + cluster_.observer()) +
               ", but " + other->id + " hears it",
           node.endpoint.empty() ? "start it with --http-advertise"
                                 : "check the network from here to " + node.endpoint);
@@ -314,6 +314,13 @@ class Examination {
     } else if (!node.not_ready.empty() && takes_part(cluster_, node.id)) {
       add(tone, node.id + " is not ready: " + node.not_ready);
     }
+  }
+
+  void look_at_disk_speed(const Node& node) {
+    if (!node.status->slow_disk) return;
+    add(Tone::kWarning,
+        "the disk of " + node.id + " is slow: fsync p99 is " + latency(node.status->fsync_p99_us),
+        "find what else uses that disk, or move " + node.id + " to a faster one");
   }
 
   void look_at_quota(const Node& node) {
@@ -396,4 +403,4 @@ Diagnosis diagnose(const Cluster& cluster) {
   return Examination(cluster).finish();
 }
 
-}  // namespace anchor::cli::top
+}  // namespace anchor::monitor

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-namespace anchor::cli::top {
+namespace anchor::monitor {
 
-// The parts of nodes' replies that `top` shows. A node may have an older or a newer version than
+// The parts of nodes' replies that are shown. A node may have an older or a newer version than
 // this program: missing fields are left empty, and unknown ones are ignored.
 
 struct Requests {
@@ -64,6 +64,9 @@ struct Status {
   bool state_trusted = true;
   // Whether the node has committed writes that the leader's log contradicts.
   bool history_contradicts = false;
+  bool slow_disk = false;
+  // False for a peer of an older version, of which a server knows only the role and the term.
+  bool has_figures = true;
 
   bool leads() const { return role == "Leader"; }
   const Peer* peer(std::string_view peer_id) const;
@@ -124,4 +127,9 @@ std::optional<Members> parse_members(std::string_view json);
 std::optional<std::vector<Event>> parse_events(std::string_view json);
 std::optional<KeyPage> parse_keys(std::string_view json);
 
-}  // namespace anchor::cli::top
+// Returns the failed checks in the reply of /readyz, whose lines are "[-]name reason". Never empty.
+std::string failed_checks(std::string_view lines);
+// Returns whether the reply of /readyz says that the server was removed from the cluster.
+bool says_removed(std::string_view lines);
+
+}  // namespace anchor::monitor

@@ -1,13 +1,12 @@
-#include "cli/top/top_cluster.h"
+#include "io/monitor/known_cluster.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
-#include "cli/http/endpoint.h"
-#include "cli/top/format.h"
+#include "io/host_port.h"
+#include "io/monitor/format.h"
 
-namespace anchor::cli::top {
+namespace anchor::monitor {
 namespace {
 
 constexpr std::size_t kMostEvents = 5000;
@@ -56,8 +55,9 @@ std::optional<double> Node::operations_per_second() const {
   return writes_per_second.value_or(0) + reads_per_second.value_or(0);
 }
 
-Cluster::Cluster(const std::vector<std::string>& endpoints, std::string scheme)
-    : scheme_(std::move(scheme)) {
+Cluster::Cluster(const std::vector<std::string>& endpoints, std::string scheme,
+                 std::string observer)
+    : scheme_(std::move(scheme)), observer_(std::move(observer)) {
   for (const std::string& endpoint : endpoints) {
     nodes_.push_back({.endpoint = endpoint, .given = true});
   }
@@ -196,12 +196,12 @@ void Cluster::note(const Node& node, std::string level, std::string message, Wal
 }
 
 void Cluster::add(std::vector<Event> events) {
-  for (Event& event : events) event.serial = ++last_serial_;
-  events_.insert(events_.end(), std::make_move_iterator(events.begin()),
-                 std::make_move_iterator(events.end()));
-  // Times in this format have the same order as their text.
-  std::ranges::sort(events_, {},
-                    [](const Event& event) { return std::tie(event.time, event.serial); });
+  for (Event& event : events) {
+    event.serial = ++last_serial_;
+    // Times in this format have the same order as their text.
+    const auto place = std::ranges::upper_bound(events_, event.time, {}, &Event::time);
+    events_.insert(place, std::move(event));
+  }
   if (events_.size() > kMostEvents) {
     events_.erase(events_.begin(), events_.end() - static_cast<std::ptrdiff_t>(kMostEvents));
   }
@@ -222,7 +222,7 @@ void Cluster::follow_members(const Members& members) {
       continue;
     }
     const auto unnamed = std::ranges::find_if(nodes_, [&](const Node& node) {
-      return node.id.empty() && same_endpoint(node.endpoint, member.http_address);
+      return node.id.empty() && io::same_endpoint(node.endpoint, member.http_address);
     });
     if (unnamed != nodes_.end()) {
       unnamed->id = member.id;
@@ -234,4 +234,14 @@ void Cluster::follow_members(const Members& members) {
   }
 }
 
-}  // namespace anchor::cli::top
+std::optional<std::uint64_t> match_lag(const Cluster& cluster, const Node& node) {
+  const Node* const leader = cluster.leader();
+  if (leader == nullptr || leader == &node) return std::nullopt;
+  const Peer* const peer = leader->status->peer(node.id);
+  // A new leader knows the match index only after the follower's first reply.
+  if (peer == nullptr || peer->match_index.value_or(0) == 0) return std::nullopt;
+  const std::uint64_t commit = leader->status->commit_index;
+  return commit - std::min(*peer->match_index, commit);
+}
+
+}  // namespace anchor::monitor

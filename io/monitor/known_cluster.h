@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/top/answers.h"
 #include "core/base/time.h"
+#include "io/monitor/answers.h"
 
-namespace anchor::cli::top {
+namespace anchor::monitor {
 
 using WallTime = std::chrono::sys_time<std::chrono::milliseconds>;
 
@@ -22,6 +22,9 @@ struct Moment {
 
 // How long a node's samples are kept for its history graph.
 inline constexpr Duration kHistory = 60s;
+
+// The leader hears a healthy follower many times within this period.
+inline constexpr std::uint64_t kSilentMs = 2000;
 
 // A node's activity at one time.
 struct Sample {
@@ -62,8 +65,11 @@ struct Node {
 // of nodes that stop answering.
 class Cluster {
  public:
-  explicit Cluster(const std::vector<std::string>& endpoints, std::string scheme = "");
+  explicit Cluster(const std::vector<std::string>& endpoints, std::string scheme = "",
+                   std::string observer = "anchorctl");
 
+  // Returns who asks the nodes.
+  const std::string& observer() const { return observer_; }
   // Returns the scheme to put before endpoints in commands; empty if they need none.
   const std::string& scheme() const { return scheme_; }
 
@@ -95,9 +101,15 @@ class Cluster {
   void follow_members(const Members& members);
 
   std::string scheme_;
+  std::string observer_;
   std::vector<Node> nodes_;
   std::vector<Event> events_;
   std::uint64_t last_serial_ = 0;
 };
 
-}  // namespace anchor::cli::top
+// Returns how many entries the node's log is behind the leader's commit index; nullopt if unknown.
+std::optional<std::uint64_t> match_lag(const Cluster& cluster, const Node& node);
+// From this lag on, a node is reported as behind.
+inline constexpr std::uint64_t kMuchLag = 10'000;
+
+}  // namespace anchor::monitor

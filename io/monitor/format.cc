@@ -1,10 +1,10 @@
-#include "cli/top/format.h"
+#include "io/monitor/format.h"
 
 #include <array>
 #include <cmath>
 #include <ctime>
 
-namespace anchor::cli::top {
+namespace anchor::monitor {
 namespace {
 
 // Formats a number with one decimal below ten, and without decimals above.
@@ -76,4 +76,4 @@ std::string time_text(std::chrono::sys_time<std::chrono::milliseconds> time) {
   return std::string(text.data(), size) + "." + std::to_string(1000 + ms).substr(1) + "Z";
 }
 
-}  // namespace anchor::cli::top
+}  // namespace anchor::monitor

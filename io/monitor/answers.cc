@@ -1,15 +1,22 @@
-#include "cli/top/answers.h"
+#include "io/monitor/answers.h"
 
 #include <algorithm>
 #include <array>
 
-#include "cli/http/answer.h"
+#include "core/base/text.h"
+#include "io/json_fields.h"
 
-namespace anchor::cli::top {
+namespace anchor::monitor {
 namespace {
 
+using io::Json;
+using io::list_in;
+using io::text_in;
+
+// Drops deeply nested values, because copying or printing them could overflow the stack.
 Json parsed(std::string_view text) {
-  return Json::parse(text, nullptr, /*allow_exceptions=*/false);
+  const auto shallow = [](int depth, Json::parse_event_t, Json&) { return depth < 8; };
+  return Json::parse(text, shallow, /*allow_exceptions=*/false);
 }
 
 // Returns nullopt if the field is missing, as in replies of older nodes.
@@ -41,7 +48,7 @@ Peer peer_of(const Json& json) {
             .role = text_in(json, "role"),
             .match_index = number_if_any(json, "match_index"),
             .last_contact_ms = number_if_any(json, "last_contact_ms"),
-            .connected = json.value("connected", true)};
+            .connected = json.value("connected", Json()) != Json(false)};
   const auto found = json.find("replication");
   if (found != json.end() && found->is_object()) {
     peer.replication = Replication{.state = text_in(*found, "state"),
@@ -109,7 +116,8 @@ std::optional<Status> parse_status(std::string_view text) {
                 .quota_bytes = number_if_any(json, "quota_bytes"),
                 .short_of_disk = json.value("short_of_disk", Json()) == Json(true),
                 .state_trusted = json.value("state_trusted", Json()) != Json(false),
-                .history_contradicts = json.value("history_contradicts", Json()) == Json(true)};
+                .history_contradicts = json.value("history_contradicts", Json()) == Json(true),
+                .slow_disk = json.value("slow_disk", Json()) == Json(true)};
   if (const auto why = json.find("no_leader"); why != json.end()) {
     status.missing_votes = texts_in(*why, "missing_votes");
   }
@@ -163,12 +171,37 @@ std::optional<KeyPage> parse_keys(std::string_view text) {
                .count = number_if_any(json, "count").value_or(0),
                .more = json.value("more", Json()) == Json(true)};
   each_in(json, "kvs", [&](const Json& item) {
-    page.keys.push_back({.key = bytes_in(item, "key", "key_encoding").value_or(""),
-                         .mod_revision = number_if_any(item, "mod_revision").value_or(0),
-                         .version = number_if_any(item, "version").value_or(0),
-                         .lease = number_if_any(item, "lease").value_or(0)});
+    const std::string key = text_in(item, "key");
+    page.keys.push_back(
+        {.key = item.contains("key_encoding") ? base64_decoded(key).value_or("") : key,
+         .mod_revision = number_if_any(item, "mod_revision").value_or(0),
+         .version = number_if_any(item, "version").value_or(0),
+         .lease = number_if_any(item, "lease").value_or(0)});
   });
   return page;
 }
 
-}  // namespace anchor::cli::top
+std::string failed_checks(std::string_view lines) {
+  // All other checks fail for the same reason.
+  if (says_removed(lines)) return "member removed";
+  std::string failed;
+  while (!lines.empty()) {
+    const std::size_t size = std::min(lines.find('\n'), lines.size());
+    std::string_view line = lines.substr(0, size);
+    lines.remove_prefix(std::min(size + 1, lines.size()));
+    if (!line.starts_with("[-]")) continue;
+    line.remove_prefix(3);
+    // Shorten "leader no leader: ..." to "no leader: ...".
+    const std::size_t space = line.find(' ');
+    const std::string_view reason = line.substr(std::min(space + 1, line.size()));
+    if (reason.starts_with("no " + std::string(line.substr(0, space)))) line = reason;
+    failed.append(failed.empty() ? "" : "; ").append(line);
+  }
+  return failed.empty() ? "not ready" : failed;
+}
+
+bool says_removed(std::string_view lines) {
+  return lines.contains("[-]member removed");
+}
+
+}  // namespace anchor::monitor

@@ -5,11 +5,11 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/top/quorum_status.h"
-#include "cli/top/screen_frame.h"
-#include "cli/top/top_cluster.h"
+#include "io/monitor/format.h"
+#include "io/monitor/known_cluster.h"
+#include "io/monitor/quorum_status.h"
 
-namespace anchor::cli::top {
+namespace anchor::monitor {
 
 enum class Health : std::uint8_t {
   kAsking,  // no reply and no failure yet
@@ -48,4 +48,4 @@ struct Diagnosis {
 
 Diagnosis diagnose(const Cluster& cluster);
 
-}  // namespace anchor::cli::top
+}  // namespace anchor::monitor

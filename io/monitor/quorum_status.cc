@@ -1,15 +1,12 @@
-#include "cli/top/quorum_status.h"
+#include "io/monitor/quorum_status.h"
 
 #include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
 
-namespace anchor::cli::top {
+namespace anchor::monitor {
 namespace {
-
-// The leader hears a healthy follower many times within this period.
-constexpr std::uint64_t kSilentMs = 2000;
 
 // Returns the time since the leader last heard the server or, if it never did, since the server
 // became a member.
@@ -115,4 +112,4 @@ std::string consequence(const Quorum& quorum) {
                    : std::to_string(left) + " more failures are tolerated";
 }
 
-}  // namespace anchor::cli::top
+}  // namespace anchor::monitor
