@@ -56,4 +56,8 @@ interface Peer {
   # With `mayWait`, the receiver may keep the call open for any time, to return its replies to
   # AppendEntries in it. `waitedUs` is that time. Older servers ignore `mayWait` and never set it.
   deliver @0 (frames :List(Data), mayWait :Bool) -> (replies :List(Data), waitedUs :UInt64);
+
+  # Returns the bodies of the receiver's /status, /members, /readyz and /events. Older servers do
+  # not implement this.
+  report @1 (fromEvent :UInt64) -> (status :Text, members :Text, readiness :Text, events :Text);
 }

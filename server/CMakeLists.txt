@@ -3,6 +3,9 @@ find_package(spdlog REQUIRED)
 pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus)
 # Only the core of prometheus-cpp, without its HTTP server and client.
 pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
+pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
+
+add_subdirectory(console)
 
 # A library with everything except main(), which the program and its tests link.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
@@ -10,7 +13,8 @@ list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
 add_library(anchor_server STATIC ${sources})
 target_link_libraries(anchor_server
   PUBLIC anchor_io nlohmann_json::nlohmann_json PkgConfig::PROMETHEUS
-  PRIVATE spdlog::spdlog CLI11::CLI11 PkgConfig::TOML anchor_warnings)
+  PRIVATE anchor_console PkgConfig::SYSTEMD
+    spdlog::spdlog CLI11::CLI11 PkgConfig::TOML anchor_warnings)
 anchor_compile_together(anchor_server 2)
 set_source_files_properties(version.cc PROPERTIES COMPILE_DEFINITIONS
   ANCHOR_VERSION="${PROJECT_VERSION}")

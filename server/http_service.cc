@@ -1,5 +1,6 @@
 #include "server/http_service.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -8,16 +9,43 @@
 
 namespace anchor::server {
 
-HttpService::HttpService(uv_loop_t* loop, const ClientPort::Options& options,
-                         ClientAuth client_auth, std::string id, Log& log, Handlers handlers)
+HttpService::HttpService(uv_loop_t* loop, const ClientPort::Options& port_options,
+                         const Options& options, std::string id, Log& log, Handlers handlers)
     : id_(std::move(id)),
+      serves_console_(!options.no_console),
       started_(boottime_now()),
       log_(log),
       handlers_(std::move(handlers)),
-      http_(loop, options, *this),
+      http_(loop, port_options, *this),
       passwords_(loop),
-      authenticator_(http_, passwords_, audit_, client_auth) {
+      authenticator_(http_, passwords_, audit_, options.tls.client_auth) {
   events_.emplace(log_.events(), http_);
+}
+
+void HttpService::set_node(Node& node, io::PeerTransport& transport) {
+  node_ = &node;
+  authenticator_.set_node(node);
+  monitor_.emplace(node, transport, std::bind_front(&HttpService::report, this));
+}
+
+std::optional<monitor::Diagnosis> HttpService::diagnosis() const {
+  if (!is_member()) return std::nullopt;
+  return monitor::diagnose(monitor_->cluster());
+}
+
+io::PeerReport HttpService::report(std::uint64_t from_event) {
+  // Limits the time that each peer spends on a report.
+  constexpr std::uint64_t kMostEvents = 100;
+  const RecentEvents& events = log_.events();
+  const std::uint64_t count = std::min(events.next_id() - events.from(from_event), kMostEvents);
+  const auto body = [](const io::HttpResponse& answer) {
+    return std::get<std::string>(answer.body);
+  };
+  const io::HttpResponse readiness = render_health(handlers_.health(), {});
+  return {.status = body(render_status(status())),
+          .members = is_member() ? body(render_members(node_->members())) : "",
+          .readiness = readiness.status == 200 ? "" : body(readiness),
+          .events = body(render_events(events, {.from = events.next_id() - count}))};
 }
 
 void HttpService::turn(Instant now) {
@@ -108,15 +136,27 @@ void HttpService::answer(const raft::AdminRequest& request, io::HttpTicket ticke
 }
 
 // A removed server does not know the current members.
-void HttpService::answer(MembersRequest /*request*/, io::HttpTicket ticket) {
-  if (node_ != nullptr && !node_->removed()) {
-    return http_.respond(ticket, render_members(node_->members()));
-  }
-  const ApiError error = node_ != nullptr ? removed_from_cluster() : not_in_cluster();
-  http_.respond(ticket, render_error(error, ErrorStyle::kJson));
+io::HttpResponse HttpService::not_a_member() const {
+  return render_error(node_ != nullptr ? removed_from_cluster() : not_in_cluster(),
+                      ErrorStyle::kJson);
 }
 
-void HttpService::answer(StatusRequest /*request*/, io::HttpTicket ticket) {
+void HttpService::answer(MembersRequest /*request*/, io::HttpTicket ticket) {
+  http_.respond(ticket, is_member() ? render_members(node_->members()) : not_a_member());
+}
+
+void HttpService::answer(ClusterRequest request, io::HttpTicket ticket) {
+  if (!is_member()) return http_.respond(ticket, not_a_member());
+  http_.respond(ticket, render_cluster(request, monitor_->cluster(), monitor_->history(),
+                                       monitor::present_moment()));
+}
+
+void HttpService::answer(const ConsoleRequest& request, io::HttpTicket ticket) {
+  http_.respond(ticket, serves_console_ ? render_console(request)
+                                        : render_error(console_off(), ErrorStyle::kJson));
+}
+
+NodeStatus HttpService::status() {
   const auto summary = [](const io::RecentDurations& answered) {
     return NodeStatus::Requests{.count = answered.count(),
                                 .p50_us = static_cast<std::uint64_t>(answered.p50().count()),
@@ -130,7 +170,13 @@ void HttpService::answer(StatusRequest /*request*/, io::HttpTicket ticket) {
   });
   status.tls = handlers_.tls();
   status.uptime_ms = ceil_ms(boottime_now() - started_);
-  http_.respond(ticket, render_status(status));
+  return status;
+}
+
+void HttpService::answer(StatusRequest /*request*/, io::HttpTicket ticket) {
+  NodeStatus shown = status();
+  shown.diagnosis = diagnosis();
+  http_.respond(ticket, render_status(shown));
 }
 
 void HttpService::answer(SettingsRequest /*request*/, io::HttpTicket ticket) {

@@ -13,6 +13,7 @@
 #include "server/api/event_routes.h"
 #include "server/api/routes.h"
 #include "server/clients/client_port.h"
+#include "server/cluster_monitor.h"
 #include "server/node/node.h"
 #include "server/server_log.h"
 
@@ -31,15 +32,18 @@ class HttpService final : public ClientHandler {
     std::function<std::optional<NodeStatus::Tls>()> tls;
   };
   // `loop` and `log` must outlive this object.
-  HttpService(uv_loop_t* loop, const ClientPort::Options& options, ClientAuth client_auth,
+  HttpService(uv_loop_t* loop, const ClientPort::Options& port_options, const Options& options,
               std::string id, Log& log, Handlers handlers);
 
   ClientPort& http() { return http_; }
   // Sets the node once this server is a member of a cluster. It must outlive all requests.
-  void set_node(Node& node) {
-    node_ = &node;
-    authenticator_.set_node(node);
+  void set_node(Node& node, io::PeerTransport& transport);
+  // Call once in each ClusterMonitor::kTickInterval.
+  void tick() {
+    if (is_member()) monitor_->tick();
   }
+  // Returns the state of the cluster; nullopt unless this server is a member of one.
+  std::optional<monitor::Diagnosis> diagnosis() const;
   // Logs that the replica has refused a request, and returns the error for the client.
   ApiError deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied);
   // Sends the output of a turn of the loop.
@@ -78,15 +82,23 @@ class HttpService final : public ClientHandler {
   void answer(MetricsRequest request, io::HttpTicket ticket);
   void answer(const SnapshotRequest& request, io::HttpTicket ticket);
   void answer(const AccessRequest& request, io::HttpTicket ticket);
+  void answer(ClusterRequest request, io::HttpTicket ticket);
+  void answer(const ConsoleRequest& request, io::HttpTicket ticket);
   void answer(io::HttpResponse response, io::HttpTicket ticket);
+  NodeStatus status();
+  io::PeerReport report(std::uint64_t from_event);
+  bool is_member() const { return node_ != nullptr && !node_->removed(); }
+  io::HttpResponse not_a_member() const;
   std::optional<ApiError> takes_no_requests() const;
   std::optional<LeaderInfo> leader() const { return node_ ? node_->leader() : std::nullopt; }
 
   const std::string id_;
+  const bool serves_console_;
   const Instant started_;
   Log& log_;
   const Handlers handlers_;
   Node* node_ = nullptr;
+  std::optional<ClusterMonitor> monitor_;  // exists together with the node
   bool draining_ = false;
   // Outlives the answers that http_ holds.
   std::optional<EventStreams> events_;

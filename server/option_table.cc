@@ -241,6 +241,8 @@ constexpr auto kOptions = std::to_array<Option>({
     {"cors-origin", "ORIGIN,...",
      "origins of web pages that may use this server from a browser, such as https://example.com",
      [](Options& o, std::string_view text) { return set_web_origins(o.cors_origins, text); }},
+    {"no-console", kSwitch, "do not serve the web console at /console",
+     [](Options& o, std::string_view text) { return set_switch(o.no_console, text); }, "no"},
     {"tls-cert", "FILE",
      "this server's certificate in PEM; with --tls-key and --tls-ca, both ports use TLS",
      [](Options& o, std::string_view text) { return set_text(o.tls.cert, text); }},

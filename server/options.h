@@ -49,6 +49,7 @@ struct Options {
   Duration http_idle_timeout = 120s;
   // Origins of web pages that may use this server from a browser (web_origins.h).
   std::vector<std::string> cors_origins;
+  bool no_console = false;
   // Threads that serve clients beside the main loop. Default: default_io_threads().
   std::optional<std::size_t> io_threads;
 

@@ -113,7 +113,7 @@ Server::Server(const Options& options, StartUp start_up, CertificateFiles certif
   port_.emplace(&loop_);
   transport_.emplace(*port_, io::PeerTransportOptions{.seed = fresh_seed()}, *this);
   clients_.emplace(
-      &loop_, client_port_options(), options.tls.client_auth, id_, log_,
+      &loop_, client_port_options(), options, id_, log_,
       HttpService::Handlers{
           .health = [this] { return health(); },
           .collect =
@@ -134,10 +134,11 @@ Server::Server(const Options& options, StartUp start_up, CertificateFiles certif
   uv_signal_init(&loop_, &hangup_);
   uv_timer_init(&loop_, &drain_timer_);
   uv_timer_init(&loop_, &certificate_timer_);
+  uv_timer_init(&loop_, &tick_timer_);
   for (uv_handle_t* handle :
        {as_uv_handle(prepare_), as_uv_handle(check_), as_uv_handle(again_),
         as_uv_handle(terminate_), as_uv_handle(interrupt_), as_uv_handle(hangup_),
-        as_uv_handle(certificate_timer_), as_uv_handle(drain_timer_)}) {
+        as_uv_handle(certificate_timer_), as_uv_handle(tick_timer_), as_uv_handle(drain_timer_)}) {
     handle->data = this;
   }
 }
@@ -170,6 +171,10 @@ int Server::run(const std::function<void()>& listening) {
   if (listens) {
     if (listening) listening();
     begin();
+    uv_timer_start(
+        &tick_timer_, [](uv_timer_t* timer) { Server::of(timer)->tick(); }, 0,
+        ceil_ms(ClusterMonitor::kTickInterval));
+    ServiceManager::ready();
   } else {
     close_all();
   }
@@ -403,7 +408,7 @@ void Server::become_member(io::OpenedLogStore opened) {
                      "machine's memory");
               },
           .denied = std::bind_front(&HttpService::deny, &*clients_)});
-  clients_->set_node(*node_);
+  clients_->set_node(*node_, *transport_);
   if (const auto warning = lone_server_warning(options_, node_->raft().configuration())) {
     log_.warn(*warning);
   }
@@ -453,6 +458,14 @@ std::vector<HealthCheck> Server::health() const {
   checks.push_back({.name = "shutdown"});
   if (draining_) checks.back().failure = "shutting down";
   return checks;
+}
+
+void Server::tick() {
+  clients_->tick();
+  if (const auto diagnosis = clients_->diagnosis())
+    return service_manager_.alive(loop_now(), diagnosis->verdict());
+  service_manager_.alive(loop_now(),
+                         node_ ? "removed from the cluster" : *health().front().failure);
 }
 
 // Runs one turn of the loop: all inputs that have arrived form one step, and its output is sent.

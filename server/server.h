@@ -22,6 +22,7 @@
 #include "server/options.h"
 #include "server/peer_finder.h"
 #include "server/server_log.h"
+#include "server/service_manager.h"
 #include "server/start_up.h"
 
 namespace anchor::server {
@@ -82,6 +83,7 @@ class Server final : public io::PeerTransportHandler {
   void register_address();
   void watch_signals();
   void turn();
+  void tick();
   Instant loop_now() const { return Instant(std::chrono::milliseconds(uv_now(&loop_))); }
   // Refuses a member of another cluster that takes this server for one of its members.
   io::PeerRefusal refuse_stranger(const io::PeerHello& hello);
@@ -91,6 +93,7 @@ class Server final : public io::PeerTransportHandler {
   void on_signal(int signal);
   void on_hangup();
   void end_or_reload();
+  void reload();
   // Begins the shutdown: refuses new requests, but keeps listening for a grace period.
   void begin_drain();
   void hand_over();
@@ -139,6 +142,8 @@ class Server final : public io::PeerTransportHandler {
   uv_signal_t hangup_{};
   uv_timer_t drain_timer_{};
   uv_timer_t certificate_timer_{};
+  uv_timer_t tick_timer_{};
+  ServiceManager service_manager_;
   bool draining_ = false;
   // When a member first and last refused this process because another one runs with its id.
   struct DuplicateSeen {

@@ -57,6 +57,12 @@ void Server::end_or_reload() {
     log_.info("shutting down: the terminal of this server has closed");
     return begin_drain();
   }
+  ServiceManager::reloading();
+  reload();
+  ServiceManager::ready();
+}
+
+void Server::reload() {
   const bool has_token = node_ && install_root_token(options_.dir, *node_, log_);
   if (options_.tls.enabled()) return reload_certificates(true);
   if (has_token) return;
@@ -76,6 +82,7 @@ void Server::on_signal(int signal) {
 
 void Server::begin_drain() {
   draining_ = true;
+  ServiceManager::stopping();
   clients_->begin_drain();
   if (node_) node_->end_waits();
   hand_over();
@@ -131,7 +138,8 @@ void Server::close_all() {
   if (uv_is_closing(as_uv_handle(drain_timer_)) != 0) return;
   for (uv_handle_t* handle :
        {as_uv_handle(terminate_), as_uv_handle(interrupt_), as_uv_handle(hangup_),
-        as_uv_handle(certificate_timer_), as_uv_handle(drain_timer_), as_uv_handle(again_)}) {
+        as_uv_handle(certificate_timer_), as_uv_handle(tick_timer_), as_uv_handle(drain_timer_),
+        as_uv_handle(again_)}) {
     uv_close(handle, nullptr);
   }
   // If there is a node, the founder was closed before.

@@ -32,12 +32,6 @@ bool shows_keys(const Model& model) {
 
 }  // namespace
 
-Moment present_moment() {
-  const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  return {Instant(std::chrono::duration_cast<Duration>(now)),
-          std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now())};
-}
-
 Poller::Poller(const GlobalOptions& options, Model& model)
     : model_(model),
       timeouts_{std::min(options.timeout, kPatience), std::min(options.timeout, kPatience)},

@@ -14,8 +14,6 @@
 
 namespace anchor::cli::top {
 
-Moment present_moment();
-
 // Polls all nodes of the cluster and stores their replies in the model. A node that does not answer
 // does not delay the others.
 class Poller {

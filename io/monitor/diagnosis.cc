@@ -1,6 +1,7 @@
 #include "io/monitor/diagnosis.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 
 #include "core/base/text.h"
@@ -57,7 +58,9 @@ std::string headline(const Diagnosis& diagnosis) {
 
 class Examination {
  public:
-  explicit Examination(const Cluster& cluster) : cluster_(cluster) {
+  explicit Examination(const Cluster& cluster)
+      : cluster_(cluster), by_name_(cluster.nodes().begin(), cluster.nodes().end()) {
+    std::ranges::sort(by_name_, {}, &Node::name);
     for (const Node& node : cluster.nodes()) {
       if (!node.answers()) continue;
       found_.term = std::max(found_.term, node.status->term);
@@ -81,7 +84,7 @@ class Examination {
     look_at_change();
     look_at_digests();
     look_at_disks();
-    for (const Node& node : cluster_.nodes()) look_at(node);
+    for (const Node& node : by_name_) look_at(node);
     const auto wrong = [](const Finding& finding) { return finding.tone != Tone::kAccent; };
     if (found_.health == Health::kHealthy && std::ranges::any_of(found_.findings, wrong)) {
       found_.health = Health::kDegraded;
@@ -160,7 +163,7 @@ class Examination {
   // them.
   const Node* best_candidate() const {
     const Node* best = nullptr;
-    for (const Node& node : cluster_.nodes()) {
+    for (const Node& node : by_name_) {
       if (!node.answers() || !votes(cluster_, node)) continue;
       const std::size_t missing = node.status->missing_votes.size();
       if (missing == 0) return nullptr;
@@ -182,7 +185,7 @@ class Examination {
       return add(Tone::kBad, without + "; writes wait",
                  "wait a few seconds; if there is still no leader, 'anchorctl events' shows why");
     }
-    for (const Node& node : cluster_.nodes()) {
+    for (const Node& node : by_name_) {
       if (!node.answers() || node.id == found_.leader_id) continue;
       const std::string& other = node.status->leader_id;
       if (other.empty() || other == found_.leader_id) continue;
@@ -196,7 +199,7 @@ class Examination {
   void look_at_trust() {
     Names distrusted;
     int trusted = 0;
-    for (const Node& node : cluster_.nodes()) {
+    for (const Node& node : by_name_) {
       if (!node.answers()) continue;
       if (contradicts(node)) {
         add(Tone::kBad,
@@ -226,7 +229,7 @@ class Examination {
   // Reports replicas whose data differs at the same applied index.
   void look_at_digests() {
     std::map<std::uint64_t, const Node*> by_index;
-    for (const Node& node : cluster_.nodes()) {
+    for (const Node& node : by_name_) {
       if (!node.answers() || node.status->digest.empty() || !node.status->state_trusted) continue;
       const auto [same, first] = by_index.emplace(node.status->applied_index, &node);
       if (first || same->second->status->digest == node.status->digest) continue;
@@ -241,7 +244,7 @@ class Examination {
   void look_at_disks() {
     Names full;
     int with_room = 0;
-    for (const Node& node : cluster_.nodes()) {
+    for (const Node& node : by_name_) {
       const bool nearly_full = node.answers() && node.status->short_of_disk;
       if (nearly_full) full.push_back(node.id);
       if (!nearly_full && votes(cluster_, node) && takes_part(cluster_, node.id)) ++with_room;
@@ -348,6 +351,8 @@ class Examination {
   }
 
   const Cluster& cluster_;
+  // Sorted, so that every observer reports its findings in the same order.
+  std::vector<std::reference_wrapper<const Node>> by_name_;
   Diagnosis found_{};
 };
 

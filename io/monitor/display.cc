@@ -165,12 +165,12 @@ std::vector<Fact> facts_of(const Cluster& cluster) {
   }
   if (source == nullptr) return {};
   const Status& status = *source->status;
-  const auto uptime_ms = source == cluster.leader() ? status.uptime_ms : std::nullopt;
+  const bool led = source == cluster.leader() && status.uptime_ms;
   return {{"commit p99", latency(status.commit_p99_us.value_or(0))},
           {"keys", status.keys ? grouped(*status.keys) : "-"},
           {"revision", grouped(status.revision)},
           {"store", store_text(status)},
-          {"leader is up", uptime_ms ? span_of_time(std::chrono::milliseconds(*uptime_ms)) : "-"}};
+          {"leader is up", led ? span_of_time(std::chrono::milliseconds(*status.uptime_ms)) : "-"}};
 }
 
 }  // namespace anchor::monitor

@@ -244,4 +244,10 @@ std::optional<std::uint64_t> match_lag(const Cluster& cluster, const Node& node)
   return commit - std::min(*peer->match_index, commit);
 }
 
+Moment present_moment() {
+  const auto now = std::chrono::steady_clock::now().time_since_epoch();
+  return {Instant(std::chrono::duration_cast<Duration>(now)),
+          std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now())};
+}
+
 }  // namespace anchor::monitor

@@ -19,6 +19,7 @@ struct Moment {
   Instant now{};
   WallTime wall{};
 };
+Moment present_moment();
 
 // How long a node's samples are kept for its history graph.
 inline constexpr Duration kHistory = 60s;

@@ -27,6 +27,8 @@ std::vector<std::pair<std::string_view, std::vector<std::string>>> voter_sets(
   for (const Node& node : cluster.nodes()) {
     if (votes(cluster, node)) voters.push_back(node.id);
   }
+  // The verdict must not depend on which node was asked first.
+  std::ranges::sort(voters);
   return {{"", std::move(voters)}};
 }
 

@@ -118,6 +118,23 @@ class PeerTransportHandler {
   virtual void on_join_message(const Bytes& message, std::function<void(Bytes)> reply) = 0;
 };
 
+// What a server tells its peers for their diagnosis: the bodies of four HTTP answers.
+struct PeerReport {
+  std::string status{};
+  std::string members{};
+  std::string readiness{};  // empty if the server is ready
+  std::string events{};
+};
+
+class PeerReporter {
+ public:
+  virtual ~PeerReporter() = default;
+  // Returns this server's report, with its events from this id on.
+  virtual PeerReport own_report(std::uint64_t from_event) = 0;
+  // Takes a peer's answer; nullopt if its version makes no reports.
+  virtual void on_report(const raft::ServerId& peer, const std::optional<PeerReport>& report) = 0;
+};
+
 // This server's identity in its cluster.
 struct PeerMembership {
   raft::ClusterId cluster_id;
@@ -136,6 +153,7 @@ struct PeerContext {
   Random random;
   std::optional<PeerMembership> membership{};
   TlsPolicy tls{};
+  PeerReporter* reporter = nullptr;
   // Servers that do not know this feature level are refused.
   std::uint64_t required_level = 1;
   HandleCount open_handles{};

@@ -91,7 +91,28 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     }));
   }
 
+  void ask_for_report(std::uint64_t from_event) {
+    if (std::exchange(awaits_report_, true)) return;
+    auto request = peer_.reportRequest();
+    request.setFromEvent(from_event);
+    calls_.add(request.send().then(
+        [this](auto&& results) {
+          reported(PeerReport{results.getStatus(), results.getMembers(), results.getReadiness(),
+                              results.getEvents()});
+        },
+        [this](kj::Exception&& reason) {
+          if (reason.getType() != kj::Exception::Type::UNIMPLEMENTED)
+            return taskFailed(kj::mv(reason));
+          reported(std::nullopt);
+        }));
+  }
+
  private:
+  void reported(const std::optional<PeerReport>& report) {
+    awaits_report_ = false;
+    if (!link_.context_.closing) link_.context_.reporter->on_report(link_.peer_, report);
+  }
+
   void returned(const proto::Peer::DeliverResults::Reader& results, Duration took) {
     link_.taken_in(took - Duration(std::min<std::uint64_t>(results.getWaitedUs(), took.count())));
     // Replies count only from a process that may send messages over its own connection.
@@ -144,6 +165,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   kj::Own<kj::PromiseFulfiller<void>> call_failed_;
   kj::Promise<void> until_broken_ = nullptr;
   PeerHello welcome_;
+  bool awaits_report_ = false;
   std::size_t call_count_ = 0;
   std::size_t bytes_in_flight_ = 0;
   kj::TaskSet calls_;
@@ -240,6 +262,10 @@ void PeerLink::send(Bytes frame, const raft::MessageBody& body) {
     queue_.pop_front();
   }
   if (connection_ != nullptr) mark_dirty();
+}
+
+void PeerLink::ask_for_report(std::uint64_t from_event) {
+  connection_->ask_for_report(from_event);
 }
 
 void PeerLink::flush() {

@@ -31,6 +31,8 @@ class PeerLink final : private Flushable {
   const DurationHistogram& round_trips() const { return round_trips_; }
   // Queues the frame of a message with this body.
   void send(Bytes frame, const raft::MessageBody& body);
+  // Requires: connected().
+  void ask_for_report(std::uint64_t from_event);
 
  private:
   class Connection;

@@ -44,6 +44,18 @@ class PeerReception::Peer final : public proto::Peer::Server {
     return kj::READY_NOW;
   }
 
+  kj::Promise<void> report(ReportContext context) override {
+    const PeerContext& shared = owner_->get().context_;
+    if (shared.reporter == nullptr || shared.closing) return proto::Peer::Server::report(context);
+    const PeerReport own = shared.reporter->own_report(context.getParams().getFromEvent());
+    auto results = context.getResults();
+    results.setStatus(own.status);
+    results.setMembers(own.members);
+    results.setReadiness(own.readiness);
+    results.setEvents(own.events);
+    return kj::READY_NOW;
+  }
+
  private:
   kj::Promise<void> await_replies(PeerReception& reception, DeliverContext context) {
     context.releaseParams();

@@ -123,6 +123,10 @@ const DurationHistogram* PeerTransport::round_trips(const raft::ServerId& peer) 
   return link == links_.end() ? nullptr : &link->second->round_trips();
 }
 
+void PeerTransport::ask_for_report(const raft::ServerId& peer, std::uint64_t from_event) {
+  if (connected(peer)) links_.at(peer)->ask_for_report(from_event);
+}
+
 void PeerTransport::call_found(const std::string& address, Bytes message, Duration timeout,
                                std::function<void(Result<Bytes>)> answered) {
   call(address, std::move(message), timeout, std::move(answered), ask_to_found);

@@ -72,6 +72,12 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   // Returns how long messages took until the peer acknowledged them; null if it is not a peer.
   const DurationHistogram* round_trips(const raft::ServerId& peer) const;
 
+  // Sets who makes and takes reports. It must live until close().
+  void set_reporter(PeerReporter& reporter) { context_.reporter = &reporter; }
+  // Asks a peer for its report, unless it is not connected or has not answered the last request.
+  // Requires: a reporter is set.
+  void ask_for_report(const raft::ServerId& peer, std::uint64_t from_event);
+
   // Sends a message of the bootstrap protocol to the server at `address` ("host:port"). Calls
   // `answered` once, unless the transport is closed first.
   void call_found(const std::string& address, Bytes message, Duration timeout,

@@ -72,6 +72,8 @@ void DiskWriter::deliver() {
   for (const Duration duration : report.commits) {
     commits_.add(duration);
     all_commits_.add(duration);
+    if (duration >= kSlowCommit) slow_commits_.push_back(Clock::now());
+    if (slow_commits_.size() > kSlowCommitCount) slow_commits_.pop_front();
   }
   if (report.durable) {
     while (!pending_.empty() && pending_.front().id <= *report.durable) pending_.pop_front();
@@ -86,6 +88,11 @@ void DiskWriter::deliver() {
 std::optional<DiskWriter::Clock::time_point> DiskWriter::oldest_pending_since() const {
   if (pending_.empty()) return std::nullopt;
   return pending_.front().since;
+}
+
+bool DiskWriter::slow(Clock::time_point now) const {
+  return slow_commits_.size() == kSlowCommitCount && now - slow_commits_.front() < 60s &&
+         commits_.p99() >= kSlowCommit;
 }
 
 void DiskWriter::stop() {

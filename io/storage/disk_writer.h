@@ -62,6 +62,11 @@ class DiskWriter {
   // How long commits took: the most recent ones, and all of them.
   const RecentDurations& commits() const { return commits_; }
   const DurationHistogram& all_commits() const { return all_commits_; }
+  // Returns whether the p99 of commits is at least kSlowCommit, and several such commits have ended
+  // in the minute before `now`. The p99 alone would stay high for as long as nothing is written.
+  bool slow(Clock::time_point now) const;
+  static constexpr Duration kSlowCommit = 100ms;
+  static constexpr std::size_t kSlowCommitCount = 5;
 
  private:
   struct Pending {
@@ -87,6 +92,7 @@ class DiskWriter {
   std::deque<Pending> pending_;
   RecentDurations commits_;
   DurationHistogram all_commits_;
+  std::deque<Clock::time_point> slow_commits_;  // the newest kSlowCommitCount
 
   // Shared with the disk thread. Each thread holds the mutex only for a swap or an assignment.
   std::mutex mutex_;

@@ -168,6 +168,12 @@ ApiError value_without_length() {
           .code = "bad_request",
           .message = "a value needs a Content-Length or chunked encoding"};
 }
+ApiError console_off() {
+  ApiError error = route_not_found();
+  error.message = "this server was started with --no-console";
+  return error;
+}
+
 ApiError route_not_found() {
   return not_found("no such route");
 }

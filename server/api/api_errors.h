@@ -64,6 +64,7 @@ ApiError too_large(std::string message);
 ApiError value_too_large();
 ApiError value_without_length();
 ApiError route_not_found();
+ApiError console_off();
 ApiError method_not_allowed(const std::string& allowed);
 ApiError origin_not_allowed(std::string message);
 // Returns the error for a request that the HTTP server could not read.

@@ -8,6 +8,7 @@
 #include "core/raft/admin.h"
 #include "io/http/http_message.h"
 #include "server/api/access_routes.h"
+#include "server/api/console_routes.h"
 #include "server/api/event_routes.h"
 #include "server/api/member_routes.h"
 #include "server/api/metrics.h"
@@ -25,7 +26,7 @@ namespace anchor::server {
 using ParsedRequest =
     std::variant<ReplicaRequest, WatchRequest, EventsRequest, raft::AdminRequest, MembersRequest,
                  StatusRequest, SettingsRequest, HealthRequest, MetricsRequest, SnapshotRequest,
-                 AccessRequest, io::HttpResponse>;
+                 AccessRequest, ClusterRequest, ConsoleRequest, io::HttpResponse>;
 
 // What a route requires of its caller while access control is on.
 enum class Needs : std::uint8_t {

@@ -7,6 +7,7 @@
 
 #include "core/base/text.h"
 #include "server/api/answer_parts.h"
+#include "server/api/console_routes.h"
 #include "server/api/written_text.h"
 
 namespace anchor::server {
@@ -99,6 +100,7 @@ io::HttpResponse render_status(const NodeStatus& status) {
   json["state_trusted"] = status.state_trusted;
   if (status.history_contradicts) json["history_contradicts"] = true;
   json["short_of_disk"] = status.short_of_disk;
+  json["slow_disk"] = status.slow_disk;
   json["fsync_p99_us"] = status.fsync_p99_us;
   json["commit_p99_us"] = status.commit_p99_us;
   json["writes"] = requests_json(status.writes);
@@ -115,6 +117,7 @@ io::HttpResponse render_status(const NodeStatus& status) {
                    {"plain_peers", tls->plain_peers},
                    {"plain_clients", tls->plain_clients}};
   }
+  if (status.diagnosis) json["diagnosis"] = diagnosis_json(*status.diagnosis);
 
   io::HttpResponse response = json_answer(json);
   response.add_header("Cache-Control", "no-store");

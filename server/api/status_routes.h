@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "io/http/http_message.h"
+#include "io/monitor/diagnosis.h"
 #include "server/api/api_errors.h"
 #include "server/api/request_parts.h"
 
@@ -85,6 +86,7 @@ struct NodeStatus {
   bool history_contradicts = false;
   // Whether the disk is nearly full.
   bool short_of_disk = false;
+  bool slow_disk = false;
   std::uint64_t fsync_p99_us = 0;
   // From an entry's append to its commit. Only on the leader.
   std::uint64_t commit_p99_us = 0;
@@ -97,7 +99,8 @@ struct NodeStatus {
   std::string version{};
   std::uint64_t cluster_id = 0;
   std::uint64_t boot = 0;
-  std::optional<Tls> tls{};  // nullopt without TLS
+  std::optional<Tls> tls{};                       // nullopt without TLS
+  std::optional<monitor::Diagnosis> diagnosis{};  // nullopt unless the server is a member
 };
 
 std::string_view role_name(NodeStatus::Role role);

@@ -110,6 +110,7 @@ NodeStatus Node::status() const {
                     .state_trusted = replica_.serves(),
                     .history_contradicts = state.contradicted,
                     .short_of_disk = disk_watch_->latest().short_of_disk,
+                    .slow_disk = disk_.slow(io::DiskWriter::Clock::now()),
                     .fsync_p99_us = microseconds(disk_.commits().p99()),
                     .commit_p99_us = microseconds(meters_.commits().p99()),
                     .keys = replica_.store().tree().size(),

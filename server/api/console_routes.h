@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <expected>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "io/json_fields.h"
+#include "io/monitor/diagnosis.h"
+#include "io/monitor/display.h"
+#include "server/api/api_errors.h"
+#include "server/api/request_parts.h"
+
+namespace anchor::server {
+
+// GET /console and /console/{file}.
+struct ConsoleRequest {
+  std::string path{};
+};
+std::expected<ConsoleRequest, ApiError> parse_console_request(const io::HttpRequest& request,
+                                                              const HttpTarget& target);
+io::HttpResponse render_console(const ConsoleRequest& request);
+
+// GET /cluster: all that the console shows, except keys.
+struct ClusterRequest {
+  std::uint64_t events_after = 0;
+};
+std::expected<ClusterRequest, ApiError> parse_cluster_request(const io::HttpRequest& request,
+                                                              const HttpTarget& target);
+
+// A point of the console's charts.
+struct ChartSample {
+  Instant at;
+  monitor::Traffic writes;
+  monitor::Traffic reads;
+  std::map<std::string, std::uint64_t> match_lag{};  // by follower
+};
+
+// Requires: the cluster has the status of its observer.
+io::HttpResponse render_cluster(const ClusterRequest& request, const monitor::Cluster& cluster,
+                                const std::deque<ChartSample>& history, monitor::Moment moment);
+
+// Returns the fields that /status and /cluster share.
+io::Json diagnosis_json(const monitor::Diagnosis& diagnosis);
+
+}  // namespace anchor::server

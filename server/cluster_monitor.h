@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "io/monitor/known_cluster.h"
+#include "io/peer/peer_transport.h"
+#include "server/api/console_routes.h"
+#include "server/node/node.h"
+
+namespace anchor::server {
+
+// Asks all members for their reports each second, as `anchorctl top` does, but over the connections
+// between servers. The result is only shown: the replica decides nothing by it.
+class ClusterMonitor final : public io::PeerReporter {
+ public:
+  static constexpr Duration kTickInterval = 250ms;
+  using MakeReport = std::function<io::PeerReport(std::uint64_t from_event)>;
+
+  // `node` and `transport` must outlive all calls.
+  ClusterMonitor(const Node& node, io::PeerTransport& transport, MakeReport make_report);
+
+  // Call once in each kTickInterval.
+  void tick();
+
+  const monitor::Cluster& cluster() const { return cluster_; }
+  // Returns one sample per second of the last two minutes, the oldest first.
+  const std::deque<ChartSample>& history() const { return history_; }
+
+ private:
+  // io::PeerReporter:
+  io::PeerReport own_report(std::uint64_t from_event) override { return make_report_(from_event); }
+  void on_report(const raft::ServerId& peer, const std::optional<io::PeerReport>& report) override;
+
+  void ask_all();
+  void ask(const std::string& id);
+  void add_sample();
+  monitor::Status status_of_older(const raft::ServerId& peer) const;
+
+  const Node& node_;
+  io::PeerTransport& transport_;
+  const MakeReport make_report_;
+  monitor::Cluster cluster_;  // its endpoints are the servers' ids
+  std::deque<ChartSample> history_;
+  // Time is counted in ticks, so that a pause of this server is not blamed on the others.
+  std::uint64_t ticks_ = 0;
+  std::map<std::string, std::uint64_t> unanswered_since_;
+};
+
+}  // namespace anchor::server
