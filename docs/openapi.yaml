@@ -1186,6 +1186,45 @@ paths:
         '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /cluster:
+    parameters:
+      - name: events_after
+        in: query
+        description: Leaves out the events up to this serial number.
+        schema: {$ref: '#/components/schemas/Number'}
+    get:
+      operationId: getCluster
+      tags: [cluster]
+      summary: Describes all servers, as the web console shows them
+      description: The texts are for people, and may change between versions.
+      responses:
+        '200': {$ref: '#/components/responses/Cluster'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    head:
+      operationId: headCluster
+      tags: [cluster]
+      summary: Returns the headers of that description
+      responses:
+        '200': {$ref: '#/components/responses/JsonHead'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /members:
     get:
       operationId: getMembers
@@ -2014,6 +2053,12 @@ components:
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Status'}
+    Cluster:
+      description: The reports that this server has collected from all members.
+      headers: *uncached
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/Cluster'}
     SnapshotTaken:
       description: >-
         The snapshot contains everything that the server had when it received the request.
@@ -3101,6 +3146,89 @@ components:
         p99_us:
           description: The 99th percentile of these latencies.
           $ref: '#/components/schemas/Number'
+    Tone: {type: string, enum: [plain, faint, good, accent, warning, bad]}
+    Diagnosis:
+      description: The cluster as this server sees it. Absent unless the server is a member.
+      type: object
+      required: [health, verdict, missing, next, findings]
+      properties:
+        health: &health {type: string, enum: [HEALTHY, DEGRADED, NO LEADER, NO QUORUM, ASKING]}
+        verdict: &text {type: string}
+        missing: &texts {type: array, items: *text}
+        next: *text
+        findings: &findings
+          type: array
+          items:
+            type: object
+            properties:
+              tone: &tone {$ref: '#/components/schemas/Tone'}
+              text: *text
+              next: *text
+    Cluster:
+      type: object
+      required: [health, verdict, missing, next, findings, via, boot, nodes, history, events]
+      properties:
+        health: *health
+        verdict: *text
+        missing: *texts
+        next: *text
+        findings: *findings
+        time: *text
+        via: {type: string, description: The id of the server that answers.}
+        boot: &count {$ref: '#/components/schemas/Number'}
+        cluster_id: *text
+        leader: {type: [string, 'null']}
+        term: *count
+        commit_index: *count
+        voters: *count
+        voters_up: *count
+        columns: *texts
+        nodes:
+          type: array
+          items:
+            type: object
+            properties:
+              id: *text
+              role: *text
+              problem: {type: [string, 'null']}
+              cells:
+                description: One for each of the `columns`.
+                type: array
+                items: {type: object, properties: {text: *text, tone: *tone}}
+              replication:
+                type: [object, 'null']
+                properties: {state: *text, tone: *tone, progress: {type: number}, text: *text}
+        traffic:
+          type: array
+          items: {type: object, properties: {name: *text, rate: *text, p50: *text, p99: *text}}
+        facts:
+          type: array
+          items: {type: object, properties: {name: *text, text: *text}}
+        history:
+          description: One sample per second of the last two minutes, the oldest first.
+          type: array
+          items:
+            type: object
+            properties:
+              age_ms: *count
+              writes_per_second: &measured {type: [number, 'null']}
+              reads_per_second: *measured
+              write_p50_us: *measured
+              write_p99_us: *measured
+              match_lag: {type: object, additionalProperties: *count}
+        events:
+          description: >-
+            The newest 200 events of all servers. Serial numbers hold for one `via` and `boot`.
+          type: array
+          items:
+            type: object
+            properties:
+              serial: *count
+              time: *text
+              level: *text
+              node: *text
+              message: *text
+              fields: *text
     Status:
       type: object
       required:
@@ -3167,6 +3295,8 @@ components:
             contradicts. The server must be replaced.
           type: boolean
         short_of_disk: {type: boolean, description: The server's disk is nearly full.}
+        slow_disk: {type: boolean, description: Commits to the disk often take 100 ms or more.}
+        diagnosis: {$ref: '#/components/schemas/Diagnosis'}
         fsync_p99_us:
           description: The 99th percentile of the latency of commits to the disk.
           $ref: '#/components/schemas/Number'

@@ -46,6 +46,8 @@ constexpr const char* kTargets[] = {"/kv/",
                                     "/auth",
                                     "/auth/enable",
                                     "/auth/users/",
+                                    "/cluster?events_after=",
+                                    "/console/",
                                     "/auth/users/a/tokens",
                                     "/auth/roles/"};
 constexpr const char* kHeaders[] = {"Anchor-Session", "Anchor-Sequence", "If-Match",

@@ -342,7 +342,7 @@ TEST_F(OpenApi, EveryRouteIsDescribed) {
   candidates.insert({"/", "/kv", "/status/", "/nowhere"});
   const std::regex literal("\"(/[A-Za-z0-9_/]+)[\"{]");
   for (const auto& entry : std::filesystem::recursive_directory_iterator(source_path("server"))) {
-    if (!entry.is_regular_file()) continue;
+    if (entry.path().extension() != ".cc") continue;
     std::ifstream file(entry.path());
     const std::string text(std::istreambuf_iterator<char>(file), {});
     for (std::sregex_iterator found(text.begin(), text.end(), literal), end; found != end;
@@ -358,7 +358,8 @@ TEST_F(OpenApi, EveryRouteIsDescribed) {
         client.request(HttpMethod::kGet, path, {.header_lines = "Accept: application/json\r\n"});
     ASSERT_TRUE(answer) << path;
     const bool absent = answer->status == 404 && answer->body.contains("no such route");
-    if (!absent) routed.insert(path);
+    // The console is a page for people, and not a part of the API.
+    if (!absent && !path.starts_with("/console")) routed.insert(path);
   }
   EXPECT_EQ(routed, described);
 }

@@ -95,6 +95,7 @@ const std::vector<Row> kRows{
     {{"GET", "HEAD"}, "/status", kMonitor},
     {{"GET", "HEAD"}, "/metrics", kMonitor},
     {{"GET"}, "/events", kMonitor},
+    {{"GET", "HEAD"}, "/cluster", kMonitor},
     {{"GET", "HEAD"}, "/settings", kOperate},
     {{"PUT"}, "/settings", kOperate, R"({"session_count": 5000})"},
     {{"POST"}, "/snapshot", kOperate},

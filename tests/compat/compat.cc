@@ -88,6 +88,10 @@ TEST_F(Compatibility, AllServersOfMixedClusterReturnSameData) {
     const nlohmann::json to_first{{"to", cluster[0].id()}};
     EXPECT_EQ(post_json(cluster[0].client(), "/transfer", to_first)->status, 200);
     ASSERT_TRUE(cluster::eventually([&] { return &cluster.leader() == &cluster[0]; }));
+    // Released servers make no reports, and still count as up.
+    EXPECT_TRUE(cluster::eventually([&] {
+      return cluster[released_leads ? 1 : 0].status()->at("diagnosis").at("health") == "HEALTHY";
+    }));
     const nlohmann::json written = write_data_sample(cluster[1].client());
     const nlohmann::json found = read_data_sample(cluster[0].client(), written);
     for (const std::size_t other : {1, 2}) {

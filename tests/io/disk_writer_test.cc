@@ -198,5 +198,19 @@ TEST(DiskWriter, WritesToLogStore) {
   EXPECT_EQ((*reopened)->recovered.entries.size(), 50u);
 }
 
+TEST(DiskWriter, IsSlowAfterSeveralSlowCommitsAndOnlyForOneMinute) {
+  Fixture fixture;
+  for (std::uint64_t id = 1; id <= DiskWriter::kSlowCommitCount; ++id) {
+    EXPECT_FALSE(fixture.writer.slow(DiskWriter::Clock::now()));
+    fixture.writer.write(batch_of(id));
+    fixture.has_begun.acquire();
+    std::this_thread::sleep_for(DiskWriter::kSlowCommit);
+    fixture.may_end.release();
+    fixture.run_until([&] { return fixture.durable == raft::WriteId(id); });
+  }
+  EXPECT_TRUE(fixture.writer.slow(DiskWriter::Clock::now()));
+  EXPECT_FALSE(fixture.writer.slow(DiskWriter::Clock::now() + 60s));
+}
+
 }  // namespace
 }  // namespace anchor::io::disk_writer_test

@@ -20,7 +20,8 @@ TEST(RouteRights, EveryRouteHasOneAndOnlyHealthChecksAreOpen) {
     EXPECT_FALSE(kind.allowed && kind.method == "other") << kind.route;
     if (kind.needs == Needs::kNothing) open.insert(kind.route);
   }
-  EXPECT_EQ(open, (std::set<std::string_view>{"/health", "/livez", "/readyz"}));
+  EXPECT_EQ(open, (std::set<std::string_view>{"/console", "/console/{file}", "/health", "/livez",
+                                              "/readyz"}));
 }
 
 // A test over real servers checks the rights of every operation in that document.
