@@ -29,6 +29,9 @@ bool PeerBook::reach(const raft::Raft& raft, const raft::Peer& peer, const std::
   const auto at = addresses_.find(peer.id);
   if (at != addresses_.end() && !leaving_.contains(peer.id)) {
     if (at->second == *said) return false;
+    // Otherwise follow() would return to the address at which the member was found.
+    const auto found = found_.find(peer.id);
+    if (found != found_.end() && found->second.listed == *said) found_.erase(found);
     elsewhere_[peer.id] = *said;
     at->second = *said;
     return true;

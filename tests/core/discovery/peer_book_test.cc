@@ -218,6 +218,16 @@ TEST_F(PeerBookTest, DialsFoundAddressUntilConfigurationChangesIt) {
   EXPECT_EQ(book_.addresses().at(id("n2")), "n2:9");
 }
 
+TEST_F(PeerBookTest, ForgetsFoundAddressWhenMemberReportsListedOne) {
+  const std::string listed = book_.addresses().at(id("n2"));
+  EXPECT_TRUE(book_.found(raft_, id("n2"), "n2:7"));
+  EXPECT_TRUE(book_.reach(raft_, member("n2", 1).peer(), &listed, now_));
+  change(raft::MoveServer{member("n3", 1).peer(), "n3:8", "n3:2"});
+  step();
+  follow();
+  EXPECT_EQ(book_.addresses().at(id("n2")), listed);
+}
+
 TEST_F(PeerBookTest, DoesNotDialFoundServerThatIsNotMember) {
   EXPECT_FALSE(book_.found(raft_, id("n9"), "n9:7"));
   EXPECT_FALSE(book_.addresses().contains(id("n9")));
