@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "io/host_port.h"
+#include "io/pinned_address.h"
 #include "io/socket_address.h"
 
 namespace anchor::io {
@@ -64,7 +65,7 @@ class Dialer {
   };
 
   void look_up() {
-    const auto parts = parse_host_port(address_);
+    const auto parts = parse_host_port(dialled_address(address_));
     if (!parts) return fail(parts.error().message);
     if (const auto numeric = numeric_address(*parts)) {
       targets_.push_back(*numeric);

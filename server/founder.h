@@ -5,11 +5,13 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "core/discovery/founding.h"
 #include "io/peer/peer_transport.h"
 #include "io/storage/data_directory.h"
+#include "server/peer_names.h"
 #include "server/server_log.h"
 #include "server/start_up.h"
 
@@ -22,10 +24,10 @@ class Founder {
   struct Handlers {
     // The cluster exists. The founder sends nothing after this call.
     std::function<void(const FoundingProposal&)> founded;
-    // A peer's cluster has a member with this server's id. Only that cluster can decide whether
-    // this server may take the member's place, so this server must ask to join. The founder sends
-    // nothing after this call.
-    std::function<void()> listed;
+    // A peer has a cluster already, and that cluster lists this server's id, or --founders is
+    // given. Only the cluster can decide whether to admit this server, so this server must ask to
+    // join. The founder sends nothing after this call.
+    std::function<void()> must_join;
     // The process must end.
     std::function<void(int code, const std::string& message)> exit;
   };
@@ -46,15 +48,24 @@ class Founder {
 
  private:
   void step();
+  void follow_names();
   void carry_out(Founding::Output output);
   void call(const Founding::Call& call);
-  void take_answer(const std::string& address, const Result<Bytes>& answer);
+  void take_answer(const Founding::Call& call, const Result<Bytes>& answer);
   bool may_join(const FoundingReply& reply) const;
   void warn_once(const std::string& address, const std::string& failure);
 
   const raft::ServerId self_;
   // Whether this server has agreed to found a cluster, which may exist by now.
   bool bound_;
+  const std::size_t expect_;
+  // Whether --founders is given.
+  const bool named_founders_;
+  // Whether DNS tells which servers there are, rather than a list of them in --peers.
+  const bool relies_on_dns_;
+  PeerNames names_;
+  // The addresses that have answered a call, or have failed to.
+  std::set<std::string> tried_;
   Founding founding_;
   const io::DataDirectory& directory_;
   io::PeerTransport& transport_;

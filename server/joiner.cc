@@ -12,12 +12,15 @@ namespace {
 
 // Longer than a member takes to learn the outcome, or to give up.
 constexpr Duration kJoiningTimeout = 6s;
+// How often to check for addresses while there are none.
+constexpr Duration kAddressPoll = 200ms;
 
 }  // namespace
 
 Joiner::Joiner(uv_loop_t* loop, Joining::Options options, std::string purpose,
                io::PeerTransport& transport, Log& log, Handlers handlers)
-    : joining_(std::move(options)),
+    : names_(options.peers, log),
+      joining_(std::move(options)),
       purpose_(std::move(purpose)),
       transport_(transport),
       log_(log),
@@ -31,13 +34,20 @@ Joiner::~Joiner() {
 }
 
 void Joiner::step() {
-  if (over_) return;
+  if (over_ || !joining_.deadline()) return;
+  names_.refresh(boottime_now());
+  std::vector<std::string> addresses = names_.addresses();
+  if (addresses.empty()) return step_after(kAddressPoll);
+  joining_.set_peers(std::move(addresses));
   carry_out(joining_.step(boottime_now()));
   const auto deadline = joining_.deadline();
-  if (over_ || !deadline) return;
+  if (!over_ && deadline) step_after(*deadline - boottime_now());
+}
+
+void Joiner::step_after(Duration delay) {
   uv_timer_start(
-      &timer_, [](uv_timer_t* timer) { static_cast<Joiner*>(timer->data)->step(); },
-      ceil_ms(*deadline - boottime_now()), 0);
+      &timer_, [](uv_timer_t* timer) { static_cast<Joiner*>(timer->data)->step(); }, ceil_ms(delay),
+      0);
 }
 
 void Joiner::ask(const Joining::Call& call) {

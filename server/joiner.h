@@ -7,6 +7,7 @@
 
 #include "core/discovery/joining.h"
 #include "io/peer/peer_transport.h"
+#include "server/peer_names.h"
 #include "server/server_log.h"
 
 namespace anchor::server {
@@ -42,10 +43,12 @@ class Joiner {
 
  private:
   void step();
+  void step_after(Duration delay);
   void ask(const Joining::Call& call);
   void take_answer(const Result<JoinReply>& reply);
   void carry_out(Joining::Output output);
 
+  PeerNames names_;
   Joining joining_;
   const std::string purpose_;
   io::PeerTransport& transport_;

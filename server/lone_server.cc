@@ -19,7 +19,8 @@ std::string how_to_change_cluster(const Options& options, const std::string& pee
   const std::string kept = options.dir + ".old";
   return "stop it, run 'mv " + options.dir + " " + kept + "' and start it with --peers" +
          (peers.empty() ? "" : " " + peers) +
-         (options.bootstrap_expect ? " and without --bootstrap-expect" : "") +
+         (options.bootstrap_expect && options.founders.empty() ? " and without --bootstrap-expect"
+                                                               : "") +
          "; its keys stay in " + kept;
 }
 
@@ -28,6 +29,8 @@ std::optional<std::string> lone_server_warning(const Options& options,
   if (configuration.members.size() != 1) return std::nullopt;
   // A new member that is still catching up has the configuration of an earlier time.
   if (configuration.find(raft::ServerId(options.id)) == nullptr) return std::nullopt;
+  // The only founder is alone until others join.
+  if (options.founders == std::vector{options.id}) return std::nullopt;
   std::string others;
   for (const std::string& peer : options.peers) {
     if (!is_this_server(peer, options)) others += (others.empty() ? "" : ", ") + peer;

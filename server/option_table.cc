@@ -9,6 +9,7 @@
 #include "io/host_port.h"
 #include "io/server_name.h"
 #include "server/api/web_origins.h"
+#include "server/dns_lookup.h"
 #include "server/usable_cores.h"
 
 namespace anchor::server {
@@ -97,16 +98,47 @@ Result<void> set_id(Options& options, std::string_view text) {
   return {};
 }
 
+// Sets a list whose items are separated by commas, with an optional comma at the end. Drops
+// repeats.
+Result<void> set_list(std::vector<std::string>& target, std::string_view list,
+                      Result<std::string> (*parse)(std::string_view)) {
+  target.clear();
+  list = unquoted(list);
+  while (true) {
+    const std::size_t comma = std::min(list.find(','), list.size());
+    auto item = parse(list.substr(0, comma));
+    if (!item) return std::unexpected(item.error());
+    if (std::ranges::count(target, *item) == 0) target.push_back(*std::move(item));
+    list.remove_prefix(std::min(comma + 1, list.size()));
+    if (trimmed(list).empty()) return {};
+  }
+}
+
 Result<void> set_peers(Options& options, std::string_view text) {
-  const auto addresses = io::parse_written_addresses(text);
-  if (!addresses) return std::unexpected(addresses.error());
-  options.peers.clear();
-  for (const io::HostPort& address : *addresses) options.peers.push_back(io::to_text(address));
-  return {};
+  return set_list(options.peers, text, [](std::string_view item) -> Result<std::string> {
+    if (std::string name = lower_case(unquoted(item)); is_srv_name(name)) return name;
+    const auto address = io::parse_written_address(item);
+    if (!address) return std::unexpected(address.error());
+    if (is_srv_name(address->host))
+      return failure("an SRV name has no port: give " + address->host);
+    return io::to_text(*address);
+  });
+}
+
+constexpr std::size_t kMostFounders = 9;
+
+Result<void> set_founders(Options& options, std::string_view text) {
+  auto set = set_list(options.founders, text, [](std::string_view item) -> Result<std::string> {
+    if (auto sound = io::check_server_id(unquoted(item)); !sound)
+      return std::unexpected(sound.error());
+    return std::string(unquoted(item));
+  });
+  if (options.founders.size() <= kMostFounders) return set;
+  return failure("name at most " + std::to_string(kMostFounders) + " servers; the others join");
 }
 
 Result<void> set_bootstrap_expect(Options& options, std::string_view text) {
-  const auto number = parse_number(text, 1, 9);
+  const auto number = parse_number(text, 1, kMostFounders);
   if (!number) return std::unexpected(number.error());
   options.bootstrap_expect = *number;
   return {};
@@ -265,8 +297,14 @@ constexpr auto kOptions = std::to_array<Option>({
        return set_text(o.dir, text.substr(0, end == std::string_view::npos ? 1 : end + 1));
      },
      "./data/<id>", [](const Options& o) { return o.dir; }},
-    {"peers", "HOST:PORT,...", "other servers, to join their cluster or to create one with them",
+    {"peers", "HOST:PORT,...",
+     "other servers, to join their cluster or to create one with them; a DNS name may stand for "
+     "several, and so may an SRV name such as _peer._tcp.example.com",
      set_peers},
+    {"founders", "ID,...",
+     "the servers that create the cluster together; other servers join it, and so do these once it "
+     "exists",
+     set_founders},
     {"bootstrap-expect", "N",
      "create a cluster as soon as N servers with empty directories see each other",
      set_bootstrap_expect},

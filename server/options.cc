@@ -108,6 +108,20 @@ Result<void> check_tls(const TlsOptions& tls) {
   return {};
 }
 
+Result<void> complete_founders(Options& options) {
+  if (options.founders.empty()) return {};
+  if (options.bootstrap_expect) {
+    return failure("--founders replaces --bootstrap-expect: give only one of them");
+  }
+  if (options.peers.empty()) {
+    return failure("--founders: it needs --peers, the addresses or the DNS name of the servers");
+  }
+  if (std::ranges::count(options.founders, options.id) > 0) {
+    options.bootstrap_expect = options.founders.size();
+  }
+  return {};
+}
+
 Result<void> complete(Options& options) {
   if (options.id.empty()) {
     std::array<char, 256> name{};
@@ -134,7 +148,7 @@ Result<void> complete(Options& options) {
     return failure(
         "--bootstrap-expect: it needs --peers, the servers with which to create the cluster");
   }
-  return {};
+  return complete_founders(options);
 }
 
 // The parsed command line. `flags` holds the options by name.

@@ -56,7 +56,11 @@ struct Options {
   TlsOptions tls;
 
   std::string dir;  // default: ./data/<id>
+  // Addresses and SRV names (peer_names.h).
   std::vector<std::string> peers;
+  // Ids of the servers that create the cluster. If this server is one of them, `bootstrap_expect`
+  // is their number.
+  std::vector<std::string> founders;
   std::optional<std::size_t> bootstrap_expect;
 
   Duration election_timeout = 300ms;

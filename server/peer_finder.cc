@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/codec/founding_codec.h"
+#include "io/pinned_address.h"
 #include "io/uv_support.h"
 #include "server/system.h"
 
@@ -15,11 +16,10 @@ constexpr Duration kAnswerTimeout = 2s;
 
 }  // namespace
 
-PeerFinder::PeerFinder(uv_loop_t* loop, PeerSearch::Options options,
-                       std::vector<std::string> addresses, io::PeerTransport& transport,
-                       Handlers handlers)
+PeerFinder::PeerFinder(uv_loop_t* loop, PeerSearch::Options options, PeerNames names,
+                       io::PeerTransport& transport, Handlers handlers)
     : search_(std::move(options)),
-      addresses_(std::move(addresses)),
+      names_(std::move(names)),
       transport_(transport),
       handlers_(std::move(handlers)) {
   ANCHOR_ASSERT(uv_timer_init(loop, &timer_) == 0);
@@ -34,8 +34,10 @@ PeerFinder::~PeerFinder() {
 }
 
 void PeerFinder::step() {
-  if (!search_.step(boottime_now(), handlers_.leader_known())) return;
-  for (const std::string& address : addresses_) ask(address);
+  const bool leader_known = handlers_.leader_known();
+  if (!leader_known) names_.refresh(boottime_now());
+  if (!search_.step(boottime_now(), leader_known)) return;
+  for (const std::string& address : names_.addresses()) ask(address);
 }
 
 void PeerFinder::ask(const std::string& address) {
@@ -44,7 +46,8 @@ void PeerFinder::ask(const std::string& address) {
                           if (over_ || !answer) return;
                           const auto reply = codec::decode_founding_reply(*answer);
                           if (!reply) return;
-                          if (search_.is_from_successor(*reply)) handlers_.replaced(address);
+                          if (search_.is_from_successor(*reply))
+                            handlers_.replaced(io::named_address(address));
                           if (auto found = search_.replied(address, *reply))
                             handlers_.found(*found);
                         });

@@ -4,10 +4,10 @@
 
 #include <functional>
 #include <string>
-#include <vector>
 
 #include "core/discovery/peer_search.h"
 #include "io/peer/peer_transport.h"
+#include "server/peer_names.h"
 
 namespace anchor::server {
 
@@ -22,7 +22,7 @@ class PeerFinder {
   };
 
   // All references must outlive the finder.
-  PeerFinder(uv_loop_t* loop, PeerSearch::Options options, std::vector<std::string> addresses,
+  PeerFinder(uv_loop_t* loop, PeerSearch::Options options, PeerNames names,
              io::PeerTransport& transport, Handlers handlers);
   // Requires: the loop has turned since close(), and the transport is closed.
   ~PeerFinder();
@@ -36,7 +36,7 @@ class PeerFinder {
   void ask(const std::string& address);
 
   PeerSearch search_;
-  const std::vector<std::string> addresses_;
+  PeerNames names_;
   io::PeerTransport& transport_;
   Handlers handlers_;
   uv_timer_t timer_{};

@@ -274,7 +274,7 @@ void Server::become_founder(FoundCluster beginning) {
       Founder::Handlers{
           // Left to turn(), since the founder is still running.
           .founded = [this](const FoundingProposal& proposal) { founded_ = proposal; },
-          .listed =
+          .must_join =
               [this] {
                 auto joining = begin_joining(options_, directory_);
                 if (!joining)
@@ -428,7 +428,7 @@ void Server::look_for_members() {
                           .self = state.self.id,
                           .seed = fresh_seed(),
                           .patience = 2 * options_.election_timeout},
-      std::move(others), *transport_,
+      PeerNames(others, log_), *transport_,
       PeerFinder::Handlers{
           .leader_known = [this] { return node_->raft().leader().has_value(); },
           .found =

@@ -24,12 +24,14 @@ Exit wrong_id(const Options& options, const std::string& what) {
 }
 
 Founding::Options founding_options(const Options& options) {
+  std::vector<raft::ServerId> founders(options.founders.begin(), options.founders.end());
   return {.self = {.id = raft::ServerId(options.id),
                    .address = options.advertise,
                    .http_address = options.http_advertise},
           .expect = static_cast<std::uint32_t>(options.bootstrap_expect.value_or(1)),
           .peers = options.peers,
-          .seed = fresh_seed()};
+          .seed = fresh_seed(),
+          .founders = std::move(founders)};
 }
 
 // Continues with the proposal that this server has accepted, whatever the flags say now.

@@ -117,6 +117,7 @@ FoundingReply Founding::consider(const FoundingProposal& proposal, Output& outpu
     if (*accepted_ == proposal) return ProposalAccepted{proposal.cluster_id, options_.self.id};
     return FoundingRefused{options_.self.id.name() + " has accepted another proposal"};
   }
+  if (held_) return FoundingRefused{options_.self.id.name() + " is still checking its --peers"};
   if (proposal.founders.size() != options_.expect) {
     return FoundingRefused{options_.self.id.name() + " expects " + std::to_string(options_.expect) +
                            " servers"};
@@ -190,6 +191,7 @@ void Founding::take_hello(const FoundingHello& from, Output& output) {
     }
     return;
   }
+  if (!options_.founders.empty() && std::ranges::count(options_.founders, id) == 0) return;
   const auto before = seen_.find(id);
   const bool stayed = before != seen_.end() && before->second.hello.founder == from.founder;
   seen_[id] = {from, now_, stayed ? before->second.there_since : now_};
@@ -238,12 +240,15 @@ bool Founding::views_agree(Output& output) {
     note(Subject::kView,
          id.name() + " expects " + std::to_string(seen.hello.expect) +
              " servers, but this server expects " + expected +
-             ": --bootstrap-expect must be the same on all servers",
+             (options_.founders.empty() ? ": --bootstrap-expect" : ": --founders") +
+             " must be the same on all servers",
          output);
     return false;
   }
   if (ids.size() < options_.expect) {
-    note(Subject::kView, "waiting for " + expected + " servers; sees " + join(ids), output);
+    const std::string awaited =
+        options_.founders.empty() ? expected + " servers" : join(options_.founders);
+    note(Subject::kView, "waiting for " + awaited + "; sees " + join(ids), output);
     return false;
   }
   return std::ranges::all_of(seen_, [&](const auto& entry) {
@@ -252,7 +257,7 @@ bool Founding::views_agree(Output& output) {
 }
 
 void Founding::propose_if_complete(Output& output) {
-  if (accepted_ || coordination_ || !views_agree(output)) return;
+  if (accepted_ || coordination_ || !views_agree(output) || held_) return;
   if (!seen_.empty() && seen_.begin()->first < options_.self.id) return;
   FoundingProposal proposal{.cluster_id = raft::ClusterId(random_.next() | 1),
                             .founders = {options_.self}};

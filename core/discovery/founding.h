@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -92,6 +93,10 @@ class Founding {
     std::vector<std::string> peers{};
     std::uint64_t seed = 0;
     Duration interval = 200ms;
+    // If not empty, the ids of the `expect` servers that form the cluster; others are ignored. Any
+    // two proposals then have the same founders, so at most one is committed, however many servers
+    // there are and whichever of them see each other.
+    std::vector<raft::ServerId> founders{};
   };
 
   // A request to an address.
@@ -118,6 +123,11 @@ class Founding {
   // Sends hellos and pending questions if it is time. Requires: `now` does not go back.
   Output step(Instant now);
   Instant deadline() const { return due_; }
+
+  // Replaces the addresses to which hellos are sent.
+  void set_peers(std::vector<std::string> peers) { options_.peers = std::move(peers); }
+  // While held, this server neither makes nor accepts a new proposal.
+  void set_held(bool held) { held_ = held; }
 
   // Returns the reply to another server's request.
   FoundingReply answer(const FoundingRequest& request, Output& output);
@@ -155,6 +165,7 @@ class Founding {
   std::uint64_t nonce_;
   Instant now_{};
   Instant due_{};
+  bool held_ = false;
   // The other servers, by id.
   std::map<raft::ServerId, Seen> seen_;
   std::optional<FoundingProposal> accepted_;

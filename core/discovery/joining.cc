@@ -38,6 +38,12 @@ std::optional<Instant> Joining::deadline() const {
   return due_;
 }
 
+void Joining::set_peers(std::vector<std::string> peers) {
+  ANCHOR_ASSERT(!peers.empty() && !waiting_);
+  options_.peers = std::move(peers);
+  next_ %= options_.peers.size();
+}
+
 Joining::Output Joining::step(Instant now) {
   ANCHOR_ASSERT(now >= now_);
   now_ = now;

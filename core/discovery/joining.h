@@ -100,6 +100,8 @@ class Joining {
   Output step(Instant now);
   // Returns when to call step(); nullopt while a reply is awaited, and after the end.
   std::optional<Instant> deadline() const;
+  // Replaces the addresses to ask. Requires: at least one address, and no reply is awaited.
+  void set_peers(std::vector<std::string> peers);
 
   // Processes the member's reply, or the error if there was none. Must be called once for each
   // call.

@@ -40,6 +40,23 @@ class OptionsFile {
   io::TemporaryDirectory directory_;
 };
 
+TEST(Options, PeersMayBeSrvNames) {
+  EXPECT_EQ(parse({"--peers", "a:1, _Peer._TCP.db.test,"})->peers,
+            (Arguments{"a:1", "_peer._tcp.db.test"}));
+  EXPECT_TRUE(refusal({"--peers", "_peer._tcp.db.test:1"}).contains("an SRV name has no port"));
+  EXPECT_TRUE(refusal({"--peers", "db.test"}).contains("the port is missing"));
+}
+
+TEST(Options, OnlyNamedFoundersBootstrap) {
+  const Environment shared{{"ANCHOR_PEERS", "db:1"}, {"ANCHOR_FOUNDERS", "a, b,c,a"}};
+  EXPECT_EQ(parse({"--id", "b"}, shared)->bootstrap_expect, 3);
+  EXPECT_FALSE(parse({"--id", "d"}, shared)->bootstrap_expect);
+  EXPECT_TRUE(refusal({"--bootstrap-expect", "3"}, shared).contains("only one of them"));
+  EXPECT_TRUE(refusal({"--founders", "a,,b"}, shared).starts_with("anchor: --founders"));
+  EXPECT_TRUE(refusal({"--founders", "a,b,c,d,e,f,g,h,i,j"}, shared).contains("at most 9"));
+  EXPECT_TRUE(refusal({"--founders", "a"}).contains("needs --peers"));
+}
+
 TEST(Options, HaveDocumentedDefaults) {
   const auto options = parse({"--id", "n1"});
   ASSERT_TRUE(options);

@@ -17,7 +17,8 @@ namespace {
 // server finds what it has stored. Requests and replies pass through the codec.
 class Founders {
  public:
-  explicit Founders(std::uint64_t seed) : random_(seed) {}
+  explicit Founders(std::uint64_t seed, std::vector<raft::ServerId> named = {})
+      : random_(seed), named_(std::move(named)) {}
 
   void add(const std::string& id, std::uint32_t expect, std::vector<std::string> peers) {
     add(id, expect, std::move(peers), id + ":1");
@@ -27,10 +28,12 @@ class Founders {
     Server server;
     server.options = {.self = {.id = raft::ServerId(id), .address = address, .http_address = ""},
                       .expect = expect,
-                      .peers = std::move(peers)};
+                      .peers = std::move(peers),
+                      .founders = named_};
     start(servers_.emplace(address, std::move(server)).first->second);
   }
 
+  Founding& founding(const std::string& address) { return servers_.at(address).founding.value(); }
   void restart(const std::string& address) { start(servers_.at(address)); }
   // Restarts a server at another address.
   void move(const std::string& from, const std::string& to) {
@@ -150,6 +153,7 @@ class Founders {
   };
 
   Random random_;
+  std::vector<raft::ServerId> named_;
   Instant now_{};
   std::map<std::string, Server> servers_;
   std::deque<InFlight> calls_;
@@ -163,6 +167,40 @@ TEST(Founding, ThreeEmptyServersCreateOneCluster) {
   founders.run(40);
   EXPECT_EQ(founders.member_count(), 3);
   founders.expect_one_cluster_each();
+}
+
+TEST(Founding, UsesPeersThatAppearLater) {
+  Founders founders(1);
+  for (const char* id : {"a", "b", "c"}) founders.add(id, 3, {});
+  founders.run(40);
+  EXPECT_EQ(founders.member_count(), 0);
+  for (const std::string& address : kThree) founders.founding(address).set_peers(kThree);
+  founders.run(40);
+  EXPECT_EQ(founders.member_count(), 3);
+}
+
+TEST(Founding, WaitsWhileAnyServerIsHeld) {
+  for (const std::string& held : kThree) {
+    Founders founders(1);
+    for (const char* id : {"a", "b", "c"}) founders.add(id, 3, kThree);
+    founders.founding(held).set_held(true);
+    founders.run(40);
+    ASSERT_EQ(founders.member_count(), 0) << held;
+    founders.founding(held).set_held(false);
+    founders.run(40);
+    EXPECT_EQ(founders.member_count(), 3) << held;
+  }
+}
+
+TEST(Founding, OtherServerCannotReplaceNamedFounder) {
+  Founders founders(1, {raft::ServerId("a"), raft::ServerId("b"), raft::ServerId("c")});
+  for (const char* id : {"a", "b", "d"}) founders.add(id, 3, {"a:1", "b:1", "d:1"});
+  founders.run(100);
+  EXPECT_EQ(founders.member_count(), 0);
+  founders.add("c", 3, kThree);
+  founders.run(40);
+  EXPECT_EQ(founders.member_count(), 3);
+  EXPECT_FALSE(founders.server("d:1").member);
 }
 
 TEST(Founding, SingleServerCreatesClusterImmediately) {

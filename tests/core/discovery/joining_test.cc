@@ -70,6 +70,13 @@ class JoiningTest : public testing::Test {
   JoinRequest request_;
 };
 
+TEST_F(JoiningTest, AsksNewPeersAfterListHasShrunk) {
+  notes(not_now("no leader"));
+  notes(not_now("no leader"));
+  joining_.set_peers({"d:1"});
+  EXPECT_EQ(asks(), "d:1");
+}
+
 TEST_F(JoiningTest, AsksOnePeerAfterAnother) {
   EXPECT_EQ(asks(), "a:1");
   EXPECT_EQ(asks(), "none");
