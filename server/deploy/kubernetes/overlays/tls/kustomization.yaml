@@ -1,0 +1,7 @@
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+bases:
+  - ../../base
+patchesJson6902:
+  - target: {group: apps, version: v1, kind: StatefulSet, name: anchor}
+    path: tls.yaml
