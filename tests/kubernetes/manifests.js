@@ -1,0 +1,69 @@
+// Renders the manifests, and checks them against Kubernetes' schemas.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { StatefulSet } from "kubernetes-models/apps/v1/StatefulSet";
+import { PodDisruptionBudget } from "kubernetes-models/policy/v1/PodDisruptionBudget";
+import { Service } from "kubernetes-models/v1/Service";
+import { parseAllDocuments } from "yaml";
+
+const SOURCES = fileURLToPath(new URL("../..", import.meta.url));
+export const OVERLAYS = `${SOURCES}/server/deploy/kubernetes/overlays`;
+
+/** @param {string} path relative to the repository */
+export const readSource = (path) => readFileSync(`${SOURCES}/${path}`, "utf8");
+
+/** Returns a value that must exist. @template T @param {T} value */
+export function required(value) {
+  assert(value !== undefined && value !== null, "a required value is missing");
+  return value;
+}
+
+/** @param {string} overlay */
+export function render(overlay) {
+  const text = execFileSync("kubectl", ["kustomize", `${OVERLAYS}/${overlay}`], { stdio: "pipe" });
+  /** @type {object[]} */
+  const objects = parseAllDocuments(text.toString()).map((document) => document.toJS());
+  const set = required(objects.find(StatefulSet.is));
+  const spec = required(set.spec);
+  const pod = required(spec.template.spec);
+  return {
+    objects,
+    set,
+    spec,
+    pod,
+    container: pod.containers[0],
+    services: objects.filter(Service.is),
+    budget: required(objects.find(PodDisruptionBudget.is)),
+  };
+}
+
+/**
+ * Throws unless the object fits its schema. The schemas tolerate unknown fields, so this also
+ * rejects each field that the validator has not read.
+ * @param {object} object
+ */
+export function validate(object) {
+  const model = [StatefulSet, Service, PodDisruptionBudget].find((each) => each.is(object));
+  assert(model, "unknown apiVersion or kind");
+  /** @type {Set<string>} */
+  const unread = new Set();
+  /** @type {(value: unknown, path: string) => unknown} */
+  const watched = (value, path) => {
+    if (typeof value !== "object" || value === null) return value;
+    const copy = Array.isArray(value) ? [] : {};
+    for (const [key, child] of Object.entries(value)) {
+      unread.add(`${path}.${key}`);
+      Reflect.set(copy, key, watched(child, `${path}.${key}`));
+    }
+    return new Proxy(copy, {
+      get(target, key) {
+        unread.delete(`${path}.${String(key)}`);
+        return Reflect.get(target, key);
+      },
+    });
+  };
+  model.prototype.validate.call(watched(object, ""));
+  assert(unread.size === 0, `unknown fields: ${[...unread].join(", ")}`);
+}

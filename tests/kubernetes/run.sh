@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# Checks the manifests in server/deploy/kubernetes against Kubernetes' schemas, then plays the life
+# of their pods on real servers. Exits with 77 after the first part without root or namespaces.
+#
+#   tests/kubernetes/run.sh build [PATTERN]    PATTERN selects scenarios by name
+set -euo pipefail
+
+PROGRAMS=$(realpath "${1:?usage: $0 DIRECTORY_WITH_PROGRAMS [PATTERN]}")
+export PROGRAMS PATH=$PATH:/usr/sbin KUBECONFIG=/dev/null
+cd "$(dirname "$0")"
+
+for tool in kubectl:kubernetes-client dnsmasq:dnsmasq-base ip:iproute2 npm:npm; do
+  command -v "${tool%:*}" >/dev/null ||
+    { echo "${tool%:*} is missing: install the package ${tool#*:}" >&2; exit 1; }
+done
+[[ node_modules/.package-lock.json -nt package-lock.json ]] ||
+  npm ci --no-fund --no-audit --ignore-scripts
+
+# All processes, mounts and networks of the test end with these namespaces.
+isolated=(unshare --net --mount --pid --mount-proc --kill-child)
+if ! "${isolated[@]}" true 2>/dev/null; then
+  node manifests_test.js
+  echo "skipped the life of pods: it needs root and namespaces" >&2
+  exit 77
+fi
+"${isolated[@]}" node manifests_test.js
+exec timeout --foreground --signal KILL 600 "${isolated[@]}" \
+  node --test-name-pattern="${2:-.}" pod_life_test.js
