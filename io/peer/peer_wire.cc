@@ -6,6 +6,7 @@
 #include "core/codec/format_versions.h"
 #include "core/wire/flat_message.h"
 #include "io/host_port.h"
+#include "io/pinned_address.h"
 #include "io/tcp_dialer.h"
 
 namespace anchor::io {
@@ -94,7 +95,8 @@ std::string describe(const kj::Exception& exception) {
 kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string& address) {
   if (!context.tls.context) return dial_plain(context, address);
   auto secure = [&context, address](kj::Own<KjStream>&& stream) {
-    auto handshake = stream->connect_tls(*context.tls.context, parse_host_port(address)->host);
+    const std::string host = parse_host_port(named_address(address))->host;
+    auto handshake = stream->connect_tls(*context.tls.context, host);
     return handshake.then([&context, address, stream = kj::mv(stream)](
                               bool answered) mutable -> kj::Promise<kj::Own<KjStream>> {
       if (answered) return kj::mv(stream);
