@@ -50,6 +50,7 @@ io::PeerReport HttpService::report(std::uint64_t from_event) {
 
 void HttpService::turn(Instant now) {
   audit_.turn(now);
+  slow_requests_.turn(now);
   authenticator_.turn(now);
   if (node_ != nullptr) events_->check_rights(node_->access());
   events_->turn(now);

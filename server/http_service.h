@@ -13,6 +13,7 @@
 #include "server/api/event_routes.h"
 #include "server/api/routes.h"
 #include "server/clients/client_port.h"
+#include "server/clients/slow_request_log.h"
 #include "server/cluster_monitor.h"
 #include "server/node/node.h"
 #include "server/server_log.h"
@@ -69,6 +70,9 @@ class HttpService final : public ClientHandler {
   }
   void lock_undelivered(kv::LeaseId lease) override { node_->end_lease(lease); }
   void write_failed() override { node_->count_failed_write(); }
+  void answered_slowly(const io::HttpAnswered& request, Duration took) override {
+    slow_requests_.add(request, took, http_.peer_of(request.connection));
+  }
 
   // Answer a request, or pass it to the node.
   void answer(ReplicaRequest&& request, io::HttpTicket ticket);
@@ -105,6 +109,7 @@ class HttpService final : public ClientHandler {
   ClientPort http_;
   Passwords passwords_;
   AuditLog audit_{log_, http_};
+  SlowRequestLog slow_requests_{log_};
   Authenticator authenticator_;
   // The caller of the request that is being handled. Valid only during handle().
   Caller caller_;

@@ -85,7 +85,8 @@ HttpAnswered HttpConnection::respond(std::uint64_t sequence, HttpResponse&& resp
   Slot& slot = slots_[sequence - first_sequence_];
   ANCHOR_ASSERT(!slot.interim && !slot.response, "a request is answered once");
   --unanswered_;
-  const HttpAnswered answered{slot.asked.kind, slot.asked.arrived, response.status};
+  HttpAnswered answered = slot.asked;
+  answered.status = response.status;
   if (slot.framing.version_1_0) make_whole(response);
   const bool is_due = sequence == first_sequence_ && output_.size_bytes() < limits_.output_bytes;
   if (is_due && !std::holds_alternative<HttpParts>(response.body)) {
@@ -221,7 +222,10 @@ void HttpConnection::take(Instant now, const HttpRequest& request) {
                    .keep_alive = keep_alive,
                    .idle_timeout = std::chrono::floor<std::chrono::seconds>(limits_.idle_timeout),
                    .header_lines = handler_.header_lines_for(request)},
-       .asked = {.kind = *request.kind, .arrived = now},
+       .asked = {.kind = *request.kind,
+                 .arrived = now,
+                 .connection = id_,
+                 .trace = TraceParent::find(request.headers)},
        .held_bytes = request.body.size()});
   held_bytes_ += request.body.size();
   accepts_ = keep_alive;

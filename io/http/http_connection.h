@@ -12,6 +12,7 @@
 #include "io/http/http_codec.h"
 #include "io/http/http_message.h"
 #include "io/http/http_output.h"
+#include "io/http/trace_parent.h"
 #include "io/ring_queue.h"
 
 namespace anchor::io {
@@ -29,6 +30,8 @@ struct HttpAnswered {
   std::size_t kind = 0;  // HttpHandler::kind_of
   Instant arrived{};     // after any wait for other requests, and before any for admission
   int status = 0;
+  std::uint64_t connection = 0;
+  std::optional<TraceParent> trace{};
 };
 
 struct HttpPeer;

@@ -40,6 +40,8 @@ class ClientHandler {
   virtual void lock_undelivered(kv::LeaseId lease) = 0;
   // A client was told that its write was rejected, or has an unknown outcome.
   virtual void write_failed() = 0;
+  // A request took at least ClientPort::Options::slow_request.
+  virtual void answered_slowly(const io::HttpAnswered& request, Duration took) = 0;
 };
 
 }  // namespace anchor::server

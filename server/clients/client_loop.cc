@@ -177,8 +177,12 @@ io::HttpResponse ClientLoop::refuse(const io::HttpRefusal& refusal,
 
 void ClientLoop::answered(std::span<const io::HttpAnswered> answers, Instant now) {
   const auto lock = context_.lock_times();
-  for (const auto& [kind, arrived, status] : answers) {
-    context_.times.answered(kind, status, now - arrived);
+  for (const io::HttpAnswered& request : answers) {
+    const Duration took = now - request.arrived;
+    context_.times.answered(request.kind, request.status, took);
+    if (took >= context_.slow_request && context_.slow_request > Duration::zero()) {
+      side_.to_main().call(&ClientHandler::answered_slowly, &context_.handler, request, took);
+    }
   }
 }
 

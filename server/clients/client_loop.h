@@ -25,6 +25,7 @@ struct ClientContext {
 
   const bool threaded;
   const WebOrigins web_origins;
+  const Duration slow_request;  // zero: no request counts as slow
   // An admission may be reused until the main loop changes this number.
   std::atomic<std::uint64_t> admission_epoch = 1;
   RequestTimes times{};  // use with lock_times()

@@ -35,6 +35,7 @@ ClientPort::ClientPort(uv_loop_t* loop, const Options& options, ClientHandler& h
       options_(options.http),
       context_{.threaded = options.io_threads > 0,
                .web_origins = options.web_origins,
+               .slow_request = options.slow_request,
                .handler = handler} {
   options_.group = &group_;
   while (lanes_.size() < group_.server_count) {

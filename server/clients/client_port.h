@@ -28,6 +28,8 @@ class ClientPort final : public io::HttpResponder {
     // The limits apply to all threads together. The callbacks run on the main loop.
     io::HttpServerOptions http{};
     WebOrigins web_origins{};
+    // Requests whose answer takes this long to begin are logged. Zero: none are.
+    Duration slow_request = 500ms;
   };
 
   // `loop` and `handler` must outlive this object.

@@ -109,7 +109,7 @@ TEST(WebOrigins, AnswerPreflightOfAllowedPage) {
   const auto ask = [](std::string_view origin) {
     const Headers headers{{"Origin", origin},
                           {"Access-Control-Request-Method", "PUT"},
-                          {"Access-Control-Request-Headers", "if-match,content-type"}};
+                          {"Access-Control-Request-Headers", "if-match,content-type,traceparent"}};
     return std::get<HttpResponse>(parse_request(
         {.method = HttpMethod::kOther, .target = "/kv/a", .host = "db1", .headers = headers},
         allowing("http://a.example")));
@@ -117,7 +117,7 @@ TEST(WebOrigins, AnswerPreflightOfAllowedPage) {
   const HttpResponse allowed = ask("http://a.example");
   EXPECT_EQ(allowed.status, 204);
   EXPECT_TRUE(has_line(allowed, "Access-Control-Allow-Methods: GET, HEAD, PUT, POST, DELETE"));
-  EXPECT_TRUE(has_line(allowed, "Access-Control-Allow-Headers: if-match,content-type"));
+  EXPECT_TRUE(has_line(allowed, "Access-Control-Allow-Headers: if-match,content-type,traceparent"));
   EXPECT_EQ(ask("http://b.example").status, 403);
 }
 

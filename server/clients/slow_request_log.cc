@@ -1,0 +1,43 @@
+#include "server/clients/slow_request_log.h"
+
+#include <cstdint>
+#include <string>
+
+namespace anchor::server {
+namespace {
+
+// These requests wait for another client, for a whole snapshot, or for servers that may be down.
+// Watches need no exception: a request is measured only until its answer begins.
+bool is_slow_by_design(const RequestKind& kind) {
+  return (kind.route == "/lock/{name}" && kind.method == "POST") || kind.route == "/snapshot" ||
+         kind.route == "/backup" || kind.route == "/cluster";
+}
+
+}  // namespace
+
+void SlowRequestLog::add(const io::HttpAnswered& request, Duration took,
+                         const io::HttpPeer* client) {
+  const RequestKind& kind = kinds_.at(request.kind);
+  if (is_slow_by_design(kind) || !limit_.admits(now_)) return;
+  const auto duration_ms = static_cast<std::uint64_t>(took / 1ms);
+  Fields fields;
+  fields.add("event", "slow_request").add("method", kind.method).add("route", kind.route);
+  fields.add("status", static_cast<std::uint64_t>(request.status)).add("duration_ms", duration_ms);
+  if (client != nullptr) fields.add("client", client->address);
+  if (request.trace) {
+    fields.add("trace_id", request.trace->trace_id()).add("span_id", request.trace->span_id());
+  }
+  log_.warn("slow request: " + std::string(kind.method) + " " + std::string(kind.route) + " took " +
+                std::to_string(duration_ms) + " ms",
+            fields);
+}
+
+void SlowRequestLog::turn(Instant now) {
+  now_ = now;
+  if (const std::uint64_t count = limit_.take_left_out(now); count > 0) {
+    log_.warn("more requests were slow than the log shows",
+              Fields().add("event", "slow_requests_left_out").add("count", count));
+  }
+}
+
+}  // namespace anchor::server
