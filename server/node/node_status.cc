@@ -256,6 +256,11 @@ void Node::collect(Metrics& metrics) const {
   collect_writes(metrics);
   collect_peers(metrics);
   collect_store(metrics);
+  const auto failed =
+      metrics.gauge("check_failed", "1 while this check of /readyz makes the server unready");
+  for (const HealthCheck& check : health()) {
+    failed.add(check.failure && !check.bearable ? 1U : 0U, {{"check", check.name}});
+  }
   const io::DiskRoomFound& room = disk_watch_->latest();
   // Without a reserve, the free space is not measured.
   if (options_.disk_reserve_bytes > 0) {
@@ -313,6 +318,8 @@ void Node::collect_writes(Metrics& metrics) const {
 }
 
 void Node::collect_peers(Metrics& metrics) const {
+  metrics.gauge("members", "members of the cluster, including learners")
+      .add(raft().configuration().members.size());
   const auto round_trips = metrics.histogram(
       "peer_round_trip_seconds",
       "time from sending a message to another server until that server has received it");

@@ -82,6 +82,15 @@ TEST_F(MetricsOfACluster, ReportLeaderAndItsChanges) {
   EXPECT_TRUE(becomes(next, "has_leader", [](double has) { return has == 0; }));
 }
 
+TEST_F(MetricsOfACluster, ReportMembersAndFailedChecks) {
+  const Node& node = cluster_.follower();
+  for (Node* other : cluster_.others(node)) other->kill();
+  EXPECT_TRUE(becomes(node, R"(check_failed{check="leader"})", [](double is) { return is == 1; }));
+  const Scrape scrape(node);
+  EXPECT_TRUE(scrape.text().contains("anchor_check_failed{check=\"state\"} 0\n"));
+  EXPECT_EQ(scrape["members"], 3);
+}
+
 TEST_F(MetricsOfACluster, CountCommittedAndAppliedEntries) {
   const Node& node = cluster_.leader();
   const Scrape before(node);
