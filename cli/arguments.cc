@@ -190,21 +190,6 @@ Result<void> check_access_name(const std::string& name) {
       "letter or digit");
 }
 
-std::string in_one_unit(Duration duration) {
-  struct Unit {
-    const char* name;
-    Duration size;
-  };
-  static constexpr auto kUnits = std::to_array<Unit>({{"h", std::chrono::hours(1)},
-                                                      {"m", std::chrono::minutes(1)},
-                                                      {"s", 1s},
-                                                      {"ms", 1ms},
-                                                      {"us", 1us}});
-  const auto fits = [&](const Unit& unit) { return duration % unit.size == Duration(0); };
-  const Unit& unit = duration == Duration(0) ? kUnits[2] : *std::ranges::find_if(kUnits, fits);
-  return std::to_string(duration / unit.size) + unit.name;
-}
-
 std::string Arguments::escaped(std::string word) {
   // The words of a command line never contain a zero byte.
   if (word.starts_with('[') || word == "++") word += '\0';

@@ -107,8 +107,4 @@ class Arguments {
 // Checks whether the text may be the name of a user or a role.
 Result<void> check_access_name(const std::string& name);
 
-// Returns the duration in a single unit, for example "90m" for an hour and a half. Every released
-// server accepts this format.
-std::string in_one_unit(Duration duration);
-
 }  // namespace anchor::cli

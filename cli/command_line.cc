@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cli/connection_options.h"
+#include "cli/default_endpoints.h"
 #include "cli/http/client.h"
 #include "cli/http/endpoint.h"
 #include "cli/verbs/verbs.h"
@@ -172,7 +173,7 @@ ExitCode run(const std::vector<std::string>& arguments, const Environment& envir
   if (options.default_endpoints && invocation->verb.asks_servers()) {
     options.endpoints = first_that_listens(options.endpoints, options.security);
   }
-  Client client(options, console);
+  Client client(client_options(options, console));
   return invocation->verb.run({options, console, client});
 }
 

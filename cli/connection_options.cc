@@ -5,13 +5,16 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <optional>
 
+#include "cli/default_endpoints.h"
 #include "cli/http/endpoint.h"
 #include "cli/secret_input.h"
 #include "core/base/similar_word.h"
 #include "core/base/text.h"
+#include "io/secrets.h"
 #include "io/storage/file.h"
 
 namespace anchor::cli {
@@ -133,7 +136,6 @@ Result<void> resolve_files(const OptionSources& sources, GlobalOptions& options)
 // The first source with a token or a user decides, even if the value is empty. So a shell variable
 // that is not set does not select the credentials of another user.
 Result<void> resolve_credentials(const OptionSources& sources, GlobalOptions& options) {
-  const auto visible = [](char c) { return c > ' ' && c < '\x7f'; };
   Security& security = options.security;
   for (const OptionSource& source : sources) {
     const OptionValue token = first_value({&source, 1}, "--token");
@@ -141,7 +143,7 @@ Result<void> resolve_credentials(const OptionSources& sources, GlobalOptions& op
     if (token.origin.empty() && user.origin.empty()) continue;
     security.token = unquoted(token.text);
     security.user = unquoted(user.text);
-    if (!std::ranges::all_of(security.token, visible)) {
+    if (!security.token_is_well_formed()) {
       return failure(token.origin + ": the token contains a space or another invalid character");
     }
     if (security.user.empty()) break;
@@ -174,6 +176,15 @@ Result<void> resolve_endpoints(const OptionSources& sources, GlobalOptions& opti
   return {};
 }
 
+// Returns the ID under which this user's sessions in a cluster are kept. It reveals no secret.
+std::string session_scope(const Security& security, const std::string& cluster_id) {
+  if (cluster_id.empty() || !security.has_credentials()) return cluster_id;
+  // The password is left out, because it could be guessed from a fast hash.
+  const std::string hash = io::sha256(cluster_id + '\n' + security.token + '\n' + security.user +
+                                      '\n' + security.certificate_file);
+  return hexadecimal(as_bytes(hash).first(16));
+}
+
 }  // namespace
 
 std::expected<void, Failure> resolve_connection(GlobalOptions& options, bool needs_credentials) {
@@ -204,7 +215,7 @@ std::expected<void, Failure> resolve_connection(GlobalOptions& options, bool nee
 std::expected<void, Failure> prepare_security(Security& security, const Console& console) {
   // libcurl's messages for bad files are unclear, and it would ask for a key's passphrase.
   if (security.https && !(security.ca_file.empty() && security.certificate_file.empty())) {
-    const auto loaded = security.load_tls();
+    const auto loaded = load_tls(security);
     if (!loaded) return std::unexpected(Failure{ExitCode::kLocalFile, loaded.error().message});
   }
   if (security.user.empty() || !security.password.empty()) return {};
@@ -235,6 +246,35 @@ Variables child_variables(const GlobalOptions& options, Variables others) {
   }
   if (!security.password.empty()) others.emplace_back("ANCHOR_PASSWORD", security.password);
   return others;
+}
+
+Result<io::TlsContext> load_tls(const Security& security) {
+  const auto authorities = io::read_pem_file(security.ca_file);
+  const auto certificate = io::read_pem_file(security.certificate_file);
+  const auto key = io::read_pem_file(security.key_file);
+  for (const auto* file : {&authorities, &certificate, &key}) {
+    if (!*file) return std::unexpected(file->error());
+  }
+  return io::TlsContext::create({*certificate, *key}, *authorities,
+                                io::TlsContext::Expects::kNothing);
+}
+
+ClientOptions client_options(const GlobalOptions& options, Console& console) {
+  ClientOptions client{.endpoints = options.endpoints,
+                       .security = options.security,
+                       .timeout = options.timeout,
+                       .session_scope = std::bind_front(session_scope, options.security)};
+  if (!options.quiet) {
+    client.note = [&console](const std::string& text) {
+      console.error << "note: " << printable(text) << "\n";
+    };
+  }
+  if (options.debug) {
+    client.trace = [&console](const std::string& text) {
+      console.error << "debug: " << text << "\n";
+    };
+  }
+  return client;
 }
 
 }  // namespace anchor::cli

@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "cli/context.h"
+#include "cli/http/client.h"
 #include "cli/output.h"
+#include "io/tls/tls_engine.h"
 
 namespace anchor::cli {
 
@@ -47,5 +49,12 @@ std::expected<void, Failure> prepare_security(Security& security, const Console&
 // as the same user.
 using Variables = std::vector<std::pair<std::string, std::string>>;
 Variables child_variables(const GlobalOptions& options, Variables others = {});
+
+// Reads and checks the TLS files.
+Result<io::TlsContext> load_tls(const Security& security);
+
+// Returns the options for a client of anchorctl, which prints notes on the console and shares
+// sessions with other processes. The console must outlive the client.
+ClientOptions client_options(const GlobalOptions& options, Console& console);
 
 }  // namespace anchor::cli

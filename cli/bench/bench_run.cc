@@ -13,6 +13,7 @@
 
 #include "cli/bench/bench_connection.h"
 #include "cli/bench/bench_workload.h"
+#include "cli/connection_options.h"
 #include "cli/http/verdict.h"
 #include "core/base/assert.h"
 #include "io/socket_address.h"
@@ -445,7 +446,7 @@ std::expected<BenchResult, Failure> run_bench_load(const GlobalOptions& options,
       endpoints.push_back(std::move(*resolved));
     }
     if (options.security.https) {
-      const auto tls = options.security.load_tls();
+      const auto tls = load_tls(options.security);
       if (!tls) return std::unexpected(Failure{ExitCode::kLocalFile, tls.error().message});
       for (BenchEndpoint& endpoint : endpoints) endpoint.tls = *tls;
     }

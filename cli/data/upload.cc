@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "cli/arguments.h"
+#include "cli/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/process/signal_queue.h"
 #include "core/base/text.h"
@@ -266,7 +267,7 @@ Uploaded upload(const KeySet& keys, UploadOptions options, const Context& contex
     worker = std::jthread([&] {
       std::ostringstream notes;
       Console console{.in = context.console.in, .out = notes, .error = notes};
-      Client client(quiet, console);
+      Client client(client_options(quiet, console));
       const auto done = UploadWorker(queue, options, client).run();
       queue.finish(done, notes.str(), context.console);
     });

@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
+#include "cli/failure.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
-#include "cli/output.h"
 #include "io/json_fields.h"
 
 namespace anchor::cli {

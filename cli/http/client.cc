@@ -38,6 +38,13 @@ bool was_decided(const Reply& reply) {
          code != ExitCode::kUnreachable;
 }
 
+// Returns whether a write was not applied only because of its session, which may have expired while
+// this machine was suspended, or date from before access control.
+bool refuses_session(const Failure& failure) {
+  return failure.server_code == "session_expired" || failure.server_code == "session_order" ||
+         (failure.code == ExitCode::kDenied && failure.cause.contains("does not own"));
+}
+
 }  // namespace
 
 // The results of a request's attempts so far.
@@ -73,13 +80,13 @@ std::expected<HttpReplyIn, NoReply> Client::exchange(HttpSender& sender,
                                                      const HttpTimeouts& timeouts) {
   const auto began = Clock::now();
   auto answer = sender.exchange(endpoint, request, timeouts);
-  if (options_.debug) {
+  if (options_.trace) {
     const auto took = std::chrono::duration_cast<Duration>(Clock::now() - began);
-    const std::lock_guard lock(debug_mutex_);
-    console_.error << "debug: " << io::method_name(request.method) << " "
-                   << options_.security.url_of(endpoint) << request.target << ": "
-                   << (answer ? std::to_string(answer->status) : answer.error().cause) << ", "
-                   << took.count() << " us\n";
+    const std::lock_guard lock(trace_mutex_);
+    options_.trace(std::string(io::method_name(request.method)) + " " +
+                   options_.security.url_of(endpoint) + request.target + ": " +
+                   (answer ? std::to_string(answer->status) : answer.error().cause) + ", " +
+                   std::to_string(took.count()) + " us");
   }
   return answer;
 }
@@ -133,7 +140,7 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
         waits && wait > 0ms) {
       attempt.target += "&wait=" + std::to_string(wait.count()) + "ms";
       timeouts.whole += wait;
-      timeouts.worth_waiting = liveness_check(endpoint);
+      timeouts.worth_waiting = liveness_check(endpoint, request.stop);
     }
     Verdict verdict = judge(endpoint, request, exchange(sender_, endpoint, attempt, timeouts));
     if (auto* reply = std::get_if<HttpReplyIn>(&verdict)) {
@@ -152,6 +159,9 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
     if (try_on.maybe_applied && !request.repeatable()) {
       return std::unexpected(std::move(try_on.failure));
     }
+    if (request.stop.stop_requested()) {
+      return std::unexpected(Failure{ExitCode::kInterrupted, "the request was stopped"});
+    }
     // Ask the leader next, unless it was already asked in this round.
     const auto rest = to_ask.begin() + static_cast<std::ptrdiff_t>(i) + 1;
     if (!try_on.leader.empty() && std::find(to_ask.begin(), rest, try_on.leader) == rest) {
@@ -165,12 +175,14 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
 }
 
 // Without this check, a request with a long wait would hang on a server that has stopped.
-std::function<bool()> Client::liveness_check(const std::string& endpoint) {
+std::function<bool()> Client::liveness_check(const std::string& endpoint,
+                                             const std::stop_token& stop) {
   static constexpr Duration kInterval = 5s;
-  return [this, endpoint, next = Clock::now() + kInterval]() mutable {
+  return [this, endpoint, stop, next = Clock::now() + kInterval]() mutable {
     if (Clock::now() < next) return true;
     next = Clock::now() + kInterval;
-    return ask(endpoint, {.target = "/livez"}, {options_.timeout, options_.timeout}).has_value();
+    return ask(endpoint, {.target = "/livez", .stop = stop}, {options_.timeout, options_.timeout})
+        .has_value();
   };
 }
 
@@ -184,8 +196,7 @@ void Client::move_to_front(const std::string& endpoint) {
 }
 
 void Client::note(const std::string& cause, const char* consequence) {
-  if (options_.quiet || !noted_.insert(cause).second) return;
-  console_.error << "note: " << printable(cause) << consequence << "\n";
+  if (options_.note && noted_.insert(cause).second) options_.note(cause + consequence);
 }
 
 // --- Writes that take effect exactly once --------------------------------------------------------
@@ -193,16 +204,21 @@ void Client::note(const std::string& cause, const char* consequence) {
 Reply Client::write(HttpRequestOut request) {
   const auto deadline = Clock::now() + options_.timeout;
   if (session_ && session_->expires < Clock::now()) close_session();
-  if (!session_) {
+  if (session_) {
+    Reply reply = write_in_session(request, deadline);
+    if (reply || !refuses_session(reply.error())) return reply;
+    session_.reset();
+  }
+  if (options_.session_scope) {
     if (!options_.security.has_credentials()) {
       read_status(deadline);
     } else if (const auto read = read_members(deadline); !read) {
       return std::unexpected(read.error());
     }
     if (auto reply = write_in_kept_session(request, deadline)) return *std::move(reply);
-    const auto opened = open_session(deadline);
-    if (!opened) return std::unexpected(opened.error());
   }
+  const auto opened = open_session(deadline);
+  if (!opened) return std::unexpected(opened.error());
   if (!session_) return send_until(std::move(request), deadline);
   return write_in_session(std::move(request), deadline);
 }
@@ -221,8 +237,7 @@ std::optional<Reply> Client::write_in_kept_session(const HttpRequestOut& request
   Reply reply = write_in_session(request, deadline);
   if (changed_something_ || !was_decided(reply)) return reply;
   // A new session helps against a denial only if this one belongs to another user.
-  if (!reply && reply.error().code == ExitCode::kDenied &&
-      !reply.error().cause.contains("does not own"))
+  if (!reply && reply.error().code == ExitCode::kDenied && !refuses_session(reply.error()))
     return reply;
   close_session();
   return std::nullopt;
@@ -276,7 +291,7 @@ void Client::read_status(Clock::time_point deadline) {
   if (!reply) return;  // opening a session will report the reason
   const auto status = json_of(*reply);
   if (!status) return;
-  session_scope_ = text_in(*status, "cluster_id");
+  session_scope_ = options_.session_scope(text_in(*status, "cluster_id"));
   revision_ = number_in(*status, "revision");
   leader_known_ = !text_in(*status, "leader_id").empty();
   if (endpoints_.size() == 1) adopt_endpoints(list_in(*status, "peers"));
@@ -294,7 +309,7 @@ std::expected<void, Failure> Client::read_members(Clock::time_point deadline) {
   const std::uint64_t revision = state ? number_header(*state, "Anchor-Revision").value_or(0) : 0;
   if (revision == 0) return {};  // kept sessions are not safe without it
   revision_ = revision;
-  session_scope_ = options_.security.session_scope(text_in(answer, "cluster_id"));
+  session_scope_ = options_.session_scope(text_in(answer, "cluster_id"));
   leader_known_ = std::ranges::any_of(members, [](const Json& member) {
     return member.contains("leader") && member["leader"] == true;
   });
@@ -330,7 +345,9 @@ void Client::close_session() {
 
 Client::~Client() {
   // If the last write changed nothing, the next process could not recognise an outdated reply.
-  if (session_ && changed_something_ && kept_sessions_.put_back(*session_)) return;
+  if (options_.session_scope && session_ && changed_something_ &&
+      kept_sessions_.put_back(*session_))
+    return;
   close_session();
 }
 

@@ -11,11 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "cli/context.h"
+#include "cli/failure.h"
 #include "cli/http/http_exchange.h"
 #include "cli/http/kept_sessions.h"
 #include "cli/http/verdict.h"
-#include "cli/output.h"
 
 namespace anchor::cli {
 
@@ -24,18 +23,27 @@ inline Target revision_target() {
   return Target("/kv/").add("start", "0").add("end", "0").add("count", "true");
 }
 
+struct ClientOptions {
+  std::vector<std::string> endpoints{};  // host:port, at least one
+  Security security{};
+  Duration timeout{};  // for a request with all its attempts
+  // Returns the ID under which sessions of a cluster are left to later processes. If it is empty,
+  // sessions are not shared, and writes do not ask for the cluster's ID and members first.
+  std::function<std::string(const std::string& cluster_id)> session_scope{};
+  // Called once for each cause of a retry. May be empty.
+  std::function<void(const std::string&)> note{};
+  // Called with a description of each attempt. May be empty.
+  std::function<void(const std::string&)> trace{};
+};
+
 // Sends requests to a cluster, one at a time. It tries the endpoint that answered last first, then
 // the others; if a node names the leader, the leader is next. While there is no leader it repeats
 // this until the timeout. A request that must not be applied twice is not sent again if it may have
 // been applied.
 class Client {
  public:
-  // Both must outlive the client.
-  Client(const GlobalOptions& options, Console& console)
-      : options_(options),
-        console_(console),
-        endpoints_(options.endpoints),
-        sender_(options.security) {}
+  explicit Client(ClientOptions options)
+      : options_(std::move(options)), endpoints_(options_.endpoints), sender_(options_.security) {}
   ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
@@ -79,27 +87,26 @@ class Client {
   std::expected<void, Failure> open_session(Clock::time_point deadline);
   void close_session();
   // Returns a function that checks whether the endpoint still answers.
-  std::function<bool()> liveness_check(const std::string& endpoint);
+  std::function<bool()> liveness_check(const std::string& endpoint, const std::stop_token& stop);
   void move_to_front(const std::string& endpoint);
   std::expected<HttpReplyIn, NoReply> exchange(HttpSender& sender, const std::string& endpoint,
                                                const HttpRequestOut& request,
                                                const HttpTimeouts& timeouts);
-  // Prints a note, once for each cause.
+  // Reports a retry, once for each cause.
   void note(const std::string& cause, const char* consequence);
 
-  const GlobalOptions& options_;
-  Console& console_;
+  const ClientOptions options_;
   std::vector<std::string> endpoints_;  // in the order in which they are tried
   HttpSender sender_;
   std::set<std::string> noted_;
   KeptSessions kept_sessions_;
   // The cluster's state, as read_status() found it.
-  std::string session_scope_;  // see Security::session_scope()
+  std::string session_scope_;  // see ClientOptions::session_scope
   bool leader_known_ = false;
   std::uint64_t revision_ = 0;  // the newest revision in any reply
   std::optional<WriteSession> session_;
   bool changed_something_ = false;  // whether the last write in the session changed data
-  std::mutex debug_mutex_;
+  std::mutex trace_mutex_;
 };
 
 }  // namespace anchor::cli

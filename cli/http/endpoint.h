@@ -5,7 +5,6 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/http/security.h"
 #include "core/base/result.h"
 
 namespace anchor::cli {
@@ -20,15 +19,6 @@ struct EndpointList {
   std::optional<bool> https{};  // nullopt if no endpoint has a scheme
 };
 Result<EndpointList> parse_endpoint_list(std::string_view list);
-
-// Servers on this machine: the first one of `./dev run`, and one that was started without ports.
-inline constexpr std::string_view kDefaultEndpoints = "127.0.0.1:8001,127.0.0.1:10001";
-
-// Returns the first endpoint that accepts a connection, or all endpoints if none does. Skips an
-// HTTP server that is not anchor if a later endpoint listens too. Only for endpoints on this
-// machine, where connecting takes no time.
-std::vector<std::string> first_that_listens(const std::vector<std::string>& endpoints,
-                                            const Security& security = {});
 
 // Returns the endpoints as one comma-separated list, as --endpoints takes it.
 std::string joined(const std::vector<std::string>& endpoints, const std::string& scheme = "");

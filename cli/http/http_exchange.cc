@@ -127,11 +127,14 @@ long milliseconds(Duration duration) {
 // curl calls this function or the next about once a second, and aborts the transfer unless it
 // returns zero.
 int check_worth(void* target, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  return static_cast<const HttpTransfer*>(target)->timeouts.worth_waiting() ? 0 : 1;
+  const auto& transfer = *static_cast<const HttpTransfer*>(target);
+  if (transfer.request.stop.stop_requested()) return 1;
+  return !transfer.timeouts.worth_waiting || transfer.timeouts.worth_waiting() ? 0 : 1;
 }
 
 int check_silence(void* target, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   const auto& transfer = *static_cast<const HttpTransfer*>(target);
+  if (transfer.request.stop.stop_requested()) return 1;
   const Duration most = streams(transfer) ? kLongestSilence : transfer.timeouts.whole;
   return Clock::now() - transfer.heard > most ? 1 : 0;
 }
@@ -141,7 +144,7 @@ void set_timeouts(CURL* curl, HttpTransfer& transfer) {
   const bool streamed = static_cast<bool>(transfer.request.take_body);
   if (!streamed) {
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, milliseconds(transfer.timeouts.whole));
-    if (!transfer.timeouts.worth_waiting) return;
+    if (!transfer.timeouts.worth_waiting && !transfer.request.stop.stop_possible()) return;
   }
   curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
   curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, streamed ? check_silence : check_worth);
@@ -169,6 +172,7 @@ void set_tls(CURL* curl, const Security& security) {
   if (!security.certificate_file.empty()) {
     curl_easy_setopt(curl, CURLOPT_SSLCERT, security.certificate_file.c_str());
     curl_easy_setopt(curl, CURLOPT_SSLKEY, security.key_file.c_str());
+    curl_easy_setopt(curl, CURLOPT_KEYPASSWD, "");  // OpenSSL would ask on the terminal
   }
 }
 
@@ -275,6 +279,21 @@ std::optional<NoReply> handshake_problem(CURLcode result, const std::string& det
 }
 
 }  // namespace
+
+std::string in_one_unit(Duration duration) {
+  struct Unit {
+    const char* name;
+    Duration size;
+  };
+  static constexpr auto kUnits = std::to_array<Unit>({{"h", std::chrono::hours(1)},
+                                                      {"m", std::chrono::minutes(1)},
+                                                      {"s", 1s},
+                                                      {"ms", 1ms},
+                                                      {"us", 1us}});
+  const auto fits = [&](const Unit& unit) { return duration % unit.size == Duration(0); };
+  const Unit& unit = duration == Duration(0) ? kUnits[2] : *std::ranges::find_if(kUnits, fits);
+  return std::to_string(duration / unit.size) + unit.name;
+}
 
 std::optional<NoReply> tls_required(int status, std::string_view body) {
   if (status != 400) return std::nullopt;

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,10 @@
 #include "io/http/percent_encoding.h"
 
 namespace anchor::cli {
+
+// Returns the duration in a single unit, for example "90m" for an hour and a half. Every released
+// server accepts this format.
+std::string in_one_unit(Duration duration);
 
 // Builds the percent-encoded path and parameters of a request.
 class Target {
@@ -60,6 +65,8 @@ struct HttpRequestOut {
   std::function<bool(std::string_view)> take_body{};
   // Called before take_body with the size of the body, if the reply states it.
   std::function<void(std::uint64_t)> expect_bytes{};
+  // Ends the request within about a second.
+  std::stop_token stop{};
 
   bool writes() const { return method != io::HttpMethod::kGet && method != io::HttpMethod::kHead; }
   bool repeatable() const { return !writes() || harmless_twice; }

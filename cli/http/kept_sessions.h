@@ -9,7 +9,7 @@ namespace anchor::cli {
 
 // A session on a server. Writes in a session take effect exactly once (docs/consistency.md).
 struct WriteSession {
-  std::string cluster_id{};  // with credentials, Security::session_scope() of the ID
+  std::string cluster_id{};  // see ClientOptions::session_scope
   std::uint64_t id = 0;
   std::uint64_t next_sequence = 1;
   std::chrono::steady_clock::time_point expires{};  // earlier than the expiry on the server

@@ -2,9 +2,6 @@
 
 #include <string>
 
-#include "core/base/result.h"
-#include "io/tls/tls_engine.h"
-
 namespace anchor::cli {
 
 // How connections are encrypted and requests are authenticated. It applies to all servers, also to
@@ -33,10 +30,8 @@ struct Security {
   }
   // Returns the line "Authorization: ..."; empty if there is neither a token nor a password.
   std::string authorization_header() const;
-  // Returns the ID under which this user's sessions in a cluster are kept. It reveals no secret.
-  std::string session_scope(const std::string& cluster_id) const;
-  // Reads and checks the files.
-  Result<io::TlsContext> load_tls() const;
+  // Returns whether the token can be sent in a header.
+  bool token_is_well_formed() const;
 };
 
 }  // namespace anchor::cli

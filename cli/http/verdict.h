@@ -5,8 +5,8 @@
 #include <string>
 #include <variant>
 
+#include "cli/failure.h"
 #include "cli/http/http_exchange.h"
-#include "cli/output.h"
 
 namespace anchor::cli {
 

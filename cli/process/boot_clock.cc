@@ -15,9 +15,7 @@ BootClock::time_point BootClock::now() {
   return time_point(std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec));
 }
 
-BootTimer::BootTimer() : descriptor_(::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC)) {
-  ANCHOR_ASSERT(descriptor_.number() >= 0);
-}
+BootTimer::BootTimer() : descriptor_(::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC)) {}
 
 void BootTimer::set(BootClock::time_point time) {
   // A time of zero would disarm the timer.

@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "cli/process/child_process.h"
+#include "cli/process/descriptor.h"
 
 namespace anchor::cli {
 
@@ -26,6 +26,7 @@ class BootTimer {
 
   // Makes the timer readable from `time` on. Replaces an earlier time.
   void set(BootClock::time_point time);
+  // Negative if the process has too many open files; set() must not be called then.
   int descriptor() const { return descriptor_.number(); }
 
  private:

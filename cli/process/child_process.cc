@@ -55,10 +55,6 @@ Result<Descriptor> input_file(const std::string& bytes) {
 
 }  // namespace
 
-Descriptor::~Descriptor() {
-  if (number_ >= 0) ::close(number_);
-}
-
 Result<ChildProcess> ChildProcess::start(const ChildOptions& options) {
   ANCHOR_ASSERT(!options.command.empty());
   std::vector<std::string> words = options.command;

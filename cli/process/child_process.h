@@ -7,27 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "cli/process/descriptor.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
 
 namespace anchor::cli {
-
-// Owns a file descriptor and closes it.
-class Descriptor {
- public:
-  explicit Descriptor(int number) : number_(number) {}
-  Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
-  Descriptor& operator=(Descriptor&& other) noexcept {
-    std::swap(number_, other.number_);
-    return *this;
-  }
-  ~Descriptor();
-
-  int number() const { return number_; }
-
- private:
-  int number_;
-};
 
 struct ChildOptions {
   std::vector<std::string> command{};  // a program, searched in PATH, and its arguments

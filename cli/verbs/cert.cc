@@ -16,6 +16,7 @@
 #include "io/server_name.h"
 #include "io/storage/file.h"
 #include "io/tls/certificates.h"
+#include "io/tls/tls_engine.h"
 
 namespace anchor::cli {
 namespace {

@@ -362,7 +362,7 @@ std::vector<Candidate> names_in_cluster(const UnfinishedLine& line,
   if (!resolve_connection(options, /*needs_credentials=*/true) ||
       !prepare_security(options.security, console))
     return {};
-  Client client(options, console);
+  Client client(client_options(options, console));
   ClusterNames names(client, options.endpoints);
   const std::string& kind = value.kind;
   if (kind == "ID") return names.members();

@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/endpoint.h"
 #include "cli/process/child_process.h"
@@ -403,7 +404,7 @@ ExitCode DemoVerb::run(const Context& context) const {
   options.endpoints = cluster->endpoints();
   options.timeout = 1s;
   options.security = {};  // TLS options and credentials are meant for another cluster
-  Client client(options, context.console);
+  Client client(client_options(options, context.console));
   std::optional<Leadership> known;  // nullopt until all servers have been ready
   while (true) {
     context.console.out.flush();

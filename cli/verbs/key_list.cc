@@ -1,15 +1,11 @@
 #include "cli/verbs/key_list.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
 
 namespace anchor::cli {
 namespace {
-
-// A page is also limited to 4 MiB.
-constexpr std::uint64_t kPageKeys = 1000;
 
 class ListPrinter {
  public:
@@ -67,57 +63,19 @@ class ListPrinter {
 
 }  // namespace
 
-void ReadOptions::declare(Arguments& arguments) {
-  arguments.number("--rev", "read the state at this revision", {.low = 1}, revision);
-  arguments.consistency(consistency);
+void declare_read_options(Arguments& arguments, ReadOptions& read) {
+  arguments.number("--rev", "read the state at this revision", {.low = 1}, read.revision);
+  arguments.consistency(read.consistency);
   arguments.duration("--max-staleness",
                      "stale: maximum age of the data; if it may be older, the leader is asked",
-                     {.most = std::chrono::hours(366 * 24)}, max_staleness);
+                     {.most = std::chrono::hours(366 * 24)}, read.max_staleness);
   arguments.number("--min-revision", "read the state at this revision or a later one", {.low = 1},
-                   min_revision);
+                   read.min_revision);
 }
 
-Result<void> ReadOptions::check() const {
-  if (!max_staleness || consistency == "stale") return {};
+Result<void> check_read_options(const ReadOptions& read) {
+  if (!read.max_staleness || read.consistency == "stale") return {};
   return failure("--max-staleness requires --consistency stale");
-}
-
-void ReadOptions::add_to(Target& target) const {
-  target.add("consistency", consistency);
-  if (max_staleness) target.add("max_staleness", in_one_unit(*max_staleness));
-  if (min_revision) target.add("min_revision", *min_revision);
-  if (revision) target.add("revision", *revision);
-}
-
-std::expected<std::optional<Json>, Failure> KeyPages::next() {
-  if (ended_) return std::nullopt;
-  const std::uint64_t left = query_.limit ? *query_.limit - taken_ : kPageKeys;
-  Target target("/kv/");
-  target.add("prefix", query_.prefix).add("limit", std::min(left, kPageKeys));
-  // The next key after `prefix` in byte order is `prefix` with a zero byte appended.
-  if (query_.exact) target.add("end", query_.prefix + '\0');
-  if (query_.keys_only) target.add("keys", "true");
-  if (revision_ == 0) {
-    query_.read.add_to(target);
-  } else {
-    // Past revisions are the same on all nodes, so the other options are not needed.
-    target.add("consistency", query_.read.consistency);
-    target.add("revision", revision_).add("start", start_);
-  }
-  auto page = ask_json(client_, {.target = target.text()});
-  if (!page) return std::unexpected(page.error());
-  const std::uint64_t revision = number_in(*page, "revision");
-  if (revision == 0 || !page->contains("kvs")) return std::unexpected(foreign_reply("list"));
-  revision_ = revision;
-  taken_ += list_in(*page, "kvs").size();
-  const bool more = page->value("more", Json(false)) == true;
-  ended_ = !more || taken_ == query_.limit;
-  if (more) {
-    auto start = bytes_in(*page, "next", "next_encoding");
-    if (!start) return std::unexpected(start.error());
-    start_ = *std::move(start);
-  }
-  return *std::move(page);
 }
 
 std::expected<void, Failure> print_rows(const Json& page, const Context& context) {
@@ -149,14 +107,6 @@ std::expected<std::uint64_t, Failure> print_list(const KeyPages::Query& query,
   }
   printer.end();
   return printer.printed();
-}
-
-std::expected<Json, Failure> count_keys(Client& client, const std::string& prefix,
-                                        const ReadOptions& read) {
-  Target target("/kv/");
-  target.add("prefix", prefix).add("count", "true");
-  read.add_to(target);
-  return ask_json(client, {.target = target.text()});
 }
 
 }  // namespace anchor::cli

@@ -1,14 +1,13 @@
-#include <poll.h>
-
-#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
 
+#include "cli/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
-#include "cli/process/boot_clock.h"
+#include "cli/http/lease_calls.h"
+#include "cli/http/lease_keeper.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/kv/limits.h"
@@ -33,10 +32,6 @@ ExitCode print_answer(const std::expected<Json, Failure>& answer, const Context&
   return ExitCode::kOk;
 }
 
-std::string path_of(std::uint64_t id) {
-  return "/lease/" + std::to_string(id);
-}
-
 void declare_id(Arguments& arguments, std::uint64_t& id) {
   arguments.number("id", "the lease's id", {.low = 1}, id).required();
 }
@@ -55,12 +50,8 @@ class GrantVerb final : public Verb {
         .required();
   }
   ExitCode run(const Context& context) const override {
-    // A second lease, granted by a repeated request, expires.
-    HttpRequestOut request{.method = io::HttpMethod::kPost,
-                           .target = Target("/lease").add("ttl", in_one_unit(ttl_)).text(),
-                           .harmless_twice = true};
     return print_answer(
-        ask_json(context.client, std::move(request)), context,
+        ask_json(context.client, lease_grant(ttl_)), context,
         [&](const Json& lease) { context.console.out << number_in(lease, "id") << "\n"; });
   }
 
@@ -77,8 +68,7 @@ class RevokeVerb final : public Verb {
   void declare(Arguments& arguments) override { declare_id(arguments, id_); }
   ExitCode run(const Context& context) const override {
     return print_answer(
-        ask_json(context.client, {.method = io::HttpMethod::kDelete, .target = path_of(id_)}),
-        context,
+        ask_json(context.client, lease_revocation(id_)), context,
         [&](const Json& answer) { context.console.out << number_in(answer, "revision") << "\n"; });
   }
 
@@ -98,47 +88,38 @@ class KeepAliveVerb final : public Verb {
     arguments.flag("--forever", "renew the lease three times per TTL, until it ends", forever_);
   }
   ExitCode run(const Context& context) const override {
-    const HttpRequestOut request{.method = io::HttpMethod::kPost,
-                                 .target = path_of(id_) + "/keepalive",
-                                 .harmless_twice = true};
-    const auto lease = ask_json(context.client, request);
+    const auto lease = ask_json(context.client, lease_renewal(id_));
     const ExitCode code = print_answer(lease, context, [&](const Json& kept) {
       context.console.out << milliseconds_text(number_in(kept, "ttl_ms")) << "\n";
     });
     if (code != ExitCode::kOk || !forever_) return code;
     context.console.out.flush();
     const Duration ttl = std::chrono::milliseconds(number_in(*lease, "ttl_ms"));
-    return report(renew_until_expired(request, ttl, context), context);
+    return report(renew_until_expired(ttl, context), context);
   }
 
  private:
   // Renews the lease until a server reports that it has ended. This machine's clock cannot decide
   // that, because leases do not expire while there is no leader.
-  static Failure renew_until_expired(const HttpRequestOut& request, Duration ttl,
-                                     const Context& context) {
-    GlobalOptions options = context.options;
-    options.timeout = std::min(options.timeout, ttl / 3);
-    options.quiet = true;
-    Client client(options, context.console);
-    client.learn_endpoints(options.timeout);
-    bool kept = true;
-    BootTimer timer;
-    pollfd due{.fd = timer.descriptor(), .events = POLLIN, .revents = 0};
-    while (true) {
-      // If the machine was suspended for longer, the timer expires when it wakes up.
-      timer.set(BootClock::now() + (kept ? ttl / 3 : std::min<Duration>(ttl / 30, 1s)));
-      ::poll(&due, 1, -1);
-      const auto reply = client.send(request);
-      if (!reply && reply.error().code == ExitCode::kNotFound) {
-        return {ExitCode::kNotFound, "the lease has expired or was revoked",
-                "'anchorctl lease grant' grants a new lease"};
-      }
-      if (!reply && reply.error().denied_permanently()) return reply.error();
-      const bool before = std::exchange(kept, reply.has_value());
-      if (kept == before) continue;
-      print_note(kept ? "the lease is renewed again" : reply.error().cause + "; trying again",
-                 context);
-    }
+  Failure renew_until_expired(Duration ttl, const Context& context) const {
+    LeaseKeeper::Renewal last;
+    const auto note_change = [&](const LeaseKeeper::Renewal& renewal) {
+      if (std::exchange(last, renewal).has_value() == renewal.has_value()) return;
+      if (renewal) return print_note("the lease is renewed again", context);
+      const Failure& failed = renewal.error();
+      if (failed.code == ExitCode::kNotFound || failed.denied_permanently()) return;
+      print_note(failed.cause + "; trying again", context);
+    };
+    ClientOptions options = client_options(context.options, context.console);
+    options.note = nullptr;
+    LeaseKeeper keeper(std::move(options),
+                       {.lease = id_, .ttl = ttl, .persistent = true, .attempted = note_change});
+    keeper.learn_endpoints();
+    if (const auto started = keeper.start(); !started) return started.error();
+    keeper.join();
+    if (keeper.denied()) return last.error();
+    return {ExitCode::kNotFound, "the lease has expired or was revoked",
+            "'anchorctl lease grant' grants a new lease"};
   }
 
   std::uint64_t id_ = 0;
@@ -174,7 +155,8 @@ class ShowVerb final : public Verb {
   void declare(Arguments& arguments) override { declare_id(arguments, id_); }
   ExitCode run(const Context& context) const override {
     return print_answer(
-        ask_json(context.client, {.target = path_of(id_)}), context, [&](const Json& lease) {
+        ask_json(context.client, {.target = "/lease/" + std::to_string(id_)}), context,
+        [&](const Json& lease) {
           std::vector<std::vector<Cell>> rows{
               {{"id"}, {std::to_string(number_in(lease, "id"))}},
               {{"ttl"}, {milliseconds_text(number_in(lease, "ttl_ms"))}},

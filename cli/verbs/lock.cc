@@ -3,19 +3,18 @@
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <cstdint>
 #include <string>
-#include <thread>
 
 #include "cli/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
-#include "cli/process/boot_clock.h"
+#include "cli/http/lease_calls.h"
+#include "cli/http/lease_keeper.h"
 #include "cli/process/child_process.h"
 #include "cli/process/guarded_command.h"
 #include "cli/process/signal_queue.h"
@@ -29,129 +28,14 @@
 namespace anchor::cli {
 namespace {
 
-// Renews a lease, and tracks until when it is certain to last: one TTL after the last successful
-// keep-alive was sent, by this machine's clock.
-class LeaseKeeper {
- public:
-  // The console must outlive this object.
-  LeaseKeeper(std::uint64_t lease, Duration ttl, const Context& context);
-  ~LeaseKeeper();
-  LeaseKeeper(const LeaseKeeper&) = delete;
-  LeaseKeeper& operator=(const LeaseKeeper&) = delete;
-
-  // Renews the lease for the first time, and tries that for up to one TTL. Returns the number of a
-  // signal that has asked this process to end meanwhile.
-  std::optional<int> renew_first(const SignalQueue& signals);
-  // Starts a thread that renews the lease until it expires or this object is destroyed.
-  void start();
-
-  // Returns until when the lease is certain to last. A time in the past means that it may have
-  // expired.
-  BootClock::time_point lasts_until() const { return lasts_until_.load(); }
-  // Returns whether a server reported that the lease had ended before lasts_until().
-  bool ended_early() const { return ended_early_.load(); }
-  // Returns whether a server has refused the credentials. The lease is then left to expire.
-  bool denied() const { return denied_.load(); }
-  // Readable when lasts_until() has changed.
-  int descriptor() const { return changed_.number(); }
-  // Returns lasts_until(), and resets the descriptor until the next change.
-  BootClock::time_point next_change() const;
-
- private:
-  void run();
-  // Tries to renew the lease. Returns whether a server has confirmed it.
-  bool renew();
-
-  GlobalOptions options_;
-  Client client_;  // used only by the thread once it runs
-  const std::uint64_t lease_;
-  const Duration ttl_;
-  std::atomic<BootClock::time_point> lasts_until_{};
-  std::atomic<bool> ended_early_ = false;
-  std::atomic<bool> denied_ = false;
-  const Descriptor changed_;
-  const Descriptor stop_;  // readable when the thread must end
-  std::thread thread_;
-};
-
-LeaseKeeper::LeaseKeeper(std::uint64_t lease, Duration ttl, const Context& context)
-    : options_(context.options),
-      client_(options_, context.console),
-      lease_(lease),
-      ttl_(ttl),
-      changed_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
-      stop_(::eventfd(0, EFD_CLOEXEC)) {
-  ANCHOR_ASSERT(changed_.number() >= 0 && stop_.number() >= 0);
-  // An attempt that gets no reply must leave time for another one.
-  options_.timeout = std::min(options_.timeout, ttl_ / 3);
-  client_.learn_endpoints(options_.timeout);
-}
-
-std::optional<int> LeaseKeeper::renew_first(const SignalQueue& signals) {
-  const auto give_up = BootClock::now() + ttl_;
-  while (!renew() && !ended_early() && !denied() && BootClock::now() < give_up) {
-    if (const auto signal = signals.ending_signal()) return signal;
-    std::this_thread::sleep_for(std::min<Duration>(ttl_ / 30, 200ms));
-  }
-  return signals.ending_signal();
-}
-
-LeaseKeeper::~LeaseKeeper() {
-  ::eventfd_write(stop_.number(), 1);
-  if (thread_.joinable()) thread_.join();
-}
-
-void LeaseKeeper::start() {
-  thread_ = std::thread([this] { run(); });
-}
-
-BootClock::time_point LeaseKeeper::next_change() const {
-  eventfd_t count = 0;
-  ::eventfd_read(changed_.number(), &count);
-  return lasts_until();
-}
-
-void LeaseKeeper::run() {
-  BootTimer timer;
-  std::array<pollfd, 2> events{{{.fd = stop_.number(), .events = POLLIN, .revents = 0},
-                                {.fd = timer.descriptor(), .events = POLLIN, .revents = 0}}};
-  bool kept = true;
-  while (!denied() && lasts_until() > BootClock::now()) {
-    // Renew three times per TTL, and retry soon after a failure.
-    timer.set(BootClock::now() + (kept ? ttl_ / 3 : ttl_ / 30));
-    while (::poll(events.data(), events.size(), -1) < 0) ANCHOR_ASSERT(errno == EINTR);
-    if (events[0].revents != 0) return;
-    // If the machine was suspended, the lease may have expired.
-    if (lasts_until() > BootClock::now()) kept = renew();
-  }
-}
-
-bool LeaseKeeper::renew() {
-  const auto sent = BootClock::now();
-  const auto reply = client_.send({.method = io::HttpMethod::kPost,
-                                   .target = "/lease/" + std::to_string(lease_) + "/keepalive",
-                                   .harmless_twice = true});
-  if (reply) {
-    lasts_until_ = sent + ttl_;
-  } else if (reply.error().code == ExitCode::kNotFound) {
-    ended_early_ = true;
-    lasts_until_ = sent;
-  } else {
-    denied_ = reply.error().denied_permanently();
-    return false;
-  }
-  ::eventfd_write(changed_.number(), 1);
-  return reply.has_value();
-}
-
 Failure lost(const LeaseKeeper& keeper, const std::string& consequence) {
   if (keeper.denied()) {
     return {ExitCode::kDenied, "the renewal of the lock was denied, and " + consequence,
             "the credentials were revoked, or access control was switched on"};
   }
   return {ExitCode::kFailed, "the lock was lost, and " + consequence,
-          keeper.ended_early() ? "its key was deleted, or its lease revoked"
-                               : "a longer --ttl survives longer interruptions"};
+          keeper.ended() ? "its key was deleted, or its lease revoked"
+                         : "a longer --ttl survives longer interruptions"};
 }
 
 Failure unguarded() {
@@ -173,11 +57,19 @@ void forward_signal(const signalfd_siginfo& signal, const GuardedCommand& comman
   if (number == SIGTSTP) ::raise(SIGSTOP);
 }
 
-// Runs a command, and ends it if the lock is lost. Returns the command's exit code.
+// Runs a command, and ends it if the lock is lost. Returns the command's exit code. `renewals` is
+// an eventfd that counts the keeper's attempts.
 std::expected<int, Failure> run_while_locked(const ChildOptions& options, LeaseKeeper& keeper,
-                                             const SignalQueue& signals, Duration grace) {
-  if (const auto signal = keeper.renew_first(signals)) return 128 + *signal;
-  if (keeper.lasts_until() <= BootClock::now())
+                                             const Descriptor& renewals, const SignalQueue& signals,
+                                             Duration grace) {
+  std::optional<int> signal;
+  const auto interrupted = [&] {
+    if (!signal) signal = signals.ending_signal();
+    return signal.has_value();
+  };
+  const auto renewed = keeper.renew_first(interrupted);
+  if (interrupted()) return 128 + *signal;
+  if (!renewed || !keeper.lasts())
     return std::unexpected(lost(keeper, "the command was not started"));
   const auto command = GuardedCommand::start(options, grace);
   if (!command) {
@@ -185,17 +77,22 @@ std::expected<int, Failure> run_while_locked(const ChildOptions& options, LeaseK
                                    "does it exist, and is it in PATH?"});
   }
   command->run_until(keeper.lasts_until());
-  keeper.start();
+  // The thread starts after the fork. Without it, the command ends when the lock expires.
+  const auto started = keeper.start();
   std::array<pollfd, 3> events{{{.fd = command->descriptor(), .events = POLLIN, .revents = 0},
                                 {.fd = signals.descriptor(), .events = POLLIN, .revents = 0},
-                                {.fd = keeper.descriptor(), .events = POLLIN, .revents = 0}}};
+                                {.fd = renewals.number(), .events = POLLIN, .revents = 0}}};
   while (events[0].revents == 0) {
     while (::poll(events.data(), events.size(), -1) < 0) ANCHOR_ASSERT(errno == EINTR);
     if (events[1].revents != 0) forward_signal(signals.next(), *command);
-    if (events[2].revents != 0) command->run_until(keeper.next_change());
+    if (eventfd_t count = 0; ::eventfd_read(renewals.number(), &count) == 0) {
+      command->run_until(keeper.lasts_until());
+    }
   }
   const auto code = command->wait();
-  if (command->ran_out_of_time()) return std::unexpected(lost(keeper, "the command was ended"));
+  if (command->ran_out_of_time()) {
+    return std::unexpected(started ? lost(keeper, "the command was ended") : started.error());
+  }
   if (!code) return std::unexpected(unguarded());
   return *code;
 }
@@ -242,8 +139,6 @@ class LockVerb final : public Verb {
   bool lists() const { return command_.empty() && name_ == "list"; }
   static ExitCode list(const Context& context);
   ExitCode run_command(const Context& context) const;
-  // Returns {"token": ..., "lease": ...}.
-  std::expected<Json, Failure> acquire(const Context& context) const;
 
   std::string name_;
   std::vector<std::string> command_;
@@ -295,57 +190,36 @@ ExitCode LockVerb::list(const Context& context) {
   return ExitCode::kOk;
 }
 
-std::expected<Json, Failure> LockVerb::acquire(const Context& context) const {
-  const auto ask = [&](Duration wait) {
-    Target target("/lock/" + io::percent_encoded(name_));
-    target.add("ttl", in_one_unit(ttl_));
-    return ask_json(context.client, {.method = io::HttpMethod::kPost,
-                                     .target = target.text(),
-                                     .harmless_twice = true,
-                                     .wait = wait});
-  };
-  auto answer = ask(0ms);
-  if (answer || answer.error().code != ExitCode::kConditionFailed || wait_ == 0ms) return answer;
-  print_note("another client has the lock; waiting", context);
-  // The server may answer early: if it was cut off from the others for long, this client has lost
-  // its place in the queue, and asks for a new one.
-  const auto until = std::chrono::steady_clock::now() + wait_;
-  Duration left = wait_;
-  while (true) {
-    const auto asked = std::chrono::steady_clock::now();
-    answer = ask(left);
-    if (answer || answer.error().code != ExitCode::kConditionFailed) return answer;
-    const auto now = std::chrono::steady_clock::now();
-    left = std::chrono::floor<std::chrono::milliseconds>(until - now);
-    if (left < 1s || now - asked < 1s) return answer;
-  }
-}
-
 ExitCode LockVerb::run_command(const Context& context) const {
   context.client.learn_endpoints(context.options.timeout / 4);
-  const auto answer = acquire(context);
+  const auto waiting = [&] { print_note("another client has the lock; waiting", context); };
+  const auto answer =
+      acquire_lock(context.client, {.name = name_, .ttl = ttl_, .wait = wait_, .waiting = waiting});
   if (!answer) {
     const ExitCode code = report(answer.error(), context);
     return code == ExitCode::kConditionFailed ? static_cast<ExitCode>(conflict_exit_code_) : code;
   }
-  const std::string token = std::to_string(number_in(*answer, "token"));
+  const std::uint64_t token = number_in(*answer, "token");
 
   const SignalQueue signals(forwarded_signals());
   const auto code = [&] {
-    LeaseKeeper keeper(number_in(*answer, "lease"), ttl_, context);
+    const Descriptor renewals(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+    ANCHOR_ASSERT(renewals.number() >= 0);
+    const auto count = [&](const LeaseKeeper::Renewal&) { ::eventfd_write(renewals.number(), 1); };
+    LeaseKeeper keeper(client_options(context.options, context.console),
+                       {.lease = number_in(*answer, "lease"), .ttl = ttl_, .attempted = count});
+    keeper.learn_endpoints();
     const ChildOptions options{
         .command = command_,
-        .variables = child_variables(context.options,
-                                     {{"ANCHOR_LOCK_NAME", name_}, {"ANCHOR_LOCK_TOKEN", token}})};
+        .variables = child_variables(
+            context.options,
+            {{"ANCHOR_LOCK_NAME", name_}, {"ANCHOR_LOCK_TOKEN", std::to_string(token)}})};
     context.console.out.flush();
-    return run_while_locked(options, keeper, signals, std::min<Duration>(ttl_ / 6, 5s));
+    return run_while_locked(options, keeper, renewals, signals, std::min<Duration>(ttl_ / 6, 5s));
   }();
   if (code || code.error().code == ExitCode::kLocalFile) {
     // If this request fails, the lock expires.
-    static_cast<void>(context.client.send(
-        {.method = io::HttpMethod::kDelete,
-         .target = Target("/lock/" + io::percent_encoded(name_)).add("token", token).text(),
-         .harmless_twice = true}));
+    static_cast<void>(context.client.send(lock_release(name_, token)));
   }
   return code ? static_cast<ExitCode>(*code) : report(code.error(), context);
 }

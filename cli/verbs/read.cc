@@ -6,33 +6,12 @@
 
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
+#include "cli/http/key_calls.h"
 #include "cli/verbs/key_list.h"
 #include "cli/verbs/verbs.h"
-#include "io/http/json_bytes.h"
 
 namespace anchor::cli {
 namespace {
-
-// Returns the key-value in the format of the HTTP API, built from the headers and the body of a
-// read.
-std::expected<Json, Failure> key_value(const std::string& key, const HttpReplyIn& reply) {
-  Json json;
-  io::put_bytes(json, "key", "key_encoding", key);
-  io::put_bytes(json, "value", "encoding", reply.body);
-  for (const auto& [name, header] :
-       {std::pair("create_revision", "Anchor-Create-Revision"), std::pair("mod_revision", "ETag"),
-        std::pair("version", "Anchor-Version"), std::pair("lease", "Anchor-Lease")}) {
-    const auto number = number_header(reply, header);
-    if (!number) return std::unexpected(number.error());
-    json[name] = *number;
-  }
-  // Only stale reads have this header.
-  if (!reply.header("Anchor-Age-Ms")) return json;
-  const auto age = number_header(reply, "Anchor-Age-Ms");
-  if (!age) return std::unexpected(age.error());
-  json["age_ms"] = *age;
-  return json;
-}
 
 void declare_limit(Arguments& arguments, std::optional<std::uint64_t>& limit) {
   arguments.number("--limit", "maximum number of keys (default: all)", {.low = 1}, limit);
@@ -54,7 +33,7 @@ class GetVerb final : public Verb {
     arguments.flag("--prefix", "all keys that begin with KEY", prefix_);
     declare_limit(arguments, limit_);
     arguments.flag("--keys-only", "print the keys without their values", keys_only_);
-    read_.declare(arguments);
+    declare_read_options(arguments, read_);
   }
   Result<void> check(const GlobalOptions& options) const override {
     if (!prefix_ && (limit_ || keys_only_)) {
@@ -65,7 +44,7 @@ class GetVerb final : public Verb {
     if (keys_.size() > 1 && options.format == OutputFormat::kRaw) {
       return failure("-o raw prints only one value; use -o json for several keys");
     }
-    return read_.check();
+    return check_read_options(read_);
   }
   ExitCode run(const Context& context) const override {
     if (prefix_) {
@@ -78,9 +57,7 @@ class GetVerb final : public Verb {
 
  private:
   ExitCode print_one(const Context& context) const {
-    Target target = Target::of_key(keys_[0]);
-    read_.add_to(target);
-    const auto reply = context.client.send({.target = target.text()});
+    const auto reply = get_key(context.client, keys_[0], read_);
     if (!reply) return report(reply.error(), context);
     // Check the headers even if they are not shown: the body may not be a value but a page of
     // another server.
@@ -139,9 +116,9 @@ class ListVerb final : public Verb {
   void declare(Arguments& arguments) override {
     arguments.text("prefix", "PREFIX", "the prefix of the keys (default: all keys)", prefix_);
     declare_limit(arguments, limit_);
-    read_.declare(arguments);
+    declare_read_options(arguments, read_);
   }
-  Result<void> check(const GlobalOptions&) const override { return read_.check(); }
+  Result<void> check(const GlobalOptions&) const override { return check_read_options(read_); }
   ExitCode run(const Context& context) const override {
     const auto printed =
         print_list({.prefix = prefix_, .keys_only = true, .limit = limit_, .read = read_}, context);
@@ -163,9 +140,9 @@ class CountVerb final : public Verb {
   }
   void declare(Arguments& arguments) override {
     arguments.text("prefix", "PREFIX", "the prefix of the keys (default: all keys)", prefix_);
-    read_.declare(arguments);
+    declare_read_options(arguments, read_);
   }
-  Result<void> check(const GlobalOptions&) const override { return read_.check(); }
+  Result<void> check(const GlobalOptions&) const override { return check_read_options(read_); }
   ExitCode run(const Context& context) const override {
     const auto json = count_keys(context.client, prefix_, read_);
     if (!json) return report(json.error(), context);

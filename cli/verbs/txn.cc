@@ -1,24 +1,13 @@
-#include <algorithm>
 #include <string>
 
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
+#include "cli/http/key_calls.h"
 #include "cli/input.h"
 #include "cli/verbs/verbs.h"
 
 namespace anchor::cli {
 namespace {
-
-// Returns whether the transaction only reads, so that it can be sent twice. Invalid transactions
-// are left for the server to reject.
-bool only_reads(const std::string& text) {
-  const Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
-  const auto reads = [&](const char* list) {
-    return std::ranges::all_of(list_in(json, list),
-                               [](const Json& op) { return text_in(op, "op") == "get"; });
-  };
-  return json.is_object() && reads("success") && reads("failure");
-}
 
 // Adds a row for each key-value of a result, for example "get  order/1  apple".
 std::expected<void, Failure> add_rows(const Json& result, std::vector<std::vector<Cell>>& rows) {
@@ -56,13 +45,7 @@ class TransactionVerb final : public Verb {
 ExitCode TransactionVerb::run(const Context& context) const {
   const auto body = read_input(file_, context.console);
   if (!body) return report(body.error(), context);
-  HttpRequestOut request{.method = io::HttpMethod::kPost,
-                         .target = "/txn",
-                         .headers = {"Content-Type: application/json"},
-                         .body = as_bytes(*body)};
-  request.harmless_twice = only_reads(*body);
-  const auto reply =
-      request.harmless_twice ? context.client.send(request) : context.client.write(request);
+  const auto reply = send_transaction(context.client, *body);
   if (!reply) return report(reply.error(), context);
   const auto answer = json_of(*reply);
   if (!answer) return report(answer.error(), context);

@@ -6,6 +6,7 @@
 #include "cli/arguments.h"
 #include "cli/context.h"
 #include "cli/exit_code.h"
+#include "cli/output.h"
 
 namespace anchor::cli {
 

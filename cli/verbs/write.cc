@@ -12,6 +12,7 @@
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
+#include "cli/http/key_calls.h"
 #include "cli/input.h"
 #include "cli/verbs/held_locks.h"
 #include "cli/verbs/key_list.h"
@@ -23,18 +24,6 @@
 namespace anchor::cli {
 namespace {
 
-// The options that puts and deletes share.
-struct WriteOptions {
-  std::optional<std::uint64_t> if_revision{};
-  bool if_absent = false;
-  bool previous = false;
-
-  // Declares --if-rev and --prev.
-  void declare(Arguments& arguments);
-  // Adds the condition to the request.
-  void add_to(HttpRequestOut& request) const;
-};
-
 // Returns the value of the previous key-value; nullopt if there was none.
 std::expected<std::optional<std::string>, Failure> previous_value(const Json& answer) {
   const auto previous = answer.find("prev");
@@ -43,17 +32,12 @@ std::expected<std::optional<std::string>, Failure> previous_value(const Json& an
   return bytes_in(*previous, "value", "encoding");
 }
 
-void WriteOptions::declare(Arguments& arguments) {
+// Declares --if-rev and --prev.
+void declare_write_options(Arguments& arguments, WriteOptions& options) {
   // The revision of a key is never zero; --if-absent requires that the key does not exist.
-  arguments.number("--if-rev", "only if this is the key's revision", {.low = 1}, if_revision);
-  arguments.flag("--prev", "also print the previous value (raw: only that)", previous);
-}
-
-void WriteOptions::add_to(HttpRequestOut& request) const {
-  if (if_absent) request.headers.emplace_back("If-None-Match: *");
-  if (if_revision) {
-    request.headers.push_back("If-Match: \"" + std::to_string(*if_revision) + '"');
-  }
+  arguments.number("--if-rev", "only if this is the key's revision", {.low = 1},
+                   options.if_revision);
+  arguments.flag("--prev", "also print the previous value (raw: only that)", options.previous);
 }
 
 // Prints the reply to a write that was applied. `fields` are added to its JSON, besides the
@@ -84,28 +68,10 @@ std::optional<Failure> print_write(const HttpReplyIn& reply, bool with_previous,
   return std::nullopt;
 }
 
-// Adds a value to an operation. Text that needs much escaping is sent in base64, which is shorter:
-// otherwise the request could be too long.
-void put_value(Json& operation, std::string_view value) {
-  const auto escaped = std::ranges::count_if(
-      value, [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == '"' || c == '\\'; });
-  if (escaped <= std::ssize(value) / 16) {
-    return io::put_bytes(operation, "value", "encoding", value);
-  }
-  operation["value"] = base64(as_bytes(value));
-  operation["encoding"] = "base64";
-}
-
 // Returns the value on the command line; "-" reads it from standard input.
 std::expected<std::string, Failure> value_of(const std::string& word, Console& console) {
   return word == "-" ? read_input("-", console) : word;
 }
-
-// The lease to attach to the key; none by default.
-struct PutLease {
-  std::optional<Duration> ttl{};
-  std::optional<std::uint64_t> id{};
-};
 
 class PutVerb final : public Verb {
  public:
@@ -125,7 +91,7 @@ class PutVerb final : public Verb {
     arguments.key(key_);
     arguments.text("value", "VALUE|-", "the value; - or none: read it from standard input", value_);
     arguments.text("--file", "FILE", "read the value from a file", file_).excludes("value");
-    options_.declare(arguments);
+    declare_write_options(arguments, options_);
     arguments.flag("--if-absent", "only if the key does not exist", options_.if_absent)
         .excludes("--if-rev");
     arguments.duration("--ttl", "delete the key after this time, unless its lease is renewed",
@@ -144,8 +110,6 @@ class PutVerb final : public Verb {
   using Reply = std::expected<HttpReplyIn, Failure>;
 
   std::expected<std::string, Failure> read_value(const Context& context) const;
-  Reply write(Client& client, std::string_view value, const WriteOptions& options,
-              const PutLease& lease) const;
   Reply keep_lease(std::string_view value, const Context& context) const;
   Reply replace_lease(Client& client, std::string_view value, const WriteOptions& options,
                       std::uint64_t lease) const;
@@ -178,18 +142,6 @@ std::expected<std::string, Failure> PutVerb::read_value(const Context& context) 
   return value;
 }
 
-PutVerb::Reply PutVerb::write(Client& client, std::string_view value, const WriteOptions& options,
-                              const PutLease& lease) const {
-  Target target = Target::of_key(key_);
-  if (options.previous) target.add("prev", "true");
-  if (lease.ttl) target.add("ttl", in_one_unit(*lease.ttl));
-  if (lease.id) target.add("lease", *lease.id);
-  HttpRequestOut request{
-      .method = io::HttpMethod::kPut, .target = target.text(), .body = as_bytes(value)};
-  options.add_to(request);
-  return client.write(std::move(request));
-}
-
 // Reads the lease of the key, and writes the key with it. Repeats both if the key was changed in
 // between.
 PutVerb::Reply PutVerb::keep_lease(std::string_view value, const Context& context) const {
@@ -202,8 +154,8 @@ PutVerb::Reply PutVerb::keep_lease(std::string_view value, const Context& contex
     if (!revision || !lease) return std::unexpected(foreign_reply("revision and lease"));
     WriteOptions options = options_;
     options.if_revision = options_.if_revision.value_or(*revision);
-    auto reply = write(context.client, value, options,
-                       {.id = *lease == 0 ? std::nullopt : std::optional(*lease)});
+    auto reply = put_key(context.client, key_, value, options,
+                         {.id = *lease == 0 ? std::nullopt : std::optional(*lease)});
     if (!reply && reply.error().code == ExitCode::kNotFound) {
       reply = replace_lease(context.client, value, options, *lease);
       if (reply) {
@@ -225,7 +177,7 @@ PutVerb::Reply PutVerb::replace_lease(Client& client, std::string_view value,
   const auto left = ask_json(client, {.target = "/lease/" + std::to_string(lease)});
   if (!left) return std::unexpected(left.error());
   const Duration ttl = std::chrono::milliseconds(number_in(*left, "remaining_ms"));
-  return write(client, value, options, {.ttl = std::max(ttl, kv::kLeaseTtlLeast)});
+  return put_key(client, key_, value, options, {.ttl = std::max(ttl, kv::kLeaseTtlLeast)});
 }
 
 ExitCode PutVerb::run(const Context& context) const {
@@ -233,8 +185,8 @@ ExitCode PutVerb::run(const Context& context) const {
   if (!sure) return report(sure.error(), context);
   const auto value = read_value(context);
   if (!value) return report(value.error(), context);
-  const auto reply =
-      keeps_lease_ ? keep_lease(*value, context) : write(context.client, *value, options_, lease_);
+  const auto reply = keeps_lease_ ? keep_lease(*value, context)
+                                  : put_key(context.client, key_, *value, options_, lease_);
   if (!reply) return report(reply.error(), context);
   const auto lease = number_header(*reply, "Anchor-Lease");
   if (!lease) return report(lease.error(), context);
@@ -279,10 +231,7 @@ ExitCode CompareAndSetVerb::run(const Context& context) const {
   put_value(put, *value);
   const std::string body =
       Json{{"compare", Json::array({compare})}, {"success", Json::array({put})}}.dump();
-  const auto reply = context.client.write({.method = io::HttpMethod::kPost,
-                                           .target = "/txn",
-                                           .headers = {"Content-Type: application/json"},
-                                           .body = as_bytes(body)});
+  const auto reply = send_transaction(context.client, body);
   if (!reply) return report(reply.error(), context);
   const auto answer = json_of(*reply);
   if (!answer) return report(answer.error(), context);
@@ -316,7 +265,7 @@ class DeleteVerb final : public Verb {
   }
   void declare(Arguments& arguments) override {
     arguments.text("key", "KEY", "the key; with --prefix, the prefix of the keys", key_).required();
-    options_.declare(arguments);
+    declare_write_options(arguments, options_);
     arguments.flag("--prefix", "all keys that begin with KEY", prefix_)
         .excludes("--if-rev")
         .excludes("--prev");
@@ -353,11 +302,7 @@ ExitCode DeleteVerb::run(const Context& context) const {
 ExitCode DeleteVerb::delete_key(const Context& context) const {
   const auto sure = confirm_broken_locks({.key = key_}, yes_, context);
   if (!sure) return report(sure.error(), context);
-  Target target = Target::of_key(key_);
-  if (options_.previous) target.add("prev", "true");
-  HttpRequestOut request{.method = io::HttpMethod::kDelete, .target = target.text()};
-  options_.add_to(request);
-  const auto reply = context.client.write(std::move(request));
+  const auto reply = erase_key(context.client, key_, options_);
   if (!reply) return report(reply.error(), context);
   const auto deleted = number_header(*reply, "Anchor-Deleted");
   if (!deleted) return report(deleted.error(), context);
@@ -385,10 +330,7 @@ ExitCode DeleteVerb::delete_prefix(const Context& context) const {
                     context);
     }
   }
-  Target target("/kv/");
-  target.add("prefix", key_);
-  const auto reply =
-      context.client.write({.method = io::HttpMethod::kDelete, .target = target.text()});
+  const auto reply = erase_keys(context.client, key_);
   if (!reply) return report(reply.error(), context);
   const auto answer = json_of(*reply);
   if (!answer) return report(answer.error(), context);

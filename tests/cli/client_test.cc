@@ -7,6 +7,7 @@
 #include <array>
 #include <thread>
 
+#include "cli/connection_options.h"
 #include "cli/process/child_process.h"
 #include "tests/cli/fake_node.h"
 #include "tests/cli/run_cli.h"
@@ -204,7 +205,7 @@ TEST(Client, NumbersItsWritesInOneSession) {
   std::istringstream in;
   std::ostringstream out;
   Console console{.in = in, .out = out, .error = out};
-  Client client(options, console);
+  Client client(client_options(options, console));
   for (int i = 0; i < 3; ++i) {
     EXPECT_TRUE(client.write({.method = io::HttpMethod::kPut, .target = "/kv/a"}));
   }

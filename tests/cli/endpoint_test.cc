@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "cli/default_endpoints.h"
 #include "io/host_port.h"
 #include "io/reserved_port.h"
 #include "tests/cli/fake_node.h"

@@ -4,6 +4,7 @@
 
 #include <sstream>
 
+#include "cli/connection_options.h"
 #include "cli/http/client.h"
 #include "core/base/text.h"
 #include "tests/cli/run_cli.h"
@@ -23,7 +24,7 @@ struct FakeTerminal {
                   .out_is_terminal = is_terminal,
                   .error_is_terminal = is_terminal,
                   .color = true};
-  Client client{options, console};
+  Client client{client_options(options, console)};
   Context context{options, console, client};
 };
 

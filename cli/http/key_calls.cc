@@ -1,0 +1,153 @@
+#include "cli/http/key_calls.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "core/base/text.h"
+#include "io/http/json_bytes.h"
+
+namespace anchor::cli {
+namespace {
+
+// A page is also limited to 4 MiB.
+constexpr std::uint64_t kPageKeys = 1000;
+
+// Returns whether the transaction only reads, so that it can be sent twice. Invalid transactions
+// are left for the server to reject.
+bool only_reads(const std::string& text) {
+  const Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
+  const auto reads = [&](const char* list) {
+    return std::ranges::all_of(list_in(json, list),
+                               [](const Json& op) { return text_in(op, "op") == "get"; });
+  };
+  return json.is_object() && reads("success") && reads("failure");
+}
+
+std::vector<std::string> condition_headers(const WriteOptions& options) {
+  if (options.if_absent) return {"If-None-Match: *"};
+  if (options.if_revision) return {"If-Match: \"" + std::to_string(*options.if_revision) + '"'};
+  return {};
+}
+
+}  // namespace
+
+void ReadOptions::add_to(Target& target) const {
+  target.add("consistency", consistency);
+  if (max_staleness) target.add("max_staleness", in_one_unit(*max_staleness));
+  if (min_revision) target.add("min_revision", *min_revision);
+  if (revision) target.add("revision", *revision);
+}
+
+std::expected<std::optional<Json>, Failure> KeyPages::next() {
+  if (ended_) return std::nullopt;
+  const std::uint64_t left = query_.limit ? *query_.limit - taken_ : kPageKeys;
+  Target target("/kv/");
+  target.add("prefix", query_.prefix).add("limit", std::min(left, kPageKeys));
+  // The next key after `prefix` in byte order is `prefix` with a zero byte appended.
+  if (query_.exact) target.add("end", query_.prefix + '\0');
+  if (query_.keys_only) target.add("keys", "true");
+  if (revision_ == 0) {
+    query_.read.add_to(target);
+    if (!query_.start.empty()) target.add("start", query_.start);
+  } else {
+    // Past revisions are the same on all nodes, so the other options are not needed.
+    target.add("consistency", query_.read.consistency);
+    target.add("revision", revision_).add("start", start_);
+  }
+  auto page = ask_json(client_, {.target = target.text()});
+  if (!page) return std::unexpected(page.error());
+  const std::uint64_t revision = number_in(*page, "revision");
+  if (revision == 0 || !page->contains("kvs")) return std::unexpected(foreign_reply("list"));
+  revision_ = revision;
+  taken_ += list_in(*page, "kvs").size();
+  const bool more = page->value("more", Json(false)) == true;
+  ended_ = !more || taken_ == query_.limit;
+  if (more) {
+    auto start = bytes_in(*page, "next", "next_encoding");
+    if (!start) return std::unexpected(start.error());
+    start_ = *std::move(start);
+  }
+  return *std::move(page);
+}
+
+std::expected<Json, Failure> count_keys(Client& client, const std::string& prefix,
+                                        const ReadOptions& read) {
+  Target target("/kv/");
+  target.add("prefix", prefix).add("count", "true");
+  read.add_to(target);
+  return ask_json(client, {.target = target.text()});
+}
+
+std::expected<HttpReplyIn, Failure> get_key(Client& client, std::string_view key,
+                                            const ReadOptions& read) {
+  Target target = Target::of_key(key);
+  read.add_to(target);
+  return client.send({.target = target.text()});
+}
+
+std::expected<Json, Failure> key_value(std::string_view key, const HttpReplyIn& reply) {
+  Json json;
+  io::put_bytes(json, "key", "key_encoding", key);
+  io::put_bytes(json, "value", "encoding", reply.body);
+  for (const auto& [name, header] :
+       {std::pair("create_revision", "Anchor-Create-Revision"), std::pair("mod_revision", "ETag"),
+        std::pair("version", "Anchor-Version"), std::pair("lease", "Anchor-Lease")}) {
+    const auto number = number_header(reply, header);
+    if (!number) return std::unexpected(number.error());
+    json[name] = *number;
+  }
+  // Only stale reads have this header.
+  if (!reply.header("Anchor-Age-Ms")) return json;
+  const auto age = number_header(reply, "Anchor-Age-Ms");
+  if (!age) return std::unexpected(age.error());
+  json["age_ms"] = *age;
+  return json;
+}
+
+std::expected<HttpReplyIn, Failure> put_key(Client& client, std::string_view key,
+                                            std::string_view value, const WriteOptions& options,
+                                            const PutLease& lease) {
+  Target target = Target::of_key(key);
+  if (options.previous) target.add("prev", "true");
+  if (lease.ttl) target.add("ttl", in_one_unit(*lease.ttl));
+  if (lease.id) target.add("lease", *lease.id);
+  return client.write({.method = io::HttpMethod::kPut,
+                       .target = target.text(),
+                       .headers = condition_headers(options),
+                       .body = as_bytes(value)});
+}
+
+std::expected<HttpReplyIn, Failure> erase_key(Client& client, std::string_view key,
+                                              const WriteOptions& options) {
+  Target target = Target::of_key(key);
+  if (options.previous) target.add("prev", "true");
+  return client.write({.method = io::HttpMethod::kDelete,
+                       .target = target.text(),
+                       .headers = condition_headers(options)});
+}
+
+std::expected<HttpReplyIn, Failure> erase_keys(Client& client, std::string_view prefix) {
+  return client.write(
+      {.method = io::HttpMethod::kDelete, .target = Target("/kv/").add("prefix", prefix).text()});
+}
+
+void put_value(Json& operation, std::string_view value) {
+  const auto escaped = std::ranges::count_if(
+      value, [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == '"' || c == '\\'; });
+  if (escaped <= std::ssize(value) / 16) {
+    return io::put_bytes(operation, "value", "encoding", value);
+  }
+  operation["value"] = base64(as_bytes(value));
+  operation["encoding"] = "base64";
+}
+
+std::expected<HttpReplyIn, Failure> send_transaction(Client& client, const std::string& body) {
+  HttpRequestOut request{.method = io::HttpMethod::kPost,
+                         .target = "/txn",
+                         .headers = {"Content-Type: application/json"},
+                         .body = as_bytes(body)};
+  request.harmless_twice = only_reads(body);
+  return request.harmless_twice ? client.send(request) : client.write(request);
+}
+
+}  // namespace anchor::cli

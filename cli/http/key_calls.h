@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "cli/http/answer.h"
+#include "cli/http/client.h"
+
+namespace anchor::cli {
+
+// The options that all reads share: which state the data may come from.
+struct ReadOptions {
+  std::string consistency = "linearizable";
+  std::optional<Duration> max_staleness{};
+  std::optional<std::uint64_t> min_revision{};
+  std::optional<std::uint64_t> revision{};
+
+  void add_to(Target& target) const;
+};
+
+// Reads the keys with a prefix page by page, all from the same revision. Memory use is limited to
+// one page, whatever the length of the list.
+class KeyPages {
+ public:
+  struct Query {
+    std::string prefix{};
+    std::string start{};  // the first key; empty for all with the prefix
+    bool exact = false;   // only the key that equals `prefix`
+    bool keys_only = false;
+    std::optional<std::uint64_t> limit{};
+    ReadOptions read{};
+  };
+  // The client must outlive this object.
+  KeyPages(Client& client, Query query) : client_(client), query_(std::move(query)) {}
+
+  // Returns the next page in the format of the HTTP API; nullopt after the last one. `more` is also
+  // true if the limit has ended the list.
+  std::expected<std::optional<Json>, Failure> next();
+
+ private:
+  Client& client_;
+  const Query query_;
+  std::uint64_t taken_ = 0;
+  std::uint64_t revision_ = 0;  // the revision of all pages; 0 before the first page
+  std::string start_;
+  bool ended_ = false;
+};
+
+// Returns the HTTP API's list without its keys; "count" is the number of keys with the prefix.
+std::expected<Json, Failure> count_keys(Client& client, const std::string& prefix,
+                                        const ReadOptions& read);
+
+std::expected<HttpReplyIn, Failure> get_key(Client& client, std::string_view key,
+                                            const ReadOptions& read);
+
+// Returns the key-value in the format of the HTTP API, built from the headers and the body of a
+// read.
+std::expected<Json, Failure> key_value(std::string_view key, const HttpReplyIn& reply);
+
+// The options that puts and deletes share.
+struct WriteOptions {
+  std::optional<std::uint64_t> if_revision{};
+  bool if_absent = false;
+  bool previous = false;
+};
+
+// The lease to attach to the key; none by default.
+struct PutLease {
+  std::optional<Duration> ttl{};
+  std::optional<std::uint64_t> id{};
+};
+
+std::expected<HttpReplyIn, Failure> put_key(Client& client, std::string_view key,
+                                            std::string_view value, const WriteOptions& options,
+                                            const PutLease& lease);
+
+std::expected<HttpReplyIn, Failure> erase_key(Client& client, std::string_view key,
+                                              const WriteOptions& options);
+
+std::expected<HttpReplyIn, Failure> erase_keys(Client& client, std::string_view prefix);
+
+// Adds a value to an operation. Text that needs much escaping is sent in base64, which is shorter:
+// otherwise the request could be too long.
+void put_value(Json& operation, std::string_view value);
+
+// Sends the JSON of POST /txn; in a session unless the transaction only reads.
+std::expected<HttpReplyIn, Failure> send_transaction(Client& client, const std::string& body);
+
+}  // namespace anchor::cli

@@ -1,0 +1,135 @@
+#include "cli/http/resuming_watch.h"
+
+#include <algorithm>
+#include <condition_variable>
+#include <mutex>
+#include <utility>
+
+#include "cli/http/event_stream.h"
+
+namespace anchor::cli {
+namespace {
+
+// The position of a watch, from which it continues on a new connection. If a connection ends within
+// a revision, all events of that revision are sent again.
+class WatchPlace {
+ public:
+  explicit WatchPlace(std::uint64_t from) : next_(from) {}
+
+  std::uint64_t next() const { return next_; }
+  // Call for each new connection.
+  void begin() { arrived_ = 0; }
+  // Records an event of `revision`. Returns false if an earlier connection has already delivered
+  // it.
+  bool see(std::uint64_t revision) {
+    if (revision != next_) {
+      next_ = revision;
+      arrived_ = seen_ = 0;
+    }
+    if (++arrived_ <= seen_) return false;
+    seen_ = arrived_;
+    return true;
+  }
+  // Call when all events up to and including `revision` have arrived.
+  void complete(std::uint64_t revision) {
+    next_ = revision + 1;
+    arrived_ = seen_ = 0;
+  }
+
+ private:
+  std::uint64_t next_;         // the first revision that has not arrived completely
+  std::uint64_t arrived_ = 0;  // events of that revision on this connection
+  std::uint64_t seen_ = 0;     // the most events of it on any connection
+};
+
+// Reports when the connection is lost and when it is restored, once each. The pause between
+// attempts doubles each time, up to 2 s.
+class WatchLink {
+ public:
+  explicit WatchLink(const WatchQuery& query) : query_(query) {}
+
+  // Returns whether there has been a connection.
+  bool begun() const { return begun_; }
+  void heard() {
+    begun_ = true;
+    pause_ = kPauseBeforeRetry;
+    if (std::exchange(lost_, false) && query_.note) query_.note("connected again");
+  }
+  void wait(std::uint64_t next) {
+    if (!std::exchange(lost_, true) && query_.note) {
+      query_.note("connection lost; will continue from revision " + std::to_string(next));
+    }
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any().wait_for(lock, query_.stop, pause_, [] { return false; });
+    pause_ = std::min<Duration>(2 * pause_, 2s);
+  }
+
+ private:
+  const WatchQuery& query_;
+  bool begun_ = false;
+  bool lost_ = false;
+  Duration pause_ = kPauseBeforeRetry;
+};
+
+WatchGoesOn take_event(const StreamEvent& event, WatchPlace& place, const TakeChange& take) {
+  const Json data = Json::parse(event.data, nullptr, /*allow_exceptions=*/false);
+  if (!data.is_object()) return std::unexpected(foreign_reply("event"));
+  if (event.type == "progress") {
+    place.complete(number_in(data, "revision"));
+    return true;
+  }
+  if (event.type == "resync") {
+    return std::unexpected(Failure{
+        .cause = "the next change was compacted: the oldest revision that can be read is " +
+                 std::to_string(number_in(data, "compacted_revision")),
+        .hint = "read the keys, then watch again with --rev, from the revision after the one "
+                "that you read",
+        .server_code = "compacted"});
+  }
+  const std::uint64_t revision = number_in(data, "mod_revision");
+  WatchGoesOn goes_on = place.see(revision) ? take(event.type, data) : true;
+  // Only the last event of a revision has an ID.
+  if (!event.id.empty()) place.complete(revision);
+  return goes_on;
+}
+
+bool is_outage(const Failure& failure) {
+  return failure.overload || failure.code == ExitCode::kNoLeader ||
+         failure.code == ExitCode::kUnreachable;
+}
+
+}  // namespace
+
+std::expected<void, Failure> follow_changes(Client& client, const WatchQuery& query,
+                                            const TakeChange& take) {
+  WatchPlace place(query.from);
+  WatchLink link(query);
+  while (!query.stop.stop_requested()) {
+    WatchGoesOn goes_on = true;
+    place.begin();
+    EventStream stream([&](const StreamEvent& event) {
+      if (query.stop.stop_requested()) return false;
+      goes_on = take_event(event, place, take);
+      return goes_on.value_or(false);
+    });
+    const auto feed = [&](std::string_view bytes) {
+      link.heard();
+      return stream.feed(bytes);
+    };
+    Target target("/watch");
+    target.add(query.prefix ? "prefix" : "key", query.key);
+    target.add("from", place.next()).add("progress", "true");
+    if (query.previous) target.add("prev", "true");
+    const auto reply =
+        client.send({.target = target.text(), .take_body = feed, .stop = query.stop});
+    if (!goes_on) return std::unexpected(goes_on.error());
+    if (!*goes_on || query.stop.stop_requested()) break;
+    if (!reply && !(link.begun() && is_outage(reply.error())))
+      return std::unexpected(reply.error());
+    link.wait(place.next());
+  }
+  return {};
+}
+
+}  // namespace anchor::cli
