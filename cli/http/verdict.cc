@@ -190,6 +190,16 @@ Verdict judge_failure(const std::string& endpoint, const HttpRequestOut& request
                  reply.status == 400 || reply.status == 413};
 }
 
+// If libcurl has sent a write twice, the reply's "not applied" covers only the second attempt.
+void doubt_first_attempt(const HttpRequestOut& request, Verdict& verdict) {
+  if (auto* refused = std::get_if<Refused>(&verdict); refused && !refused->settles_earlier_tries) {
+    refused->failure = unknown_outcome(request, refused->failure.cause);
+  } else if (auto* try_on = std::get_if<TryOn>(&verdict); try_on && !try_on->maybe_applied) {
+    try_on->failure = unknown_outcome(request, try_on->failure.cause);
+    try_on->maybe_applied = true;
+  }
+}
+
 }  // namespace
 
 std::optional<Failure> denial_in(const std::string& endpoint, const HttpReplyIn& reply) {
@@ -243,6 +253,7 @@ Verdict judge(const std::string& endpoint, const HttpRequestOut& request,
   const ServerError error = parse_error(*answer);
   Verdict verdict = judge_failure(endpoint, request, *answer, error);
   if (auto* refused = std::get_if<Refused>(&verdict)) refused->failure.server_code = error.code;
+  if (request.matters() && answer->resent) doubt_first_attempt(request, verdict);
   return verdict;
 }
 

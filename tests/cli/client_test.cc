@@ -212,6 +212,19 @@ TEST(Client, NumbersItsWritesInOneSession) {
   EXPECT_EQ(node.numbers(), (std::vector<std::string>{"1/1", "1/2", "1/3"}));
 }
 
+TEST(Client, RefusalOfResentWriteLeavesOutcomeUnknown) {
+  const auto code_after = [](int status, bool resent) {
+    const HttpReplyIn reply{
+        .status = status, .body = R"({"code":"any","outcome":"not_applied"})", .resent = resent};
+    const HttpRequestOut request{.method = io::HttpMethod::kPut, .target = "/kv/a"};
+    return reply_or_failure(judge("a:1", request, reply)).error().code;
+  };
+  EXPECT_EQ(code_after(503, false), ExitCode::kNoLeader);
+  EXPECT_EQ(code_after(503, true), ExitCode::kUnknown);
+  EXPECT_EQ(code_after(410, true), ExitCode::kUnknown);
+  EXPECT_EQ(code_after(412, true), ExitCode::kConditionFailed);
+}
+
 TEST(Client, ReadsFromNextNodeIfOneDoesNotAnswer) {
   FakeNode silent([](const io::HttpRequest&) { return std::nullopt; });
   FakeNode node(get_done());
