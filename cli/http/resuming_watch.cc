@@ -32,6 +32,8 @@ class WatchPlace {
   }
   // Call when all events up to and including `revision` have arrived.
   void complete(std::uint64_t revision) {
+    // A server that lags reports its own progress, which must not move the watch back.
+    if (revision < next_) return;
     next_ = revision + 1;
     arrived_ = seen_ = 0;
   }

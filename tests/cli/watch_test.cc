@@ -65,6 +65,15 @@ TEST(Watch, ContinuesAfterLastSeenRevision) {
                                                        "GET /watch?key=a&from=78&progress=true"}));
 }
 
+TEST(Watch, IgnoresProgressOfLaggingServer) {
+  int asked = 0;
+  FakeNode node([&](const io::HttpRequest&) {
+    return response(200, ++asked == 1 ? "event: progress\ndata: {\"revision\":2}\n\n" : kResync);
+  });
+  run_cli({"watch", "a", "--rev", "5", "--endpoints", node.endpoint()});
+  EXPECT_EQ(node.requests().at(1), "GET /watch?key=a&from=5&progress=true");
+}
+
 TEST(Watch, ReportsLossAndReturnOfConnectionOnce) {
   // More refusals than anchorctl receives within one --timeout.
   constexpr int kRefusals = 60;
