@@ -1,4 +1,12 @@
 cmake_minimum_required(VERSION 3.25)
+
+# As a part of another project, anchor is only the client library. Even project() is left out,
+# because it would give its version to a parent that has none.
+if(NOT CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
+  add_subdirectory(cli/library)
+  return()
+endif()
+
 project(anchor VERSION 0.1.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 23)
@@ -11,6 +19,12 @@ endif()
 # Release with assertions: ANCHOR_ASSERT is always on, and NDEBUG is never defined.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
+
+option(ANCHOR_CLIENT_ONLY "build and install only the client library" OFF)
+if(ANCHOR_CLIENT_ONLY)
+  add_subdirectory(cli/library)
+  return()
+endif()
 
 set(ANCHOR_SANITIZE "" CACHE STRING "sanitizers to build with: address,undefined or thread")
 option(ANCHOR_FUZZ "build the libFuzzer targets (needs clang)" OFF)
@@ -93,8 +107,11 @@ add_subdirectory(sim)
 add_subdirectory(io)
 add_subdirectory(server)
 add_subdirectory(cli)
+add_subdirectory(cli/library)
 add_subdirectory(server/deploy)
-add_subdirectory(tests)
+if(BUILD_TESTING)
+  add_subdirectory(tests)
+endif()
 if(ANCHOR_FUZZ)
   add_subdirectory(fuzz)
 endif()

@@ -8,7 +8,7 @@ find_library(UNISTRING unistring REQUIRED)
 
 # A library with everything except main(), which the program and its tests link.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
-list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
+list(FILTER sources EXCLUDE REGEX "/main\\.cc$|/cli/library/[^/]*$")
 add_library(anchor_cli STATIC ${sources})
 target_compile_definitions(anchor_cli PRIVATE ANCHOR_VERSION="${PROJECT_VERSION}")
 target_link_libraries(anchor_cli

@@ -39,7 +39,7 @@ bool was_decided(const Reply& reply) {
 }
 
 // Returns whether a write was not applied only because of its session, which may have expired while
-// this machine was suspended, or date from before access control.
+// this machine was suspended, or belong to another user.
 bool refuses_session(const Failure& failure) {
   return failure.server_code == "session_expired" || failure.server_code == "session_order" ||
          (failure.code == ExitCode::kDenied && failure.cause.contains("does not own"));

@@ -147,7 +147,8 @@ void check_own_header(const Tree& tree, const Source& source, Findings& findings
 void check_header_names(const Tree& tree, Findings& findings) {
   std::map<std::string_view, std::string_view> paths;
   for (const Source& source : tree) {
-    if (!source.is_header()) continue;
+    // The installed header is known by its folder: <anchor/client.h>.
+    if (!source.is_header() || source.path.contains("/include/anchor/")) continue;
     const std::string_view path = source.path;
     const auto [other, is_new] = paths.emplace(path.substr(path.rfind('/') + 1), path);
     if (!is_new)

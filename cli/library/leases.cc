@@ -1,0 +1,59 @@
+#include <utility>
+
+#include "cli/http/lease_calls.h"
+#include "cli/http/lease_keeper.h"
+#include "cli/library/client_pool.h"
+#include "cli/library/conversions.h"
+
+namespace anchor::client {
+
+struct KeepAlive::State : cli::LeaseKeeper {
+  using LeaseKeeper::LeaseKeeper;
+};
+
+KeepAlive::KeepAlive(std::unique_ptr<State> state) : state_(std::move(state)) {}
+KeepAlive::KeepAlive(KeepAlive&&) noexcept = default;
+KeepAlive& KeepAlive::operator=(KeepAlive&&) noexcept = default;
+KeepAlive::~KeepAlive() = default;
+
+bool KeepAlive::alive() const {
+  return state_ && state_->lasts();
+}
+
+bool KeepAlive::ended() const {
+  return !state_ || state_->ended() || state_->denied();
+}
+
+Result<LeaseId> Client::grant_lease(Milliseconds ttl) const {
+  if (const auto valid = check_ttl(ttl); !valid) return std::unexpected(valid.error());
+  const auto json = cli::ask_json(*pool_->borrow(), cli::lease_grant(ttl));
+  if (!json) return error_of(json.error());
+  const LeaseId lease = cli::number_in(*json, "id");
+  if (lease == 0) return unclear_reply();
+  return lease;
+}
+
+Result<Milliseconds> Client::renew_lease(LeaseId lease) const {
+  const auto json = cli::ask_json(*pool_->borrow(), cli::lease_renewal(lease));
+  if (!json) return error_of(json.error());
+  const Milliseconds ttl(cli::number_in(*json, "ttl_ms"));
+  if (!check_ttl(ttl)) return unclear_reply();
+  return ttl;
+}
+
+Result<KeepAlive> Client::keep_alive(LeaseId lease) const {
+  const auto sent = cli::BootClock::now();
+  const auto ttl = renew_lease(lease);
+  if (!ttl) return std::unexpected(ttl.error());
+  auto keeper = std::make_unique<KeepAlive::State>(
+      pool_->options(), cli::LeaseKeeper::Options{.lease = lease, .ttl = *ttl, .persistent = true});
+  keeper->renewed(sent);
+  if (const auto started = keeper->start(); !started) return error_of(started.error());
+  return KeepAlive(std::move(keeper));
+}
+
+Result<Erased> Client::revoke_lease(LeaseId lease) const {
+  return erased_of(pool_->borrow()->send(cli::lease_revocation(lease)));
+}
+
+}  // namespace anchor::client

@@ -1,0 +1,122 @@
+#!/usr/bin/env bash
+# Builds the example of docs/client-library.md with FetchContent and with find_package, and runs
+# both programs against a server.
+#
+#   tests/client/run.sh BUILD [--clean-root CACHE] [OTHER-SERVER...]
+#
+# BUILD has the program anchor and the library to install. With --clean-root, the library and the
+# examples are built and run in a new Debian root with only the manual's packages. The examples also
+# run against each OTHER-SERVER, such as a released version.
+set -euo pipefail
+
+build=$(realpath "${1:?usage: run.sh BUILD [--clean-root CACHE] [OTHER-SERVER...]}")
+shift
+sources=$(realpath "$(dirname "$0")/../..")
+temporary=$(mktemp -d)
+root=
+work=$temporary  # as the commands of `inside` see it
+server=
+
+stop_server() {
+  [[ -n $server ]] || return 0
+  kill -KILL "$server" 2>/dev/null || true
+  wait "$server" 2>/dev/null || true
+  server=
+}
+trap 'stop_server; rm -rf "$temporary"' EXIT
+trap 'exit 1' INT TERM HUP
+
+fail() {
+  echo "$*" >&2
+  exit 1
+}
+
+# Shows the command's output only if it fails.
+quietly() {
+  "$@" >"$temporary/output" 2>&1 || fail "$(cat "$temporary/output")"$'\n'"failed: $*"
+}
+
+inside() {
+  if [[ -n $root ]]; then in_root "$root" "$@"; else "$@"; fi
+}
+
+# manual LANGUAGE: prints the manual's code in this language.
+manual() {
+  sed -n '/^```'"$1"'$/,/^```$/{/^```/!p}' "$sources/docs/client-library.md"
+}
+
+# Makes a repository of the working tree, so that uncommitted changes are tested too.
+publish_sources() {
+  local repository=$root$work/anchor
+  local git=(env GIT_CONFIG_GLOBAL=/dev/null git -C "$repository")
+  mkdir -p "$repository"
+  cp -r "$sources"/{CMakeLists.txt,cli,core,io,proto,server,sim} "$repository"
+  "${git[@]}" init --quiet --initial-branch main
+  "${git[@]}" add .
+  "${git[@]}" -c user.name=test -c user.email=test@example.com commit --quiet --message sources
+}
+
+# build_example NAME CMAKE-OPTIONS...: reads the project's CMakeLists.txt from standard input.
+build_example() {
+  mkdir "$root$work/$1"
+  cat - "$sources/tests/client/parent_checks.cmake" >"$root$work/$1/CMakeLists.txt"
+  manual cpp >"$root$work/$1/example.cc"
+  quietly inside env -u CXXFLAGS -u CMAKE_BUILD_TYPE \
+    cmake -S "$work/$1" -B "$work/$1/build" "${@:2}"
+  quietly inside cmake --build "$work/$1/build" -j 2
+  quietly inside cmake --install "$work/$1/build" --prefix "$work/unwanted"
+  [[ ! -e $root$work/unwanted ]] || fail "anchor has added install rules to the project"
+}
+
+is_free() { ! (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
+
+# start_server PROGRAM: sets `endpoint`. Uses ports below those that the kernel assigns.
+start_server() {
+  local port deadline=$((SECONDS + 60))
+  while ((SECONDS < deadline)); do
+    port=$((20000 + RANDOM % 12000))
+    endpoint=127.0.0.1:$port
+    if ! is_free "$port" || ! is_free $((port + 1)); then continue; fi
+    "$1" --id node1 --port $((port + 1)) --http-port "$port" --dir "$(mktemp -d -p "$temporary")" \
+      2>"$temporary/log" &
+    server=$!
+    while sleep 0.1 && kill -0 "$server" 2>/dev/null && ((SECONDS < deadline)); do
+      if curl -q -sf --noproxy '*' --max-time 2 -o /dev/null "$endpoint/readyz"; then return; fi
+    done
+    stop_server
+  done
+  fail "$1 did not become ready: $(cat "$temporary/log")"
+}
+
+if [[ ${1:-} == --clean-root ]]; then
+  # shellcheck source=../package/clean_root.sh
+  source "$sources/tests/package/clean_root.sh"
+  require_root
+  root=$temporary/root
+  work=/srv
+  new_root "${2:?--clean-root needs a directory for the downloaded system}" "$root"
+  shift 2
+  read -ra packages < <(manual sh | sed -n 's/^apt-get install //p')
+  quietly install_in_root "$root" "${packages[@]}"
+fi
+
+publish_sources
+manual cmake | sed "s|ANCHOR_URL|file://$work/anchor|" | build_example fetched
+
+if [[ -n $root ]]; then
+  quietly inside sh -ec "cd $work/anchor; $(manual sh | grep '^cmake')"
+else
+  quietly cmake --install "$build" --component development --prefix "$work/prefix"
+fi
+manual cmake | sed -e 's/^include(FetchContent)/find_package(anchor 0.1 REQUIRED)/' -e /^Fetch/d |
+  build_example installed -DCMAKE_PREFIX_PATH="$work/prefix"
+
+for program in "$build/anchor" "$@"; do
+  for way in fetched installed; do
+    start_server "$program"
+    quietly inside timeout 120 "$work/$way/build/example" "$endpoint"
+    manual text | diff - "$temporary/output" || fail "the output differs from the manual"
+    stop_server
+    echo "ok: the $way library with $program"
+  done
+done
