@@ -41,6 +41,13 @@ Result<void> set_http_idle_timeout(Options& options, std::string_view text) {
   return set;
 }
 
+Result<void> set_slow_request(Options& options, std::string_view text) {
+  const auto parsed = parse_duration(text == "0" ? "0s" : text, 0s, std::chrono::hours(1));
+  if (!parsed) return std::unexpected(parsed.error());
+  options.slow_request = *parsed;
+  return {};
+}
+
 Result<void> set_io_threads(Options& options, std::string_view text) {
   const auto number = parse_number(text, 0, 64);
   if (!number) return std::unexpected(number.error());
@@ -359,6 +366,8 @@ constexpr auto kOptions = std::to_array<Option>({
     {"session-count", "N", "new clusters only: maximum number of open sessions",
      [](Options& o, std::string_view text) { return set_first_number(o, "session_count", text); },
      "10000"},
+    {"slow-request", "DURATION", "log requests that take this long (0: none)", set_slow_request,
+     "500ms"},
     {"log-level", "LEVEL", "debug, info, warn or error", set_log_level, "info"},
     {"log-format", "FORMAT", "auto (logfmt on a terminal, else JSON), logfmt or json",
      set_log_format, "auto"},

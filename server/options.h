@@ -50,6 +50,7 @@ struct Options {
   // Origins of web pages that may use this server from a browser (web_origins.h).
   std::vector<std::string> cors_origins;
   bool no_console = false;
+  Duration slow_request = 500ms;  // zero: no request is logged as slow
   // Threads that serve clients beside the main loop. Default: default_io_threads().
   std::optional<std::size_t> io_threads;
 

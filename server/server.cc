@@ -152,7 +152,8 @@ ClientPort::Options Server::client_port_options() {
                    .accept_failed = [this](const Error& error) { on_accept_failed(error); },
                    .full = [this] { on_connections_full(); },
                    .tls_refused = std::bind_front(&Server::on_cut_off, this)},
-          .web_origins = web_origins_of(options_)};
+          .web_origins = web_origins_of(options_),
+          .slow_request = options_.slow_request};
 }
 
 int Server::run(const std::function<void()>& listening) {

@@ -44,7 +44,7 @@ anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)
 # Real processes of the program `anchor`, on the loopback.
 find_package(yaml-cpp REQUIRED)
 anchor_tests(cluster FOLDERS cluster
-  LIBRARIES anchor_cli yaml-cpp)
+  LIBRARIES anchor_client_api anchor_cli yaml-cpp)
 file(GLOB harness CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cluster/*.cc)
 list(FILTER harness EXCLUDE REGEX "_(test|preload)\\.cc$")
 target_sources(tests_cluster PRIVATE ${harness} chaos/host.cc)
@@ -75,6 +75,21 @@ set_tests_properties(docs.day PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 RUN_SER
 add_test(NAME docs.moving_data
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/moving_data.sh ${PROJECT_BINARY_DIR})
 set_tests_properties(docs.moving_data PROPERTIES TIMEOUT 400 RUN_SERIAL ON)
+
+# Tests with other programs. Each script takes the directory with anchor's programs.
+function(anchor_script_test name script)
+  add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${PROJECT_BINARY_DIR})
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600)
+endfunction()
+anchor_script_test(monitoring.rules monitoring/rules.sh)
+anchor_script_test(monitoring.scrape monitoring/scrape.sh)
+anchor_script_test(proxies proxies/run.sh)
+if(NOT ANCHOR_SANITIZE)
+  anchor_script_test(kubernetes kubernetes/run.sh)
+  anchor_script_test(client.example client/run.sh)
+  set_tests_properties(kubernetes client.example PROPERTIES RUN_SERIAL ON)
+endif()
+
 add_test(NAME mutants.fit COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.sh --check)
 add_subdirectory(tidy)
 add_subdirectory(bench)

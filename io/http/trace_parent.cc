@@ -4,6 +4,8 @@
 #include <charconv>
 #include <string_view>
 
+#include "core/base/text.h"
+
 namespace anchor::io {
 namespace {
 
@@ -31,14 +33,6 @@ std::uint64_t trace_word(std::string_view value, char place) {
   return word;
 }
 
-std::string trace_digits(std::uint64_t word) {
-  std::string digits(kTraceWordDigits, '0');
-  for (auto digit = digits.rbegin(); word != 0; ++digit, word /= 16) {
-    *digit = "0123456789abcdef"[word % 16];
-  }
-  return digits;
-}
-
 }  // namespace
 
 std::optional<TraceParent> TraceParent::find(std::span<const HttpHeader> headers) {
@@ -60,11 +54,11 @@ std::optional<TraceParent> TraceParent::find(std::span<const HttpHeader> headers
 }
 
 std::string TraceParent::trace_id() const {
-  return trace_digits(trace_high_) + trace_digits(trace_low_);
+  return hex16(trace_high_) + hex16(trace_low_);
 }
 
 std::string TraceParent::span_id() const {
-  return trace_digits(span_);
+  return hex16(span_);
 }
 
 }  // namespace anchor::io

@@ -29,7 +29,7 @@ class ClientPort final : public io::HttpResponder {
     io::HttpServerOptions http{};
     WebOrigins web_origins{};
     // Requests whose answer takes this long to begin are logged. Zero: none are.
-    Duration slow_request = 500ms;
+    Duration slow_request{};
   };
 
   // `loop` and `handler` must outlive this object.

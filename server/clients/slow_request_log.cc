@@ -6,11 +6,11 @@
 namespace anchor::server {
 namespace {
 
-// These requests wait for another client, for a whole snapshot, or for servers that may be down.
+// These requests wait for another client, or for a whole snapshot.
 // Watches need no exception: a request is measured only until its answer begins.
 bool is_slow_by_design(const RequestKind& kind) {
   return (kind.route == "/lock/{name}" && kind.method == "POST") || kind.route == "/snapshot" ||
-         kind.route == "/backup" || kind.route == "/cluster";
+         kind.route == "/backup";
 }
 
 }  // namespace

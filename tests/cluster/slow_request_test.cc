@@ -59,6 +59,18 @@ TEST_P(SlowRequests, AreLoggedWithTheirOwnTraceAndWithoutData) {
   EXPECT_FALSE(node_.output().contains("hidden"));
 }
 
+TEST_P(SlowRequests, FollowTheOption) {
+  for (const std::string threshold : {"0", "20ms"}) {
+    node_.kill();
+    node_.start({"--io-threads", std::to_string(GetParam()), "--slow-request", threshold});
+    ASSERT_TRUE(cluster_.wait_until_ready());
+    node_.disk().delay_syncs(20ms);
+    ASSERT_EQ(node_.put("/kv/a", "1")->status, 200);
+    ASSERT_TRUE(node_.status());
+  }
+  EXPECT_TRUE(logs_writes(1)) << node_.output();
+}
+
 TEST_P(SlowRequests, AreLoggedIfClientHasGivenUp) {
   node_.disk().delay_syncs(510ms);
   ASSERT_TRUE(node_.client().send(HttpMethod::kPut, "/kv/a", {kTraced, "1"}));
