@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# build_deb.sh BUILD_DIRECTORY [OUTPUT_DIRECTORY]: makes anchor_VERSION_ARCHITECTURE.deb, which
+# replaces earlier ones. Compiles nothing: build the target anchor_manuals first.
+set -euo pipefail
+umask 022
+here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
+build=$(realpath "${1:?usage: build_deb.sh BUILD_DIRECTORY [OUTPUT_DIRECTORY]}")
+output=$(realpath "${2:-$build}")
+work=$(mktemp -d "$build/deb.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+
+version=$("$build/anchor" --version | sed -n '1s/^anchor //p')
+seconds=${SOURCE_DATE_EPOCH:-$(git -C "$here" log -1 --format=%ct 2>/dev/null || date +%s)}
+mkdir "$work/anchor"
+cd "$work/anchor"
+cp -r "$here/debian" .
+cat >debian/changelog <<END
+anchor ($version) bookworm; urgency=medium
+
+  * Built from $(git -C "$here" describe --always --dirty 2>/dev/null || echo "a source archive").
+
+ -- $(sed -n 's/^Maintainer: //p' debian/control)  $(date --utc --rfc-email --date "@$seconds")
+END
+
+if ! BUILD_DIRECTORY=$build DEB_RULES_REQUIRES_ROOT=no debian/rules binary >../log 2>&1; then
+  cat ../log >&2
+  echo "cannot make the package; ./dev package installs and builds what it needs" >&2
+  exit 1
+fi
+rm -f "$output"/anchor_*.deb
+mv ../anchor_*.deb "$output"
+ls "$output"/anchor_*.deb
