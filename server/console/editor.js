@@ -1,0 +1,139 @@
+// The dialog that creates and edits keys. It overwrites only a value that the user has seen, and
+// keeps the typed text until it is saved or the user discards it.
+import { escaped, fromReadable, readable, unescaped } from './bytes.js';
+import { announce, attempt, byId, messageOf, onSubmit, setText } from './dom.js';
+import { grouped } from './format.js';
+import { compareAndSwap } from './store.js';
+
+/** @import {Bytes, Notation} from './bytes.js' */
+/** @import {Item} from './store.js' */
+
+const MAX_VALUE_BYTES = 1_048_576;
+const dialog = byId('editor', HTMLDialogElement);
+const form = byId('editor-form', HTMLFormElement);
+const keyField = byId('editor-key', HTMLInputElement);
+const valueField = byId('editor-value', HTMLTextAreaElement);
+const escapesBox = byId('editor-escapes', HTMLInputElement);
+const overwriteButton = byId('editor-overwrite');
+
+/** Null for a new key. @type {Item | null} */
+let original = null;
+/** @type {Notation} */
+let notation = 'text';
+let unsaved = false;
+/** @type {(key: Bytes) => void} */
+let onSaved;
+
+/**
+ * @param {Bytes} key for a new key, the suggested beginning
+ * @param {Item | null} item null for a new key
+ * @param {(key: Bytes) => void} whenSaved
+ */
+export function openEditor(key, item, whenSaved) {
+  original = item;
+  onSaved = whenSaved;
+  setText(byId('editor-title'), item ? 'Edit key' : 'New key');
+  keyField.value = escaped(key);
+  keyField.readOnly = item !== null;
+  showValue(readable(item?.value ?? ''));
+  clearConflict();
+  dialog.showModal();
+  (item ? valueField : keyField).focus();
+}
+
+/** @param {{text: string, notation: Notation}} value */
+function showValue(value) {
+  notation = value.notation;
+  valueField.value = value.text;
+  escapesBox.checked = notation === 'escapes';
+  setText(byId('editor-hint'), [
+    notation === 'crlf' && 'Lines are saved with CRLF.',
+    original?.lease && `The key has lease ${original.lease}.`,
+    'Ctrl+Enter saves.',
+  ].filter(Boolean).join(' '));
+}
+
+function switchNotation() {
+  try {
+    const bytes = fromReadable(valueField.value, notation);
+    if (escapesBox.checked) {
+      showValue({ text: escaped(bytes, { keepNewlines: true }), notation: 'escapes' });
+    } else {
+      showValue(readable(bytes));
+      if (notation === 'escapes') throw new Error('This value cannot be written as plain text.');
+    }
+  } catch (error) {
+    escapesBox.checked = true;
+    setText(byId('editor-problem'), messageOf(error));
+  }
+}
+
+function clearConflict() {
+  setText(byId('editor-problem'), '');
+  byId('editor-theirs').hidden = overwriteButton.hidden = true;
+  byId('editor-save').hidden = false;
+}
+
+/** Shows the stored value, and returns an explanation. @param {Item | null} found */
+function showConflict(found) {
+  setText(byId('editor-theirs'), readable(found?.value ?? '').text);
+  byId('editor-theirs').hidden = !found;
+  valueField.focus();
+  byId('editor-save').hidden = true;
+  overwriteButton.hidden = false;
+  setText(overwriteButton, found ? 'Overwrite' : 'Create again');
+  overwriteButton.onclick = ({ detail: clicks }) => {
+    // This button takes the place of Save, so the second half of a double click may hit it.
+    if (clicks < 2) attempt(form, () => save(found));
+  };
+  if (!found) return 'Not saved: the key was deleted meanwhile. A new one will have no lease.';
+  return `Not saved: the key ${original ? 'was changed meanwhile' : 'already exists'}. ` +
+    `Your text is above. Overwrite replaces this value of rev ${grouped(found.revision)}:`;
+}
+
+/** @param {Item | null} expected */
+async function save(expected) {
+  const key = original?.key ?? unescaped(keyField.value);
+  const value = fromReadable(valueField.value, notation);
+  if (value.length > MAX_VALUE_BYTES) {
+    throw new Error(`Not saved: the value has ${grouped(value.length)} bytes, ` +
+      `and the limit is ${grouped(MAX_VALUE_BYTES)}.`);
+  }
+  // Text that is typed during the request would be lost when the dialog closes.
+  keyField.readOnly = valueField.readOnly = true;
+  const { done, found } = await compareAndSwap(key, expected, value).finally(() => {
+    keyField.readOnly = original !== null;
+    valueField.readOnly = false;
+  });
+  if (!done) throw new Error(showConflict(found));
+  unsaved = false;
+  dialog.close();
+  announce(`Saved ${escaped(key)}`);
+  onSaved(key);
+}
+
+onSubmit(form, () => save(original));
+escapesBox.onchange = switchNotation;
+keyField.oninput = clearConflict;
+form.addEventListener('input', ({ target }) => {
+  if (target !== escapesBox) unsaved = true;
+});
+form.addEventListener('keydown', (event) => {
+  if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return;
+  event.preventDefault();
+  form.requestSubmit();
+});
+byId('editor-cancel').onclick = () => dialog.close();
+// Browsers do not always let a page prevent Escape from closing a dialog, so it is reopened.
+dialog.onclose = () => {
+  if (dialog.open) return;
+  if (form.ariaBusy === 'true' || (unsaved && !confirm('Discard what you have typed?'))) {
+    dialog.showModal();
+    valueField.focus();
+  } else {
+    unsaved = false;
+  }
+};
+addEventListener('beforeunload', (event) => {
+  if (unsaved) event.preventDefault();
+});

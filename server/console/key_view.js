@@ -1,0 +1,118 @@
+// Shows the selected key, and offers the changes that the user may make.
+import { escaped, readable } from './bytes.js';
+import { confirmDeletion } from './deletion.js';
+import { byId, pair, setChildren, setText } from './dom.js';
+import { openEditor } from './editor.js';
+import { followKey } from './follow_key.js';
+import { amount, grouped } from './format.js';
+import { currentRoute, linkTo } from './route.js';
+import { isRestricted } from './sign_in.js';
+import { isReadOnly, STALE_NOTE } from './store.js';
+
+/** @import {Bytes} from './bytes.js' */
+/** @import {KeyState} from './follow_key.js' */
+/** @import {Item} from './store.js' */
+
+// Browsers take seconds to lay out a megabyte of text.
+const PREVIEW_CHARACTERS = 32_768;
+
+let key = '';
+/** @type {KeyState} */
+let state = { stale: false, problem: '' };
+/** The item on the screen, to which Edit and Delete refer. @type {Item | null} */
+let shown = null;
+/** Null until the server has answered. @type {boolean | null} */
+let readOnly = null;
+let showsAll = false;
+let following = new AbortController();
+let frame = 0;
+
+export function stopKeyView() {
+  following.abort();
+}
+
+/** Shows the key of the current route, and keeps it up to date. */
+export function startKeyView() {
+  if (currentRoute().key !== key) {
+    key = currentRoute().key;
+    state = { stale: false, problem: '' };
+    readOnly = null;
+    showsAll = false;
+    show();
+    byId('selection').scrollIntoView({ block: 'nearest' });
+  } else if (!following.signal.aborted) {
+    return;
+  }
+  stopKeyView();
+  if (!key) return;
+  following = new AbortController();
+  followKey(key, following.signal, (newState) => {
+    state = newState;
+    frame ||= requestAnimationFrame(show);
+  });
+  checkRights(following.signal);
+}
+
+/** @param {AbortSignal} signal */
+async function checkRights(signal) {
+  const refused = (await isRestricted()) && !signal.aborted && (await isReadOnly(key));
+  if (signal.aborted) return;
+  readOnly = refused;
+  show();
+}
+
+function show() {
+  frame = 0;
+  const { item, stale, problem } = state;
+  if ((item ?? null) !== shown) {
+    shown = item ?? null;
+    showItem();
+  }
+  byId('no-selection').hidden = key !== '';
+  byId('selection').hidden = key === '';
+  setText(byId('key-name'), escaped(key));
+  setText(byId('no-value'), item === null ? 'This key does not exist.' : '');
+  byId('value').hidden = !item;
+  const failure = problem && `${item ? 'Old data' : 'Cannot read the key'}: ${problem}.`;
+  const warning = failure || (stale ? STALE_NOTE : '');
+  setText(byId('value-note'), warning);
+  const liveness = warning ? 'stale' : 'live';
+  setText(byId('liveness'), item === undefined ? '' : liveness);
+  byId('liveness').dataset.tone = warning ? 'warning' : 'good';
+  byId('read-only').hidden = !readOnly || !item;
+  for (const button of [byId('edit'), byId('delete')]) {
+    const offered = item && readOnly === false;
+    if (!offered && button === document.activeElement) byId('key-name').focus();
+    button.hidden = !offered;
+  }
+}
+
+function showItem() {
+  const { text, notation } = readable(shown?.value ?? '');
+  const cut = !showsAll && text.length > PREVIEW_CHARACTERS;
+  setText(byId('value'), cut ? `${text.slice(0, PREVIEW_CHARACTERS)}…` : text);
+  byId('show-all').hidden = !cut;
+  setText(byId('value-size'), shown ? amount(shown.value.length) : '');
+  const facts = [];
+  if (shown) facts.push(pair('version', grouped(shown.version)));
+  if (shown) facts.push(pair('rev', grouped(shown.revision)));
+  if (shown?.lease) facts.push(pair('lease', String(shown.lease)));
+  if (notation === 'crlf') facts.push(pair('line ends', 'CRLF'));
+  if (notation === 'escapes') facts.push(pair('shown with', '\\xNN escapes'));
+  setChildren(byId('key-facts'), facts);
+}
+
+/** Selects a key that the user has written, and refreshes the list. @param {Bytes} written */
+function select(written) {
+  if (written === key) dispatchEvent(new HashChangeEvent('hashchange'));
+  else location.hash = linkTo({ key: written });
+}
+
+byId('new-key').onclick = () => openEditor(currentRoute().prefix, null, select);
+byId('edit').onclick = () => openEditor(key, shown, select);
+byId('delete').onclick = () => shown && confirmDeletion(shown, select);
+byId('show-all').onclick = () => {
+  showsAll = true;
+  byId('value').focus();
+  showItem();
+};

@@ -1,0 +1,138 @@
+// Reads, watches and writes keys. Keys travel in parameters and bodies, never in a path, where the
+// browser would resolve "..".
+import { ask, send, statusOf } from './api.js';
+import { fromText, toUrl } from './bytes.js';
+
+/** @import {ApiError} from './api.js' */
+/** @import {Bytes} from './bytes.js' */
+/** @typedef {{key: Bytes, value: Bytes, revision: number, version: number, lease: number}} Item */
+
+export const PAGE_KEYS = 100;
+export const STALE_NOTE =
+  'Stale read: this server has not caught up with a leader, and may lack newer writes.';
+const STALE_MS = 3000;
+const VALUE_TIMEOUT_MS = 30_000;
+// The longest encoded key that fits twice into the 8 KiB that proxies allow for a request line.
+const SHORT_KEY = 3900;
+
+/** @param {string} text @param {string} [encoding] @returns {Bytes} */
+const decoded = (text, encoding) => (encoding === 'base64' ? atob(text) : fromText(text));
+
+/** @param {Bytes} key */
+const keyFields = (key) => ({ key: btoa(key), key_encoding: 'base64' });
+
+/** @param {Record<string, any>} json @returns {Item} */
+function itemOf(json) {
+  return {
+    key: decoded(json.key, json.key_encoding),
+    value: decoded(json.value ?? '', json.encoding),
+    revision: json.mod_revision,
+    version: json.version,
+    lease: json.lease,
+  };
+}
+
+/**
+ * Reads this server's copy of a range, which needs no quorum.
+ * @param {string} query @param {number} [timeoutMs]
+ * @returns {Promise<{items: Item[], count: number, next: Bytes | null, revision: number,
+ *   stale: boolean}>}
+ */
+async function readRange(query, timeoutMs) {
+  const { json, headers } = await ask(`kv/?${query}&consistency=stale`, { timeoutMs });
+  return {
+    items: json.kvs.map(itemOf),
+    count: json.count,
+    next: json.more ? decoded(json.next, json.next_encoding) : null,
+    revision: json.revision,
+    stale: Number(headers.get('Anchor-Age-Ms') ?? Infinity) > STALE_MS,
+  };
+}
+
+/** Returns a page of keys without values. @param {Bytes} prefix @param {Bytes} start */
+export function listKeys(prefix, start) {
+  return readRange(`prefix=${toUrl(prefix)}&start=${toUrl(start)}&keys=true&limit=${PAGE_KEYS}`);
+}
+
+/** @param {Bytes} key @param {{withValue: boolean}} options */
+export async function readKey(key, { withValue }) {
+  const name = toUrl(key);
+  // The exact range is preferred because it needs the right for this key only.
+  const range = name.length <= SHORT_KEY ? `start=${name}&end=${name}%00` : `prefix=${name}`;
+  const { items, revision, stale } = await (withValue
+    ? readRange(`${range}&limit=1`, VALUE_TIMEOUT_MS)
+    : readRange(`${range}&limit=1&keys=true`));
+  return { item: items.find((item) => item.key === key) ?? null, revision, stale };
+}
+
+/**
+ * Reports the changes of a key after a revision, until the watch ends.
+ * @param {Bytes} key @param {number} after @param {AbortSignal} signal
+ * @param {(item: Item | null, revision: number) => void} onChange
+ */
+export async function watchKey(key, after, signal, onChange) {
+  const { body } = await send(`watch?key=${toUrl(key)}&from=${after + 1}`, signal);
+  if (!body) return;
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    const events = (rest + chunk.value).split('\n\n');
+    rest = events.pop() ?? '';
+    for (const event of events) {
+      const [, type, data] = /event: (put|delete)\ndata: ([^\n]*)/.exec(event) ?? [];
+      if (!data) continue;
+      const item = itemOf(JSON.parse(data));
+      onChange(type === 'put' ? item : null, item.revision);
+    }
+  }
+}
+
+/**
+ * Writes a key with its lease, or deletes it, if it has not changed. `done` is also true if the key
+ * already has the wanted state, so that an attempt with an unknown outcome can be repeated.
+ * @param {Bytes} key
+ * @param {Item | null} expected null if the key must not exist
+ * @param {Bytes | null} value null to delete the key
+ * @returns {Promise<{done: boolean, found: Item | null}>} `found` was there instead of `expected`
+ */
+export async function compareAndSwap(key, expected, value) {
+  const named = keyFields(key);
+  const lease = expected?.lease ?? 0;
+  const write = value === null
+    ? { op: 'delete' }
+    : { op: 'put', value: btoa(value), encoding: 'base64', lease };
+  const body = {
+    compare: [{ ...named, target: 'mod_revision', op: '=', value: expected?.revision ?? 0 }],
+    success: [{ ...named, ...write }],
+    failure: [{ ...named, op: 'get' }],
+  };
+  const { json } = await ask('txn', { body, timeoutMs: VALUE_TIMEOUT_MS }).catch((error) => {
+    throw new Error(explainFailedWrite(error, lease));
+  });
+  if (json.succeeded) return { done: true, found: null };
+  const [found = null] = json.results[0].kvs.map(itemOf);
+  return { done: (found?.value ?? null) === value, found };
+}
+
+/** @param {ApiError} error @param {number} lease */
+function explainFailedWrite(error, lease) {
+  if (error.outcome === 'unknown') {
+    return `Outcome unknown: ${error.message}. The change may take effect, now or later. ` +
+      'Trying again is safe.';
+  }
+  if (error.status === 404) {
+    return `Nothing was changed: lease ${lease} cannot be kept, because it has expired or is the ` +
+      "key's own TTL. To write the key with a new TTL, use 'anchorctl put --ttl'.";
+  }
+  return `Nothing was changed: ${error.message}`;
+}
+
+/**
+ * Returns whether the server refuses writes of the key to this user. Only root can read roles, so
+ * this sends a transaction whose write is in the branch that never runs.
+ * @param {Bytes} key
+ */
+export function isReadOnly(key) {
+  const body = { failure: [{ ...keyFields(key), op: 'put', value: '' }] };
+  return ask('txn', { body }).then(() => false, (error) => statusOf(error) === 403);
+}

@@ -1,0 +1,41 @@
+// Shows the servers, their replication and the cluster's figures, in the server's words.
+import { byId, element, pair, setChildren, setText } from './dom.js';
+
+/** @import {Report, Replication} from './cluster.js' */
+
+/** @param {string} id @param {{text: string, tone?: string}[]} cells */
+function row(id, cells) {
+  return element('tr', { 'data-id': id }, ...cells.map(({ text, tone = 'plain' }, column) =>
+    (column === 0
+      ? element('th', { 'data-tone': tone, scope: 'row' }, text)
+      : element('td', { 'data-tone': tone }, text))));
+}
+
+/** @param {string} id @param {Replication} replication */
+function replicationRow(id, { state, tone, progress, text }) {
+  const percent = String(Math.round(100 * progress));
+  return element('li', { 'data-id': id },
+    element('b', {}, id),
+    element('div', {
+      class: 'bar', 'data-tone': tone, style: `--filled: ${percent}%`,
+      role: 'meter', 'aria-label': `progress of ${id}`, 'aria-valuenow': percent,
+    }),
+    element('span', { 'data-tone': tone }, state),
+    element('p', { class: 'faint' }, text));
+}
+
+/** @param {Report} report */
+export function showTables({ columns, nodes, traffic, facts }) {
+  setChildren(byId('columns'), columns.map((name) => element('th', { scope: 'col' }, name)));
+  setChildren(byId('nodes'), nodes.map(({ id, cells }) => row(id, cells)));
+  setChildren(byId('problems'), nodes.flatMap(({ id, problem }) =>
+    (problem ? [element('li', {}, `${id}: ${problem}`)] : [])));
+  const followers = nodes.flatMap(({ id, replication }) =>
+    (replication ? [replicationRow(id, replication)] : []));
+  setChildren(byId('replication'), followers);
+  const reason = nodes.length > 1 ? 'no leader answers' : 'no other servers';
+  setText(byId('no-replication'), followers.length > 0 ? '' : reason);
+  setChildren(byId('traffic'), traffic.map(({ name, rate, p50, p99 }) =>
+    row(name, [name, rate, p50, p99].map((text) => ({ text })))));
+  setChildren(byId('facts'), facts.map(({ name, text }) => pair(name, text)));
+}
