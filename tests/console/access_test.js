@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { assertAccessible, openConsole, press, shows } from './browser.js';
+import { startCluster } from './servers.js';
+
+const PASSWORD = 'pass:wörd';
+
+/** @param {import('node:test').TestContext} t */
+async function startGuardedServer(t) {
+  const [server] = await startCluster(t, 1);
+  for (const key of ['app/stock', 'config/url', 'secret']) await server.put(key, 'old');
+  server.token = await server.ctl('user', 'add', 'root', '--role', 'root');
+  await server.ctl('role', 'set', 'app', '--read', 'app/', '--write', 'app/', '--read', 'config/');
+  await server.request('POST', 'auth/users/shop', { roles: ['app'], password: PASSWORD });
+  await server.ctl('auth', 'enable', '--insecure-peers');
+  return server;
+}
+
+/** @param {import('playwright-core').Page} page @param {Record<string, string>} fields */
+async function signIn(page, fields) {
+  for (const [label, text] of Object.entries(fields)) await page.getByLabel(label).fill(text);
+  await press(page, 'Sign in');
+}
+
+test("signs in with a token, without the browser's password dialog, and signs out", async (t) => {
+  const server = await startGuardedServer(t);
+  const page = await openConsole(t, server);
+  // Chromium's own dialog would hold the first request, and this form would never appear.
+  await shows(page, '#sign-in-title', /Sign in/);
+  await signIn(page, { Token: 'wrong' });
+  await shows(page, '#sign-in-problem', /token/);
+  await assertAccessible(page);
+
+  await signIn(page, { Token: server.token });
+  await shows(page, '#nodes th', 'n1');
+  await page.reload();
+  await shows(page, '#nodes th', 'n1');
+  assert.equal(page.url(), `http://${server.address}/console`);
+  await Promise.all([page.waitForEvent('load'), press(page, 'Sign out root')]);
+  await shows(page, '#sign-in-title', /Sign in/);
+  assert.equal(await page.evaluate(() => sessionStorage.length), 0);
+});
+
+test('offers what the rights allow, and keeps typed text across a sign-in', async (t) => {
+  const server = await startGuardedServer(t);
+  const page = await openConsole(t, server);
+  await signIn(page, { User: 'shop', Password: PASSWORD });
+  await shows(page, '#verdict', /lacks the right monitor/);
+  await shows(page, '#list-note', /^Enter a prefix/);
+  assert.equal(await page.evaluate(() => sessionStorage.length), 0);
+
+  await page.getByLabel('Prefix').fill('config/');
+  await page.getByRole('link', { name: 'config/url' }).click();
+  await shows(page, '#read-only', 'read-only');
+  assert.equal(await page.getByRole('button', { name: /Edit|Delete/ }).count(), 0);
+
+  await page.getByLabel('Prefix').fill('app/');
+  await page.getByRole('link', { name: 'app/stock' }).click();
+  await press(page, 'Edit');
+  await page.fill('#editor-value', 'new');
+  await server.request('PUT', 'auth/users/shop', { password: 'changed' });
+  await shows(page, '#sign-in-problem', /no longer valid/);
+  await signIn(page, { User: 'shop', Password: 'changed' });
+  await press(page, 'Save');
+  await shows(page, '#value', 'new');
+  assert.equal((await server.get('app/stock'))?.version, 2);
+});

@@ -1,0 +1,8 @@
+// Runs all tests in one process, so that they share a browser.
+import { after } from 'node:test';
+import { browser } from './browser.js';
+import './cluster_test.js';
+import './keys_test.js';
+import './access_test.js';
+
+after(() => browser.close());
