@@ -37,45 +37,11 @@ open() {
     env LC_ALL=C.UTF-8 "${@:4}" "$programs/anchorctl" top --endpoints "localhost:$((http_port + 2))"
 }
 
-# photograph TERMINAL NAME: saves a screenshot, made from an HTML page that interprets the
-# terminal's colour codes.
+# photograph TERMINAL NAME: saves a screenshot.
 photograph() {
   local columns lines
   read -r columns lines < <(tmux -L pictures display -p -t "$1" '#{pane_width} #{pane_height}')
-  {
-    cat <<'PAGE'
-<meta charset="utf-8"><style>
-body { margin: 8px; background: #18181c; color: #d8d8d8; font: 14px/18px "DejaVu Sans Mono" }
-pre { margin: 0; font: inherit }
-</style><pre></pre><script type="text/plain">
-PAGE
-    tmux -L pictures capture-pane -e -p -t "$1"
-    cat <<'PAGE'
-</script><script>
-const colors = ['#18181c', '#e05c5c', '#50c868', '#dcb850', '#5090e0', '#b878d8', '#50c8d0', '#d8d8d8'];
-let style = {};
-const apply = { 0: () => style = {}, 1: () => style.bold = true, 2: () => style.dim = true,
-  7: () => style.reverse = true, 22: () => style.bold = style.dim = false,
-  27: () => style.reverse = false, 39: () => delete style.color, 49: () => delete style.back };
-for (const i of colors.keys()) {
-  apply[30 + i] = apply[90 + i] = () => style.color = colors[i];
-  apply[40 + i] = () => style.back = colors[i];
-}
-const text = document.querySelector('script').textContent.slice(1);
-for (const part of text.split('\x1b[')) {
-  const codes = /^[0-9;]*m/.exec(part);
-  if (codes) codes[0].slice(0, -1).split(';').forEach(code => apply[+code]?.());
-  const span = document.createElement('span');
-  span.textContent = (codes ? part.slice(codes[0].length) : part).replaceAll('\x0f', '');
-  let [front, back] = [style.color ?? colors[7], style.back ?? colors[0]];
-  if (style.dim) front = '#787878';
-  if (style.reverse) [front, back] = [back, front];
-  span.style = `color: ${front}; background: ${back}; font-weight: ${style.bold ? 'bold' : 'normal'}`;
-  document.querySelector('pre').append(span);
-}
-</script>
-PAGE
-  } >"$directory/page.html"
+  "$pictures/terminal_page.sh" "$1" -L pictures >"$directory/page.html"
   # A character is 8.43 pixels wide.
   chromium --headless --no-sandbox --disable-gpu --disable-lcd-text --hide-scrollbars \
     --user-data-dir="$directory/chromium" --window-size=$((columns * 843 / 100 + 16)),$((lines * 18 + 16)) \
