@@ -34,6 +34,8 @@ if(CCACHE)
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
 endif()
+# Makes the table of imported functions read-only when a program has started.
+add_link_options(LINKER:-z,relro,-z,now)
 # Makes the object files independent of the checkout's path.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 

@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# Prints the path of a released server. The argument is a commit, which is built first, or the path
+# of a program. The default is the last release.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+
+readonly last_release=b692051
+
+fail() {
+  echo "compat: $1" >&2
+  exit 2
+}
+
+# build_commit COMMIT PROGRAM
+build_commit() (
+  directory=$(dirname "$2")
+  sources=$directory/sources
+  mkdir -p "$directory"
+  # Removes the files of an earlier build that was interrupted.
+  rm -rf "$sources"
+  git worktree prune
+  git worktree add --quiet --detach "$sources" "$1"
+  trap 'git worktree remove --force "$sources"' EXIT
+  export CCACHE_BASEDIR=$sources
+  cmake -S "$sources" -B "$sources/build" -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo >/dev/null
+  ninja -C "$sources/build" anchor
+  mv "$sources/build/anchor" "$2"
+)
+
+(($# <= 1)) || fail "expected at most one argument: a commit or the path of a program"
+program=${1:-$last_release}
+if [[ -f $program ]]; then
+  program=$(realpath "$program")
+else
+  commit=$(git rev-parse --verify --quiet "$program^{commit}") ||
+    fail "$program is neither a program nor a commit of this repository"
+  program=$PWD/build/released/$commit/anchor
+  [[ -x $program ]] || build_commit "$commit" "$program" >&2
+fi
+echo "$program"
