@@ -22,6 +22,8 @@ struct Hello {
   featureLevel @9 :UInt64 = 1;
   # The server's peer port refuses plain connections.
   requiresTls @10 :Bool;
+  # The server implements Peer.report.
+  makesReports @11 :Bool;
 }
 
 # Why a process is refused although its server is a member of the cluster.
@@ -57,7 +59,6 @@ interface Peer {
   # AppendEntries in it. `waitedUs` is that time. Older servers ignore `mayWait` and never set it.
   deliver @0 (frames :List(Data), mayWait :Bool) -> (replies :List(Data), waitedUs :UInt64);
 
-  # Returns the bodies of the receiver's /status, /members, /readyz and /events. Older servers do
-  # not implement this.
+  # Returns the bodies of the receiver's /status, /members, /readyz and /events.
   report @1 (fromEvent :UInt64) -> (status :Text, members :Text, readiness :Text, events :Text);
 }

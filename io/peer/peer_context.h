@@ -56,6 +56,7 @@ struct PeerHello {
   raft::Index start_index;
   std::uint64_t feature_level = 1;  // the newest that the server knows
   bool requires_tls = false;        // its peer port refuses plain connections
+  bool makes_reports = false;
 
   raft::ServerStart start() const {
     return {.peer = peer,

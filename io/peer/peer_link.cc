@@ -93,18 +93,17 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
 
   void ask_for_report(std::uint64_t from_event) {
     if (std::exchange(awaits_report_, true)) return;
+    if (!welcome_.makes_reports) {
+      // A call without messages shows whether the peer answers.
+      return calls_.add(
+          peer_.deliverRequest().send().then([this](auto&&) { reported(std::nullopt); }));
+    }
     auto request = peer_.reportRequest();
     request.setFromEvent(from_event);
-    calls_.add(request.send().then(
-        [this](auto&& results) {
-          reported(PeerReport{results.getStatus(), results.getMembers(), results.getReadiness(),
-                              results.getEvents()});
-        },
-        [this](kj::Exception&& reason) {
-          if (reason.getType() != kj::Exception::Type::UNIMPLEMENTED)
-            return taskFailed(kj::mv(reason));
-          reported(std::nullopt);
-        }));
+    calls_.add(request.send().then([this](auto&& results) {
+      reported(PeerReport{results.getStatus(), results.getMembers(), results.getReadiness(),
+                          results.getEvents()});
+    }));
   }
 
  private:

@@ -46,7 +46,7 @@ class PeerReception::Peer final : public proto::Peer::Server {
 
   kj::Promise<void> report(ReportContext context) override {
     const PeerContext& shared = owner_->get().context_;
-    if (shared.reporter == nullptr || shared.closing) return proto::Peer::Server::report(context);
+    if (shared.reporter == nullptr || shared.closing) return kj::READY_NOW;
     const PeerReport own = shared.reporter->own_report(context.getParams().getFromEvent());
     auto results = context.getResults();
     results.setStatus(own.status);

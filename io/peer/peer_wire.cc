@@ -55,6 +55,7 @@ void write_hello(const PeerMembership& membership, proto::Hello::Builder hello) 
   hello.setStartTerm(membership.start.term.value());
   hello.setFeatureLevel(membership.start.feature_level);
   hello.setRequiresTls(membership.requires_tls);
+  hello.setMakesReports(true);
   hello.setStartIndex(membership.start.last_index.value());
 }
 
@@ -69,7 +70,8 @@ PeerHello read_hello(proto::Hello::Reader hello) {
           .start_term = raft::Term(hello.getStartTerm()),
           .start_index = raft::Index(hello.getStartIndex()),
           .feature_level = hello.getFeatureLevel(),
-          .requires_tls = hello.getRequiresTls()};
+          .requires_tls = hello.getRequiresTls(),
+          .makes_reports = hello.getMakesReports()};
 }
 
 proto::StartRefusal as_proto(raft::StartRefusal::Kind kind) {
