@@ -13,6 +13,7 @@ namespace {
 constexpr std::uint64_t kNearlyFullPercent = 90;
 constexpr const char* kCheckNetwork =
     "check the network between them, and their addresses in 'anchorctl member list'";
+constexpr const char* kWaitForProgress = "wait; 'anchorctl top' shows its progress";
 constexpr const char* kWhenStatesDiffer = "see 'When states differ' in docs/operating.md";
 
 using Names = std::vector<std::string>;
@@ -313,9 +314,12 @@ class Examination {
     const Tone tone = voter ? Tone::kWarning : Tone::kAccent;
     if (lag >= kMuchLag) {
       add(tone, node.id + (voter ? "" : ", a learner,") + " is " + grouped(lag) + " entries behind",
-          "wait; 'anchorctl top' shows its progress");
+          kWaitForProgress);
     } else if (!node.not_ready.empty() && takes_part(cluster_, node.id)) {
-      add(tone, node.id + " is not ready: " + node.not_ready);
+      add(tone, node.id + " is not ready: " + node.not_ready,
+          node.not_ready.contains("catching up")
+              ? kWaitForProgress
+              : "see what 'anchorctl events' says about " + node.id);
     }
   }
 
