@@ -193,6 +193,7 @@ TEST(ClusterHealth, AsksUnnamedMembersAndPrintsTheirEndpoints) {
   EXPECT_EQ(result.code, ExitCode::kUnhealthy);
   EXPECT_EQ(result.out,
             "DEGRADED: n2 is not ready: no leader is known\n"
+            "next: see what 'anchorctl events' says about n2\n"
             "n1  ready\n"
             "n2  not ready\n");
   EXPECT_EQ(result.error, "note: --endpoints does not name all members; also asked: n2 at " +

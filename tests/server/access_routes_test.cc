@@ -36,6 +36,11 @@ TEST(RouteRights, EveryRouteIsInOpenApiDocument) {
     // "/kv/" accepts PUT and POST only to explain that the key is missing.
     const bool lacks_key = kind.route == "/kv/" && kind.method.starts_with('P');
     if (!kind.allowed || kind.method == "HEAD" || lacks_key) continue;
+    // The console's files are not a part of the API. They hold no data, and load before a login.
+    if (kind.route.starts_with("/console")) {
+      EXPECT_EQ(kind.needs, Needs::kNothing);
+      continue;
+    }
     EXPECT_TRUE(operations.contains("  " + std::string(kind.route) + ":    " +
                                     lower_case(kind.method) + ":"))
         << kind.method << " " << kind.route;

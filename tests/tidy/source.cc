@@ -99,8 +99,11 @@ Tree read_tree(const std::filesystem::path& root) {
   std::vector<std::filesystem::path> paths;
   for (const char* folder : kFolders) {
     if (!std::filesystem::exists(root / folder)) continue;
-    for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder)) {
-      if (entry.is_regular_file() && is_source(entry.path())) paths.push_back(entry.path());
+    using Walk = std::filesystem::recursive_directory_iterator;
+    for (Walk at(root / folder); at != Walk(); ++at) {
+      // Tests install other people's packages there.
+      if (at->path().filename() == "node_modules") at.disable_recursion_pending();
+      if (at->is_regular_file() && is_source(at->path())) paths.push_back(at->path());
     }
   }
   for (const char* file : kFiles) {
