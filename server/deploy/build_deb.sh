@@ -9,8 +9,10 @@ output=$(realpath "${2:-$build}")
 work=$(mktemp -d "$build/deb.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 
-version=$("$build/anchor" --version | sed -n '1s/^anchor //p')
 seconds=${SOURCE_DATE_EPOCH:-$(git -C "$here" log -1 --format=%ct 2>/dev/null || date +%s)}
+# Many commits have the same version. With the commit's time, apt knows which package is newer.
+version=$("$build/anchor" --version | sed -n '1s/^anchor //p')
+version+=+$(date --utc --date "@$seconds" +%Y%m%d%H%M%S)
 mkdir "$work/anchor"
 cd "$work/anchor"
 cp -r "$here/debian" .

@@ -76,13 +76,13 @@ install_cmake() {
 }
 
 upgrade_deb() {
-  if [[ ! -f $work/next.deb ]]; then
-    dpkg-deb --raw-extract "$package" "$work/next"
-    sed -i '/^Version:/s/$/+next/' "$work/next/DEBIAN/control"
-    quietly dpkg-deb -Znone --build "$work/next"
+  # The package of a later commit, made on 1 January 2100.
+  if mkdir "$work/next" 2>/dev/null; then
+    SOURCE_DATE_EPOCH=4102444800 quietly \
+      "$repository/server/deploy/build_deb.sh" "$build" "$work/next"
   fi
-  package=$work/next.deb install_deb "$1"
-  prints '*+next' on "$1" dpkg-query --show anchor
+  package=$(ls "$work"/next/anchor_*.deb) install_deb "$1"
+  prints '*+21000101000000' on "$1" dpkg-query --show anchor
 }
 
 upgrade_cmake() {
