@@ -190,11 +190,9 @@ std::string failed_checks(std::string_view lines) {
     std::string_view line = lines.substr(0, size);
     lines.remove_prefix(std::min(size + 1, lines.size()));
     if (!line.starts_with("[-]")) continue;
-    line.remove_prefix(3);
-    // Shorten "leader no leader: ..." to "no leader: ...".
+    // Each reason is clear without the name of its check.
     const std::size_t space = line.find(' ');
-    const std::string_view reason = line.substr(std::min(space + 1, line.size()));
-    if (reason.starts_with("no " + std::string(line.substr(0, space)))) line = reason;
+    line.remove_prefix(space == std::string_view::npos ? 3 : space + 1);
     failed.append(failed.empty() ? "" : "; ").append(line);
   }
   return failed.empty() ? "not ready" : failed;

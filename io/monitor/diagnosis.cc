@@ -190,9 +190,11 @@ class Examination {
       if (!node.answers() || node.id == found_.leader_id) continue;
       const std::string& other = node.status->leader_id;
       if (other.empty() || other == found_.leader_id) continue;
-      add(Tone::kWarning, node.id + (other == node.id ? " leads" : " follows " + other) +
-                              " in term " + std::to_string(node.status->term) + ", but " +
-                              found_.leader_id + " leads in term " + std::to_string(found_.term));
+      add(Tone::kWarning,
+          node.id + (other == node.id ? " leads" : " follows " + other) + " in term " +
+              std::to_string(node.status->term) + ", but " + found_.leader_id + " leads in term " +
+              std::to_string(found_.term),
+          "wait a few seconds; if this lasts, check the network between them");
     }
   }
 
@@ -286,8 +288,9 @@ class Examination {
               (node.endpoint.empty() ? " was not asked: " + node.problem
                                      : " does not answer " + cluster_.observer()) +
               ", but " + other->id + " hears it",
-          node.endpoint.empty() ? "start it with --http-advertise"
-                                : "check the network from here to " + node.endpoint);
+          node.endpoint.empty()
+              ? "start it with --http-advertise"
+              : "check the network from " + cluster_.observer() + " to " + node.endpoint);
     } else if (votes(cluster_, node)) {
       return;
     } else if (node.id.empty()) {

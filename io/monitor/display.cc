@@ -80,7 +80,7 @@ std::string snapshot_text(const Replication& replication, double rate) {
   if (rate >= 1) {
     const auto left = static_cast<double>(replication.total_bytes - replication.sent_bytes) / rate;
     text += "  " + amount(static_cast<std::uint64_t>(rate)) + "/s  ETA " +
-            span_of_time(std::chrono::seconds(std::llround(left)));
+            span_of_time(std::chrono::seconds(std::max(std::llround(left), 1LL)));
   }
   return text;
 }

@@ -308,6 +308,14 @@ TEST(Verdict, ReportsRemovedServerThatStillRuns) {
   EXPECT_EQ(findings(model), Texts{"n3 was removed from the cluster, and still runs"});
 }
 
+TEST(Verdict, SaysToWaitForServerThatCatchesUp) {
+  FakeCluster cluster(3);
+  cluster[2].not_ready = monitor::failed_checks("[+]loop ok\n[-]log catching up with the leader\n");
+  EXPECT_EQ(advice(cluster.model(2)),
+            (Texts{"DEGRADED: n3 is not ready: catching up with the leader",
+                   "wait; 'anchorctl top' shows its progress"}));
+}
+
 TEST(Verdict, ReportsServerOfAnotherCluster) {
   FakeCluster cluster(3);
   cluster[2].more["cluster_id"] = "00000000000000ee";
