@@ -3,6 +3,21 @@ import { byId, element, pair, setChildren, setText } from './dom.js';
 
 /** @import {Report, Replication} from './cluster.js' */
 
+/** @type {Record<string, string>} */
+const MEANINGS = {
+  COMMIT: 'the last log entry that this server knows to be committed',
+  APPLIED: 'the last log entry that this server has applied to its keys',
+  'MATCH-LAG': 'committed entries that this server has not confirmed to the leader',
+  LASTCONT: 'the time since the leader last heard from this server',
+  FSYNCp99: "the time within which 99% of this server's disk syncs finish",
+  'OPS/s': 'requests for keys that this server answers per second',
+};
+
+/** @param {string} name */
+function heading(name) {
+  return element('th', { scope: 'col', ...(name in MEANINGS && { title: MEANINGS[name] }) }, name);
+}
+
 /** @param {string} id @param {{text: string, tone?: string}[]} cells */
 function row(id, cells) {
   return element('tr', { 'data-id': id }, ...cells.map(({ text, tone = 'plain' }, column) =>
@@ -26,7 +41,7 @@ function replicationRow(id, { state, tone, progress, text }) {
 
 /** @param {Report} report */
 export function showTables({ columns, nodes, traffic, facts }) {
-  setChildren(byId('columns'), columns.map((name) => element('th', { scope: 'col' }, name)));
+  setChildren(byId('columns'), columns.map(heading));
   setChildren(byId('nodes'), nodes.map(({ id, cells }) => row(id, cells)));
   setChildren(byId('problems'), nodes.flatMap(({ id, problem }) =>
     (problem ? [element('li', {}, `${id}: ${problem}`)] : [])));
