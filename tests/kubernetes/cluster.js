@@ -1,4 +1,4 @@
-// One Kubernetes namespace with the rendered manifests: its network, DNS records, pods and a client.
+// A Kubernetes namespace with the rendered manifests: its network, DNS records, pods and a client.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Daemon, eventually, shell } from "./host.js";
@@ -36,7 +36,10 @@ export class Cluster {
     return this.ipv6 ? `fd00:${this.#number}::${host}` : `10.0.${this.#number}.${host}`;
   }
 
-  /** Runs a scenario while a client writes. @param {(cluster: Cluster) => Promise<void>} scenario */
+  /**
+   * Runs a scenario while a client writes.
+   * @param {(cluster: Cluster) => Promise<void>} scenario
+   */
   async play(scenario) {
     // Without an address of its own, a bridge changes its MAC address as pods come and go.
     await shell(`mkdir ${this.directory}
@@ -89,7 +92,7 @@ export class Cluster {
     return pods;
   }
 
-  /** Starts the missing pods and publishes all, as the controllers do. @param {number} [replicas] */
+  /** Starts the missing pods and publishes all, as Kubernetes does. @param {number} [replicas] */
   async reconcile(replicas) {
     const started = await this.start(this.names(replicas).filter((name) => !this.pods.has(name)));
     await this.publish();

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 
-/** Runs a command, and returns its output. @param {string[]} words @param {NodeJS.ProcessEnv} env */
+/** Returns a command's output. @param {string[]} words @param {NodeJS.ProcessEnv} env */
 export async function run([program, ...args], env = process.env) {
   return (await promisify(execFile)(program, args, { env, timeout: 90_000 })).stdout;
 }
