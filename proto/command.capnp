@@ -40,6 +40,11 @@ struct Command {
     revokeLease @19 :UInt64;
     expireLeases @20 :ExpireLeases;
     changeAccess @21 :ChangeAccess;  # feature level 2
+    # Feature level 4:
+    extendedTransaction @23 :ExtendedTransaction;
+    grantLeaseWithId @24 :LeaseWithId;
+    compact @25 :UInt64;
+    logIn @26 :LogIn;
   }
   session @13 :SessionWrite;  # null: none
   caller @22 :Caller;  # null: anonymous
@@ -68,6 +73,18 @@ struct SessionWrite {
 struct ExpireLeases {
   term @0 :UInt64;
   leases @1 :List(UInt64);
+  grantedBefore @2 :UInt64;
+}
+
+struct LeaseWithId {
+  id @0 :UInt64;
+  ttlUs @1 :UInt64;
+}
+
+struct LogIn {
+  tokenHash @0 :Data;
+  nowS @1 :UInt64;
+  expiresS @2 :UInt64;
 }
 
 struct LeaseQuery {
@@ -112,6 +129,7 @@ enum CompareTarget {
   lease @3;
   value @4;
   exists @5;
+  etcdLease @6;
 }
 
 enum CompareOperator {
@@ -129,6 +147,7 @@ struct Compare {
     number @3 :UInt64;
     bytes @4 :Data;
   }
+  range @5 :KeyRange;  # null: the key
 }
 
 struct Operation {
@@ -138,6 +157,8 @@ struct Operation {
       value @1 :Data;
       wantPrevious @2 :Bool;
       lease @9 :UInt64;
+      keepsValue @10 :Bool;
+      keepsLease @11 :Bool;
     }
     delete :group {
       range @3 :KeyRange;
@@ -149,6 +170,11 @@ struct Operation {
       keysOnly @7 :Bool;
       reverse @8 :Bool;
     }
+    view :group {
+      range @12 :KeyRange;
+      revision @13 :UInt64;
+    }
+    nested @14 :Void;  # the next of ExtendedTransaction.transactions
   }
 }
 
@@ -156,6 +182,14 @@ struct Transaction {
   compare @0 :List(Compare);
   success @1 :List(Operation);
   failure @2 :List(Operation);
+}
+
+# A command of its own, because older servers would ignore the new fields of a transaction.
+struct ExtendedTransaction {
+  # The outermost first, then the nested ones in the order in which they begin.
+  transactions @0 :List(Transaction);
+  originProcess @1 :UInt64;
+  originRequest @2 :UInt64;
 }
 
 struct KeyValue {
@@ -231,6 +265,9 @@ struct CommandResult {
     accessChanged @37 :AccessChanged;
     changeRefused @38 :ChangeRefused;
     denied @39 :Denied;
+    compactionDone @40 :UInt64;  # the store's revision
+    loggedIn @41 :UInt64;
+    unmet @42 :UInt8;
   }
 }
 
@@ -249,6 +286,11 @@ struct OperationResult {
       more @5 :Bool;
       keysOnly @6 :Bool;
     }
+    view :group {
+      items @7 :List(KeyValue);
+      revision @8 :UInt64;
+    }
+    nestedSucceeded @9 :Bool;
   }
 }
 

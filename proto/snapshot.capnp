@@ -1,6 +1,7 @@
 @0xddfb4dbf3c75f791;
 # Snapshot files: one frame for the header, one for each block, one for the footer. The blocks of
-# items come first, then those of changes, of leases, of sessions, and of users and roles.
+# items come first, then those of changes, of leases, of sessions, of users and roles, of
+# logins, and the compaction.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("anchor::proto");
@@ -45,7 +46,13 @@ struct SnapshotBlock {
     sessions @3 :List(Command.KeyValue);
     leases @4 :List(Command.KeyValue);
     access @5 :List(Command.KeyValue);  # format 4
+    logins @6 :List(Command.KeyValue);  # format 5
+    compaction @7 :Compaction;  # format 5
   }
+}
+
+struct Compaction {
+  revision @0 :UInt64;
 }
 
 struct Change {

@@ -13,7 +13,8 @@ inline constexpr std::uint64_t kFirstDirectoryFormat = 1;
 inline constexpr std::uint32_t kHardStateFormat = 1;
 // Snapshot files, which members also send to each other.
 inline constexpr std::uint32_t kFirstSnapshotFormat = 3;
-inline constexpr std::uint32_t kSnapshotFormat = 4;  // from feature level 2 on
+inline constexpr std::uint32_t kAccessSnapshotFormat = 4;  // at feature levels 2 and 3
+inline constexpr std::uint32_t kSnapshotFormat = 5;
 // The connections between servers. Servers with different numbers refuse each other.
 inline constexpr std::uint32_t kPeerProtocol = 1;
 

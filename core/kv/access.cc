@@ -33,14 +33,13 @@ bool roles_cover(const Access::ByName<Role>& roles, const User& user, Right righ
   return false;
 }
 
-// Takes the same time wherever the hashes differ. Requires: they have the same size.
+}  // namespace
+
 bool same_hash(std::string_view a, std::string_view b) {
   unsigned difference = 0;
   for (std::size_t i = 0; i < a.size(); ++i) difference |= static_cast<unsigned char>(a[i] ^ b[i]);
   return difference == 0;
 }
-
-}  // namespace
 
 Access::Access() {
   Tables tables;

@@ -71,6 +71,9 @@ inline constexpr std::size_t kMaxPasswordHashBytes = 256;
 // Returns whether the text may be the name of a user or a role.
 bool valid_name(std::string_view name);
 
+// Compares two hashes, in the same time wherever they differ. Requires: they have the same size.
+bool same_hash(std::string_view a, std::string_view b);
+
 // --- Changes ------------------------------------------------------------------------------------
 
 // Creates or replaces a role.

@@ -15,8 +15,12 @@ struct CommandSize {
         size += put->key.size() + put->value.size();
       } else if (const auto* erase = std::get_if<DeleteOperation>(&operation)) {
         size += of(erase->range);
+      } else if (const auto* get = std::get_if<GetOperation>(&operation)) {
+        size += of(get->range);
+      } else if (const auto* view = std::get_if<ViewOperation>(&operation)) {
+        size += of(view->range);
       } else {
-        size += of(std::get<GetOperation>(operation).range);
+        size += CommandSize()(std::get<Transaction>(operation));
       }
     }
     return size;
@@ -26,16 +30,17 @@ struct CommandSize {
   std::size_t operator()(const Delete& erase) const { return erase.key.size(); }
   std::size_t operator()(const DeleteRange& erase) const { return of(erase.range); }
   std::size_t operator()(const Transaction& transaction) const {
-    std::size_t size = 64 + of(transaction.success) + of(transaction.failure);
+    std::size_t size = 96 + of(transaction.success) + of(transaction.failure);
     for (const Compare& compare : transaction.compare) {
       const auto* bytes = std::get_if<Bytes>(&compare.with);
-      size += 48 + compare.key.size() + (bytes == nullptr ? 0 : bytes->size());
+      size += 56 + compare.key.size() + (bytes == nullptr ? 0 : bytes->size());
+      if (compare.range) size += of(*compare.range);
     }
     return size;
   }
-  std::size_t operator()(const GrantLease&) const { return 0; }
+  std::size_t operator()(const GrantLease& grant) const { return grant.id == LeaseId() ? 0 : 16; }
   std::size_t operator()(const RevokeLease&) const { return 0; }
-  std::size_t operator()(const ExpireLeases& expire) const { return 32 + 8 * expire.leases.size(); }
+  std::size_t operator()(const ExpireLeases& expire) const { return 40 + 8 * expire.leases.size(); }
   std::size_t operator()(const OpenSession&) const { return 0; }
   std::size_t operator()(const CloseSession&) const { return 0; }
   std::size_t operator()(const ExpireSessions& expire) const { return 16 * expire.sessions.size(); }
@@ -43,6 +48,8 @@ struct CommandSize {
   std::size_t operator()(const ChangeAccess&) const { return 512; }
   std::size_t operator()(const CheckDigest&) const { return 0; }
   std::size_t operator()(const JudgeDigest&) const { return 32; }
+  std::size_t operator()(const Compact&) const { return 0; }
+  std::size_t operator()(const LogIn& login) const { return 32 + login.token_hash.size(); }
 };
 
 }  // namespace
@@ -51,6 +58,12 @@ bool may_grow(const CommandBody& body) {
   if (const auto* transaction = std::get_if<Transaction>(&body)) return may_grow(*transaction);
   return std::holds_alternative<Put>(body) || std::holds_alternative<OpenSession>(body) ||
          std::holds_alternative<GrantLease>(body);
+}
+
+bool needs_etcd_level(const CommandBody& body) {
+  if (const auto* transaction = std::get_if<Transaction>(&body)) return is_extended(*transaction);
+  if (const auto* grant = std::get_if<GrantLease>(&body)) return grant->id != LeaseId();
+  return std::holds_alternative<Compact>(body) || std::holds_alternative<LogIn>(body);
 }
 
 bool only_leaders_propose(const CommandBody& body) {

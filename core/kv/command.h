@@ -15,6 +15,7 @@
 #include "core/kv/item.h"
 #include "core/kv/key_range.h"
 #include "core/kv/kv_types.h"
+#include "core/kv/logins.h"
 #include "core/kv/settings.h"
 #include "core/kv/transaction.h"
 
@@ -69,6 +70,8 @@ struct DeleteRange {
 
 struct GrantLease {
   Duration ttl{};
+  // Zero: the store assigns the id. Any other needs kEtcdLevel.
+  LeaseId id{};
 
   friend bool operator==(const GrantLease&, const GrantLease&) = default;
 };
@@ -85,8 +88,18 @@ struct RevokeLease {
 struct ExpireLeases {
   std::uint64_t term = 0;
   std::vector<LeaseId> leases;
+  // If not zero, leases with this or a higher Lease::serial stay. They have taken over the id of a
+  // lease that ended after the leader had measured it.
+  LeaseId granted_before{};
 
   friend bool operator==(const ExpireLeases&, const ExpireLeases&) = default;
+};
+
+// Drops the history before a revision. Its state and its changes stay. Needs kEtcdLevel.
+struct Compact {
+  Revision revision;
+
+  friend bool operator==(const Compact&, const Compact&) = default;
 };
 
 struct OpenSession {
@@ -134,12 +147,16 @@ struct JudgeDigest {
   friend bool operator==(const JudgeDigest&, const JudgeDigest&) = default;
 };
 
-using CommandBody = std::variant<Put, Delete, DeleteRange, Transaction, OpenSession, CloseSession,
-                                 ExpireSessions, ChangeSettings, CheckDigest, JudgeDigest,
-                                 GrantLease, RevokeLease, ExpireLeases, ChangeAccess>;
+using CommandBody =
+    std::variant<Put, Delete, DeleteRange, Transaction, OpenSession, CloseSession, ExpireSessions,
+                 ChangeSettings, CheckDigest, JudgeDigest, GrantLease, RevokeLease, ExpireLeases,
+                 ChangeAccess, Compact, LogIn>;
 
 // Returns whether the command may increase the amount of data that clients store.
 bool may_grow(const CommandBody& body);
+
+// Returns whether the command has parts that only kEtcdLevel knows. Below that level it is invalid.
+bool needs_etcd_level(const CommandBody& body);
 
 // Makes a write part of a session. It runs if `sequence` is the session's last number plus one. If
 // the last number is repeated, the first answer is returned; any other number is out of order.
@@ -148,6 +165,15 @@ struct SessionWrite {
   std::uint64_t sequence = 0;
 
   friend bool operator==(const SessionWrite&, const SessionWrite&) = default;
+};
+
+// The process that has received a command from its client, and the request's id there. A view may
+// be too large for the leader's reply, so that process takes the result from its own store.
+struct Origin {
+  std::uint64_t process = 0;
+  std::uint64_t request = 0;
+
+  friend bool operator==(const Origin&, const Origin&) = default;
 };
 
 struct Command {
@@ -162,6 +188,8 @@ struct Command {
   std::optional<SessionWrite> session;
   // In a request to the replica, ClientRequest::caller replaces this field.
   Caller caller;
+  // Set by the replica, and encoded only for extended transactions.
+  Origin origin;
 
   friend bool operator==(const Command&, const Command&) = default;
 };
@@ -232,6 +260,18 @@ struct DigestJudged {
   DigestVerdict verdict{};
 };
 
+struct CompactionDone {
+  Revision revision;
+};
+struct LoggedIn {
+  std::uint64_t number = 0;
+};
+
+// The state does not allow a command of kEtcdLevel. Nothing was changed.
+struct Unmet {
+  enum class Reason : std::uint8_t { kKeyMissing, kCompacted, kFutureRevision, kLeaseExists };
+  Reason reason{};
+};
 // The command needs more space than the quota allows. Nothing was changed.
 struct OverQuota {
   Revision revision;
@@ -258,7 +298,8 @@ using CommandResult =
                  SessionClosed, SessionsExpired, SettingsChanged, DigestNoted, DigestJudged,
                  OverQuota, SessionUnknown, SessionExpired, SessionOutOfOrder, SessionsFull,
                  ResultTooLarge, InvalidCommand, LeaseGranted, LeaseRevoked, LeasesExpired,
-                 LeaseUnknown, LeasesFull, AccessChanged, ChangeRefused, Denied>;
+                 LeaseUnknown, LeasesFull, AccessChanged, ChangeRefused, Denied, CompactionDone,
+                 LoggedIn, Unmet>;
 
 // Returns whether both answers have the same encoding.
 bool operator==(const CommandResult& a, const CommandResult& b);
@@ -267,9 +308,9 @@ bool operator==(const CommandResult& a, const CommandResult& b);
 
 // Encoded with Cap'n Proto (proto/command.capnp). Decoding accepts untrusted input; errors say what
 // is wrong. Values in a decoded command share the buffer that they were decoded from.
-Bytes encode_command(const Command& command, const Caller& caller);
+Bytes encode_command(const Command& command, const Caller& caller, const Origin& origin = {});
 inline Bytes encode_command(const Command& command) {
-  return encode_command(command, command.caller);
+  return encode_command(command, command.caller, command.origin);
 }
 // Returns the approximate encoded size of the body without the command's fixed part. The estimate
 // is seldom too low.
@@ -283,7 +324,9 @@ bool changes_access(const Bytes& command);
 // Returns the feature level that the command sets; 1 if it sets none.
 std::uint64_t feature_level_set_by(const Bytes& command);
 Bytes encode_result(const CommandResult& result);
-// Returns the approximate encoded size without the fixed part. The estimate is seldom too low.
+// Returns whether the result's views, if any, are small enough to be sent to another server.
+bool fits_reply(const CommandResult& result);
+// Returns the approximate encoded size without the fixed part and the items of views.
 std::size_t result_bytes(const CommandResult& result);
 Result<CommandResult> decode_result(const Bytes& bytes);
 

@@ -27,6 +27,7 @@ struct ConditionWriter {
 
 void write_compare(proto::Compare::Builder to, const Compare& compare) {
   to.setKey(wire::as_data(compare.key));
+  if (compare.range) write_range(to.initRange(), *compare.range);
   to.setTarget(static_cast<proto::CompareTarget>(compare.target));
   to.setCompare(static_cast<proto::CompareOperator>(compare.compare));
   if (const auto* bytes = std::get_if<Bytes>(&compare.with)) {
@@ -44,6 +45,8 @@ struct OperationWriter {
     to.setValue(wire::as_data(put.value.view()));
     to.setWantPrevious(put.want_previous);
     to.setLease(put.lease.value());
+    to.setKeepsValue(put.keeps_value);
+    to.setKeepsLease(put.keeps_lease);
   }
   void operator()(const DeleteOperation& erase) {
     auto to = builder.initDelete();
@@ -57,6 +60,12 @@ struct OperationWriter {
     to.setKeysOnly(get.keys_only);
     to.setReverse(get.reverse);
   }
+  void operator()(const ViewOperation& view) {
+    auto to = builder.initView();
+    write_range(to.initRange(), view.range);
+    to.setRevision(view.revision.value());
+  }
+  void operator()(const Transaction&) { builder.setNested(); }
 };
 
 void write_operations(capnp::List<proto::Operation>::Builder to,
@@ -64,8 +73,29 @@ void write_operations(capnp::List<proto::Operation>::Builder to,
   for (unsigned i = 0; i < to.size(); ++i) std::visit(OperationWriter{to[i]}, operations[i]);
 }
 
+void write_transaction(proto::Transaction::Builder to, const Transaction& transaction) {
+  auto compare = to.initCompare(static_cast<unsigned>(transaction.compare.size()));
+  for (unsigned i = 0; i < compare.size(); ++i) write_compare(compare[i], transaction.compare[i]);
+  write_operations(to.initSuccess(static_cast<unsigned>(transaction.success.size())),
+                   transaction.success);
+  write_operations(to.initFailure(static_cast<unsigned>(transaction.failure.size())),
+                   transaction.failure);
+}
+
+// Appends the transaction, then those that are nested in it.
+void list_transactions(const Transaction& transaction, std::vector<const Transaction*>& all) {
+  all.push_back(&transaction);
+  for (const auto* list : {&transaction.success, &transaction.failure}) {
+    for (const Operation& operation : *list) {
+      if (const auto* nested = std::get_if<Transaction>(&operation))
+        list_transactions(*nested, all);
+    }
+  }
+}
+
 struct CommandWriter {
   proto::Command::Builder builder;
+  const Origin& origin;
   void operator()(const Put& put) {
     auto to = builder.initPut();
     to.setKey(wire::as_data(put.key));
@@ -83,19 +113,33 @@ struct CommandWriter {
   }
   void operator()(const DeleteRange& erase) { write_range(builder.initDeleteRange(), erase.range); }
   void operator()(const Transaction& transaction) {
-    auto to = builder.initTransaction();
-    auto compare = to.initCompare(static_cast<unsigned>(transaction.compare.size()));
-    for (unsigned i = 0; i < compare.size(); ++i) write_compare(compare[i], transaction.compare[i]);
-    write_operations(to.initSuccess(static_cast<unsigned>(transaction.success.size())),
-                     transaction.success);
-    write_operations(to.initFailure(static_cast<unsigned>(transaction.failure.size())),
-                     transaction.failure);
+    if (!is_extended(transaction)) return write_transaction(builder.initTransaction(), transaction);
+    std::vector<const Transaction*> all;
+    list_transactions(transaction, all);
+    auto to = builder.initExtendedTransaction();
+    auto list = to.initTransactions(static_cast<unsigned>(all.size()));
+    for (unsigned i = 0; i < list.size(); ++i) write_transaction(list[i], *all[i]);
+    to.setOriginProcess(origin.process);
+    to.setOriginRequest(origin.request);
   }
-  void operator()(const GrantLease& grant) { builder.setGrantLeaseUs(microseconds_of(grant.ttl)); }
+  void operator()(const Compact& compact) { builder.setCompact(compact.revision.value()); }
+  void operator()(const LogIn& login) {
+    auto to = builder.initLogIn();
+    to.setTokenHash(wire::as_data(login.token_hash));
+    to.setNowS(login.now_s);
+    to.setExpiresS(login.expires_s);
+  }
+  void operator()(const GrantLease& grant) {
+    if (grant.id == LeaseId()) return builder.setGrantLeaseUs(microseconds_of(grant.ttl));
+    auto to = builder.initGrantLeaseWithId();
+    to.setId(grant.id.value());
+    to.setTtlUs(microseconds_of(grant.ttl));
+  }
   void operator()(const RevokeLease& revoke) { builder.setRevokeLease(revoke.id.value()); }
   void operator()(const ExpireLeases& expire) {
     auto to = builder.initExpireLeases();
     to.setTerm(expire.term);
+    to.setGrantedBefore(expire.granted_before.value());
     auto leases = to.initLeases(static_cast<unsigned>(expire.leases.size()));
     for (unsigned i = 0; i < leases.size(); ++i) leases.set(i, expire.leases[i].value());
   }
@@ -161,8 +205,13 @@ Result<Compare> read_compare(proto::Compare::Reader from, const Bytes& buffer) {
                   .target = static_cast<CompareTarget>(from.getTarget()),
                   .compare = static_cast<CompareOperator>(from.getCompare()),
                   .with = {}};
-  if (compare.target > CompareTarget::kExists || compare.compare > CompareOperator::kGreater) {
+  if (compare.target > CompareTarget::kEtcdLease || compare.compare > CompareOperator::kGreater) {
     return failure("this version does not support this kind of comparison");
+  }
+  if (from.hasRange()) {
+    auto range = read_range(from.getRange());
+    if (!range) return std::unexpected(range.error());
+    compare.range = *std::move(range);
   }
   switch (from.which()) {
     case proto::Compare::NUMBER:
@@ -175,14 +224,35 @@ Result<Compare> read_compare(proto::Compare::Reader from, const Bytes& buffer) {
   return failure("this version does not support this kind of comparison value");
 }
 
-Result<Operation> read_operation(proto::Operation::Reader from, const Bytes& buffer) {
+// What the reading of a command's transactions has in common.
+struct TransactionInput {
+  const Bytes& buffer;
+  capnp::List<proto::Transaction>::Reader list{};  // empty unless the command is extended
+  unsigned next = 0;
+  std::size_t depth = 0;
+};
+
+Result<Transaction> read_transaction(proto::Transaction::Reader from, TransactionInput& input);
+
+Result<Transaction> read_next_transaction(TransactionInput& input) {
+  if (input.next == input.list.size() || input.depth++ > kTransactionDepth) {
+    return failure("a transaction is missing, or is nested too deeply");
+  }
+  auto transaction = read_transaction(input.list[input.next++], input);
+  --input.depth;
+  return transaction;
+}
+
+Result<Operation> read_operation(proto::Operation::Reader from, TransactionInput& input) {
   switch (from.which()) {
     case proto::Operation::PUT: {
       const auto put = from.getPut();
       return PutOperation{.key = as_string(put.getKey()),
-                          .value = as_slice(put.getValue(), buffer),
+                          .value = as_slice(put.getValue(), input.buffer),
                           .want_previous = put.getWantPrevious(),
-                          .lease = LeaseId(put.getLease())};
+                          .lease = LeaseId(put.getLease()),
+                          .keeps_value = put.getKeepsValue(),
+                          .keeps_lease = put.getKeepsLease()};
     }
     case proto::Operation::DELETE: {
       const auto erase = from.getDelete();
@@ -198,6 +268,16 @@ Result<Operation> read_operation(proto::Operation::Reader from, const Bytes& buf
                           .limit = get.getLimit(),
                           .keys_only = get.getKeysOnly(),
                           .reverse = get.getReverse()};
+    }
+    case proto::Operation::VIEW: {
+      auto range = read_range(from.getView().getRange());
+      if (!range) return std::unexpected(range.error());
+      return ViewOperation{*std::move(range), Revision(from.getView().getRevision())};
+    }
+    case proto::Operation::NESTED: {
+      auto nested = read_next_transaction(input);
+      if (!nested) return std::unexpected(nested.error());
+      return *std::move(nested);
     }
   }
   return failure("this version does not support this kind of operation");
@@ -215,17 +295,40 @@ Result<void> read_list(const List& from, std::vector<Out>& to, Read read) {
   return {};
 }
 
-Result<Transaction> read_transaction(proto::Transaction::Reader from, const Bytes& buffer) {
-  const auto compare = [&](proto::Compare::Reader each) { return read_compare(each, buffer); };
-  const auto operation = [&](proto::Operation::Reader each) {
-    return read_operation(each, buffer);
+Result<Transaction> read_transaction(proto::Transaction::Reader from, TransactionInput& input) {
+  const auto compare = [&](proto::Compare::Reader each) {
+    return read_compare(each, input.buffer);
   };
+  const auto operation = [&](proto::Operation::Reader each) { return read_operation(each, input); };
   Transaction transaction;
   auto read = read_list(from.getCompare(), transaction.compare, compare);
   if (read) read = read_list(from.getSuccess(), transaction.success, operation);
   if (read) read = read_list(from.getFailure(), transaction.failure, operation);
   if (!read) return std::unexpected(read.error());
   return transaction;
+}
+
+// Requires: the command is a transaction, extended or not.
+Result<CommandBody> read_any_transaction(proto::Command::Reader from, const Bytes& buffer) {
+  TransactionInput input{buffer};
+  const bool extended = from.isExtendedTransaction();
+  if (extended) input.list = from.getExtendedTransaction().getTransactions();
+  auto read =
+      extended ? read_next_transaction(input) : read_transaction(from.getTransaction(), input);
+  if (!read) return std::unexpected(read.error());
+  if (is_extended(*read) != extended) return failure("a transaction is in the wrong form");
+  return *std::move(read);
+}
+
+Result<CommandBody> read_lease_with_id(proto::LeaseWithId::Reader from) {
+  if (from.getId() == 0) return failure("a lease has the id zero");
+  return GrantLease{duration_of(from.getTtlUs()), LeaseId(from.getId())};
+}
+
+ExpireLeases read_expire_leases(proto::ExpireLeases::Reader from) {
+  ExpireLeases expire{from.getTerm(), {}, LeaseId(from.getGrantedBefore())};
+  for (const std::uint64_t id : from.getLeases()) expire.leases.emplace_back(id);
+  return expire;
 }
 
 Result<CommandBody> read_put(proto::Command::Put::Reader put, const Bytes& buffer) {
@@ -268,22 +371,23 @@ Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) 
       if (!range) return std::unexpected(range.error());
       return DeleteRange{*std::move(range)};
     }
-    case proto::Command::TRANSACTION: {
-      auto transaction = read_transaction(from.getTransaction(), buffer);
-      if (!transaction) return std::unexpected(transaction.error());
-      return *std::move(transaction);
+    case proto::Command::TRANSACTION:
+    case proto::Command::EXTENDED_TRANSACTION:
+      return read_any_transaction(from, buffer);
+    case proto::Command::COMPACT:
+      return Compact{Revision(from.getCompact())};
+    case proto::Command::LOG_IN: {
+      const auto login = from.getLogIn();
+      return LogIn{as_string(login.getTokenHash()), login.getNowS(), login.getExpiresS()};
     }
+    case proto::Command::GRANT_LEASE_WITH_ID:
+      return read_lease_with_id(from.getGrantLeaseWithId());
     case proto::Command::GRANT_LEASE_US:
       return GrantLease{duration_of(from.getGrantLeaseUs())};
     case proto::Command::REVOKE_LEASE:
       return RevokeLease{LeaseId(from.getRevokeLease())};
-    case proto::Command::EXPIRE_LEASES: {
-      ExpireLeases expire{.term = from.getExpireLeases().getTerm(), .leases = {}};
-      for (const std::uint64_t id : from.getExpireLeases().getLeases()) {
-        expire.leases.emplace_back(id);
-      }
-      return expire;
-    }
+    case proto::Command::EXPIRE_LEASES:
+      return read_expire_leases(from.getExpireLeases());
     case proto::Command::OPEN_SESSION:
       return OpenSession{};
     case proto::Command::CLOSE_SESSION:
@@ -315,6 +419,10 @@ Result<Command> read_command(proto::Command::Reader from, const Bytes& buffer) {
   if (!body) return std::unexpected(body.error());
   Command command(*std::move(body));
   if (from.hasCaller()) command.caller = read_caller(from.getCaller());
+  if (from.isExtendedTransaction()) {
+    const auto extended = from.getExtendedTransaction();
+    command.origin = {extended.getOriginProcess(), extended.getOriginRequest()};
+  }
   if (from.hasSession()) {
     const auto write = from.getSession();
     command.session = SessionWrite{SessionId(write.getSession()), write.getSequence()};
@@ -324,11 +432,11 @@ Result<Command> read_command(proto::Command::Reader from, const Bytes& buffer) {
 
 }  // namespace
 
-Bytes encode_command(const Command& command, const Caller& caller) {
+Bytes encode_command(const Command& command, const Caller& caller, const Origin& origin) {
   constexpr std::size_t kFixed = 144;
   wire::FlatBuilder builder(0, kFixed + command_bytes(command.body));
   auto root = builder.init_root<proto::Command>();
-  std::visit(CommandWriter{root}, command.body);
+  std::visit(CommandWriter{root, origin}, command.body);
   if (caller != Caller()) write_caller(root.initCaller(), caller);
   if (command.session) {
     auto to = root.initSession();

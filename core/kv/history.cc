@@ -71,9 +71,10 @@ void History::append(Change change) {
   growing_.reserve(kChunkSize);
 }
 
-void History::compact(std::uint64_t revisions, std::uint64_t size_bytes) {
+void History::compact(std::uint64_t revisions, std::uint64_t size_bytes, bool keeps_newest) {
   while (size_ > 0 && (newest_ - compacted_ > revisions || size_bytes_ > size_bytes)) {
     const Revision oldest = kept(0).change.revision;
+    if (keeps_newest && oldest == newest_) break;
     while (size_ > 0 && kept(0).change.revision == oldest) drop_first();
     compacted_ = oldest;
   }

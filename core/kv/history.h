@@ -67,8 +67,9 @@ class History {
   void end_revision(const Tree& tree, std::uint64_t size_bytes) {
     keep_tree(newest_, tree, size_bytes);
   }
-  // Drops whole revisions, the oldest first, until both limits are met.
-  void compact(std::uint64_t revisions, std::uint64_t size_bytes);
+  // Drops whole revisions, the oldest first, until both limits are met, or only the newest
+  // revision is left and `keeps_newest` is set.
+  void compact(std::uint64_t revisions, std::uint64_t size_bytes, bool keeps_newest = false);
   // Rebuilds the past trees of a history that was restored from its changes, starting from the
   // current keys. Returns false if the changes do not lead to these keys.
   bool find_trees(Tree tree, std::uint64_t size_bytes);

@@ -7,6 +7,7 @@
 namespace anchor::kv {
 namespace {
 
+// A lease's record has the TTL, the flag `of_key`, and the serial if a client has chosen the id.
 constexpr std::size_t kLeaseBytes = kNumberBytes + 1;
 
 std::string place_of(LeaseId id, std::string_view key) {
@@ -24,14 +25,27 @@ LeaseId Leases::grant(Duration ttl, bool of_key, UserId owner) {
   return LeaseId(table_.add(value, owner));
 }
 
+void Leases::grant_with_id(LeaseId id, Duration ttl, UserId owner) {
+  std::string value;
+  append_number(value, static_cast<std::uint64_t>(ttl.count()));
+  value.push_back('\0');
+  append_number(value, table_.take_number());
+  table_.set(id.value(), value, {owner});
+}
+
 std::optional<Lease> Leases::lease_of(const Item& item) {
-  if (item.key().size() != kNumberBytes || item.value().size() != kLeaseBytes) return std::nullopt;
   const std::string_view value = as_text(item.value());
-  if (value.back() != '\0' && value.back() != '\1') return std::nullopt;
+  const bool chosen = value.size() == kLeaseBytes + kNumberBytes;
+  if (item.key().size() != kNumberBytes || (value.size() != kLeaseBytes && !chosen)) {
+    return std::nullopt;
+  }
+  const char of_key = value[kNumberBytes];
+  if (of_key != '\0' && (of_key != '\1' || chosen)) return std::nullopt;
   return Lease{.id = LeaseId(NumberedTable::number_of(item)),
                .ttl = Duration(static_cast<Duration::rep>(number_at(value))),
-               .of_key = value.back() == '\1',
-               .owner = Ownership::of(item).owner};
+               .of_key = of_key == '\1',
+               .owner = Ownership::of(item).owner,
+               .serial = LeaseId(number_at(chosen ? value.substr(kLeaseBytes) : item.key()))};
 }
 
 std::optional<Lease> Leases::find(LeaseId id) const {
@@ -40,7 +54,8 @@ std::optional<Lease> Leases::find(LeaseId id) const {
 }
 
 std::size_t Leases::key_count(LeaseId id) const {
-  return keys_.rank(place_of(LeaseId(id.value() + 1), {})) - keys_.rank(place_of(id, {}));
+  const bool last = id.value() == UINT64_MAX;
+  return (last ? keys_.size() : keys_.rank(place_of(id.next(), {}))) - keys_.rank(place_of(id, {}));
 }
 
 std::vector<std::string> Leases::keys(LeaseId id, std::string_view from, std::size_t most) const {
@@ -90,7 +105,8 @@ bool Leases::sound() const {
 
 bool Leases::restore(ItemRef item) {
   const auto lease = lease_of(*item);
-  return lease && lease->ttl > Duration() && table_.restore(std::move(item));
+  return lease && lease->ttl > Duration() && lease->serial < next_id() &&
+         table_.restore(std::move(item), lease->serial != lease->id);
 }
 
 }  // namespace anchor::kv

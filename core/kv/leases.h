@@ -22,6 +22,9 @@ struct Lease {
   // The lease was granted for one key. It ends when that key leaves it, and accepts no other keys.
   bool of_key = false;
   UserId owner{};
+  // Tells apart leases that have had the same id: the number that the store assigned at the grant.
+  // It differs from `id` only if a client has chosen the id.
+  LeaseId serial{};
 };
 
 // The leases that have been granted and have not ended, with the keys attached to each.
@@ -31,10 +34,12 @@ class Leases {
   std::size_t size() const { return table_.size(); }
   // Counts the leases and the index of their keys.
   std::uint64_t size_bytes() const { return table_.size_bytes() + key_bytes_; }
-  // The id of the next lease. Leases with lower ids that are not in the table have ended.
+  // Exceeds the serial of every lease so far. It is the next lease's id, unless a lease has it.
   LeaseId next_id() const { return LeaseId(table_.next()); }
 
   LeaseId grant(Duration ttl, bool of_key, UserId owner = {});
+  // Grants a lease with an id that a client has chosen. Requires: the id is not zero, nor in use.
+  void grant_with_id(LeaseId id, Duration ttl, UserId owner);
   // Returns nullopt if the lease does not exist.
   std::optional<Lease> find(LeaseId id) const;
   // key_count() returns the number of attached keys; keys() returns up to `most` of them in order,

@@ -30,7 +30,13 @@ std::uint64_t number_at(std::string_view from) {
 }
 
 std::uint64_t NumberedTable::add(std::string_view value, UserId owner) {
-  set(next_, value, {owner});
+  const std::uint64_t number = take_number();
+  set(number, value, {owner});
+  return number;
+}
+
+std::uint64_t NumberedTable::take_number() {
+  while (find(next_) != nullptr) ++next_;
   return next_++;
 }
 
@@ -60,11 +66,12 @@ bool NumberedTable::erase(std::uint64_t number) {
   return true;
 }
 
-bool NumberedTable::restore(ItemRef item) {
+bool NumberedTable::restore(ItemRef item, bool chosen) {
   if (item->key().size() != kNumberBytes || item->fields() != Ownership::of(*item).fields())
     return false;
   const std::uint64_t number = number_of(*item);
-  if (number == 0 || number >= next_ || tree_.find(item->key()) != nullptr) return false;
+  if (number == 0 || (number >= next_ && !chosen) || tree_.find(item->key()) != nullptr)
+    return false;
   hashes_ += item->hash();
   size_bytes_ += item_bytes(*item);
   tree_.put(std::move(item));

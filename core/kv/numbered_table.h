@@ -33,8 +33,8 @@ struct Ownership {
   }
 };
 
-// Replicated records with numbers: sessions and leases. Numbers are assigned in ascending order
-// from one and never reused. Each record is an item of a tree, so it is copied, hashed and stored
+// Replicated records with numbers: sessions, leases and logins. Numbers are assigned in ascending
+// order from one, each once. Each record is an item of a tree, so it is copied, hashed and stored
 // like keys. A copy of the table shares all of its memory.
 class NumberedTable {
  public:
@@ -46,9 +46,11 @@ class NumberedTable {
 
   // Adds a record and returns its number.
   std::uint64_t add(std::string_view value, UserId owner);
+  // Assigns the next number that no record has.
+  std::uint64_t take_number();
   // Returns null if there is no such record. The reference is valid until the table is changed.
   const ItemRef* find(std::uint64_t number) const;
-  // Requires: the number was assigned.
+  // Requires: the number is not zero.
   void set(std::uint64_t number, std::string_view value, Ownership ownership);
   // Returns false if there was no such record.
   bool erase(std::uint64_t number);
@@ -59,8 +61,9 @@ class NumberedTable {
   // changed.
   Tree::Cursor from(std::uint64_t number) const;
   static std::uint64_t number_of(const Item& item) { return number_at(item.key()); }
-  // Adds a record from a snapshot. Returns false if no table could contain it.
-  bool restore(ItemRef item);
+  // Adds a record from a snapshot. Returns false if no table could contain it. `chosen`: its
+  // number need not have been assigned.
+  bool restore(ItemRef item, bool chosen = false);
   void restore_next(std::uint64_t next) { next_ = next; }
 
   std::uint64_t digest() const;

@@ -28,6 +28,14 @@ struct OperationResultWriter {
     to.setMore(get.more);
     to.setKeysOnly(get.keys_only);
   }
+  void operator()(const ViewResult& result) {
+    auto to = builder.initView();
+    auto items = to.initItems(static_cast<unsigned>(result.view.count()));
+    RangeView::Reader reader(result.view);
+    for (const auto& item : items) write_item(item, *reader.next());
+    to.setRevision(result.view.revision().value());
+  }
+  void operator()(const NestedResult& nested) { builder.setNestedSucceeded(nested.succeeded); }
 };
 
 struct ResultWriter {
@@ -117,6 +125,9 @@ struct ResultWriter {
     to.setUser(wire::as_data(denied.user));
     write_range(to.initKeys(), denied.keys);
   }
+  void operator()(const CompactionDone& done) { builder.setCompactionDone(done.revision.value()); }
+  void operator()(const LoggedIn& login) { builder.setLoggedIn(login.number); }
+  void operator()(const Unmet& unmet) { builder.setUnmet(std::to_underlying(unmet.reason)); }
   void operator()(const OverQuota& over) { builder.setOverQuota(over.revision.value()); }
   void operator()(const SessionUnknown&) { builder.setSessionUnknown(); }
   void operator()(const SessionExpired&) { builder.setSessionExpired(); }
@@ -139,6 +150,22 @@ std::size_t size_bytes(const std::vector<ItemRef>& items) {
 }
 
 }  // namespace
+
+bool fits_reply(const CommandResult& result) {
+  constexpr std::size_t kViewBytes = 64 << 10;
+  const auto* done = std::get_if<TransactionDone>(&result);
+  if (done == nullptr) return true;
+  std::size_t size = 0;
+  for (const OperationResult& each : done->results) {
+    const auto* viewed = std::get_if<ViewResult>(&each);
+    if (viewed == nullptr) continue;
+    for (RangeView::Reader reader(viewed->view); reader.peek();) {
+      size += written_bytes(*reader.next());
+      if (size > kViewBytes) return false;
+    }
+  }
+  return true;
+}
 
 std::size_t result_bytes(const CommandResult& result) {
   if (const auto* put = std::get_if<PutDone>(&result)) return size_bytes(put->previous);
@@ -178,6 +205,16 @@ Result<OperationResult> read_operation_result(proto::OperationResult::Reader fro
                        .more = get.getMore(),
                        .keys_only = get.getKeysOnly()};
     }
+    case proto::OperationResult::VIEW: {
+      Tree tree;
+      for (const auto& item : from.getView().getItems()) {
+        if (!valid_key(as_text(wire::as_view(item.getKey())))) return failure("a key is invalid");
+        tree.put(read_item(item));
+      }
+      return ViewResult{RangeView(std::move(tree), {}, Revision(from.getView().getRevision()))};
+    }
+    case proto::OperationResult::NESTED_SUCCEEDED:
+      return NestedResult{from.getNestedSucceeded()};
   }
   return failure("this version does not support this kind of result of an operation");
 }
@@ -267,6 +304,20 @@ Result<CommandResult> read_access_result(proto::CommandResult::Reader from) {
   return failure("this version does not support this kind of refusal");
 }
 
+// Requires: `from` is an answer that only commands of kEtcdLevel have.
+Result<CommandResult> read_extended_result(proto::CommandResult::Reader from) {
+  if (from.isCompactionDone()) return CompactionDone{Revision(from.getCompactionDone())};
+  if (from.isLoggedIn()) return LoggedIn{from.getLoggedIn()};
+  const Unmet::Reason reason{from.getUnmet()};
+  if (reason <= Unmet::Reason::kLeaseExists) return Unmet{reason};
+  return failure("this version does not support this kind of refusal");
+}
+
+DeleteDone read_delete_done(proto::CommandResult::DeleteDone::Reader done) {
+  return {Revision(done.getRevision()), done.getDeleted(),
+          done.hasPrevious() ? read_item(done.getPrevious()) : ItemRef()};
+}
+
 PutDone read_put_done(proto::CommandResult::PutDone::Reader done) {
   return {Revision(done.getRevision()),
           done.hasPrevious() ? read_item(done.getPrevious()) : ItemRef(), LeaseId(done.getLease())};
@@ -276,12 +327,8 @@ Result<CommandResult> read_result(proto::CommandResult::Reader from) {
   switch (from.which()) {
     case proto::CommandResult::PUT_DONE:
       return read_put_done(from.getPutDone());
-    case proto::CommandResult::DELETE_DONE: {
-      const auto done = from.getDeleteDone();
-      return DeleteDone{.revision = Revision(done.getRevision()),
-                        .deleted = done.getDeleted(),
-                        .previous = done.hasPrevious() ? read_item(done.getPrevious()) : ItemRef()};
-    }
+    case proto::CommandResult::DELETE_DONE:
+      return read_delete_done(from.getDeleteDone());
     case proto::CommandResult::RANGE_DELETED: {
       const auto done = from.getRangeDeleted();
       return RangeDeleted{Revision(done.getRevision()), done.getDeleted()};
@@ -321,6 +368,10 @@ Result<CommandResult> read_result(proto::CommandResult::Reader from) {
     case proto::CommandResult::CHANGE_REFUSED:
     case proto::CommandResult::DENIED:
       return read_access_result(from);
+    case proto::CommandResult::COMPACTION_DONE:
+    case proto::CommandResult::LOGGED_IN:
+    case proto::CommandResult::UNMET:
+      return read_extended_result(from);
     case proto::CommandResult::OVER_QUOTA:
       return OverQuota{Revision(from.getOverQuota())};
     case proto::CommandResult::RESULT_TOO_LARGE:

@@ -44,9 +44,10 @@ std::vector<Change> one_of_each_key(std::vector<const Change*> changes) {
   return merged;
 }
 
-bool changes_keys(const CommandBody& body) {
+bool allowed_in_session(const CommandBody& body) {
+  if (const auto* transaction = std::get_if<Transaction>(&body)) return fits_session(*transaction);
   return std::holds_alternative<Put>(body) || std::holds_alternative<Delete>(body) ||
-         std::holds_alternative<DeleteRange>(body) || std::holds_alternative<Transaction>(body);
+         std::holds_alternative<DeleteRange>(body);
 }
 
 }  // namespace
@@ -60,16 +61,18 @@ CommandResult Store::apply(const Bytes& command) {
 }
 
 CommandResult Store::apply(const Command& command) {
+  // Servers that know only a lower level give the same answer.
+  if (!has_etcd_level() && needs_etcd_level(command.body)) return InvalidCommand{};
   if (auto denied = check_rights(command)) return *std::move(denied);
-  const UserId user =
-      settings_.feature_level >= kAccessControlLevel ? command.caller.user : UserId();
-  if (!command.session) return run(command.body, user);
-  return run_in_session(*command.session, command.body, user);
+  const Caller caller = settings_.feature_level >= kAccessControlLevel ? command.caller : Caller();
+  if (!command.session) return run(command.body, caller);
+  return run_in_session(*command.session, command.body, caller);
 }
 
-CommandResult Store::run(const CommandBody& body, UserId user) {
+CommandResult Store::run(const CommandBody& body, const Caller& caller) {
   struct Run {
     Store& store;
+    const Caller& caller;
     UserId user;
     CommandResult operator()(const Put& command) { return store.put(command, user); }
     CommandResult operator()(const Delete& command) { return store.erase(command); }
@@ -89,8 +92,10 @@ CommandResult Store::run(const CommandBody& body, UserId user) {
     CommandResult operator()(const ChangeAccess& command) { return store.change_access(command); }
     CommandResult operator()(const CheckDigest& command) { return store.check_digest(command); }
     CommandResult operator()(const JudgeDigest& command) { return store.judge_digest(command); }
+    CommandResult operator()(const Compact& command) { return store.compact(command); }
+    CommandResult operator()(const LogIn& command) { return store.log_in(command, caller); }
   };
-  return std::visit(Run{*this, access_.enabled() ? user : UserId()}, body);
+  return std::visit(Run{*this, caller, access_.enabled() ? caller.user : UserId()}, body);
 }
 
 CommandResult Store::put(const Put& command, UserId user) {
@@ -143,8 +148,32 @@ CommandResult Store::erase_range(const DeleteRange& command) {
 
 CommandResult Store::change_settings(const ChangeSettings& command) {
   if (!change(settings_, command.values)) return InvalidCommand{};
-  history_.compact(settings_.history_revisions, settings_.history_bytes);
+  limit_history();
   return SettingsChanged{settings_};
+}
+
+// etcd's clients often watch from the current revision, so its changes stay, however large they
+// are.
+void Store::limit_history() {
+  const bool keeps_newest =
+      has_etcd_level() && settings_.history_revisions > 0 && settings_.history_bytes > 0;
+  history_.compact(settings_.history_revisions, settings_.history_bytes, keeps_newest);
+}
+
+CommandResult Store::compact(const Compact& command) {
+  if (command.revision > revision_) return Unmet{Unmet::Reason::kFutureRevision};
+  if (command.revision <= compaction_ && compaction_ != Revision()) {
+    return Unmet{Unmet::Reason::kCompacted};
+  }
+  compaction_ = command.revision;
+  history_.compact(revision_ - compaction_ + 1, UINT64_MAX);
+  return CompactionDone{revision_};
+}
+
+CommandResult Store::log_in(const LogIn& command, const Caller& caller) {
+  if (command.token_hash.size() != kTokenHashBytes) return InvalidCommand{};
+  if (access_.user_of(caller) == nullptr) return Denied();
+  return LoggedIn{logins_.add(command, caller)};
 }
 
 CommandResult Store::change_access(const ChangeAccess& command) {
@@ -166,9 +195,14 @@ bool Store::has_room(const Growth& growth) const {
 
 CommandResult Store::grant_lease(const GrantLease& command, UserId user) {
   if (!valid_ttl(command.ttl)) return InvalidCommand{};
+  const bool chosen = command.id != LeaseId();
+  if (chosen && leases_.find(command.id)) return Unmet{Unmet::Reason::kLeaseExists};
   if (leases_.size() >= settings_.lease_count) return LeasesFull{};
-  if (!has_room({.before = 0, .after = Leases::lease_bytes()})) return OverQuota{revision_};
-  return LeaseGranted{leases_.grant(command.ttl, false, user), command.ttl};
+  const std::uint64_t bytes = Leases::lease_bytes() + (chosen ? kNumberBytes : 0);
+  if (!has_room({.before = 0, .after = bytes})) return OverQuota{revision_};
+  if (!chosen) return LeaseGranted{leases_.grant(command.ttl, false, user), command.ttl};
+  leases_.grant_with_id(command.id, command.ttl, user);
+  return LeaseGranted{command.id, command.ttl};
 }
 
 bool Store::takes_keys(LeaseId id) const {
@@ -187,8 +221,10 @@ CommandResult Store::revoke_lease(const RevokeLease& command) {
 CommandResult Store::expire_leases(const ExpireLeases& command) {
   LeasesExpired expired;
   Writing writing(*this);
+  const bool checks_serials = has_etcd_level() && command.granted_before != LeaseId();
   for (const LeaseId id : command.leases) {
-    if (!leases_.find(id)) continue;
+    const auto lease = leases_.find(id);
+    if (!lease || (checks_serials && lease->serial >= command.granted_before)) continue;
     expired.deleted += end_lease(writing, id);
     ++expired.count;
   }
@@ -206,8 +242,8 @@ std::uint64_t Store::end_lease(Writing& writing, LeaseId id) {
 // --- Sessions -----------------------------------------------------------------------------------
 
 CommandResult Store::run_in_session(const SessionWrite& write, const CommandBody& body,
-                                    UserId user) {
-  if (!changes_keys(body)) return InvalidCommand{};
+                                    const Caller& caller) {
+  if (!allowed_in_session(body)) return InvalidCommand{};
   if (write.session == SessionId() || write.session >= sessions_.next_id()) {
     return SessionUnknown{};
   }
@@ -226,13 +262,14 @@ CommandResult Store::run_in_session(const SessionWrite& write, const CommandBody
   Growth growth = growth_in_session(body);
   growth.before += session->answer.size() + kSmall;
   if (!has_room(growth)) return OverQuota{revision_};
-  CommandResult result = run(body, user);
+  CommandResult result = run(body, caller);
   // A refused write is not recorded, so that the client can try it again.
   const bool refused =
       std::holds_alternative<OverQuota>(result) || std::holds_alternative<ResultTooLarge>(result) ||
       std::holds_alternative<LeaseUnknown>(result) || std::holds_alternative<LeasesFull>(result) ||
-      std::holds_alternative<InvalidCommand>(result);
-  if (!refused) sessions_.record(write.session, write.sequence, encode_result(result).view(), user);
+      std::holds_alternative<InvalidCommand>(result) || std::holds_alternative<Unmet>(result);
+  if (refused) return result;
+  sessions_.record(write.session, write.sequence, encode_result(result).view(), caller.user);
   return result;
 }
 
@@ -288,7 +325,7 @@ ItemRef Store::find(std::string_view key) const {
 }
 
 std::expected<ItemRef, Compacted> Store::find(std::string_view key, Revision at) const {
-  if (at < history_.compacted()) return std::unexpected(Compacted{history_.compacted()});
+  if (at < oldest_readable()) return std::unexpected(Compacted{oldest_readable()});
   if (at == revision_) return find(key);
   // The last change up to `at` determines the item. Without one, the past tree has it.
   const PastTree& past = history_.tree_before(at);
@@ -301,7 +338,7 @@ std::expected<ItemRef, Compacted> Store::find(std::string_view key, Revision at)
 }
 
 std::expected<RangeView, Compacted> Store::view(KeyRange range, Revision at) const {
-  if (at < history_.compacted()) return std::unexpected(Compacted{history_.compacted()});
+  if (at < oldest_readable()) return std::unexpected(Compacted{oldest_readable()});
   if (at == revision_) return view(std::move(range));
   const PastTree& past = history_.tree_before(at);
   std::vector<const Change*> all;
@@ -322,6 +359,8 @@ struct Parts {
   std::uint64_t sessions = 0;
   std::uint64_t settings = 0;
   std::uint64_t access = 0;
+  std::uint64_t logins = 0;
+  Revision compaction;
   DigestCheck check;
 };
 
@@ -333,8 +372,10 @@ std::uint64_t digest_of(const Parts& parts) {
   digest = mix64(digest ^ parts.leases);
   digest = mix64(digest ^ parts.sessions);
   digest = mix64(digest ^ parts.settings);
-  // Without users and roles, the digest is the same as at feature level 1.
+  // While the parts of later feature levels are unused, the digest is the same as at level 1.
   if (parts.access != 0) digest = mix64(digest ^ parts.access);
+  if (parts.logins != 0) digest = mix64(digest ^ parts.logins);
+  if (parts.compaction != Revision()) digest = mix64(digest + parts.compaction.value());
   digest = mix64(digest ^ parts.check.number);
   return mix64(digest ^ parts.check.digest);
 }
@@ -362,6 +403,8 @@ std::uint64_t Store::digest() const {
                     .sessions = sessions_.table().digest(),
                     .settings = hash_settings(settings_),
                     .access = access_.digest(),
+                    .logins = logins_.table().size() == 0 ? 0 : logins_.table().digest(),
+                    .compaction = compaction_,
                     .check = digest_check_});
 }
 
@@ -378,6 +421,8 @@ std::uint64_t Store::recomputed_digest() const {
                     .sessions = sessions_.table().recomputed_digest(),
                     .settings = hash_settings(settings_),
                     .access = access_.recomputed_digest(),
+                    .logins = logins_.table().size() == 0 ? 0 : logins_.table().recomputed_digest(),
+                    .compaction = compaction_,
                     .check = digest_check_});
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <expected>
 #include <map>
@@ -38,7 +39,8 @@ struct DigestCheck {
 };
 
 // The replicated state: keys with revisions as in etcd, their history, leases, sessions, settings,
-// users and roles. Apply is total and deterministic, and depends on nothing outside this class.
+// users, roles and logins. Apply is total and deterministic, and depends on nothing outside this
+// class.
 class Store {
  public:
   // Applies a log entry's command. Bytes that are not a valid command get an answer too and change
@@ -47,6 +49,8 @@ class Store {
   CommandResult apply(const Command& command);
   // Returns the first right that the command's caller lacks for it; nullopt if there is none.
   std::optional<Denied> check_rights(const Command& command) const;
+  // Runs a transaction without a log entry, at any feature level. Requires: only_reads().
+  CommandResult evaluate(const Transaction& transaction, const Caller& caller) const;
 
   // Returns null if the key does not exist.
   ItemRef find(std::string_view key) const;
@@ -56,11 +60,15 @@ class Store {
   RangeView view(KeyRange range) const { return {tree_, std::move(range), revision_}; }
 
   Revision revision() const { return revision_; }
+  // The revision of the last Compact command; zero if there was none.
+  Revision compaction() const { return compaction_; }
+  Revision oldest_readable() const { return std::max(history_.compacted(), compaction_); }
   const Tree& tree() const { return tree_; }
   const History& history() const { return history_; }
   const Leases& leases() const { return leases_; }
   const Sessions& sessions() const { return sessions_; }
   const Access& access() const { return access_; }
+  const Logins& logins() const { return logins_; }
   const Settings& settings() const { return settings_; }
   // The bytes that the quota limits: keys, values, leases and sessions with their overhead.
   std::uint64_t size_bytes() const {
@@ -69,7 +77,8 @@ class Store {
   // Returns the approximate size of a snapshot of this store.
   std::uint64_t snapshot_bytes() const {
     constexpr std::uint64_t kBeside = 128;  // for each change, beyond its size in the history
-    return size_bytes() + history_.size_bytes() + kBeside * history_.size();
+    return size_bytes() + history_.size_bytes() + kBeside * history_.size() +
+           logins_.table().size_bytes();
   }
 
   // The last recorded digest, to be compared with other servers' (core/replica/digest_agreement.h).
@@ -81,7 +90,7 @@ class Store {
   // Computes the digest from the whole state, to verify digest().
   std::uint64_t recomputed_digest() const;
 
-  // Turns this state into that of a restored cluster. Drops the history and the sessions, and skips
+  // Turns this state into that of a restored cluster. Drops history, sessions and logins, and skips
   // `gap` revisions, lease ids and session ids, which clients of the old cluster may have seen.
   void skip_ahead(std::uint64_t gap);
 
@@ -91,9 +100,15 @@ class Store {
   // A group of changes that take place at one revision.
   class Writing;
 
-  // While access control is on, `user` becomes the owner of new sessions and leases.
-  CommandResult run(const CommandBody& body, UserId user);
-  CommandResult run_in_session(const SessionWrite& write, const CommandBody& body, UserId user);
+  bool has_etcd_level() const { return settings_.feature_level >= kEtcdLevel; }
+  std::optional<Denied> check_rights(const Transaction& transaction, const Caller& caller) const;
+  // Applies the settings' limits to the history.
+  void limit_history();
+
+  // While access control is on, the caller becomes the owner of new sessions and leases.
+  CommandResult run(const CommandBody& body, const Caller& caller);
+  CommandResult run_in_session(const SessionWrite& write, const CommandBody& body,
+                               const Caller& caller);
   CommandResult put(const Put& command, UserId user);
   CommandResult erase(const Delete& command);
   CommandResult erase_range(const DeleteRange& command);
@@ -110,6 +125,8 @@ class Store {
   CommandResult expire_sessions(const ExpireSessions& command);
   CommandResult change_settings(const ChangeSettings& command);
   CommandResult change_access(const ChangeAccess& command);
+  CommandResult compact(const Compact& command);
+  CommandResult log_in(const LogIn& command, const Caller& caller);
   CommandResult check_digest(const CheckDigest& command);
   CommandResult judge_digest(const JudgeDigest& command) const;
 
@@ -138,10 +155,12 @@ class Store {
   std::uint64_t item_hashes_ = 0;
   std::uint64_t item_bytes_ = 0;
   History history_{Revision(1)};
+  Revision compaction_;
   Leases leases_;
   Sessions sessions_;
   Settings settings_;
   Access access_;
+  Logins logins_;
   DigestCheck digest_check_;
 };
 
@@ -165,6 +184,8 @@ class Store::Restorer {
   Result<void> add_lease(ItemRef lease);
   Result<void> add_session(ItemRef session);
   void add_access_record(ItemRef record) { access_records_.push_back(std::move(record)); }
+  Result<void> add_login(ItemRef login);
+  Result<void> set_compaction(Revision revision);
 
   // Returns the store; its digest is that of the added elements. Call once.
   Result<Store> finish();

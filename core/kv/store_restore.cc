@@ -10,7 +10,7 @@ namespace {
 
 // Returns whether writes up to `revision` can have produced the item.
 bool well_formed(const Item& item, Revision revision) {
-  return valid_key(item.key()) && item.value().size() <= kValueBytes && item.version() > 0 &&
+  return valid_key(item.key()) && item.value().size() <= kLargeValueBytes && item.version() > 0 &&
          item.create_revision() <= item.mod_revision() && item.mod_revision() <= revision;
 }
 
@@ -30,6 +30,8 @@ void Store::skip_ahead(std::uint64_t gap) {
   sessions_ = {};
   sessions_.restore_next_id(next_session);
   digest_check_ = {};
+  logins_ = {};
+  compaction_ = {};
 }
 
 Store::Restorer::Restorer(const Begin& begin) {
@@ -85,6 +87,17 @@ Result<void> Store::Restorer::add_session(ItemRef session) {
   const bool answered =
       sound && (sound->last_sequence == 0 || decode_result(Bytes::copy_of(sound->answer)));
   if (!answered || !store_.sessions_.restore(std::move(session))) return impossible("a session");
+  return {};
+}
+
+Result<void> Store::Restorer::add_login(ItemRef login) {
+  if (!store_.logins_.restore(std::move(login))) return impossible("a login");
+  return {};
+}
+
+Result<void> Store::Restorer::set_compaction(Revision revision) {
+  if (revision > store_.revision_) return impossible("its compaction");
+  store_.compaction_ = revision;
   return {};
 }
 

@@ -41,7 +41,10 @@ struct RightsCheck {
   void operator()(const DeleteRange& erase) { need(Right::kWrite, erase.range); }
   void operator()(const Transaction& transaction) {
     need(Right::kUser);
-    for (const Compare& compare : transaction.compare) need(Right::kRead, compare.key);
+    for (const Compare& compare : transaction.compare) {
+      if (compare.range) need(Right::kRead, *compare.range);
+      if (!compare.range) need(Right::kRead, compare.key);
+    }
     for (const Operation& operation : transaction.success) std::visit(*this, operation);
     for (const Operation& operation : transaction.failure) std::visit(*this, operation);
   }
@@ -51,6 +54,7 @@ struct RightsCheck {
   }
   void operator()(const DeleteOperation& erase) { need_write(erase.range, erase.want_previous); }
   void operator()(const GetOperation& get) { need(Right::kRead, get.range); }
+  void operator()(const ViewOperation& view) { need(Right::kRead, view.range); }
 
   // --- Other commands ---
 
@@ -64,6 +68,8 @@ struct RightsCheck {
     const auto session = store.sessions().find(close.id);
     denied = store.access().check_end(caller, session ? session->ownership.owner : caller.user);
   }
+  void operator()(const LogIn&) { need(Right::kUser); }
+  void operator()(const Compact&) { need(Right::kOperate); }
   void operator()(const ChangeSettings&) { need(Right::kOperate); }
   void operator()(const ChangeAccess& change) { need(change); }
 
@@ -109,6 +115,13 @@ struct RightsCheck {
 };
 
 }  // namespace
+
+std::optional<Denied> Store::check_rights(const Transaction& transaction,
+                                          const Caller& caller) const {
+  RightsCheck check{*this, caller};
+  check(transaction);
+  return std::move(check.denied);
+}
 
 std::optional<Denied> Store::check_rights(const Command& command) const {
   if (!access_.enabled()) {

@@ -45,9 +45,8 @@ void Store::Writing::record(ItemRef before, ItemRef after) {
 Revision Store::Writing::finish() {
   if (changed_) {
     store_.revision_ = revision_;
-    const Settings& settings = store_.settings_;
-    store_.history_.end_revision(store_.tree_, settings.history_bytes);
-    store_.history_.compact(settings.history_revisions, settings.history_bytes);
+    store_.history_.end_revision(store_.tree_, store_.settings_.history_bytes);
+    store_.limit_history();
   }
   return store_.revision_;
 }
@@ -81,6 +80,7 @@ std::uint64_t number_of(const ItemRef* item, CompareTarget target) {
     case CompareTarget::kModRevision:
       return (*item)->mod_revision().value();
     case CompareTarget::kLease:
+    case CompareTarget::kEtcdLease:
       return (*item)->lease().value();
     case CompareTarget::kExists:
       return 1;
@@ -107,7 +107,7 @@ class Room {
 };
 
 // Returns the space that is left beside the wanted previous values; nullopt if these do not fit.
-// They are known before the transaction runs, because it writes no key twice.
+// They are known before the transaction runs. Keys of overlapping deletes count more than once.
 std::optional<Room> room_beside_previous(const Store& store,
                                          const std::vector<Operation>& operations) {
   Room room;
@@ -165,23 +165,95 @@ std::uint64_t most_of_get(const Store& store, const std::vector<Operation>& oper
   return bytes;
 }
 
-bool holds(const Store& store, const Compare& compare) {
-  const ItemRef* item = store.tree().find(compare.key);
+bool holds_for(const ItemRef* item, const Compare& compare) {
   if (const auto* bytes = std::get_if<Bytes>(&compare.with)) {
     return item != nullptr && compares(as_text((*item)->value()), compare.compare, bytes->text());
   }
-  return compares(number_of(item, compare.target), compare.compare,
-                  std::get<std::uint64_t>(compare.with));
+  const std::uint64_t number = number_of(item, compare.target);
+  const std::uint64_t with = std::get<std::uint64_t>(compare.with);
+  if (compare.target != CompareTarget::kEtcdLease) return compares(number, compare.compare, with);
+  return compares(etcd_id_of(LeaseId(number)), compare.compare, static_cast<std::int64_t>(with));
 }
 
-bool succeeds(const Store& store, const Transaction& transaction) {
-  return std::ranges::all_of(transaction.compare,
-                             [&](const Compare& compare) { return holds(store, compare); });
+bool holds(const Store& store, const Compare& compare) {
+  if (!compare.range) return holds_for(store.tree().find(compare.key), compare);
+  const RangeView all = store.view(*compare.range);
+  RangeView::Reader reader(all);
+  if (!reader.peek()) return holds_for(nullptr, compare);
+  while (reader.peek()) {
+    if (!holds_for(&reader.next(), compare)) return false;
+  }
+  return true;
 }
 
-}  // namespace
+// What a transaction will do, decided before it changes anything.
+class Plan {
+ public:
+  Plan(const Store& store, const Transaction& transaction) : store_(store) {
+    done.succeeded = add(transaction);
+  }
 
-namespace {
+  // The operations to run, in order. Puts have the value and the lease that they keep, and a nested
+  // transaction is an empty one that is followed by its operations.
+  std::vector<Operation> operations;
+  // Has one result for each operation. Those of nested transactions and of past views are final.
+  TransactionDone done;
+  std::optional<Unmet> unmet;
+
+  // Fills in the result of an operation that only reads. Call when those before it have run.
+  void read(std::size_t at, Room& room) {
+    if (const auto* wanted = std::get_if<GetOperation>(&operations[at])) {
+      done.results[at] = get(store_.view(wanted->range), *wanted, room);
+    }
+    const auto* view = std::get_if<ViewOperation>(&operations[at]);
+    if (view != nullptr && view->revision == Revision()) {
+      done.results[at] = ViewResult{store_.view(view->range)};
+    }
+  }
+
+ private:
+  // Returns whether the comparisons hold.
+  bool add(const Transaction& transaction) {
+    const bool succeeded = std::ranges::all_of(
+        transaction.compare, [&](const Compare& compare) { return holds(store_, compare); });
+    for (const Operation& operation : succeeded ? transaction.success : transaction.failure) {
+      const std::size_t at = operations.size();
+      const auto* nested = std::get_if<Transaction>(&operation);
+      operations.push_back(nested != nullptr ? Operation(Transaction()) : operation);
+      done.results.emplace_back();
+      if (nested != nullptr) {
+        const bool nested_succeeded = add(*nested);
+        done.results[at] = NestedResult{nested_succeeded};
+      } else if (auto* put = std::get_if<PutOperation>(&operations[at])) {
+        complete(*put);
+      } else if (const auto* view = std::get_if<ViewOperation>(&operation)) {
+        if (view->revision != Revision()) view_past(*view, done.results[at]);
+      }
+    }
+    return succeeded;
+  }
+
+  void complete(PutOperation& put) {
+    if (!put.keeps_value && !put.keeps_lease) return;
+    const ItemRef item = store_.find(put.key);
+    if (!item) return fail(Unmet::Reason::kKeyMissing);
+    if (put.keeps_value) put.value = Bytes::copy_of(item->value());
+    if (put.keeps_lease) put.lease = item->lease();
+  }
+
+  void view_past(const ViewOperation& wanted, OperationResult& result) {
+    if (wanted.revision > store_.revision()) return fail(Unmet::Reason::kFutureRevision);
+    auto view = store_.view(wanted.range, wanted.revision);
+    if (!view) return fail(Unmet::Reason::kCompacted);
+    result = ViewResult{*std::move(view)};
+  }
+
+  void fail(Unmet::Reason reason) {
+    if (!unmet) unmet = Unmet{reason};
+  }
+
+  const Store& store_;
+};
 
 // Returns the bytes stored for a key and for its attachment to a lease.
 std::uint64_t stored_bytes(std::size_t key, std::size_t value, bool leased) {
@@ -207,8 +279,10 @@ std::uint64_t Store::stored_bytes_of(std::string_view key) const {
 }
 
 Store::Growth Store::growth_of(const PutOperation& put) const {
+  const bool keeps_own_lease = put.keeps_lease && has_own_lease(put.key);
   return {.before = stored_bytes_of(put.key),
-          .after = stored_bytes(put.key.size(), put.value.size(), put.lease != LeaseId())};
+          .after = stored_bytes(put.key.size(), put.value.size(), put.lease != LeaseId()) +
+                   (keeps_own_lease ? Leases::lease_bytes() : 0)};
 }
 
 Store::Growth Store::growth_if_new(const Put& put) {
@@ -236,10 +310,11 @@ Store::Growth Store::growth_of(const std::vector<Operation>& operations) const {
 }
 
 Store::Growth Store::growth_in_session(const Transaction& transaction) const {
-  if (!fault_in(transaction).empty()) return {};  // the transaction will be refused
-  const auto& operations = succeeds(*this, transaction) ? transaction.success : transaction.failure;
+  if (!fault_in(transaction, has_etcd_level()).empty()) return {};  // it will be refused
+  const Plan plan(*this, transaction);
+  const std::vector<Operation>& operations = plan.operations;
   const std::optional<Room> beside = room_beside_previous(*this, operations);
-  if (!beside) return {};  // the transaction will be refused
+  if (plan.unmet || !beside) return {};  // it will be refused
   Growth sum = growth_of(operations);
   std::uint64_t returned = beside->taken();
   for (const Operation& operation : operations) {
@@ -258,46 +333,47 @@ Store::Growth Store::growth_in_session(const Transaction& transaction) const {
 }
 
 CommandResult Store::transact(const Transaction& transaction) {
-  if (!fault_in(transaction).empty()) return InvalidCommand{};
-  const bool succeeded = succeeds(*this, transaction);
-  const auto& operations = succeeded ? transaction.success : transaction.failure;
-
-  std::optional<Room> room = room_beside_previous(*this, operations);
+  if (!fault_in(transaction, has_etcd_level()).empty()) return InvalidCommand{};
+  Plan plan(*this, transaction);
+  if (plan.unmet) return *plan.unmet;
+  std::optional<Room> room = room_beside_previous(*this, plan.operations);
   if (!room) return ResultTooLarge{};
   const auto without_lease = [&](const Operation& operation) {
     const auto* put = std::get_if<PutOperation>(&operation);
-    return put != nullptr && put->lease != LeaseId() && !takes_keys(put->lease);
+    return put != nullptr && put->lease != LeaseId() && !put->keeps_lease &&
+           !takes_keys(put->lease);
   };
-  if (std::ranges::any_of(operations, without_lease)) return LeaseUnknown{};
-  if (!has_room(growth_of(operations))) return OverQuota{revision_};
+  if (std::ranges::any_of(plan.operations, without_lease)) return LeaseUnknown{};
+  if (!has_room(growth_of(plan.operations))) return OverQuota{revision_};
 
-  struct Run {
-    Store& store;
-    Writing& writing;
-    Room& room;
-
-    OperationResult operator()(const PutOperation& put) {
-      ItemRef previous = writing.put(put.key, put.value.view(), put.lease);
-      return PutResult{put.want_previous ? std::move(previous) : ItemRef()};
-    }
-    OperationResult operator()(const DeleteOperation& erase) {
-      DeleteResult result;
-      result.deleted = writing.erase_range(erase.range, [&](ItemRef previous) {
-        if (erase.want_previous) result.previous.push_back(std::move(previous));
-      });
-      return result;
-    }
-    OperationResult operator()(const GetOperation& wanted) {
-      return get(store.view(wanted.range), wanted, room);
-    }
-  };
   Writing writing(*this);
-  TransactionDone done{.revision = {}, .succeeded = succeeded};
-  for (const Operation& operation : operations) {
-    done.results.push_back(std::visit(Run{*this, writing, *room}, operation));
+  for (std::size_t at = 0; at < plan.operations.size(); ++at) {
+    if (const auto* put = std::get_if<PutOperation>(&plan.operations[at])) {
+      ItemRef previous = writing.put(put->key, put->value.view(), put->lease);
+      plan.done.results[at] = PutResult{put->want_previous ? std::move(previous) : ItemRef()};
+    } else if (const auto* erase = std::get_if<DeleteOperation>(&plan.operations[at])) {
+      DeleteResult result;
+      result.deleted = writing.erase_range(erase->range, [&](ItemRef previous) {
+        if (erase->want_previous) result.previous.push_back(std::move(previous));
+      });
+      plan.done.results[at] = std::move(result);
+    } else {
+      plan.read(at, *room);
+    }
   }
-  done.revision = writing.finish();
-  return done;
+  plan.done.revision = writing.finish();
+  return std::move(plan.done);
+}
+
+CommandResult Store::evaluate(const Transaction& transaction, const Caller& caller) const {
+  if (!fault_in(transaction, true).empty()) return InvalidCommand{};
+  if (auto denied = check_rights(transaction, caller)) return *std::move(denied);
+  Plan plan(*this, transaction);
+  if (plan.unmet) return *plan.unmet;
+  Room room;
+  for (std::size_t at = 0; at < plan.operations.size(); ++at) plan.read(at, room);
+  plan.done.revision = revision_;
+  return std::move(plan.done);
 }
 
 }  // namespace anchor::kv

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include "core/kv/limits.h"
@@ -19,7 +20,8 @@ std::string fault_in_range(const KeyRange& range) {
 }
 
 std::string fault_in(const Compare& compare) {
-  if (std::string fault = fault_in_key(compare.key); !fault.empty()) return fault;
+  std::string fault = compare.range ? fault_in_range(*compare.range) : fault_in_key(compare.key);
+  if (!fault.empty()) return fault;
   const auto* number = std::get_if<std::uint64_t>(&compare.with);
   if ((compare.target == CompareTarget::kValue) != (number == nullptr)) {
     return "a value must be compared with a value, and anything else with a number";
@@ -38,32 +40,56 @@ std::optional<KeyRange> written(const Operation& operation) {
   return std::nullopt;
 }
 
-std::string fault_in(const Operation& operation) {
-  if (const auto* put = std::get_if<PutOperation>(&operation)) {
-    if (put->value.size() > kValueBytes) return "a value has at most 1048576 bytes";
-    return fault_in_key(put->key);
-  }
-  if (const auto* erase = std::get_if<DeleteOperation>(&operation)) {
-    return fault_in_range(erase->range);
-  }
-  return fault_in_range(std::get<GetOperation>(operation).range);
-}
-
 std::string numbered(std::string_view list, std::size_t number) {
   return std::string(list) + "[" + std::to_string(number) + "]";
 }
 
-// Returns the position and the fault of the first invalid element; empty if all are valid.
-template <typename Element>
-std::string fault_in(const std::vector<Element>& list, std::string_view name) {
-  if (list.size() > kTransactionOperations)
-    return std::string(name) + " has more than 128 elements";
-  for (std::size_t i = 0; i < list.size(); ++i) {
-    const std::string fault = fault_in(list[i]);
-    if (!fault.empty()) return numbered(name, i) + ": " + fault;
+// Checks each element of a transaction by itself, and the limits on their number.
+class ElementCheck {
+ public:
+  explicit ElementCheck(bool extended)
+      : list_limit_(extended ? kExtendedOperations : kTransactionOperations),
+        value_limit_(extended ? kLargeValueBytes : kValueBytes) {}
+
+  // Returns the position and the fault of the first invalid element; empty if all are valid.
+  template <typename Element>
+  std::string of_list(const std::vector<Element>& list, std::string_view name) {
+    if (list.size() > list_limit_) {
+      return std::string(name) + " has more than " + std::to_string(list_limit_) + " elements";
+    }
+    elements_ += list.size();
+    if (elements_ > kExtendedElements) return "a transaction has at most 4096 elements in all";
+    for (std::size_t i = 0; i < list.size(); ++i) {
+      const std::string fault = (*this)(list[i]);
+      if (!fault.empty()) return numbered(name, i) + ": " + fault;
+    }
+    return "";
   }
-  return "";
-}
+
+  std::string operator()(const Compare& compare) { return fault_in(compare); }
+  std::string operator()(const Operation& operation) { return std::visit(*this, operation); }
+  std::string operator()(const PutOperation& put) {
+    if (put.value.size() <= value_limit_) return fault_in_key(put.key);
+    return "a value has at most " + std::to_string(value_limit_) + " bytes";
+  }
+  std::string operator()(const DeleteOperation& erase) { return fault_in_range(erase.range); }
+  std::string operator()(const GetOperation& get) { return fault_in_range(get.range); }
+  std::string operator()(const ViewOperation& view) { return fault_in_range(view.range); }
+  std::string operator()(const Transaction& nested) {
+    if (++depth_ > kTransactionDepth) return "transactions are nested at most 16 deep";
+    std::string fault = of_list(nested.compare, "compare");
+    if (fault.empty()) fault = of_list(nested.success, "success");
+    if (fault.empty()) fault = of_list(nested.failure, "failure");
+    --depth_;
+    return fault;
+  }
+
+ private:
+  std::size_t list_limit_;
+  std::size_t value_limit_;
+  std::size_t elements_ = 0;
+  std::size_t depth_ = 0;
+};
 
 // Returns a fault if a key is written twice, since the results of those operations would depend on
 // each other.
@@ -88,33 +114,119 @@ std::string fault_in_writes(const std::vector<Operation>& operations, std::strin
          " writes it";
 }
 
+// The keys that some operations may write. It points into those operations.
+struct PossibleWrites {
+  std::set<std::string_view> puts{};
+  std::vector<const KeyRange*> deletes{};
+
+  bool puts_into(const KeyRange* range) const {
+    const auto first = puts.lower_bound(range->start);
+    return first != puts.end() && range->contains(*first);
+  }
+  bool conflicts_with(const PossibleWrites& other) const {
+    return std::ranges::any_of(other.puts, [&](auto key) { return puts.contains(key); }) ||
+           std::ranges::any_of(other.deletes, [&](auto range) { return puts_into(range); }) ||
+           (!other.puts.empty() &&
+            std::ranges::any_of(deletes, [&](auto range) { return other.puts_into(range); }));
+  }
+  void add(PossibleWrites&& other) {
+    puts.merge(other.puts);
+    deletes.insert(deletes.end(), other.deletes.begin(), other.deletes.end());
+  }
+};
+
+// Returns nullopt if two operations conflict. The two lists of a transaction never do.
+std::optional<PossibleWrites> possible_writes(const Transaction& transaction) {
+  PossibleWrites of_both;
+  for (const auto* list : {&transaction.success, &transaction.failure}) {
+    PossibleWrites of_list;
+    for (const Operation& operation : *list) {
+      std::optional<PossibleWrites> next(std::in_place);
+      if (const auto* put = std::get_if<PutOperation>(&operation)) {
+        next->puts.insert(put->key);
+      } else if (const auto* erase = std::get_if<DeleteOperation>(&operation)) {
+        next->deletes.push_back(&erase->range);
+      } else if (const auto* nested = std::get_if<Transaction>(&operation)) {
+        next = possible_writes(*nested);
+      }
+      if (!next || of_list.conflicts_with(*next)) return std::nullopt;
+      of_list.add(*std::move(next));
+    }
+    of_both.add(std::move(of_list));
+  }
+  return of_both;
+}
+
+// Returns whether the predicate holds for an operation in any list, however deeply nested.
+template <typename Predicate>
+bool any_operation(const Transaction& transaction, const Predicate& holds) {
+  const auto here_or_within = [&](const Operation& operation) {
+    const auto* nested = std::get_if<Transaction>(&operation);
+    return holds(operation) || (nested != nullptr && any_operation(*nested, holds));
+  };
+  return std::ranges::any_of(transaction.success, here_or_within) ||
+         std::ranges::any_of(transaction.failure, here_or_within);
+}
+
+template <typename... Kinds>
+bool has_operation(const Transaction& transaction) {
+  return any_operation(transaction, [](const Operation& operation) {
+    return (std::holds_alternative<Kinds>(operation) || ...);
+  });
+}
+
 }  // namespace
 
-bool may_grow(const Transaction& transaction) {
-  const auto puts = [](const Operation& operation) {
-    return std::holds_alternative<PutOperation>(operation);
+bool operator==(const Transaction& a, const Transaction& b) {
+  return a.compare == b.compare && a.success == b.success && a.failure == b.failure;
+}
+
+bool is_extended(const Transaction& transaction) {
+  const auto extends = [](const Compare& compare) {
+    return compare.range || compare.target == CompareTarget::kEtcdLease;
   };
-  return std::ranges::any_of(transaction.success, puts) ||
-         std::ranges::any_of(transaction.failure, puts);
+  const auto keeps = [](const Operation& operation) {
+    const auto* put = std::get_if<PutOperation>(&operation);
+    return put != nullptr && (put->keeps_value || put->keeps_lease);
+  };
+  return !fits_session(transaction) || std::ranges::any_of(transaction.compare, extends) ||
+         any_operation(transaction, keeps);
+}
+
+bool fits_session(const Transaction& transaction) {
+  return !has_operation<ViewOperation, Transaction>(transaction);
+}
+
+bool only_reads(const Transaction& transaction) {
+  return !has_operation<PutOperation, DeleteOperation>(transaction);
+}
+
+bool may_grow(const Transaction& transaction) {
+  return has_operation<PutOperation>(transaction);
 }
 
 bool returns_items(const Transaction& transaction) {
-  const auto returns = [](const Operation& operation) {
+  return any_operation(transaction, [](const Operation& operation) {
     if (const auto* put = std::get_if<PutOperation>(&operation)) return put->want_previous;
-    const auto* erase = std::get_if<DeleteOperation>(&operation);
-    return erase == nullptr || erase->want_previous;
-  };
-  return std::ranges::any_of(transaction.success, returns) ||
-         std::ranges::any_of(transaction.failure, returns);
+    if (const auto* erase = std::get_if<DeleteOperation>(&operation)) return erase->want_previous;
+    return !std::holds_alternative<Transaction>(operation);
+  });
 }
 
-std::string fault_in(const Transaction& transaction) {
-  std::string fault = fault_in(transaction.compare, "compare");
+bool may_write_twice(const Transaction& transaction) {
+  return !possible_writes(transaction);
+}
+
+std::string fault_in(const Transaction& transaction, bool extended) {
+  if (!extended && is_extended(transaction)) return "this transaction needs feature level 4";
+  ElementCheck check(extended);
+  std::string fault = check.of_list(transaction.compare, "compare");
   for (const auto& [operations, name] :
        {std::pair(&transaction.success, "success"), std::pair(&transaction.failure, "failure")}) {
-    if (fault.empty()) fault = fault_in(*operations, name);
-    if (fault.empty()) fault = fault_in_writes(*operations, name);
+    if (fault.empty()) fault = check.of_list(*operations, name);
+    if (fault.empty() && !extended) fault = fault_in_writes(*operations, name);
   }
+  if (fault.empty() && extended && may_write_twice(transaction)) return "a key is written twice";
   return fault;
 }
 

@@ -13,8 +13,9 @@ void LeaseExpiry::begin(const kv::Leases& leases, Instant now) {
   end();
   leads_ = true;
   began_ = now;
-  next_ = {};
-  first_after_ = leases.next_id();
+  next_ = kv::LeaseId();
+  const kv::Tree::Cursor last = leases.table().tree().last();
+  last_ = kv::LeaseId(last.valid() ? kv::NumberedTable::number_of(*last.item()) : 0);
 }
 
 void LeaseExpiry::end() {
@@ -25,15 +26,17 @@ void LeaseExpiry::end() {
 void LeaseExpiry::advance(const kv::Leases& leases) {
   if (!leads_) return expiries_.sweep(batch_, [](kv::LeaseId) { return true; });
   if (!loading()) return;
-  auto at = leases.table().from(next_.value());
-  for (std::size_t count = 0; at.valid() && count < batch_; ++count, at.next()) {
+  auto at = leases.table().from(std::exchange(next_, std::nullopt)->value());
+  for (std::size_t count = 0; at.valid(); ++count, at.next()) {
     const kv::Lease lease = *kv::Leases::lease_of(*at.item());
-    next_ = lease.id.next();
-    if (next_ > first_after_) return;
+    if (lease.id > last_) return;
+    if (count == batch_) {
+      next_ = lease.id;
+      return;
+    }
     if (!expiries_.of(lease.id) && !expiring(lease.id))
       expiries_.set(lease.id, earliest_expiry(lease));
   }
-  if (!at.valid()) next_ = first_after_;
 }
 
 Instant LeaseExpiry::earliest_expiry(const kv::Lease& lease) const {
@@ -65,7 +68,7 @@ kv::ExpireLeases LeaseExpiry::take_expired(const kv::Leases& leases, Instant now
   // Maximum keys deleted by one entry, since applying it blocks later entries. A lease with more
   // keys expires alone.
   constexpr std::size_t kKeysPerEntry = 10'000;
-  kv::ExpireLeases expire{.term = term, .leases = {}};
+  kv::ExpireLeases expire{.term = term, .leases = {}, .granted_before = leases.next_id()};
   std::size_t keys = 0;
   for (std::size_t looked_at = 0; looked_at < batch_; ++looked_at) {
     if (!expiries_.next() || *expiries_.next() > now) break;
@@ -119,12 +122,17 @@ void ClientLeases::applied(const ReplicaState& replica, const kv::Command& comma
     const auto lease = leases.find(done != nullptr ? done->lease : granted->id);
     // A put with an existing lease does not renew it.
     if (!lease || (done != nullptr && !lease->of_key)) return;
+    // An earlier lease with this id may have ended with its key, while its expiry was proposed.
+    if (granted != nullptr) expiry_.deleted(lease->id);
     expiry_.renewed(lease->id, lease->ttl, replica.now);
     expiry_.forget_deleted(leases);
   } else if (const auto* revoke = std::get_if<kv::RevokeLease>(&command.body)) {
     if (std::holds_alternative<kv::LeaseRevoked>(result)) expiry_.deleted(revoke->id);
   } else if (const auto* expire = std::get_if<kv::ExpireLeases>(&command.body)) {
-    for (const kv::LeaseId id : expire->leases) expiry_.deleted(id);
+    for (const kv::LeaseId id : expire->leases) {
+      // A new lease may have taken over the id.
+      if (!leases.find(id)) expiry_.deleted(id);
+    }
   }
 }
 

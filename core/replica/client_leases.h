@@ -43,7 +43,7 @@ class LeaseExpiry {
   // Returns the number of leases that are loaded.
   std::size_t size() const { return expiries_.size(); }
   // Returns whether leases remain to be loaded.
-  bool loading() const { return leads_ && next_ < first_after_; }
+  bool loading() const { return leads_ && next_.has_value(); }
   // Call when the lease was granted or renewed.
   void renewed(kv::LeaseId id, Duration ttl, Instant now);
   // Call when the lease was deleted.
@@ -75,9 +75,9 @@ class LeaseExpiry {
   std::size_t batch_;
   bool leads_ = false;
   Instant began_{};
-  // Leases below `next_` are loaded. All leases that existed at begin() are below `first_after_`.
-  kv::LeaseId next_{};
-  kv::LeaseId first_after_{};
+  // Leases below `next_` are loaded; nullopt: all are. `last_` was the highest id at begin().
+  std::optional<kv::LeaseId> next_;
+  kv::LeaseId last_{};
   // When to check each lease. Times left over from an earlier leadership may be too early, so
   // earliest_expiry() applies as well.
   Deadlines<kv::LeaseId> expiries_;

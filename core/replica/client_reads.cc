@@ -21,6 +21,8 @@ kv::Revision newest_wanted(const Read& read) {
 bool finds_nothing(const Outcome& outcome) {
   const auto* range = std::get_if<RangeRead>(&outcome);
   if (range != nullptr) return range->view.count() == 0;
+  // Any part of a transaction's result may depend on a missing key.
+  if (std::holds_alternative<WriteApplied>(outcome)) return true;
   const auto* done = std::get_if<ReadDone>(&outcome);
   return done != nullptr && !done->item;
 }
@@ -177,6 +179,9 @@ Outcome ClientReads::result_of(const ReplicaState& replica, const Read& read,
   const auto compacted = [&](const kv::Compacted& what) {
     return RevisionCompacted{what.oldest, revision, applied_index, age};
   };
+  if (const auto* transaction = std::get_if<ReadTransaction>(&read.of)) {
+    return WriteApplied{store.evaluate(**transaction, caller)};
+  }
   if (std::holds_alternative<AllLeases>(read.of)) {
     const bool sees_all = !store.access().check(caller, kv::Right::kRoot);
     return LeasesRead{store.leases(), revision, applied_index,

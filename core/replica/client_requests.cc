@@ -19,12 +19,14 @@ bool writes(const ClientRequests::Request& request) {
 }
 
 // Returns what is proposed to the leader for a request that is not a read.
-raft::Proposal proposal_for(const RequestBody& body, const Caller& caller) {
+raft::Proposal proposal_for(const ClientRequest& request, std::uint64_t process) {
+  const RequestBody& body = request.body;
   if (const auto* admin = std::get_if<raft::AdminRequest>(&body)) return *admin;
   if (const auto* query = std::get_if<kv::LeaseQuery>(&body)) {
     return raft::Query{kv::encode_lease_query(*query)};
   }
-  return raft::Command{kv::encode_command(std::get<kv::Command>(body), caller)};
+  return raft::Command{kv::encode_command(std::get<kv::Command>(body), request.caller,
+                                          {process, request.id.value()})};
 }
 
 std::uint64_t feature_level_requested(const RequestBody& body) {
@@ -86,7 +88,7 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
   if (const auto* read = std::get_if<Read>(&input.body)) {
     request.body = *read;
   } else {
-    request.body = proposal_for(input.body, input.caller);
+    request.body = proposal_for(input, replica.process());
     (writes(request) ? unsent_writes_ : unsent_others_).push_back(input.id);
   }
   const bool delayed = writes(request) && replica.writes_delayed_until();

@@ -148,6 +148,8 @@ void reply_to_forward(ReplicaState& replica, const ForwardedFrom& origin,
   if (!outcome) {
     reply.outcome = raft::ForwardOutcome::kNotApplied;
   } else if (const auto* applied = std::get_if<WriteApplied>(&*outcome)) {
+    // The other server answers when it applies the entry itself (kv::Origin).
+    if (!kv::fits_reply(applied->result)) return;
     reply.result = kv::encode_result(applied->result);
   } else if (const auto* told = std::get_if<LeaseQueryDone>(&*outcome)) {
     reply.result = kv::encode_lease_answer(told->answer);

@@ -252,6 +252,9 @@ kv::CommandResult Replica::apply(const Bytes& payload, raft::Term term) {
   kv::CommandResult result = state_.store.apply(*command);
   leases_.applied(state_, *command, result);
   sessions_.applied(state_, *command, result);
+  if (command->origin.process == state_.process() && serves() && !kv::fits_reply(result)) {
+    requests_.answer(RequestId(command->origin.request), WriteApplied{result}, state_.now);
+  }
   if (std::holds_alternative<kv::AccessChanged>(result)) requests_.advance_locks(state_);
   if (const auto* judged = std::get_if<kv::DigestJudged>(&result)) {
     const bool served = serves();

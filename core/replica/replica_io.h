@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -41,9 +42,12 @@ struct AccessState {
   kv::Right right = kv::Right::kRoot;
 };
 
+// A transaction that only reads (kv::only_reads). Its outcome is WriteApplied.
+using ReadTransaction = std::shared_ptr<const kv::Transaction>;
+
 struct Read {
-  // A key, a range of keys, the caller's leases, or the users and roles.
-  std::variant<std::string, kv::KeyRange, AllLeases, AccessState> of;
+  // A key, a range of keys, the caller's leases, the users and roles, or a transaction.
+  std::variant<std::string, kv::KeyRange, AllLeases, AccessState, ReadTransaction> of;
   Consistency consistency = Consistency::kLinearizable;
   // For a stale read: if the data may be older than this, the read is served as a linearizable one.
   std::optional<Duration> max_staleness{};

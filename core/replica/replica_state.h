@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/random.h"
 #include "core/base/time.h"
 #include "core/kv/command.h"
 #include "core/kv/store.h"
@@ -64,6 +65,9 @@ struct ReplicaState {
   bool propose(const kv::Command& command) {
     return raft.propose(kv::encode_command(command, Caller::server())).has_value();
   }
+
+  // Identifies this process in kv::Origin.
+  std::uint64_t process() const { return mix64(options.seed) | 1; }
 
   // Returns until when this leader delays writes, because its log is nearly full; nullopt if it
   // does not.

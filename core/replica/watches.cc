@@ -7,6 +7,14 @@
 
 namespace anchor {
 
+WatchedKeys WatchedKeys::of_range(const kv::KeyRange& range) {
+  if (range == kv::KeyRange::of_key(range.start)) return {.key = range.start};
+  if (range.is_prefix()) return {.key = range.start, .prefix = true};
+  const auto common =
+      std::ranges::mismatch(range.start, range.end ? *range.end : std::string_view());
+  return {.key = {range.start.begin(), common.in1}, .prefix = true, .bounds = range};
+}
+
 // A new watch is due until a read has found that there is nothing to return.
 WatchId Watches::open(WatchedKeys keys, kv::Revision from, const Caller& caller) {
   const WatchId id = ++last_id_;
@@ -72,7 +80,7 @@ std::vector<WatchId> Watches::notice_changes(const kv::Store& store) {
     for (std::size_t at = first; at < history.size(); ++at) {
       const kv::Change& change = history[at];
       place = {change.revision, change.revision == place.revision ? place.at + 1 : 0};
-      note(change.key(), place, due);
+      note(change, place, due);
     }
     std::ranges::sort(due);
   }
@@ -80,22 +88,24 @@ std::vector<WatchId> Watches::notice_changes(const kv::Store& store) {
   return due;
 }
 
-void Watches::note(std::string_view key, const Place& place, std::vector<WatchId>& due) {
+void Watches::note(const kv::Change& change, const Place& place, std::vector<WatchId>& due) {
+  const std::string_view key = change.key();
   if (const auto found = of_key_.find(key); found != of_key_.end()) {
-    note(found->second, place, due);
+    note(found->second, change, place, due);
   }
   for (const auto& [length, count] : prefix_lengths_) {
     if (length > key.size()) break;
     const auto found = of_prefix_.find(key.substr(0, length));
-    if (found != of_prefix_.end()) note(found->second, place, due);
+    if (found != of_prefix_.end()) note(found->second, change, place, due);
   }
 }
 
-void Watches::note(const Ids& ids, const Place& place, std::vector<WatchId>& due) {
+void Watches::note(const Ids& ids, const kv::Change& change, const Place& place,
+                   std::vector<WatchId>& due) {
   for (const WatchId id : ids) {
     Watch& watch = watches_.at(id);
     // The watch may begin at a later revision.
-    if (watch.next > place.revision) continue;
+    if (watch.next > place.revision || !watch.keys.shows(change)) continue;
     watch.newest = place;
     if (watch.due) continue;
     watch.next = place.revision;
@@ -157,7 +167,7 @@ void Watches::read_on(Watch& watch, const kv::History& history, std::size_t byte
       watch.next = history[at].revision;
       begin = at;
     }
-    if (!watch.keys.contains(history[at].key())) continue;
+    if (!watch.keys.shows(history[at])) continue;
     if (watch.held) show(false);
     watch.held = at - begin;
   }

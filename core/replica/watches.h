@@ -18,15 +18,27 @@ namespace anchor {
 struct WatchIdTag;
 using WatchId = Strong<WatchIdTag>;
 
-// The keys of a watch: one key, or all keys with a prefix.
+// What a watch shows: the changes of one key, or of all keys with a prefix.
 struct WatchedKeys {
   std::string key;
   bool prefix = false;
+  // If set, only the keys in this range, which all have the prefix.
+  std::optional<kv::KeyRange> bounds{};
+  bool shows_puts = true;
+  bool shows_deletes = true;
+
+  // Requires: the range is not empty.
+  static WatchedKeys of_range(const kv::KeyRange& range);
 
   bool contains(std::string_view other) const {
+    if (bounds) return bounds->contains(other);
     return prefix ? other.starts_with(key) : other == key;
   }
+  bool shows(const kv::Change& change) const {
+    return (change.after ? shows_puts : shows_deletes) && contains(change.key());
+  }
   kv::KeyRange range() const {
+    if (bounds) return *bounds;
     return prefix ? kv::KeyRange::of_prefix(key) : kv::KeyRange::of_key(key);
   }
   friend bool operator==(const WatchedKeys&, const WatchedKeys&) = default;
@@ -105,8 +117,9 @@ class Watches {
   static std::optional<kv::Denied> check_rights(Watch& watch, const kv::Access& access);
   void read_on(Watch& watch, const kv::History& history, std::size_t bytes_most,
                Events& read) const;
-  void note(std::string_view key, const Place& place, std::vector<WatchId>& due);
-  void note(const Ids& ids, const Place& place, std::vector<WatchId>& due);
+  void note(const kv::Change& change, const Place& place, std::vector<WatchId>& due);
+  void note(const Ids& ids, const kv::Change& change, const Place& place,
+            std::vector<WatchId>& due);
 
   std::size_t changes_per_read_;
   WatchId last_id_;

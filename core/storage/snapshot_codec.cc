@@ -31,7 +31,9 @@ SnapshotWriter::SnapshotWriter(SnapshotMeta meta, kv::Store store)
       item_(store_.tree().begin()),
       lease_(store_.leases().table().tree().begin()),
       session_(store_.sessions().table().tree().begin()),
-      access_(store_.access().records().begin()) {
+      access_(store_.access().records().begin()),
+      login_(store_.logins().table().tree().begin()),
+      unwritten_compaction_(store_.compaction()) {
   ANCHOR_ASSERT(meta_.configuration != nullptr);
 }
 
@@ -94,6 +96,10 @@ std::optional<Bytes> SnapshotWriter::block() {
     block.content = SnapshotSessions{take_items(session_)};
   } else if (access_.valid()) {
     block.content = SnapshotAccess{take_items(access_)};
+  } else if (login_.valid()) {
+    block.content = SnapshotLogins{take_items(login_)};
+  } else if (unwritten_compaction_ != kv::Revision()) {
+    block.content = SnapshotCompaction{std::exchange(unwritten_compaction_, {})};
   } else {
     return std::nullopt;
   }
@@ -219,6 +225,17 @@ Result<void> SnapshotReader::take_content(SnapshotSessions& block) {
 Result<void> SnapshotReader::take_content(SnapshotAccess& block) {
   for (kv::ItemRef& record : block.records) begun_->restorer.add_access_record(std::move(record));
   return {};
+}
+
+Result<void> SnapshotReader::take_content(SnapshotLogins& block) {
+  for (kv::ItemRef& login : block.logins) {
+    if (Result<void> added = begun_->restorer.add_login(std::move(login)); !added) return added;
+  }
+  return {};
+}
+
+Result<void> SnapshotReader::take_content(const SnapshotCompaction& block) {
+  return begun_->restorer.set_compaction(block.revision);
 }
 
 Result<void> SnapshotReader::take_part(const SnapshotFooter& footer) {

@@ -65,6 +65,8 @@ class SnapshotWriter {
   kv::Tree::Cursor lease_;
   kv::Tree::Cursor session_;
   kv::Tree::Cursor access_;
+  kv::Tree::Cursor login_;
+  kv::Revision unwritten_compaction_;
   Part part_ = Part::kHeader;
   std::uint64_t block_count_ = 0;
   std::uint64_t frames_hash_ = 0;
@@ -98,6 +100,8 @@ class SnapshotReader {
   Result<void> take_content(SnapshotLeases& block);
   Result<void> take_content(SnapshotSessions& block);
   Result<void> take_content(SnapshotAccess& block);
+  Result<void> take_content(SnapshotLogins& block);
+  Result<void> take_content(const SnapshotCompaction& block);
   Result<void> take_part(const SnapshotFooter& footer);
 
   codec::FrameGatherer frames_{kSnapshotFrameBytes};

@@ -44,15 +44,26 @@ struct ContentWriter {
     const auto size = static_cast<unsigned>(block.records.size());
     kv::write_items(to.initAccess(size), block.records);
   }
+  void operator()(const SnapshotLogins& block) {
+    kv::write_items(to.initLogins(static_cast<unsigned>(block.logins.size())), block.logins);
+  }
+  void operator()(const SnapshotCompaction& block) {
+    to.initCompaction().setRevision(block.revision.value());
+  }
 };
+
+std::uint32_t snapshot_format_at(std::uint64_t feature_level) {
+  if (feature_level >= kv::kEtcdLevel) return codec::kSnapshotFormat;
+  return feature_level >= kv::kAccessControlLevel ? codec::kAccessSnapshotFormat
+                                                  : codec::kFirstSnapshotFormat;
+}
 
 struct PartWriter {
   proto::SnapshotFrame::Builder to;
 
   void operator()(const SnapshotHeader& header) {
     auto builder = to.initHeader();
-    const bool first_level = header.state.settings.feature_level == 1;
-    builder.setFormatVersion(first_level ? codec::kFirstSnapshotFormat : codec::kSnapshotFormat);
+    builder.setFormatVersion(snapshot_format_at(header.state.settings.feature_level));
     builder.setConfigurationIndex(header.configuration_index.value());
     codec::write_configuration(builder.initConfiguration(), *header.configuration);
     builder.setRevision(header.state.revision.value());
@@ -94,6 +105,8 @@ struct PartSize {
   std::size_t operator()(const SnapshotLeases& block) const { return of(block.leases); }
   std::size_t operator()(const SnapshotSessions& block) const { return of(block.sessions); }
   std::size_t operator()(const SnapshotAccess& block) const { return of(block.records); }
+  std::size_t operator()(const SnapshotLogins& block) const { return of(block.logins); }
+  std::size_t operator()(const SnapshotCompaction&) const { return sizeof(std::uint64_t); }
   std::size_t operator()(const SnapshotChanges& block) const {
     std::size_t size = 0;
     for (const kv::Change& change : block.changes) size += snapshot_change_bytes(change);
@@ -154,6 +167,11 @@ Result<SnapshotPart> read_block(proto::SnapshotBlock::Reader from) {
       return SnapshotBlock{from.getOrdinal(), SnapshotSessions{kv::read_items(from.getSessions())}};
     case proto::SnapshotBlock::ACCESS:
       return SnapshotBlock{from.getOrdinal(), SnapshotAccess{kv::read_items(from.getAccess())}};
+    case proto::SnapshotBlock::LOGINS:
+      return SnapshotBlock{from.getOrdinal(), SnapshotLogins{kv::read_items(from.getLogins())}};
+    case proto::SnapshotBlock::COMPACTION:
+      return SnapshotBlock{from.getOrdinal(),
+                           SnapshotCompaction{kv::Revision(from.getCompaction().getRevision())}};
   }
   return failure("this version does not support this kind of block");
 }

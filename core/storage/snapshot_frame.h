@@ -15,8 +15,8 @@
 namespace anchor::storage {
 
 // A snapshot file is a sequence of frames (frame.h) of proto/snapshot.capnp: the header, then
-// blocks with the items in the order of their keys, the changes, the leases, the sessions, and the
-// users and roles, then the footer.
+// blocks with the items in the order of their keys, the changes, the leases, the sessions, the
+// users and roles, the logins and the compaction, then the footer.
 
 struct SnapshotHeader {
   // The configuration in force at the snapshot's position, not null, and the index of its entry.
@@ -42,9 +42,17 @@ struct SnapshotSessions {
 struct SnapshotAccess {
   std::vector<kv::ItemRef> records{};  // kv::Access::records()
 };
+struct SnapshotLogins {
+  std::vector<kv::ItemRef> logins{};
+};
+// Absent if no client has ever requested a compaction.
+struct SnapshotCompaction {
+  kv::Revision revision;
+};
 struct SnapshotBlock {
   std::uint64_t ordinal = 0;  // starts at zero
-  std::variant<SnapshotItems, SnapshotChanges, SnapshotLeases, SnapshotSessions, SnapshotAccess>
+  std::variant<SnapshotItems, SnapshotChanges, SnapshotLeases, SnapshotSessions, SnapshotAccess,
+               SnapshotLogins, SnapshotCompaction>
       content{};
 };
 
@@ -71,7 +79,7 @@ inline constexpr std::size_t kSnapshotBlockBytes = 64 << 10;
 // the fixed parts. The largest are a change with two items and a session with its answer.
 inline constexpr std::size_t kSnapshotFrameBytes = kSnapshotBlockBytes + (4 << 20);
 static_assert(kSnapshotFrameBytes >
-                  kSnapshotBlockBytes + (64 << 10) + 2 * (kv::kKeyBytes + kv::kValueBytes) &&
+                  kSnapshotBlockBytes + (64 << 10) + 2 * (kv::kKeyBytes + kv::kLargeValueBytes) &&
               kSnapshotFrameBytes > kSnapshotBlockBytes + (64 << 10) + kv::kAnswerBytes);
 // The exact size of a footer's frame.
 inline constexpr std::size_t kSnapshotFooterBytes = 88;

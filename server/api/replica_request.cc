@@ -68,6 +68,10 @@ struct OutcomeRenderer {
   io::HttpResponse operator()(const kv::ChangeRefused& refused) const {
     return error(change_refused(refused));
   }
+  // No route requests the commands that have these results.
+  io::HttpResponse operator()(const kv::CompactionDone&) const { return error(command_refused()); }
+  io::HttpResponse operator()(const kv::LoggedIn&) const { return error(command_refused()); }
+  io::HttpResponse operator()(const kv::Unmet&) const { return error(command_refused()); }
   // Only leaders propose the commands that have these results.
   io::HttpResponse operator()(const kv::LeasesExpired&) const { return error(command_refused()); }
   io::HttpResponse operator()(const kv::DigestNoted&) const { return error(command_refused()); }

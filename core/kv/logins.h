@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/caller.h"
+#include "core/kv/numbered_table.h"
+
+namespace anchor::kv {
+
+// Records a temporary token for the caller, who has presented a password. The replicated state has
+// no clock, so the proposing server supplies both times, in seconds since 1970.
+struct LogIn {
+  std::string token_hash;
+  std::uint64_t now_s = 0;
+  std::uint64_t expires_s = 0;
+
+  friend bool operator==(const LogIn&, const LogIn&) = default;
+};
+
+// The temporary tokens of etcd clients. A token stands for the credential with which its user
+// logged in, so it is revoked together with that credential.
+class Logins {
+ public:
+  // Beyond this number, each login replaces the oldest one. Must never change.
+  static constexpr std::size_t kMaxCount = 65'536;
+
+  // Adds a login, drops some that have expired, and returns the new one's number. Requires: the
+  // hash has kTokenHashBytes.
+  std::uint64_t add(const LogIn& login, const Caller& caller);
+  // Returns the caller for whom this login stands; nullopt if it is unknown or has expired.
+  std::optional<Caller> find(std::uint64_t number, std::string_view token_hash,
+                             std::uint64_t now_s) const;
+
+  const NumberedTable& table() const { return table_; }
+  // Adds a login from a snapshot. Returns false if it is invalid or out of order.
+  bool restore(ItemRef item);
+
+ private:
+  // Each value is the expiry, the credential's number and the hash. The newest login is never
+  // dropped, so the next number follows from the records.
+  NumberedTable table_;
+};
+
+}  // namespace anchor::kv
