@@ -1,6 +1,7 @@
 find_package(OpenSSL 3 REQUIRED)
 find_package(simdjson REQUIRED)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
+pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 
 # llhttp's C source comes with Debian's node-llhttp.
 set(llhttp_dir /usr/share/llhttp CACHE PATH "where llhttp's C source is")
@@ -14,5 +15,5 @@ add_library(anchor_io STATIC ${sources})
 target_link_libraries(anchor_io
   PUBLIC anchor_core anchor_proto_rpc anchor_llhttp PkgConfig::UV PkgConfig::LMDB Threads::Threads
     nlohmann_json::nlohmann_json
-  PRIVATE OpenSSL::SSL simdjson::simdjson anchor_warnings)
+  PRIVATE OpenSSL::SSL PkgConfig::NGHTTP2 simdjson::simdjson anchor_warnings)
 anchor_compile_together(anchor_io 1)

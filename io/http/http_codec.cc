@@ -132,7 +132,7 @@ void HttpCodec::begin_request() {
   head_.clear();
   line_start_ = header_start_ = target_start_ = host_start_ = 0;
   empty_line_ignored_ = false;
-  request_ = {};
+  request_ = {.etcd_port = etcd_port_};
   headers_.clear();
   expects_continue_ = in_trailers_or_body_ = message_complete_ = false;
   body_too_large_ = framing_too_long_ = false;
@@ -181,7 +181,7 @@ HttpRefusal HttpCodec::uri_too_long() const {
 }
 
 HttpRefusal HttpCodec::body_too_large() const {
-  return too_large(413, "the body has", limits_.body_bytes, "bytes");
+  return too_large(413, "the body has", body_limit_, "bytes");
 }
 
 std::optional<HttpRefusal> HttpCodec::check_line(std::string_view line) {
@@ -200,6 +200,9 @@ std::optional<HttpRefusal> HttpCodec::check_line(std::string_view line) {
   const auto parsed = parse_request_line(line);
   if (!parsed) return parsed.error();
   if (parsed->target.size() > limits_.target_bytes) return uri_too_long();
+  const std::string_view prefix = limits_.large_body_prefix;
+  const bool may_be_large = !prefix.empty() && parsed->target.starts_with(prefix);
+  body_limit_ = may_be_large ? limits_.large_body_bytes : limits_.body_bytes;
   request_.method = parsed->method;
   request_.target = parsed->target;
   request_.version_1_0 = parsed->version_1_0;

@@ -53,6 +53,8 @@ class HttpCodec {
   // Consumes bytes from the front of `input`, at most to the end of one request. A refusal, or a
   // request without keep_alive, is the last: all input after it is consumed and ignored.
   HttpParsed parse(std::string_view& input);
+  // Sets HttpRequest::etcd_port in all requests.
+  void mark_etcd_port() { etcd_port_ = true; }
 
   // Returns whether a part of a request has arrived, but not all of it.
   bool in_request() const {
@@ -89,10 +91,11 @@ class HttpCodec {
   HttpParsed finish_request();
   HttpParsed refuse(const HttpRefusal& refusal);
   bool body_may_grow_by(std::uint64_t bytes) const {
-    return bytes <= limits_.body_bytes && body_.size() <= limits_.body_bytes - bytes;
+    return bytes <= body_limit_ && body_.size() <= body_limit_ - bytes;
   }
 
   const HttpLimits& limits_;
+  bool etcd_port_ = false;
   State state_ = State::kDone;
   llhttp_t parser_{};
 
@@ -108,6 +111,7 @@ class HttpCodec {
   std::vector<HttpHeader> headers_;
   bool expects_continue_ = false;
   std::uint64_t announced_bytes_ = 0;  // by Content-Length
+  std::size_t body_limit_ = 0;         // for this request's target
 
   // Set by the callbacks.
   bool in_trailers_or_body_ = false;

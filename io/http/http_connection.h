@@ -20,7 +20,7 @@ namespace anchor::io {
 // Identifies a request until it is answered. Never used twice in a process.
 struct HttpTicket {
   std::uint64_t connection = 0;
-  std::uint64_t sequence = 0;
+  std::uint64_t sequence = 0;  // for a gRPC call, the id of its stream
 
   friend auto operator<=>(const HttpTicket&, const HttpTicket&) = default;
 };
@@ -56,13 +56,25 @@ class HttpHandler {
   // later. The views in `request` are valid only during this call, and only until the answer.
   virtual void handle(const HttpRequest& request, HttpTicket ticket) = 0;
   // Returns the answer to bytes that are not an acceptable request. `partial` is the part that was
-  // understood, or null.
+  // understood, or null. For a gRPC call the result is ignored: the connection sends a status.
   virtual HttpResponse refuse(const HttpRefusal& refusal, const HttpRequest* partial) = 0;
   // The client of an unanswered request has closed the connection, or its own side of it, which
   // mostly means the same. The request must be answered nevertheless.
   virtual void abandoned(HttpTicket /*ticket*/) {}
 
-  // Returns with which unanswered requests this one may overlap; it waits for all others.
+  // Returns whether the client of this gRPC call sends a stream of messages. If so, the call is
+  // admitted and handled as soon as its headers have arrived. This function and kind_of() are asked
+  // before a call's message arrives, and must not call the server.
+  virtual bool streams_input(const HttpRequest& /*request*/) { return false; }
+  // Takes the next message of such a call, after handle(). The number of further messages is
+  // limited until HttpServer::messages_taken() is called.
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep the message
+  virtual void message(HttpTicket /*ticket*/, Bytes /*message*/) {}
+  // The client has sent its last message. The answer goes on.
+  virtual void messages_ended(HttpTicket /*ticket*/) {}
+
+  // Returns with which unanswered requests this one may overlap; it waits for all others. gRPC
+  // calls never wait for each other.
   virtual HttpOverlap overlap_of(const HttpRequest& request) {
     const bool reads = request.method == HttpMethod::kGet || request.method == HttpMethod::kHead;
     return reads ? HttpOverlap::kReads : HttpOverlap::kNone;
@@ -138,6 +150,8 @@ class HttpConnection {
   // Marks the connection as one beyond the limit. It takes one request, and refuses that one unless
   // the handler answers it when full. Clear the mark when there is room.
   void set_surplus(bool surplus) { surplus_ = surplus; }
+  // Sets HttpRequest::etcd_port in all requests.
+  void mark_etcd_port() { codec_.mark_etcd_port(); }
 
   // Returns whether the connection waits for a next request, with nothing left to answer or write.
   bool idle() const;

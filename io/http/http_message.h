@@ -51,6 +51,11 @@ struct HttpRequest {
   bool version_1_0 = false;
   // The client may send another request on this connection.
   bool keep_alive = true;
+  // The request is a gRPC call: `headers` is its metadata, and `body` is its message without the
+  // prefix, or empty if the handler streams its input.
+  bool grpc = false;
+  // The connection was accepted on the port for etcd's clients.
+  bool etcd_port = false;
   // The result of HttpHandler::kind_of(), once the connection has asked for it.
   std::optional<std::size_t> kind{};
 
@@ -79,6 +84,14 @@ inline constexpr std::size_t kPartBytes = 64 << 10;
 // Minimum cost of a part in the budget of a turn, however few bytes it yields.
 inline constexpr std::size_t kPartCost = 4 << 10;
 
+// The outcome of a gRPC call. Code zero means success.
+struct GrpcStatus {
+  int code = 0;
+  std::string message{};
+};
+
+// The answer to a gRPC call consists of `body`, in which each message has its prefix of five bytes,
+// and `grpc_status`. Its `status` is only reported to HttpHandler::answered().
 struct HttpResponse {
   int status = 200;
   // Whole lines, each with its CRLF. Must not include Content-Length, Transfer-Encoding, Connection
@@ -92,6 +105,7 @@ struct HttpResponse {
   // A part without meaning, for a body whose parts may be far apart. It is sent when the client has
   // closed its side of the connection, because only a write shows whether the client still reads.
   std::string_view idle_part{};
+  GrpcStatus grpc_status{};
 
   // Requires: neither argument contains a control character.
   void add_header(std::string_view name, std::string_view value);
@@ -103,7 +117,12 @@ struct HttpLimits {
   std::size_t target_bytes = 16 << 10;
   std::size_t header_bytes = 16 << 10;
   std::size_t header_count = 128;
-  std::size_t body_bytes = 2 << 20;
+  std::size_t body_bytes = 2 << 20;  // also of a gRPC message
+  // In HTTP/1.1, targets with this prefix have another limit for their body. Empty: none has.
+  std::string_view large_body_prefix{};
+  std::size_t large_body_bytes = 0;
+  // Maximum number of gRPC calls that are open, or cancelled and not answered yet.
+  std::size_t grpc_calls = 1024;
 
   // Maximum number of requests that wait for an answer or for their answer's turn, and maximum
   // number of bytes that they and their answers hold.

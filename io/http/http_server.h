@@ -81,7 +81,8 @@ class HttpResponder {
 };
 
 // An HTTP server over TCP on a libuv loop. Everything happens on the loop's thread. All answers of
-// a turn of the loop leave in one write per connection.
+// a turn of the loop leave in one write per connection. A connection that begins with the preface
+// of HTTP/2 carries gRPC calls.
 class HttpServer final : public HttpResponder {
  public:
   // `loop` and `handler` must outlive the server.
@@ -96,8 +97,8 @@ class HttpServer final : public HttpResponder {
   // Returns the port that the server listens on; zero before listen().
   std::uint16_t port() const { return port_; }
   // Serves a socket that was accepted elsewhere, as the connection with this unique id. Use either
-  // this function or listen().
-  void adopt(int socket, std::uint64_t id);
+  // this function or listen(). `etcd_port` is passed on in the connection's requests.
+  void adopt(int socket, std::uint64_t id, bool etcd_port = false);
 
   // Sets how new connections use TLS.
   void set_tls(TlsPolicy policy) { tls_ = std::move(policy); }
@@ -106,6 +107,13 @@ class HttpServer final : public HttpResponder {
   void proceed(std::uint64_t connection);
   void respond(HttpTicket ticket, HttpResponse&& response) override;
   void resume(HttpTicket ticket) override;
+  // These two functions have no effect unless the ticket is of an open gRPC call. Like respond()
+  // and resume() for such a call, they never call the handler or destroy the parts of an answer.
+  //
+  // Call when the handler has dealt with the oldest `count` messages of a stream.
+  void messages_taken(HttpTicket ticket, std::size_t count);
+  // Replaces the status that is sent when the body of the answer ends.
+  void set_status(HttpTicket ticket, GrpcStatus status);
   // Returns whether the request's connection is open and the client's machine still responds. Check
   // this before you send an answer that must not be lost.
   bool reaches(HttpTicket ticket) const;
@@ -116,7 +124,8 @@ class HttpServer final : public HttpResponder {
   void flush();
 
   // Shutdown takes three steps, so that clients that do not know of it lose no request. After this
-  // call each connection ends with the answer to its next request; the server still listens.
+  // call each connection ends with the answer to its next request, and gRPC clients are told to
+  // start their next calls elsewhere; the server still listens.
   void begin_drain();
   // Accepts no more connections. Connected clients may still send their request.
   void stop_listening();
@@ -144,7 +153,7 @@ class HttpServer final : public HttpResponder {
   void end_surplus(Connection& connection);
   unsigned share_of_turn() const;
   void received(Connection& connection, ssize_t size_or_error);
-  void detect_tls(Connection& connection, char first);
+  void detect_tls(Connection& connection, std::string_view bytes);
   void decrypt(Connection& connection, std::string_view bytes);
   void encrypt(Connection& connection);
   void report_tls(const Connection& connection, const std::string& reason) const;

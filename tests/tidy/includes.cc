@@ -56,6 +56,7 @@ const std::vector<Library> kLibraries{
     {"<kj/", {"core/wire", "core/kv", "core/codec", "core/storage", "proto", "io", "cli"}},
     {"<lmdb.h", {"io"}},
     {"<llhttp.h", {"io"}},
+    {"<nghttp2/", {"io"}},
     {"<openssl/", {"io", "cli"}},
     {"<uv.h", {"io", "server", "cli"}},
     {"<nlohmann/", {"io", "server", "cli", "sim"}},
