@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "io/http/grpc_connection.h"
 #include "io/socket_address.h"
 #include "io/tcp_liveness.h"
 
@@ -36,7 +37,37 @@ struct HttpServer::Connection {
   bool awaits_handshake() const {
     return tls ? !tls->established() : !received_any && !server.tls_.allows_plain;
   }
-  bool has_output() const { return http.has_output() || (tls && !tls->output().empty()); }
+  bool has_output() const {
+    return (grpc ? grpc->has_output() : http.has_output()) || (tls && !tls->output().empty());
+  }
+
+  // Calls the function with the object that serves the connection's protocol.
+  template <typename Function>
+  auto with_protocol(const Function& function) {
+    return grpc ? function(*grpc) : function(http);
+  }
+  bool reads() const { return grpc ? grpc->reads() : http.reads(); }
+  bool part_due() const { return grpc ? grpc->part_due() : http.part_due(); }
+  bool broken() const { return grpc ? grpc->broken() : http.broken(); }
+  std::size_t protocol_bytes() const { return grpc ? grpc->held_bytes() : http.held_bytes(); }
+
+  // Takes plain or decrypted bytes. Until they show the protocol, `http` takes them and keeps time.
+  void receive(Instant now, std::string_view bytes) {
+    if (!preface_rest.empty()) detect_grpc(now, bytes);
+    with_protocol([&](auto& protocol) { protocol.receive(now, bytes); });
+  }
+
+  void detect_grpc(Instant now, std::string_view bytes) {
+    const std::string_view rest = std::exchange(preface_rest, {});
+    if (rest.starts_with(bytes)) preface_rest = rest.substr(bytes.size());
+    if (!bytes.starts_with(rest) || http.has_output() || http.finished()) return;
+    grpc = std::make_unique<GrpcConnection>(id, server.options_.limits, server.handler_, now);
+    grpc->set_surplus(surplus);
+    if (etcd_port) grpc->mark_etcd_port();
+    if (scarce) grpc->limit_to_one_request();
+    if (server.draining_) grpc->drain(now);
+    grpc->receive(now, kHttp2PrefaceLine.substr(0, kHttp2PrefaceLine.size() - rest.size()));
+  }
 
   // Tries once to send the last bytes of TLS, which are an alert.
   void send_alert() {
@@ -54,6 +85,9 @@ struct HttpServer::Connection {
   uv_write_t write_request{};
   uv_shutdown_t shutdown_request{};
   HttpConnection http;
+  std::unique_ptr<GrpcConnection> grpc;  // replaces `http` after the preface of HTTP/2
+  // What has yet to arrive for that; empty once the protocol is known.
+  std::string_view preface_rest = kHttp2PrefaceLine;
   const Instant accepted = server.now();
   HttpPeer peer;
   std::unique_ptr<TlsEngine> tls;  // null for a plain connection
@@ -67,6 +101,8 @@ struct HttpServer::Connection {
   bool shut_down = false;
   bool closing = false;
   bool surplus = false;
+  bool scarce = false;
+  bool etcd_port = false;
 };
 
 HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHandler& handler)
@@ -113,7 +149,7 @@ Result<void> HttpServer::listen(const std::string& host, std::uint16_t port) {
   return {};
 }
 
-void HttpServer::adopt(int socket, std::uint64_t id) {
+void HttpServer::adopt(int socket, std::uint64_t id, bool etcd_port) {
   Connection& connection = *(connections_[id] = std::make_unique<Connection>(*this, id));
   uv_tcp_init(loop_, &connection.tcp);
   open_handles_.add();
@@ -128,9 +164,11 @@ void HttpServer::adopt(int socket, std::uint64_t id) {
   probe_when_idle(connection.tcp);
   connection.peer.address = peer_address(connection.tcp);
   // The last places are for one request each, so that clients take turns.
-  const bool scarce =
+  connection.scarce =
       !served || *served > options_.connection_count - options_.connection_count / 64;
-  if (scarce) connection.http.limit_to_one_request();
+  if (connection.scarce) connection.http.limit_to_one_request();
+  connection.etcd_port = etcd_port;
+  if (etcd_port) connection.http.mark_etcd_port();
   if (draining_) connection.http.drain(now());
   after_progress(connection);
 }
@@ -154,7 +192,7 @@ void HttpServer::take_as_surplus(Connection& connection) {
 void HttpServer::end_surplus(Connection& connection) {
   if (!std::exchange(connection.surplus, false)) return;
   std::erase(surplus_, &connection);
-  connection.http.set_surplus(false);
+  connection.with_protocol([](auto& protocol) { protocol.set_surplus(false); });
 }
 
 HttpServer::Connection* HttpServer::find(HttpTicket ticket) const {
@@ -170,7 +208,12 @@ bool HttpServer::reaches(HttpTicket ticket) const {
 void HttpServer::respond(HttpTicket ticket, HttpResponse&& response) {
   Connection* connection = find(ticket);
   if (connection == nullptr) return;
-  answered_.push_back(connection->http.respond(ticket.sequence, std::move(response)));
+  if (!connection->grpc) {
+    answered_.push_back(connection->http.respond(ticket.sequence, std::move(response)));
+  } else if (const auto call = connection->grpc->respond(ticket.sequence, std::move(response))) {
+    answered_.push_back(*call);
+    if (connection->part_due()) await_part(*connection);
+  }
   count_held(*connection);
   mark_dirty(*connection);
 }
@@ -189,19 +232,37 @@ Instant HttpServer::arrival_time() {
 void HttpServer::proceed(std::uint64_t connection) {
   Connection* waiting = find({connection});
   if (waiting == nullptr) return;
-  waiting->http.proceed(arrival_time());
+  waiting->with_protocol([&](auto& protocol) { protocol.proceed(arrival_time()); });
   after_progress(*waiting);
 }
 
 void HttpServer::resume(HttpTicket ticket) {
   Connection* connection = find(ticket);
   if (connection == nullptr) return;
+  if (connection->grpc) {
+    connection->grpc->resume(ticket.sequence);
+    if (connection->part_due()) await_part(*connection);
+    return;
+  }
   connection->http.resume(ticket.sequence);
   after_progress(*connection);
 }
 
+void HttpServer::messages_taken(HttpTicket ticket, std::size_t count) {
+  Connection* connection = find(ticket);
+  if (connection == nullptr || !connection->grpc) return;
+  connection->grpc->messages_taken(ticket.sequence, count);
+  mark_dirty(*connection);
+}
+
+void HttpServer::set_status(HttpTicket ticket, GrpcStatus status) {
+  Connection* connection = find(ticket);
+  if (connection == nullptr || !connection->grpc) return;
+  connection->grpc->set_status(ticket.sequence, std::move(status));
+}
+
 void HttpServer::count_held(Connection& connection) {
-  const std::size_t held = connection.http.held_bytes() + connection.writing.size_bytes();
+  const std::size_t held = connection.protocol_bytes() + connection.writing.size_bytes();
   held_bytes_ += held - std::exchange(connection.held_bytes, held);
   // Small changes wait for flush(), because all threads write to the group's counter.
   if (held_bytes_ >= published_bytes_ + kPartBytes) publish_held();
@@ -252,10 +313,13 @@ void HttpServer::make_room() {
 }
 
 void HttpServer::write(Connection& connection) {
-  if (connection.closing || !connection.writing.empty()) return;
-  if (connection.http.part_due()) return await_part(connection);
+  if (connection.grpc && !connection.closing) connection.grpc->take_waiting(now());
+  if (connection.closing) return;
+  if (!connection.writing.empty()) return after_progress(connection);
+  if (!connection.grpc && connection.http.part_due()) return await_part(connection);
   if (connection.has_output()) {
-    connection.http.take_output(now(), connection.writing);
+    connection.with_protocol(
+        [&](auto& protocol) { protocol.take_output(now(), connection.writing); });
     if (connection.tls) encrypt(connection);
     if (connection.closing) return;
     connection.writing.collect(0, pieces_);
@@ -274,12 +338,11 @@ void HttpServer::write(Connection& connection) {
                      auto& written_to = *static_cast<Connection*>(request->data);
                      written_to.server.write_done(written_to, status);
                    });
-      if (error != 0) close_connection(connection);
-      return;
+      return error != 0 ? close_connection(connection) : after_progress(connection);
     }
     connection.writing.clear();
-    connection.http.written(now());
-  } else {
+    connection.with_protocol([&](auto& protocol) { protocol.written(now()); });
+  } else if (!connection.grpc) {
     connection.http.take_waiting(now());
   }
   after_progress(connection);
@@ -289,7 +352,7 @@ void HttpServer::write_done(Connection& connection, int status) {
   connection.writing.clear();
   if (connection.closing) return;
   if (status != 0) return close_connection(connection);
-  connection.http.written(now());
+  connection.with_protocol([&](auto& protocol) { protocol.written(now()); });
   after_progress(connection);
 }
 
@@ -306,13 +369,13 @@ void HttpServer::make_parts() {
     awaiting_parts_.pop_front();
     connection.awaits_part = false;
     if (connection.closing) continue;
-    const std::size_t before = connection.http.held_bytes();
-    connection.http.make_part();
-    if (connection.http.broken()) {
+    const std::size_t before = connection.protocol_bytes();
+    connection.with_protocol([](auto& protocol) { protocol.make_part(); });
+    if (connection.broken()) {
       close_connection(connection);
       continue;
     }
-    const std::size_t after = connection.http.held_bytes();
+    const std::size_t after = connection.protocol_bytes();
     made += std::max(kPartCost, after - std::min(before, after));
     after_progress(connection);
   }
@@ -322,19 +385,21 @@ void HttpServer::make_parts() {
 // Does what the connection's new state requires.
 void HttpServer::after_progress(Connection& connection) {
   if (connection.closing) return;
+  if (connection.broken()) return close_connection(connection);
   // The end of TLS may arrive together with requests that must wait for their turn.
-  if (connection.tls && connection.tls->input_ended() && connection.http.reads() &&
+  if (connection.tls && connection.tls->input_ended() && connection.reads() &&
       !std::exchange(connection.input_ended, true)) {
-    connection.http.end_of_input();
+    connection.with_protocol([](auto& protocol) { protocol.end_of_input(); });
   }
   count_held(connection);
-  if (connection.http.part_due()) {
-    await_part(connection);
-  } else if (connection.has_output()) {
+  const bool part_due = connection.part_due();
+  if (part_due) await_part(connection);
+  const bool writes = connection.has_output() && connection.writing.empty();
+  if (connection.grpc ? writes || connection.grpc->has_waiting() : writes && !part_due) {
     mark_dirty(connection);
   }
 
-  const bool reads = connection.http.reads() && !connection.input_ended;
+  const bool reads = connection.reads() && !connection.input_ended;
   if (reads && !connection.reading) {
     uv_read_start(
         as_uv_stream(connection.tcp),
@@ -351,7 +416,7 @@ void HttpServer::after_progress(Connection& connection) {
   }
   connection.reading = reads;
 
-  if (!connection.http.finished()) return;
+  if (!connection.with_protocol([](auto& protocol) { return protocol.finished(); })) return;
   if (connection.tls && !connection.shut_down) {
     connection.tls->close();
     connection.send_alert();
@@ -376,18 +441,18 @@ void HttpServer::received(Connection& connection, ssize_t size_or_error) {
   if (size_or_error == 0 || size_or_error == UV_ENOBUFS || connection.closing) return;
   if (size_or_error == UV_EOF) {
     connection.input_ended = true;
-    connection.http.end_of_input();
+    connection.with_protocol([](auto& protocol) { protocol.end_of_input(); });
   } else if (size_or_error < 0) {
     return close_connection(connection);
   } else {
     connection.share -= static_cast<unsigned>(size_or_error);
     if (connection.surplus && take_place()) end_surplus(connection);
     const std::string_view bytes(read_buffer_.data(), static_cast<std::size_t>(size_or_error));
-    if (!std::exchange(connection.received_any, true)) detect_tls(connection, bytes.front());
+    if (!std::exchange(connection.received_any, true)) detect_tls(connection, bytes);
     if (connection.tls) {
       decrypt(connection, bytes);
     } else {
-      connection.http.receive(arrival_time(), bytes);
+      connection.receive(arrival_time(), bytes);
     }
   }
   after_progress(connection);
@@ -402,11 +467,15 @@ void HttpServer::sweep() {
     const bool checks = connection->input_ended || (id + sweep_count_) % kSweepsPerCheck == 0;
     const bool stalls = connection->awaits_handshake() &&
                         now() - connection->accepted >= options_.limits.head_timeout;
-    if (stalls || connection->http.expire(now()) || (checks && has_lost_peer(connection->tcp))) {
+    const auto expires = [this](auto& protocol) { return protocol.expire(now()); };
+    if (stalls || connection->with_protocol(expires) ||
+        (checks && has_lost_peer(connection->tcp))) {
       close_connection(*connection);
     } else {
-      const bool unread = checks && !connection->http.reads();
-      if (unread && has_ended(connection->tcp)) connection->http.abandon();
+      const bool unread = checks && !connection->reads();
+      if (unread && has_ended(connection->tcp)) {
+        connection->with_protocol([](auto& protocol) { protocol.abandon(); });
+      }
       after_progress(*connection);
     }
   }
@@ -416,7 +485,7 @@ void HttpServer::begin_drain() {
   draining_ = true;
   for (auto& [id, connection] : connections_) {
     if (connection->closing) continue;
-    connection->http.drain(now());
+    connection->with_protocol([&](auto& protocol) { protocol.drain(now()); });
     after_progress(*connection);
   }
 }
@@ -431,7 +500,7 @@ void HttpServer::drain(std::function<void()> drained) {
   stop_listening();
   drained_ = std::move(drained);
   for (auto& [id, connection] : connections_) {
-    if (connection->http.idle()) close_connection(*connection);
+    if (!connection->grpc && connection->http.idle()) close_connection(*connection);
   }
   report_drained();
 }
@@ -458,13 +527,14 @@ void HttpServer::close_connection(Connection& connection) {
   if (!connection.surplus) --group_.served_count;
   ++group_.closed_count;
   end_surplus(connection);
-  connection.http.abandon();
+  connection.with_protocol([](auto& protocol) { protocol.abandon(); });
   uv_close(as_uv_handle(connection.tcp), [](uv_handle_t* handle) {
     auto& gone = *static_cast<Connection*>(handle->data);
     HttpServer& server = gone.server;
     if (gone.dirty) std::erase(server.dirty_, &gone);
     std::erase(server.awaiting_parts_, &gone);
     server.held_bytes_ -= gone.held_bytes;
+    gone.grpc.reset();
     server.handler_.disconnected(gone.id);
     server.connections_.erase(gone.id);
     server.report_drained();
@@ -482,7 +552,8 @@ void HttpServer::close_handle(Handle& handle) {
 
 // --- TLS ----------------------------------------------------------------------------------------
 
-void HttpServer::detect_tls(Connection& connection, char first) {
+void HttpServer::detect_tls(Connection& connection, std::string_view bytes) {
+  const char first = bytes.front();
   if (begins_tls(first) && tls_.context) {
     connection.tls = std::make_unique<TlsEngine>(*tls_.context);
     connection.peer.uses_tls = true;
@@ -492,7 +563,11 @@ void HttpServer::detect_tls(Connection& connection, char first) {
         "TLS handshake on a plain HTTP port: use http://, or start this server with --tls-cert");
   } else if (!tls_.allows_plain) {
     report_tls(connection, "plain request to an HTTP port that requires TLS");
-    connection.http.reject({400, "tls_required", "this port uses TLS: use https://"});
+    if (bytes.starts_with(kHttp2PrefaceLine)) connection.detect_grpc(arrival_time(), bytes);
+    connection.preface_rest = {};
+    connection.with_protocol([](auto& protocol) {
+      protocol.reject({400, "tls_required", "this port uses TLS: use https://"});
+    });
   }
   if (!connection.tls) handler_.connected(connection.id, connection.peer);
 }
@@ -515,7 +590,7 @@ void HttpServer::decrypt(Connection& connection, std::string_view bytes) {
     connection.peer.certificate = connection.tls->certificate();
     handler_.connected(connection.id, connection.peer);
   }
-  if (!decrypted_.empty()) connection.http.receive(arrival_time(), decrypted_);
+  if (!decrypted_.empty()) connection.receive(arrival_time(), decrypted_);
 }
 
 // Replaces the output that is about to be written by its encrypted form.

@@ -120,6 +120,23 @@ int prefer_fast_groups(SSL* ssl, int* /*alert*/, void* /*data*/) {
   return SSL_CLIENT_HELLO_SUCCESS;
 }
 
+// HTTP/2 serves only gRPC, whose clients offer nothing else. A client that offers neither protocol
+// goes on without ALPN.
+int choose_http_version(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen_size,
+                        const unsigned char* offers, unsigned offers_size, void* /*data*/) {
+  int result = SSL_TLSEXT_ERR_NOACK;
+  // OpenSSL has checked the lengths in the list.
+  for (unsigned at = 0; at < offers_size; at += 1U + offers[at]) {
+    const std::string_view offer(reinterpret_cast<const char*>(offers + at + 1), offers[at]);
+    if (offer != "http/1.1" && offer != "h2") continue;
+    *chosen = offers + at + 1;
+    *chosen_size = offers[at];
+    result = SSL_TLSEXT_ERR_OK;
+    if (offer == "http/1.1") break;
+  }
+  return result;
+}
+
 bool set_protocol(SSL_CTX* context) {
   SSL_CTX_set_security_level(context, 2);
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
@@ -214,6 +231,8 @@ Result<TlsContext> TlsContext::create(const CertifiedKey& own, const PemFile& au
     // Servers connect seldom, so each of their connections is verified in full.
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(context, 0);
+  } else {
+    SSL_CTX_set_alpn_select_cb(context, choose_http_version, nullptr);
   }
   SSL_CTX_set_verify(context, mode, TlsEngine::Callbacks::verify);
   return made;
