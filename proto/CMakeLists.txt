@@ -26,3 +26,14 @@ target_link_libraries(anchor_proto_data PUBLIC PkgConfig::CAPNP)
 
 anchor_schema_library(anchor_proto_rpc peer.capnp)
 target_link_libraries(anchor_proto_rpc PUBLIC PkgConfig::CAPNP_RPC)
+
+pkg_check_modules(PROTOBUF REQUIRED IMPORTED_TARGET protobuf)
+find_program(PROTOC protoc REQUIRED)
+add_custom_command(
+  OUTPUT ${generated}/proto/etcd.pb.cc ${generated}/proto/etcd.pb.h
+  COMMAND ${PROTOC} --cpp_out=${generated} --proto_path=${PROJECT_SOURCE_DIR} proto/etcd.proto
+  DEPENDS etcd.proto
+  VERBATIM)
+add_library(anchor_proto_etcd STATIC ${generated}/proto/etcd.pb.cc)
+target_include_directories(anchor_proto_etcd SYSTEM PUBLIC ${generated})
+target_link_libraries(anchor_proto_etcd PUBLIC PkgConfig::PROTOBUF)

@@ -20,11 +20,15 @@ HttpService::HttpService(uv_loop_t* loop, const ClientPort::Options& port_option
       passwords_(loop),
       authenticator_(http_, passwords_, audit_, options.tls.client_auth) {
   events_.emplace(log_.events(), http_);
+  etcd_.emplace(loop, http_,
+                etcd::Service::Handlers{.health = handlers_.health,
+                                        .denied = std::bind_front(&HttpService::deny, this)});
 }
 
 void HttpService::set_node(Node& node, io::PeerTransport& transport) {
   node_ = &node;
   authenticator_.set_node(node);
+  etcd_->set_node(node);
   monitor_.emplace(node, transport, std::bind_front(&HttpService::report, this));
 }
 
@@ -54,6 +58,7 @@ void HttpService::turn(Instant now) {
   authenticator_.turn(now);
   if (node_ != nullptr) events_->check_rights(node_->access());
   events_->turn(now);
+  etcd_->turn(now);
   http_.flush();
 }
 
@@ -61,6 +66,7 @@ void HttpService::begin_drain() {
   draining_ = true;
   http_.begin_drain();
   events_->end();
+  etcd_->begin_drain();
 }
 
 void HttpService::handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by) {
@@ -197,7 +203,7 @@ void HttpService::answer(const HealthRequest& request, io::HttpTicket ticket) {
 void HttpService::answer(MetricsRequest /*request*/, io::HttpTicket ticket) {
   Metrics metrics;
   if (node_ != nullptr) {
-    node_->collect(metrics);
+    node_->collect(metrics, etcd_->watch_count());
   } else {
     Node::collect_leadership(metrics, /*has_leader=*/false, /*is_leader=*/false);
   }

@@ -15,6 +15,7 @@
 #include "server/clients/client_port.h"
 #include "server/clients/slow_request_log.h"
 #include "server/cluster_monitor.h"
+#include "server/etcd/etcd_service.h"
 #include "server/node/node.h"
 #include "server/server_log.h"
 
@@ -49,11 +50,14 @@ class HttpService final : public ClientHandler {
   ApiError deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied);
   // Sends the output of a turn of the loop.
   void turn(Instant now);
+  // Returns whether turn() has left work for the next turn.
+  bool has_work() const { return http_.has_parts_due() || etcd_->has_work(); }
   // Refuses new requests, and ends the streams of events. Each answer closes its connection.
   void begin_drain();
   // Aborts all connections. Calls `closed` when the loop holds no handle of the HTTP server.
   void close(std::function<void()> closed) {
     passwords_.stop();
+    etcd_->stop();
     http_.close(std::move(closed));
   }
 
@@ -65,6 +69,10 @@ class HttpService final : public ClientHandler {
   void audit(std::uint64_t connection, const Caller& by, const std::string& what,
              bool changes_access) override;
   void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by) override;
+  void stream_message(io::HttpTicket ticket, Bytes&& message) override {
+    etcd_->take_message(ticket, std::move(message));
+  }
+  void stream_ended(io::HttpTicket ticket) override { etcd_->end_messages(ticket); }
   void lock_abandoned(io::HttpTicket ticket) override {
     if (node_ != nullptr) node_->abandon(ticket);
   }
@@ -88,6 +96,9 @@ class HttpService final : public ClientHandler {
   void answer(const AccessRequest& request, io::HttpTicket ticket);
   void answer(ClusterRequest request, io::HttpTicket ticket);
   void answer(const ConsoleRequest& request, io::HttpTicket ticket);
+  void answer(const etcd::Request& request, io::HttpTicket ticket) {
+    etcd_->handle(request, ticket, caller_);
+  }
   void answer(io::HttpResponse response, io::HttpTicket ticket);
   NodeStatus status();
   io::PeerReport report(std::uint64_t from_event);
@@ -104,8 +115,9 @@ class HttpService final : public ClientHandler {
   Node* node_ = nullptr;
   std::optional<ClusterMonitor> monitor_;  // exists together with the node
   bool draining_ = false;
-  // Outlives the answers that http_ holds.
+  // Both outlive the answers that http_ holds.
   std::optional<EventStreams> events_;
+  std::optional<etcd::Service> etcd_;
   ClientPort http_;
   Passwords passwords_;
   AuditLog audit_{log_, http_};

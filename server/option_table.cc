@@ -260,6 +260,11 @@ constexpr auto kOptions = std::to_array<Option>({
     {"http-port", "PORT", "the port for HTTP clients",
      [](Options& o, std::string_view text) { return set_port(o.http_port, text); }, "port + 1000",
      [](const Options& o) { return std::to_string(o.http_port); }},
+    {"etcd-port", "PORT",
+     "a second port for clients, for programs that expect etcd at 2379; the HTTP port serves "
+     "etcd's "
+     "API too",
+     [](Options& o, std::string_view text) { return set_port(o.etcd_port, text); }},
     {"http-listen", "HOST", "the address to listen on for HTTP",
      [](Options& o, std::string_view text) {
        const int port = o.http_port == 0 ? o.port + 1000 : o.http_port;

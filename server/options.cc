@@ -138,6 +138,9 @@ Result<void> complete(Options& options) {
     options.http_port = static_cast<std::uint16_t>(options.port + 1000);
   }
   if (options.http_port == options.port) return failure("--http-port and --port are the same");
+  if (options.etcd_port == options.port || options.etcd_port == options.http_port) {
+    return failure("--etcd-port must differ from --port and --http-port");
+  }
   if (auto completed = complete_addresses(options); !completed) return completed;
   if (auto checked = check_tls(options.tls); !checked) return checked;
   if (options.dir.empty()) options.dir = "./data/" + options.id;

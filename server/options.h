@@ -43,6 +43,7 @@ struct Options {
   std::string advertise;  // host:port; default: listen:port
 
   std::uint16_t http_port = 0;  // default: port + 1000
+  std::uint16_t etcd_port = 0;  // zero: none
   std::string http_listen;      // default: listen
   std::string http_advertise;   // default: the advertised host, http_port
   // How long a client's connection may be idle before it is closed.

@@ -147,7 +147,9 @@ Server::~Server() = default;
 
 ClientPort::Options Server::client_port_options() {
   return {.io_threads = io_threads_,
-          .http = {.limits = {.idle_timeout = options_.http_idle_timeout},
+          .http = {.limits = {.large_body_prefix = etcd::kGatewayPrefix,
+                              .large_body_bytes = etcd::kGatewayBodyBytes,
+                              .idle_timeout = options_.http_idle_timeout},
                    .connection_count = http_connection_count(descriptor_limit_, io_threads_),
                    .accept_failed = [this](const Error& error) { on_accept_failed(error); },
                    .full = [this] { on_connections_full(); },
@@ -219,6 +221,10 @@ bool Server::listen() {
   if (auto listening = clients_->http().listen(options_.http_listen, options_.http_port);
       !listening) {
     return complain("--http-port", listening.error());
+  }
+  if (options_.etcd_port != 0) {
+    auto listening = clients_->http().listen(options_.http_listen, options_.etcd_port, true);
+    if (!listening) return complain("--etcd-port", listening.error());
   }
   Fields fields;
   fields.add("version", version());
@@ -484,7 +490,7 @@ void Server::turn() {
   port_->drain();
   report_cut_offs();
   // If flush() made room for requests that waited in a connection, the next turn follows directly.
-  const bool more = (node_ && node_->has_inputs()) || clients_->http().has_parts_due();
+  const bool more = (node_ && node_->has_inputs()) || clients_->has_work();
   if (more && uv_is_closing(as_uv_handle(again_)) == 0) {
     uv_idle_start(&again_, [](uv_idle_t*) {});
   } else {

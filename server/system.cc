@@ -15,6 +15,10 @@ Instant boottime_now() {
                                                       std::chrono::nanoseconds(now.tv_nsec)));
 }
 
+std::uint64_t unix_seconds() {
+  return static_cast<std::uint64_t>(std::time(nullptr));
+}
+
 std::uint64_t fresh_seed() {
   std::random_device device;
   const std::uint64_t high = device();

@@ -39,7 +39,7 @@ anchor_tests(core FOLDERS core/base core/raft core/kv core/replica core/discover
 target_sources(tests_core PRIVATE core/raft/raft_generators.cc core/replica/generators.cc)
 anchor_tests(sim FOLDERS sim LIBRARIES anchor_sim_lib)
 anchor_tests(io FOLDERS io LIBRARIES anchor_io)
-anchor_tests(server FOLDERS server LIBRARIES anchor_server)
+anchor_tests(server FOLDERS server LIBRARIES anchor_server anchor_proto_etcd)
 anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)
 # Real processes of the program `anchor`, on the loopback.
 find_package(yaml-cpp REQUIRED)

@@ -10,7 +10,7 @@ namespace anchor::io {
 
 void HttpPartRelay::respond(HttpTicket ticket, HttpResponse&& response) {
   sources_.emplace(ticket, Source{std::exchange(std::get<HttpParts>(response.body), nullptr),
-                                  !response.parts_bytes});
+                                  !response.parts_bytes && !response.keeps_parts_apart});
   side_.from_main().call(&HttpPartRelay::begin, this, ticket, std::move(response));
 }
 

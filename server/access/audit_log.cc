@@ -66,6 +66,8 @@ std::optional<std::string> administrative_details(const ParsedRequest& request) 
   } else if (command != nullptr && std::holds_alternative<kv::ChangeSettings>(command->body)) {
     for (const auto& [name, value] : std::get<kv::ChangeSettings>(command->body).values)
       details += " " + name + "=" + std::to_string(value);
+  } else if (const auto* call = std::get_if<etcd::Request>(&request)) {
+    if (call->method != etcd::Method::kCompact) return std::nullopt;
   } else if (!std::holds_alternative<SnapshotRequest>(request)) {
     return std::nullopt;
   }

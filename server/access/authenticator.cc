@@ -64,8 +64,11 @@ Authenticator::Verdict Authenticator::identify(Attempt& attempt) {
   if (!credentials) return unauthenticated(credentials.error().message);
   if (const auto* given = std::get_if<UserPassword>(&*credentials))
     return by_password(*given, attempt);
-  const auto caller =
-      node_->access().find_token(io::sha256(std::get<BearerToken>(*credentials).token));
+  const std::string_view token = std::get<BearerToken>(*credentials).token;
+  auto caller = node_->access().find_token(io::sha256(token));
+  if (const auto login = LoginToken::parse(token); login && !caller) {
+    caller = node_->store().logins().find(login->number, io::sha256(login->secret), unix_seconds());
+  }
   if (!caller) return reject("the token is unknown or was revoked", attempt);
   return accept(*caller, "token", attempt);
 }

@@ -5,6 +5,7 @@
 
 #include "core/base/text.h"
 #include "server/api/request_parts.h"
+#include "server/api/routes.h"
 
 namespace anchor::server {
 namespace {
@@ -34,7 +35,16 @@ bool well_formed_token(std::string_view token) {
          std::ranges::all_of(token, [](unsigned char c) { return kAllowed[c]; });
 }
 
+std::optional<LoginToken> LoginToken::parse(std::string_view token) {
+  const std::size_t dot = token.rfind('.');
+  const auto number =
+      dot == std::string_view::npos ? std::nullopt : parse_number(token.substr(dot + 1));
+  if (!number) return std::nullopt;
+  return LoginToken{token.substr(0, dot), *number};
+}
+
 Result<std::optional<std::string>> authorization_of(const io::HttpRequest& request) {
+  if (const auto method = etcd_method_of(request)) return etcd::authorization_of(*method, request);
   const auto header = single_header(request, "Authorization");
   if (!header) return failure(header.error().message);
   return std::optional<std::string>(*header);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,8 +23,18 @@ struct UserPassword {
 };
 using Credentials = std::variant<NoCredentials, BearerToken, UserPassword>;
 
-// Returns the request's Authorization header; nullopt if it has none, and an error if it has
-// several.
+// The token of a login (kv::Logins): a secret, a dot, and the login's number.
+struct LoginToken {
+  std::string_view secret;
+  std::uint64_t number = 0;
+
+  // Returns nullopt if the token has another form.
+  static std::optional<LoginToken> parse(std::string_view token);
+  std::string text() const { return std::string(secret) + "." + std::to_string(number); }
+};
+
+// Returns the request's Authorization header, or its equivalent in etcd's API; nullopt if it has
+// none, and an error if it has several.
 Result<std::optional<std::string>> authorization_of(const io::HttpRequest& request);
 // Parses that header (RFC 6750, RFC 7617), into which a token then points. An error never quotes
 // it.

@@ -132,6 +132,69 @@ constexpr auto kRoutes = std::to_array<Route>({
 // The target of "OPTIONS *": the server as a whole, which has no content.
 constexpr Route kServer{"*", kAll, kNothing, nullptr};
 
+using Rpc = etcd::Method;
+
+// A method of etcd's API.
+struct EtcdRoute {
+  std::string_view path;
+  std::string_view gateway_path;  // without its version
+  Needs needs;
+  Rpc method;
+};
+
+// All of them, and the right that each needs. The last row stands for all other methods.
+constexpr auto kEtcdRoutes = std::to_array<EtcdRoute>({
+    {"/etcdserverpb.KV/Put", "/kv/put", kKeys, Rpc::kPut},
+    {"/etcdserverpb.KV/Range", "/kv/range", kKeys, Rpc::kRange},
+    {"/etcdserverpb.KV/Txn", "/kv/txn", kKeys, Rpc::kTxn},
+    {"/etcdserverpb.KV/DeleteRange", "/kv/deleterange", kKeys, Rpc::kDeleteRange},
+    {"/etcdserverpb.KV/Compact", "/kv/compaction", kOperate, Rpc::kCompact},
+    {"/etcdserverpb.Watch/Watch", "/watch", kKeys, Rpc::kWatch},
+    {"/etcdserverpb.Lease/LeaseGrant", "/lease/grant", kUser, Rpc::kLeaseGrant},
+    {"/etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive", kOwner, Rpc::kLeaseKeepAlive},
+    {"/etcdserverpb.Lease/LeaseRevoke", "/lease/revoke", kOwner, Rpc::kLeaseRevoke},
+    {"/etcdserverpb.Lease/LeaseTimeToLive", "/lease/timetolive", kOwner, Rpc::kLeaseTimeToLive},
+    {"/etcdserverpb.Lease/LeaseLeases", "/lease/leases", kUser, Rpc::kLeaseLeases},
+    {"/etcdserverpb.Cluster/MemberList", "/cluster/member/list", kUser, Rpc::kMemberList},
+    {"/etcdserverpb.Maintenance/Status", "/maintenance/status", kUser, Rpc::kStatus},
+    {"/etcdserverpb.Maintenance/Alarm", "/maintenance/alarm", kUser, Rpc::kAlarm},
+    {"/etcdserverpb.Maintenance/Defragment", "/maintenance/defragment", kOperate, Rpc::kDefragment},
+    {"/etcdserverpb.Auth/Authenticate", "/auth/authenticate", kUser, Rpc::kAuthenticate},
+    {"/etcdserverpb.Auth/AuthStatus", "/auth/status", kUser, Rpc::kAuthStatus},
+    {"/version", "", kNothing, Rpc::kVersion},
+    {"/health (etcd)", "", kNothing, Rpc::kHealth},
+    {"other (etcd)", "", kNothing, Rpc::kUnimplemented},
+});
+// Their kinds follow those of the routes above and of unknown targets.
+constexpr std::size_t kFirstEtcdKind = (kRoutes.size() + 1) * kMethods.size();
+
+// Returns the path without the gateway's version; nullopt if it is not a path of the gateway.
+std::optional<std::string_view> gateway_path_of(std::string_view path) {
+  for (const std::string_view version : {"/v3/", "/v3beta/", "/v3alpha/"}) {
+    if (!path.starts_with(version)) continue;
+    path.remove_prefix(version.size() - 1);
+    // Older clients know the routes of leases under this name.
+    return path.starts_with("/kv/lease/") ? path.substr(3) : path;
+  }
+  return std::nullopt;
+}
+
+// Returns null if the request is for anchor's own API.
+const EtcdRoute* etcd_route_of(const io::HttpRequest& request) {
+  if (request.kind) {
+    return *request.kind < kFirstEtcdKind ? nullptr : &kEtcdRoutes[*request.kind - kFirstEtcdKind];
+  }
+  if (!request.grpc && !request.etcd_port && !request.target.starts_with("/v")) return nullptr;
+  const auto find = [](const auto& wanted, auto field) {
+    return std::ranges::find(kEtcdRoutes.begin(), &kEtcdRoutes.back(), wanted, field);
+  };
+  const std::string_view path = request.target.substr(0, request.target.find('?'));
+  if (request.grpc || path == "/version") return find(path, &EtcdRoute::path);
+  if (request.etcd_port && path == "/health") return find(Rpc::kHealth, &EtcdRoute::method);
+  const auto gateway_path = gateway_path_of(path);
+  return gateway_path ? find(*gateway_path, &EtcdRoute::gateway_path) : nullptr;
+}
+
 bool fits(const Route& route, std::string_view path) {
   const std::size_t brace = route.pattern.find('{');
   if (brace == std::string_view::npos) return path == route.pattern;
@@ -154,10 +217,13 @@ const Route* find_route(std::string_view target) {
 // Avoids the search if the request's kind is known.
 const Route* route_of(const io::HttpRequest& request) {
   const std::size_t place = request.kind ? *request.kind / kMethods.size() : kRoutes.size();
+  if (place > kRoutes.size()) return nullptr;
   return place < kRoutes.size() ? &kRoutes[place] : find_route(request.target);
 }
 
 HttpResponse refused(const ApiError& error, const Route* route, const io::HttpRequest& request) {
+  if (const auto method = etcd_method_of(request))
+    return etcd::render_refusal(*method, request, error);
   if (route != nullptr && route->rules.administers) return render_admin_error(error);
   return render_error(error, error_style(request));
 }
@@ -222,10 +288,19 @@ Parsed parse(const Route& route, const io::HttpRequest& request) {
 
 }  // namespace
 
+std::optional<etcd::Method> etcd_method_of(const io::HttpRequest& request) {
+  const EtcdRoute* route = etcd_route_of(request);
+  return route == nullptr ? std::nullopt : std::optional(route->method);
+}
+
 ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& origins) {
   const Route* route = route_of(request);
   if (const auto error = origins.refuse(request)) return refused(*error, route, request);
   if (auto preflight = origins.answer_preflight(request)) return *std::move(preflight);
+  if (const auto method = etcd_method_of(request)) {
+    auto parsed = etcd::parse_request(*method, request);
+    return parsed ? ParsedRequest(*std::move(parsed)) : std::move(parsed.error());
+  }
   if (route == nullptr) return refused(route_not_found(), nullptr, request);
   if ((route->methods & set_of(request.method)) == 0) return not_allowed(*route, request);
   Parsed parsed = parse(*route, request);
@@ -236,6 +311,7 @@ ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& or
 Needs needs_of(const io::HttpRequest& request) {
   // No route has such a method, and browsers send their preflights without credentials.
   if (request.method == HttpMethod::kOther) return Needs::kNothing;
+  if (const EtcdRoute* route = etcd_route_of(request)) return route->needs;
   const Route* route = route_of(request);
   return route == nullptr ? Needs::kUser : route->needs;
 }
@@ -262,6 +338,7 @@ kv::Right right_for(Needs needs) {
 }
 
 bool is_answered_when_full(const io::HttpRequest& request) {
+  if (etcd_method_of(request) == Rpc::kHealth) return true;
   const Route* route = route_of(request);
   return route != nullptr && route->rules.answered_when_full;
 }
@@ -276,6 +353,9 @@ io::HttpOverlap overlap_of(const io::HttpRequest& request) {
 
 // The kind combines the positions of the route and of the method.
 std::size_t kind_of(const io::HttpRequest& request) {
+  if (const EtcdRoute* route = etcd_route_of(request)) {
+    return kFirstEtcdKind + (route - kEtcdRoutes.data());
+  }
   const Route* route = route_of(request);
   const bool other = route == nullptr || route == &kServer;
   const std::size_t place = other ? kRoutes.size() : route - kRoutes.data();
@@ -298,6 +378,17 @@ std::vector<RequestKind> request_kinds() {
                        .allowed = (route.methods & set_of(method)) != 0,
                        .needs = route.needs});
     }
+  }
+  for (const EtcdRoute& route : kEtcdRoutes) {
+    const Rpc method = route.method;
+    kinds.push_back(
+        {.route = route.path,
+         .method = method == Rpc::kVersion || method == Rpc::kHealth ? "GET" : "POST",
+         .reads_keys = method == Rpc::kRange,
+         .writes_keys = method == Rpc::kPut || method == Rpc::kDeleteRange || method == Rpc::kTxn,
+         .allowed = method != Rpc::kUnimplemented,
+         .needs = route.needs,
+         .of_etcd = true});
   }
   return kinds;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "server/api/status_routes.h"
 #include "server/api/watch_routes.h"
 #include "server/api/web_origins.h"
+#include "server/etcd/etcd_request.h"
 
 namespace anchor::server {
 
@@ -26,7 +28,7 @@ namespace anchor::server {
 using ParsedRequest =
     std::variant<ReplicaRequest, WatchRequest, EventsRequest, raft::AdminRequest, MembersRequest,
                  StatusRequest, SettingsRequest, HealthRequest, MetricsRequest, SnapshotRequest,
-                 AccessRequest, ClusterRequest, ConsoleRequest, io::HttpResponse>;
+                 AccessRequest, ClusterRequest, ConsoleRequest, etcd::Request, io::HttpResponse>;
 
 // What a route requires of its caller while access control is on.
 enum class Needs : std::uint8_t {
@@ -45,6 +47,9 @@ Needs needs_of(const io::HttpRequest& request);
 // Returns the right that is checked when the request arrives.
 kv::Right right_for(Needs needs);
 
+// Returns the method of etcd's API that the request is for; nullopt if it is for anchor's own API.
+std::optional<etcd::Method> etcd_method_of(const io::HttpRequest& request);
+
 // Finds the route of a request, and parses the request with it. Has no side effects.
 ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& origins = {});
 // Returns whether the request is answered even when there are too many connections. Supervisors and
@@ -61,6 +66,7 @@ struct RequestKind {
   bool writes_keys = false;
   bool allowed = false;  // the route has this method
   Needs needs{};
+  bool of_etcd = false;  // the route is the method's path in gRPC, also for the gateway
 };
 // Returns the index in request_kinds() of the request's kind.
 std::size_t kind_of(const io::HttpRequest& request);

@@ -34,6 +34,10 @@ class ClientHandler {
   // Must lead to one answer under `ticket`, now or later.
   virtual void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& caller) = 0;
 
+  // After handle() for a gRPC stream: its next message, and the end of its messages.
+  virtual void stream_message(io::HttpTicket ticket, Bytes&& message) = 0;
+  virtual void stream_ended(io::HttpTicket ticket) = 0;
+
   // A client that waits for a lock has disconnected.
   virtual void lock_abandoned(io::HttpTicket ticket) = 0;
   // A lock was acquired with this lease, but its client cannot be reached.

@@ -45,9 +45,13 @@ void ClientLoop::disconnected(std::uint64_t connection) {
 // --- Admission ----------------------------------------------------------------------------------
 
 bool ClientLoop::Pass::fits(const io::HttpRequest& request) const {
-  const auto header = single_header(request, "Authorization");
-  if (!header || header->has_value() != authorization.has_value()) return false;
-  return !authorization || io::equal_in_constant_time(*authorization, **header);
+  const auto matches = [this](const auto& header) {
+    if (!header || header->has_value() != authorization.has_value()) return false;
+    return !authorization || io::equal_in_constant_time(*authorization, **header);
+  };
+  // The first form copies nothing.
+  if (!etcd_method_of(request)) return matches(single_header(request, "Authorization"));
+  return matches(authorization_of(request));
 }
 
 bool ClientLoop::admit(const io::HttpRequest& request, std::uint64_t connection) {

@@ -71,6 +71,16 @@ class ClientLoop final : public io::HttpHandler {
   bool admit(const io::HttpRequest& request, std::uint64_t connection) override;
   void handle(const io::HttpRequest& request, io::HttpTicket ticket) override;
   void abandoned(io::HttpTicket ticket) override;
+  bool streams_input(const io::HttpRequest& request) override {
+    return etcd::is_stream(*etcd_method_of(request));
+  }
+  void message(io::HttpTicket ticket, Bytes message) override {
+    side_.to_main().call(&ClientHandler::stream_message, &context_.handler, ticket,
+                         std::move(message));
+  }
+  void messages_ended(io::HttpTicket ticket) override {
+    side_.to_main().call(&ClientHandler::stream_ended, &context_.handler, ticket);
+  }
   io::HttpResponse refuse(const io::HttpRefusal& refusal, const io::HttpRequest* partial) override;
   io::HttpOverlap overlap_of(const io::HttpRequest& request) override {
     return server::overlap_of(request);

@@ -48,22 +48,23 @@ ClientPort::~ClientPort() = default;
 
 // --- Connections --------------------------------------------------------------------------------
 
-Result<void> ClientPort::listen(const std::string& host, std::uint16_t port) {
+Result<void> ClientPort::listen(const std::string& host, std::uint16_t port, bool etcd_port) {
   const auto failed = [this](const Error& error) {
     if (options_.accept_failed) options_.accept_failed(error);
   };
-  auto listener = io::TcpListener::listen(loop_, listener_handles_, host, port,
-                                          {.failed = failed,
-                                           .accepted = [this](int socket) { assign(socket); },
-                                           .has_room = [this] { return has_room(); }});
+  auto listener = io::TcpListener::listen(
+      loop_, listener_handles_, host, port,
+      {.failed = failed,
+       .accepted = [this, etcd_port](int socket) { assign(socket, etcd_port); },
+       .has_room = [this] { return has_room(); }});
   if (!listener) return std::unexpected(listener.error());
-  listener_ = std::move(*listener);
+  listeners_.push_back(std::move(*listener));
   return {};
 }
 
-void ClientPort::assign(int socket) {
+void ClientPort::assign(int socket, bool etcd_port) {
   const std::uint64_t connection = ++accepted_count_;
-  lane_of(connection).call_http(&io::HttpServer::adopt, socket, connection);
+  lane_of(connection).call_http(&io::HttpServer::adopt, socket, connection, etcd_port);
 }
 
 // Sockets on their way to a busy thread must not use up the descriptors of peers and the disk.
@@ -117,6 +118,14 @@ void ClientPort::resume(io::HttpTicket ticket) {
   lane.clients.http().resume(ticket);
 }
 
+void ClientPort::message_taken(io::HttpTicket ticket) {
+  lane_of(ticket.connection).call_http(&io::HttpServer::messages_taken, ticket, std::size_t{1});
+}
+
+void ClientPort::set_status(io::HttpTicket ticket, io::GrpcStatus status) {
+  lane_of(ticket.connection).call_http(&io::HttpServer::set_status, ticket, std::move(status));
+}
+
 void ClientPort::answer(io::HttpTicket ticket, Outcome&& outcome, AnswerOptions&& options) {
   Lane& lane = lane_of(ticket.connection);
   lane.call(&ClientLoop::answer, ticket, std::move(outcome), std::move(options));
@@ -148,8 +157,8 @@ void ClientPort::begin_drain() {
 }
 
 void ClientPort::stop_listening() {
-  if (listener_) listener_->accept_waiting();
-  listener_.reset();
+  for (const auto& listener : listeners_) listener->accept_waiting();
+  listeners_.clear();
 }
 
 void ClientPort::drain(std::function<void()> drained) {
@@ -158,7 +167,7 @@ void ClientPort::drain(std::function<void()> drained) {
 }
 
 void ClientPort::close(std::function<void()> closed) {
-  listener_.reset();
+  listeners_.clear();
   in_all_lanes(&io::HttpServer::close, [this, closed = std::move(closed)] {
     for (const auto& lane : lanes_) lane->side.stop();
     listener_handles_.when_none_left(closed);

@@ -37,7 +37,8 @@ class ClientPort final : public io::HttpResponder {
   // Requires: closed, and the loop has ended.
   ~ClientPort() override;
 
-  Result<void> listen(const std::string& host, std::uint16_t port);
+  // Call once for the HTTP port, and once for the port of etcd's clients if there is one.
+  Result<void> listen(const std::string& host, std::uint16_t port, bool etcd_port = false);
   // Sets how new connections use TLS.
   void set_tls(const io::TlsPolicy& policy);
   // Returns the client of a connection; null if the connection is closed.
@@ -57,6 +58,9 @@ class ClientPort final : public io::HttpResponder {
   // The parts of such a response are made on the main loop.
   void respond(io::HttpTicket ticket, io::HttpResponse&& response) override;
   void resume(io::HttpTicket ticket) override;
+  // For gRPC streams, as in io::HttpServer.
+  void message_taken(io::HttpTicket ticket);
+  void set_status(io::HttpTicket ticket, io::GrpcStatus status);
   // Answers with an outcome, which is rendered on the connection's thread.
   void answer(io::HttpTicket ticket, Outcome&& outcome, AnswerOptions&& options);
   // Sets the leader that later calls of answer() name in errors.
@@ -78,7 +82,7 @@ class ClientPort final : public io::HttpResponder {
   using ShutdownStep = void (io::HttpServer::*)(std::function<void()>);
 
   Lane& lane_of(std::uint64_t connection) const { return *lanes_[connection % lanes_.size()]; }
-  void assign(int socket);
+  void assign(int socket, bool etcd_port);
   bool has_room() const;
   // Begins `step` in every lane, and calls `done` when all have completed it.
   void in_all_lanes(ShutdownStep step, std::function<void()> done);
@@ -89,7 +93,7 @@ class ClientPort final : public io::HttpResponder {
   ClientContext context_;
   std::vector<std::unique_ptr<Lane>> lanes_;
   io::HandleCount listener_handles_;
-  std::unique_ptr<io::TcpListener> listener_;
+  std::vector<std::unique_ptr<io::TcpListener>> listeners_;
   std::uint64_t accepted_count_ = 0;
   std::optional<LeaderInfo> leader_;
   bool allows_plain_ = true;

@@ -190,7 +190,12 @@ void Node::take(const SnapshotRequest& request, io::HttpTicket ticket, const Cal
 
 void Node::submit(RequestBody body, const Caller& caller, AdminCallback answered) {
   const RequestId id(++last_request_);
-  administering_.emplace(id.value(), std::move(answered));
+  const bool writes = std::holds_alternative<kv::Command>(body);
+  submitted_.insert(id.value(), {std::move(answered), writes});
+  if (writes) {
+    ++pending_writes_;
+    return gatherer_.add({id, request_deadline(), std::move(body), caller});
+  }
   inputs_.emplace_back(std::in_place_type<ClientRequest>, id, request_deadline(), std::move(body),
                        caller);
 }
@@ -336,9 +341,19 @@ void Node::answer(Reply& reply) {
     waiting_.erase(reply.id.value());
     return;
   }
-  const auto administering = administering_.extract(reply.id.value());
-  ANCHOR_ASSERT(!administering.empty(), "each request is answered once");
-  administering.mapped()(reply.outcome);
+  Submitted* found = submitted_.find(reply.id.value());
+  ANCHOR_ASSERT(found != nullptr, "each request is answered once");
+  // The callback may submit another request.
+  const Submitted submitted = std::move(*found);
+  submitted_.erase(reply.id.value());
+  if (submitted.writes) {
+    --pending_writes_;
+    gatherer_.answered();
+    const auto& outcome = reply.outcome;
+    failed_writes_ += std::holds_alternative<NotApplied>(outcome) ||
+                      std::holds_alternative<OutcomeUnknown>(outcome);
+  }
+  submitted.answered(reply.outcome);
 }
 
 void Node::answer(Waiting& waiting, Outcome&& outcome) {

@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "core/base/id_table.h"
@@ -35,7 +34,7 @@
 
 namespace anchor::server {
 
-// Receives the outcome of an administrative request.
+// Receives the outcome of a request that Node::submit() has taken.
 using AdminCallback = std::function<void(const Outcome&)>;
 
 // A member of a cluster: runs the replica and carries out its output. All inputs of one turn of the
@@ -129,6 +128,8 @@ class Node {
   ClusterMembers members() const;
   // Returns the replicated settings that this server has applied.
   const kv::Settings& settings() const { return replica_.store().settings(); }
+  const kv::Store& store() const { return replica_.store(); }
+  raft::Index applied_index() const { return replica_.applied_index(); }
   const kv::Access& access() const { return replica_.store().access(); }
   bool rights_known() const { return replica_.rights_known(); }
   // Returns the members whose peer ports are not known to refuse plain connections.
@@ -140,7 +141,8 @@ class Node {
   // Returns why there is no leader; nullopt if there is one or an election may be in progress.
   std::optional<raft::NoLeader> no_leader() const;
   void count_failed_write() { ++failed_writes_; }
-  void collect(Metrics& metrics) const;
+  // `etcd_watches` are counted together with the node's own.
+  void collect(Metrics& metrics, std::size_t etcd_watches) const;
   // Adds the metrics that every server reports, even without a cluster.
   static void collect_leadership(Metrics& metrics, bool has_leader, bool is_leader);
 
@@ -230,7 +232,11 @@ class Node {
   std::uint64_t failed_writes_ = 0;          // rejected, or with an unknown outcome
   // Requests that may wait for a lock, by ticket.
   std::map<io::HttpTicket, RequestId> locking_;
-  std::unordered_map<std::uint64_t, AdminCallback> administering_;
+  struct Submitted {
+    AdminCallback answered;
+    bool writes = false;
+  };
+  IdTable<Submitted> submitted_;
 };
 
 }  // namespace anchor::server

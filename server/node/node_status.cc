@@ -251,11 +251,12 @@ std::optional<raft::NoLeader> Node::no_leader() const {
 
 // --- Metrics ------------------------------------------------------------------------------------
 
-void Node::collect(Metrics& metrics) const {
+void Node::collect(Metrics& metrics, std::size_t etcd_watches) const {
   collect_consensus(metrics);
   collect_writes(metrics);
   collect_peers(metrics);
   collect_store(metrics);
+  metrics.gauge("watchers", "watches of this server's clients").add(watches_.size() + etcd_watches);
   const auto failed =
       metrics.gauge("check_failed", "1 while this check of /readyz makes the server unready");
   for (const HealthCheck& check : health()) {
@@ -342,7 +343,6 @@ void Node::collect_store(Metrics& metrics) const {
   metrics.gauge("keys", "keys in the store").add(store.tree().size());
   metrics.gauge("leases", "leases in the store").add(store.leases().size());
   metrics.gauge("sessions", "sessions in the store").add(store.sessions().size());
-  metrics.gauge("watchers", "watches of this server's clients").add(watches_.size());
   metrics.gauge("db_bytes", "size of the store, as counted for the quota").add(store.size_bytes());
   metrics.gauge("quota_bytes", "maximum size of the store").add(settings().quota_bytes);
 }

@@ -35,7 +35,7 @@ TEST(RouteRights, EveryRouteIsInOpenApiDocument) {
   for (const RequestKind& kind : request_kinds()) {
     // "/kv/" accepts PUT and POST only to explain that the key is missing.
     const bool lacks_key = kind.route == "/kv/" && kind.method.starts_with('P');
-    if (!kind.allowed || kind.method == "HEAD" || lacks_key) continue;
+    if (!kind.allowed || kind.method == "HEAD" || lacks_key || kind.of_etcd) continue;
     // The console's files are not a part of the API. They hold no data, and load before a login.
     if (kind.route.starts_with("/console")) {
       EXPECT_EQ(kind.needs, Needs::kNothing);

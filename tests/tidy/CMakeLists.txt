@@ -18,7 +18,7 @@ gtest_discover_tests(tests_tidy TEST_PREFIX "tidy.selftest." DISCOVERY_TIMEOUT 6
 # must include its header first.
 set(folders core io sim server cli tests)
 set(libraries anchor_core)
-foreach(library anchor_io anchor_sim_lib anchor_server anchor_cli anchor_tidy)
+foreach(library anchor_io anchor_sim_lib anchor_server anchor_proto_etcd anchor_cli anchor_tidy)
   if(TARGET ${library})
     list(APPEND libraries ${library})
   endif()

@@ -37,7 +37,7 @@ const std::vector<Part> kParts{
     {"proto", {}},
     {"sim", kCore},
     {"io", core_and({"proto"})},
-    {"server", core_and({"io"})},
+    {"server", core_and({"io", "proto"})},
     {"cli", core_and({"proto", "io"})},
 };
 
@@ -60,6 +60,7 @@ const std::vector<Library> kLibraries{
     {"<openssl/", {"io", "cli"}},
     {"<uv.h", {"io", "server", "cli"}},
     {"<nlohmann/", {"io", "server", "cli", "sim"}},
+    {"<google/protobuf/", {"server"}},
     {"<prometheus/", {"server"}},
     {"<spdlog/", {"server"}},
     {"<toml++/", {"server", "cli"}},

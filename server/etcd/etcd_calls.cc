@@ -1,0 +1,81 @@
+#include "server/etcd/etcd_calls.h"
+
+#include <memory>
+
+#include "core/base/hash.h"
+
+namespace anchor::etcd {
+
+std::uint64_t member_id_of(std::string_view name) {
+  return hash_bytes(as_bytes(name)) | 1;
+}
+
+void Calls::set_node(server::Node& node) {
+  node_ = &node;
+  member_id_ = member_id_of(node.raft().state().self.id.name());
+}
+
+pb::ResponseHeader Calls::header(kv::Revision revision) {
+  told_ = std::max(told_, revision);
+  pb::ResponseHeader header;
+  header.set_cluster_id(node_->raft().state().cluster_id.value());
+  header.set_member_id(member_id_);
+  header.set_revision(static_cast<std::int64_t>(revision.value()));
+  header.set_raft_term(node_->raft().term().value());
+  return header;
+}
+
+bool Calls::decode(const Call& call, const Request& request, Message& message) {
+  const std::optional<Status> fault = etcd::decode(request.body.text(), request.form, message);
+  if (fault) fail(call, *fault);
+  return !fault;
+}
+
+void Calls::answer(const Call& call, const Message& response) {
+  respond(call, encode(response, call.form));
+}
+
+void Calls::answer(const Call& call, kv::Revision revision) {
+  pb::Response response;
+  *response.mutable_header() = header(revision);
+  answer(call, response);
+}
+
+void Calls::answer(const Call& call, bool large, Encode encode) {
+  constexpr std::size_t kMostWaiting = 1024;
+  if (!large) return respond(call, encode(sorted_));
+  if (stopped_) return fail(call, server_stopped());
+  // A write has been applied by now, so the error must leave the outcome open.
+  if (waiting_for_lane_ == kMostWaiting) {
+    return fail(call, etcd_error(Code::kUnavailable, "request timed out"));
+  }
+  ++waiting_for_lane_;
+  const auto response = std::make_shared<std::expected<Encoded, Status>>();
+  lane_.run([this, response, encode = std::move(encode)] { *response = encode(sorted_); },
+            [this, response, call] {
+              --waiting_for_lane_;
+              if (!stopped_) respond(call, std::move(*response));
+            });
+}
+
+void Calls::respond(const Call& call, std::expected<Encoded, Status> response) {
+  if (!response) return fail(call, response.error());
+  http_.respond(call.ticket, std::move(*response).as_answer());
+}
+
+void Calls::fail(const Call& call, const Status& status) {
+  http_.respond(call.ticket, render_status(status, call.form));
+}
+
+Status Calls::status_of(const Call& call, const Outcome& failure) {
+  const kv::Denied* denied = denial_in(failure);
+  if (denied == nullptr) return etcd::status_of(failure);
+  return etcd::status_of(deny_(call.ticket, call.caller, *denied), call.caller != Caller());
+}
+
+void Calls::stop() {
+  stopped_ = true;
+  lane_.stop([] {});
+}
+
+}  // namespace anchor::etcd

@@ -1,0 +1,98 @@
+#pragma once
+
+// What all of etcd's methods need from the server. Everything here runs on the main loop.
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "io/work_lane.h"
+#include "server/etcd/etcd_ranges.h"
+#include "server/node/node.h"
+
+namespace anchor::etcd {
+
+// A call that has not been answered yet.
+struct Call {
+  io::HttpTicket ticket;
+  Form form{};
+  Caller caller{};
+};
+
+// Logs that a caller lacks a right, and returns the error for it.
+using Deny = std::function<server::ApiError(io::HttpTicket, const Caller&, const kv::Denied&)>;
+
+// Returns the number that stands for a member in etcd's API. It is never zero.
+std::uint64_t member_id_of(std::string_view name);
+
+class Calls {
+ public:
+  // `http` must outlive all calls of this object's functions.
+  Calls(uv_loop_t* loop, server::ClientPort& http, Deny deny)
+      : http_(http), deny_(std::move(deny)), lane_(loop) {}
+
+  void set_node(server::Node& node);
+  bool has_node() const { return node_ != nullptr; }
+  // Requires for these and all further functions but fail(): has_node().
+  server::Node& node() const { return *node_; }
+  const kv::Store& store() const { return node_->store(); }
+  server::ClientPort& http() const { return http_; }
+
+  // Returns the newest revision that this server has applied or told a client. A follower answers a
+  // write before it applies it, but etcd's clients expect to see their writes on the same server.
+  kv::Revision known_revision() const { return std::max(store().revision(), told_); }
+  // Returns the header of a response with this revision.
+  pb::ResponseHeader header(kv::Revision revision);
+  pb::ResponseHeader header() { return header(known_revision()); }
+
+  // Fills the message from the request's body. Otherwise answers the call, and returns false.
+  bool decode(const Call& call, const Request& request, Message& message);
+  // Sends a request to the replica. Calls `succeeded` with the outcome or the command's result if
+  // that is a `Wanted`, and otherwise answers the call with the error.
+  template <typename Wanted, typename Succeeded>
+  void submit(const Call& call, RequestBody body, Succeeded succeeded);
+
+  void answer(const Call& call, const Message& response);
+  // Answers with a response that has only a header.
+  void answer(const Call& call, kv::Revision revision);
+  // Answers with a response that may be large. If so, `encode` runs on another thread.
+  using Encode = std::function<std::expected<Encoded, Status>(SortedCount&)>;
+  void answer(const Call& call, bool large, Encode encode);
+  void fail(const Call& call, const Status& status);
+  Status status_of(const Call& call, const Outcome& failure);
+
+  // Drops the responses that wait for the other thread. The loop must then run until it is idle.
+  void stop();
+
+ private:
+  void respond(const Call& call, std::expected<Encoded, Status> response);
+
+  server::ClientPort& http_;
+  const Deny deny_;
+  server::Node* node_ = nullptr;
+  std::uint64_t member_id_ = 0;
+  kv::Revision told_;
+  SortedCount sorted_ = 0;
+  io::WorkLane lane_;
+  std::size_t waiting_for_lane_ = 0;
+  bool stopped_ = false;
+};
+
+template <typename Wanted, typename Succeeded>
+void Calls::submit(const Call& call, RequestBody body, Succeeded succeeded) {
+  node_->submit(std::move(body), call.caller,
+                [this, call, succeeded = std::move(succeeded)](const Outcome& outcome) mutable {
+                  const Wanted* wanted = nullptr;
+                  if constexpr (std::is_constructible_v<Outcome, Wanted>) {
+                    wanted = std::get_if<Wanted>(&outcome);
+                  } else if (const auto* applied = std::get_if<WriteApplied>(&outcome)) {
+                    wanted = std::get_if<Wanted>(&applied->result);
+                  }
+                  if (wanted == nullptr) return fail(call, status_of(call, outcome));
+                  succeeded(*wanted);
+                });
+}
+
+}  // namespace anchor::etcd

@@ -1,0 +1,136 @@
+#include "server/etcd/etcd_cluster.h"
+
+#include <algorithm>
+#include <string>
+
+#include "io/secrets.h"
+#include "server/access/credentials.h"
+#include "server/system.h"
+
+namespace anchor::etcd {
+namespace {
+
+// Clients choose their features by this version. Kubernetes requests progress from 3.5.13 on.
+constexpr const char* kEtcdVersion = "3.5.21";
+
+io::HttpResponse plain_json(int status, const nlohmann::ordered_json& body) {
+  io::HttpResponse response{.status = status, .body = body.dump()};
+  response.add_header("Content-Type", "application/json");
+  return response;
+}
+
+// A write is refused before the quota is reached exactly, so the last percent counts as reached.
+bool out_of_space(const Calls& calls) {
+  const std::uint64_t quota = calls.store().settings().quota_bytes;
+  const std::uint64_t margin = std::min<std::uint64_t>(quota / 100, kv::kLargeValueBytes);
+  return calls.store().size_bytes() + margin >= quota || calls.node().raft().quorum_short_of_disk();
+}
+
+void answer_members(Calls& calls, const Call& call, const std::string& scheme) {
+  std::vector<server::ClusterMembers::Member> members = calls.node().members().members;
+  std::ranges::sort(members, {}, [](const auto& member) { return member_id_of(member.id); });
+  pb::MemberListResponse response;
+  *response.mutable_header() = calls.header({});
+  for (const auto& member : members) {
+    auto& to = *response.add_members();
+    to.set_id(member_id_of(member.id));
+    to.set_name(member.id);
+    to.add_peerurls(scheme + member.address);
+    to.add_clienturls(scheme + member.http_address);
+    to.set_islearner(member.learner);
+  }
+  calls.answer(call, response);
+}
+
+}  // namespace
+
+void member_list(Calls& calls, const Call& call, const Request& request) {
+  pb::MemberListRequest asked;
+  if (!calls.decode(call, request, asked)) return;
+  const io::HttpPeer* client = calls.http().peer_of(call.ticket.connection);
+  const std::string scheme = client != nullptr && client->uses_tls ? "https://" : "http://";
+  if (!asked.linearizable()) return answer_members(calls, call, scheme);
+  calls.node().catch_up([&calls, call, scheme](bool caught_up) {
+    if (!caught_up) return calls.fail(call, no_leader());
+    answer_members(calls, call, scheme);
+  });
+}
+
+void status(Calls& calls, const Call& call) {
+  const raft::Raft& raft = calls.node().raft();
+  pb::StatusResponse response;
+  *response.mutable_header() = calls.header();
+  response.set_version(kEtcdVersion);
+  response.set_dbsize(static_cast<std::int64_t>(calls.store().snapshot_bytes()));
+  response.set_dbsizeinuse(response.dbsize());
+  response.set_raftindex(raft.commit_index().value());
+  response.set_raftterm(raft.term().value());
+  response.set_raftappliedindex(calls.node().applied_index().value());
+  response.set_islearner(!raft.state().is_voter());
+  if (const auto leader = raft.leader()) {
+    response.set_leader(member_id_of(leader->peer.id.name()));
+  } else {
+    response.add_errors(no_leader().message);
+  }
+  if (out_of_space(calls)) {
+    response.add_errors("memberID:" + std::to_string(response.header().member_id()) +
+                        " alarm:NOSPACE ");
+  }
+  calls.answer(call, response);
+}
+
+// The alarm follows the state, so there is nothing to deactivate.
+void alarm(Calls& calls, const Call& call, const Request& request) {
+  pb::AlarmRequest asked;
+  if (!calls.decode(call, request, asked)) return;
+  if (asked.action() == pb::AlarmRequest::ACTIVATE) {
+    return calls.fail(call, {Code::kUnimplemented, "anchor raises its alarms by itself"});
+  }
+  pb::AlarmResponse response;
+  *response.mutable_header() = calls.header();
+  const bool wanted = asked.action() == pb::AlarmRequest::GET && asked.alarm() != pb::CORRUPT;
+  if (wanted && out_of_space(calls)) {
+    auto& raised = *response.add_alarms();
+    raised.set_memberid(response.header().member_id());
+    raised.set_alarm(pb::NOSPACE);
+  }
+  calls.answer(call, response);
+}
+
+void authenticate(Calls& calls, const Call& call) {
+  constexpr std::uint64_t kLoginSeconds = 86'400;
+  if (!calls.store().access().enabled()) {
+    return calls.fail(call, etcd_error(Code::kFailedPrecondition, "authentication is not enabled"));
+  }
+  const std::string secret = io::new_token();
+  const std::uint64_t now = server::unix_seconds();
+  calls.submit<kv::LoggedIn>(call,
+                             kv::Command(kv::LogIn{io::sha256(secret), now, now + kLoginSeconds}),
+                             [&calls, call, secret](const kv::LoggedIn& login) {
+                               pb::AuthenticateResponse response;
+                               *response.mutable_header() = calls.header();
+                               response.set_token(server::LoginToken{secret, login.number}.text());
+                               calls.answer(call, response);
+                             });
+}
+
+void auth_status(Calls& calls, const Call& call) {
+  pb::AuthStatusResponse response;
+  *response.mutable_header() = calls.header();
+  response.set_enabled(calls.store().access().enabled());
+  response.set_authrevision(calls.store().access().version() + 1);
+  calls.answer(call, response);
+}
+
+io::HttpResponse render_version() {
+  return plain_json(200, {{"etcdserver", kEtcdVersion}, {"etcdcluster", "3.5.0"}});
+}
+
+io::HttpResponse render_health(const std::vector<server::HealthCheck>& checks) {
+  const auto failed = std::ranges::find_if(
+      checks, [](const server::HealthCheck& check) { return check.failure && !check.bearable; });
+  if (failed == checks.end()) return plain_json(200, {{"health", "true"}, {"reason", ""}});
+  return plain_json(503, {{"health", "false"}, {"reason", *failed->failure}});
+}
+
+}  // namespace anchor::etcd

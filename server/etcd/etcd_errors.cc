@@ -1,0 +1,176 @@
+#include "server/etcd/etcd_errors.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace anchor::etcd {
+namespace {
+
+struct CodeNames {
+  Code code;
+  std::string_view name;
+  int http_status;
+  std::string_view http_name;
+};
+
+const CodeNames& names_of(Code code) {
+  static constexpr auto kNames = std::to_array<CodeNames>({
+      {Code::kInvalidArgument, "InvalidArgument", 400, "Bad Request"},
+      {Code::kNotFound, "NotFound", 404, "Not Found"},
+      {Code::kPermissionDenied, "PermissionDenied", 403, "Forbidden"},
+      {Code::kResourceExhausted, "ResourceExhausted", 429, "Too Many Requests"},
+      {Code::kFailedPrecondition, "FailedPrecondition", 400, "Bad Request"},
+      {Code::kOutOfRange, "OutOfRange", 400, "Bad Request"},
+      {Code::kUnimplemented, "Unimplemented", 501, "Not Implemented"},
+      {Code::kInternal, "Internal", 500, "Internal Server Error"},
+      {Code::kUnavailable, "Unavailable", 503, "Service Unavailable"},
+      {Code::kUnauthenticated, "Unauthenticated", 401, "Unauthorized"},
+  });
+  return *std::ranges::find(kNames, code, &CodeNames::code);
+}
+
+std::string json_string(const std::string& text) {
+  return nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+Status no_space() {
+  return etcd_error(Code::kResourceExhausted, "mvcc: database space exceeded");
+}
+
+Status future_revision() {
+  return etcd_error(Code::kOutOfRange, "mvcc: required revision is a future revision");
+}
+
+Status status_of(kv::Unmet::Reason reason) {
+  switch (reason) {
+    case kv::Unmet::Reason::kKeyMissing:
+      return invalid("key not found");
+    case kv::Unmet::Reason::kCompacted:
+      return revision_compacted();
+    case kv::Unmet::Reason::kFutureRevision:
+      return future_revision();
+    case kv::Unmet::Reason::kLeaseExists:
+      break;
+  }
+  return etcd_error(Code::kFailedPrecondition, "lease already exists");
+}
+
+Status status_of(const kv::CommandResult& result) {
+  if (const auto* unmet = std::get_if<kv::Unmet>(&result)) return status_of(unmet->reason);
+  if (std::holds_alternative<kv::OverQuota>(result)) return no_space();
+  if (std::holds_alternative<kv::LeaseUnknown>(result)) {
+    return etcd_error(Code::kNotFound, "requested lease not found");
+  }
+  if (std::holds_alternative<kv::LeasesFull>(result)) {
+    return {Code::kResourceExhausted, "too many leases: raise the setting lease_count"};
+  }
+  if (std::holds_alternative<kv::ResultTooLarge>(result)) {
+    return needs_level("returning more than 2 MiB of previous values");
+  }
+  // The request was checked by the rules of level 4, so only a lower level finds it invalid.
+  if (std::holds_alternative<kv::InvalidCommand>(result)) return needs_level("this request");
+  return {Code::kInternal, "the store's answer does not fit the request"};
+}
+
+}  // namespace
+
+Status etcd_error(Code code, std::string_view text) {
+  return {code, "etcdserver: " + std::string(text)};
+}
+Status invalid(std::string_view text) {
+  return etcd_error(Code::kInvalidArgument, text);
+}
+Status no_leader() {
+  return etcd_error(Code::kUnavailable, "no leader");
+}
+Status server_stopped() {
+  return etcd_error(Code::kUnavailable, "server stopped");
+}
+Status too_many_requests() {
+  return etcd_error(Code::kResourceExhausted, "too many requests");
+}
+Status request_too_large() {
+  return invalid("request is too large");
+}
+Status revision_compacted() {
+  return etcd_error(Code::kOutOfRange, "mvcc: required revision has been compacted");
+}
+Status login_failed() {
+  return invalid("authentication failed, invalid user ID or password");
+}
+Status needs_level(std::string_view what) {
+  return {Code::kFailedPrecondition,
+          std::string(what) +
+              " needs feature level 4: upgrade all servers, then run 'anchorctl settings "
+              "feature_level=4'"};
+}
+
+Status status_of(const server::ApiError& error, bool has_token) {
+  switch (error.status) {
+    case 401:
+      return has_token ? etcd_error(Code::kUnauthenticated, "invalid auth token")
+                       : invalid("user name is empty");
+    case 403:
+      if (error.code != "forbidden") return {Code::kPermissionDenied, error.message};
+      return etcd_error(Code::kPermissionDenied, "permission denied");
+    case 413:
+      return request_too_large();
+    case 429:
+      return {Code::kResourceExhausted, error.message};
+    case 503:
+      if (error.code == "overloaded") return too_many_requests();
+      return {Code::kUnavailable, error.message};
+    default:
+      return {Code::kInvalidArgument, error.message};
+  }
+}
+
+Status status_of(const Outcome& outcome) {
+  if (const auto* applied = std::get_if<WriteApplied>(&outcome)) return status_of(applied->result);
+  if (std::holds_alternative<RevisionCompacted>(outcome)) return revision_compacted();
+  if (std::holds_alternative<RevisionInFuture>(outcome)) return future_revision();
+  const auto* refused = std::get_if<NotApplied>(&outcome);
+  if (refused == nullptr) return etcd_error(Code::kUnavailable, "request timed out");
+  switch (refused->reason) {
+    case Refusal::kOverloaded:
+      return too_many_requests();
+    case Refusal::kShortOfDisk:
+      return no_space();
+    case Refusal::kStateDistrusted:
+      return status_of(server::state_distrusted(), false);
+    case Refusal::kNoLeader:
+    case Refusal::kAgeUnknown:
+      break;
+  }
+  return no_leader();
+}
+
+io::HttpResponse render_status(const Status& status, Form form) {
+  io::HttpResponse response{.status = names_of(status.code).http_status};
+  const int code = std::to_underlying(status.code);
+  if (form == Form::kGrpc) {
+    response.grpc_status = {code, status.message};
+    return response;
+  }
+  const std::string text = json_string(status.message);
+  response.add_header("Content-Type", "application/json");
+  response.body =
+      R"({"error":)" + text + R"(,"message":)" + text + R"(,"code":)" + std::to_string(code) + "}";
+  return response;
+}
+
+std::string json_stream_error(const Status& status) {
+  const CodeNames& names = names_of(status.code);
+  return R"({"error":{"grpc_code":)" + std::to_string(std::to_underlying(status.code)) +
+         R"(,"http_code":)" + std::to_string(names.http_status) + R"(,"message":)" +
+         json_string(status.message) + R"(,"http_status":")" + std::string(names.http_name) +
+         "\"}}\n";
+}
+
+std::string cancel_reason(const Status& status) {
+  return "rpc error: code = " + std::string(names_of(status.code).name) +
+         " desc = " + status.message;
+}
+
+}  // namespace anchor::etcd

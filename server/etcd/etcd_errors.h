@@ -1,0 +1,55 @@
+#pragma once
+
+// The errors of etcd's API. Clients recognise an error by its exact text, and retry by its code.
+
+#include <cstdint>
+#include <string>
+
+#include "core/replica/replica_io.h"
+#include "server/etcd/etcd_request.h"
+
+namespace anchor::etcd {
+
+// gRPC's status codes.
+enum class Code : std::uint8_t {
+  kInvalidArgument = 3,
+  kNotFound = 5,
+  kPermissionDenied = 7,
+  kResourceExhausted = 8,
+  kFailedPrecondition = 9,
+  kOutOfRange = 11,
+  kUnimplemented = 12,
+  kInternal = 13,
+  kUnavailable = 14,
+  kUnauthenticated = 16,
+};
+
+struct Status {
+  Code code = Code::kInternal;
+  std::string message{};
+};
+
+// Returns an error with one of etcd's texts, which all have the same prefix.
+Status etcd_error(Code code, std::string_view text);
+Status invalid(std::string_view text);
+Status no_leader();
+Status server_stopped();
+Status too_many_requests();
+Status request_too_large();
+Status revision_compacted();
+Status login_failed();
+// `what` is the subject of "needs feature level 4".
+Status needs_level(std::string_view what);
+
+// Translates an error of anchor's own API. `has_token`: the client has sent credentials.
+Status status_of(const server::ApiError& error, bool has_token);
+// Requires: the outcome is a failure, but not a refusal for lack of a right.
+Status status_of(const Outcome& outcome);
+
+io::HttpResponse render_status(const Status& status, Form form);
+// Returns the last line of a JSON stream that fails.
+std::string json_stream_error(const Status& status);
+// Returns the error as the reason for cancelling a watch, in the words that Go's client expects.
+std::string cancel_reason(const Status& status);
+
+}  // namespace anchor::etcd

@@ -1,0 +1,128 @@
+#include "server/etcd/etcd_keys.h"
+
+#include <memory>
+#include <utility>
+
+#include "server/etcd/etcd_transactions.h"
+
+namespace anchor::etcd {
+namespace {
+
+Read read_of(const Calls& calls, decltype(Read::of) what, bool serializable) {
+  if (!serializable) return {.of = std::move(what)};
+  // A revision would also declare a state trustworthy that has not heard from a leader yet.
+  const bool lags = calls.known_revision() > calls.store().revision();
+  return {.of = std::move(what),
+          .consistency = Consistency::kStale,
+          .min_revision = lags ? calls.known_revision() : kv::Revision()};
+}
+
+// Runs `finished->request`, and fills in the rest of `finished`.
+void run_transaction(Calls& calls, const Call& call,
+                     const std::shared_ptr<FinishedTransaction>& finished) {
+  auto translated = translate(finished->request, calls.store().settings().feature_level);
+  if (!translated) return calls.fail(call, translated.error());
+  kv::Transaction& transaction = translated->transaction;
+  if (kv::returns_items(transaction) && calls.http().crowded()) {
+    return calls.fail(call, too_many_requests());
+  }
+  finished->uses_views = translated->uses_views;
+  RequestBody body;
+  if (kv::only_reads(transaction)) {
+    body = read_of(calls, std::make_shared<const kv::Transaction>(std::move(transaction)),
+                   is_serializable(finished->request));
+  } else {
+    body = kv::Command(std::move(transaction));
+  }
+  calls.submit<kv::TransactionDone>(
+      call, std::move(body), [&calls, call, finished](const kv::TransactionDone& done) {
+        finished->done = done;
+        finished->header = calls.header(done.revision);
+        calls.answer(call, finished->effort().exceeds_limit(),
+                     [finished, form = call.form](SortedCount& sorted) {
+                       return finished->encode(form, sorted);
+                     });
+      });
+}
+
+std::shared_ptr<FinishedTransaction> single_operation() {
+  auto finished = std::make_shared<FinishedTransaction>();
+  finished->single = true;
+  finished->request.add_success();
+  return finished;
+}
+
+}  // namespace
+
+void range(Calls& calls, const Call& call, const Request& request) {
+  const auto asked = std::make_shared<pb::RangeRequest>();
+  if (!calls.decode(call, request, *asked)) return;
+  if (const auto fault = check_range(*asked)) return calls.fail(call, *fault);
+  if (calls.http().crowded()) return calls.fail(call, too_many_requests());
+  Read read = read_of(calls, range_of(asked->key(), asked->range_end()), asked->serializable());
+  if (asked->revision() > 0) read.at_revision = kv::Revision(asked->revision());
+  calls.submit<RangeRead>(call, std::move(read), [&calls, call, asked](const RangeRead& found) {
+    Effort effort;
+    if (!asked->range_end().empty()) effort.add(found.view, *asked);
+    pb::Response head;
+    *head.mutable_header() = calls.header(found.revision);
+    calls.answer(call, effort.exceeds_limit(),
+                 [asked, view = found.view, head = std::move(head),
+                  form = call.form](SortedCount& sorted) -> std::expected<Encoded, Status> {
+                   Encoder encoder(form, false);
+                   encoder.add(head);
+                   if (add_range(encoder, *asked, view, view.count(), sorted))
+                     return encoder.finish();
+                   return std::unexpected(too_many_requests());
+                 });
+  });
+}
+
+void put(Calls& calls, const Call& call, const Request& request) {
+  pb::PutRequest asked;
+  if (!calls.decode(call, request, asked)) return;
+  if (const auto fault = check_put(asked)) return calls.fail(call, *fault);
+  if (asked.ignore_value() || asked.ignore_lease() || asked.value().size() > kv::kValueBytes) {
+    const auto finished = single_operation();
+    finished->request.mutable_success(0)->mutable_request_put()->Swap(&asked);
+    return run_transaction(calls, call, finished);
+  }
+  kv::Put command{.key = std::move(*asked.mutable_key()),
+                  .value = Bytes::copy_of(asked.value()),
+                  .condition = kv::Always{},
+                  .want_previous = asked.prev_kv(),
+                  .lease = kv::lease_of_etcd_id(asked.lease())};
+  calls.submit<kv::PutDone>(call, kv::Command(std::move(command)),
+                            [&calls, call](const kv::PutDone& done) {
+                              pb::PutResponse response;
+                              *response.mutable_header() = calls.header(done.revision);
+                              if (done.previous)
+                                set_key_value(*response.mutable_prev_kv(), *done.previous);
+                              calls.answer(call, response);
+                            });
+}
+
+void delete_range(Calls& calls, const Call& call, const Request& request) {
+  const auto finished = single_operation();
+  pb::RequestOp& operation = *finished->request.mutable_success(0);
+  if (calls.decode(call, request, *operation.mutable_request_delete_range())) {
+    run_transaction(calls, call, finished);
+  }
+}
+
+void txn(Calls& calls, const Call& call, const Request& request) {
+  const auto finished = std::make_shared<FinishedTransaction>();
+  if (calls.decode(call, request, finished->request)) run_transaction(calls, call, finished);
+}
+
+// The history is in memory, so every compaction is physical.
+void compact(Calls& calls, const Call& call, const Request& request) {
+  pb::CompactionRequest asked;
+  if (!calls.decode(call, request, asked)) return;
+  if (asked.revision() < 0) return calls.fail(call, revision_compacted());
+  calls.submit<kv::CompactionDone>(
+      call, kv::Command(kv::Compact{kv::Revision(asked.revision())}),
+      [&calls, call](const kv::CompactionDone& done) { calls.answer(call, done.revision); });
+}
+
+}  // namespace anchor::etcd

@@ -1,0 +1,69 @@
+#pragma once
+
+// What the threads that serve connections know about etcd's API: the request, its credentials, and
+// errors. Nothing here needs the server's state.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "core/base/bytes.h"
+#include "core/base/result.h"
+#include "io/http/http_message.h"
+#include "server/api/api_errors.h"
+
+namespace anchor::etcd {
+
+enum class Method : std::uint8_t {
+  kRange,
+  kPut,
+  kDeleteRange,
+  kTxn,
+  kCompact,
+  kWatch,
+  kLeaseGrant,
+  kLeaseRevoke,
+  kLeaseKeepAlive,
+  kLeaseTimeToLive,
+  kLeaseLeases,
+  kMemberList,
+  kStatus,
+  kAlarm,
+  kDefragment,
+  kAuthenticate,
+  kAuthStatus,
+  kVersion,
+  kHealth,
+  kUnimplemented,
+};
+
+// Returns whether the client sends any number of messages, and receives any number.
+inline bool is_stream(Method method) {
+  return method == Method::kWatch || method == Method::kLeaseKeepAlive;
+}
+
+enum class Form : std::uint8_t { kGrpc, kJson };
+
+struct Request {
+  Method method{};
+  Form form{};
+  // The client prefers an error to waiting for a leader.
+  bool needs_leader = false;
+  // Not decoded yet. Empty for a gRPC stream; has all messages of a JSON stream.
+  Bytes body{};
+};
+
+// The gateway's requests have this prefix. With base64, 1.5 MiB need a larger body than usual.
+inline constexpr std::string_view kGatewayPrefix = "/v3";
+inline constexpr std::size_t kGatewayBodyBytes = 3 << 20;
+
+// Returns the request, or the answer if it is refused.
+std::expected<Request, io::HttpResponse> parse_request(Method method,
+                                                       const io::HttpRequest& request);
+// Returns the request's credentials as the Authorization header of anchor's own API would have
+// them; nullopt if there are none. Those of Authenticate are in its body.
+Result<std::optional<std::string>> authorization_of(Method method, const io::HttpRequest& request);
+io::HttpResponse render_refusal(Method method, const io::HttpRequest& request,
+                                const server::ApiError& error);
+
+}  // namespace anchor::etcd

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <uv.h>
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "server/etcd/etcd_request.h"
+#include "server/node/node.h"
+
+namespace anchor::etcd {
+
+// Serves etcd's v3 API (docs/etcd.md) on the main loop, by translating its calls into requests for
+// the replica.
+class Service {
+ public:
+  struct Handlers {
+    // Returns the results of this process's health checks.
+    std::function<std::vector<server::HealthCheck>()> health;
+    // Logs that a caller lacks a right, and returns the error for it.
+    std::function<server::ApiError(io::HttpTicket, const Caller&, const kv::Denied&)> denied;
+  };
+
+  // This object must outlive the answers that `http` holds.
+  Service(uv_loop_t* loop, server::ClientPort& http, Handlers handlers);
+  ~Service();
+
+  void set_node(server::Node& node);
+  // Answers a call, now or later.
+  void handle(const Request& request, io::HttpTicket ticket, const Caller& caller);
+  // Take the next message of a gRPC stream, and the end of its messages.
+  void take_message(io::HttpTicket ticket, Bytes message);
+  void end_messages(io::HttpTicket ticket);
+
+  // Call in each turn of the loop, after the replica's step.
+  void turn(Instant now);
+  // Returns whether turn() has left work for the next turn.
+  bool has_work() const;
+  std::size_t watch_count() const;
+
+  // Ends all streams and refuses new ones: their clients should use another server.
+  void begin_drain();
+  // Drops unfinished answers. Requires: the loop runs until it is idle before this object is
+  // destroyed.
+  void stop();
+
+ private:
+  // Keeps protobuf's headers out of the rest of the server.
+  struct Parts;
+  std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace anchor::etcd

@@ -1,0 +1,85 @@
+#pragma once
+
+// Calls in which both sides send any number of messages: Watch and LeaseKeepAlive.
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "server/etcd/etcd_calls.h"
+
+namespace anchor::etcd {
+
+class Streams;
+
+// One such call. The answer's body owns it, so it is destroyed when the client has gone. Responses
+// are made only when the client has room for them.
+class Stream : public std::enable_shared_from_this<Stream> {
+ public:
+  Stream(Streams& streams, const Call& call, bool needs_leader);
+  virtual ~Stream();
+  Stream(const Stream&) = delete;
+  Stream& operator=(const Stream&) = delete;
+
+  // Ends the call with an error, after the response that is being sent.
+  void fail(const Status& status);
+  // Call when next_response() may have something new.
+  void wake();
+
+ protected:
+  // Takes the client's next message. Must lead to one call of taken(), unless the stream fails.
+  virtual void take(Bytes message) = 0;
+  // Returns nullopt if there is none now.
+  virtual std::optional<Encoded> next_response() = 0;
+  // Returns whether no response will follow. Requires: the client has sent its last message.
+  virtual bool done() const = 0;
+
+  // Lets the client send another message.
+  void taken();
+  // Fills the request. Otherwise fails the stream, and returns false.
+  bool decode(const Bytes& message, Message& request);
+  bool failed() const { return failure_.has_value(); }
+
+  Calls& calls_;
+  const Call call_;
+
+ private:
+  friend class Streams;
+  std::optional<std::string> next_part();
+
+  Streams& streams_;
+  const bool needs_leader_;
+  std::optional<Encoded> sending_;
+  std::optional<Status> failure_;
+  bool input_ended_ = false;
+  bool paused_ = false;  // the last part was empty
+  bool ended_ = false;
+};
+
+// The open streams of this server.
+class Streams {
+ public:
+  explicit Streams(Calls& calls) : calls_(calls) {}
+
+  // Answers the call with the stream. `body` is that of its request.
+  void open(std::shared_ptr<Stream> stream, const Bytes& body);
+  // Both have no effect if the stream has ended.
+  void take(io::HttpTicket ticket, Bytes message);
+  void end_input(io::HttpTicket ticket);
+
+  // Fails the streams whose callers have lost their credentials. Call in each turn of the loop.
+  void check_callers();
+  // Fails all streams, or only those whose clients insist on a leader.
+  void fail_all(const Status& status, bool only_if_leader_needed = false);
+
+ private:
+  friend class Stream;
+
+  Calls& calls_;
+  std::map<io::HttpTicket, Stream*> open_;
+  std::uint64_t checked_access_version_ = 0;
+};
+
+}  // namespace anchor::etcd

@@ -1,0 +1,352 @@
+#include "server/etcd/etcd_watches.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace anchor::etcd {
+namespace {
+
+// The watch_id of responses that concern the whole stream, or no watch.
+constexpr std::int64_t kNoWatch = -1;
+// Approximate size of the events in a response, unless one revision has more.
+constexpr std::size_t kEventBytes = 1 << 20;
+constexpr std::size_t kMostWatches = 1'000'000;
+
+constexpr Field kEvents{pb::WatchResponse::kEventsFieldNumber, "events", true};
+
+using SharedEvents = std::shared_ptr<const std::vector<Watches::Event>>;
+
+Elements events_between(SharedEvents events, std::size_t begin, std::size_t end, bool previous) {
+  return [events = std::move(events), at = begin, end, previous,
+          event = pb::Event()]() mutable -> const Message* {
+    if (at == end) return nullptr;
+    const kv::Change& change = (*events)[at++].change;
+    event.set_type(change.after ? pb::Event::PUT : pb::Event::DELETE);
+    pb::KeyValue& current = *event.mutable_kv();
+    if (change.after) {
+      set_key_value(current, *change.after);
+    } else {
+      current.Clear();
+      current.mutable_key()->assign(change.key());
+      current.set_mod_revision(static_cast<std::int64_t>(change.revision.value()));
+    }
+    if (previous && change.before) {
+      set_key_value(*event.mutable_prev_kv(), *change.before);
+    } else {
+      event.clear_prev_kv();
+    }
+    return &event;
+  };
+}
+
+}  // namespace
+
+// --- One stream ---------------------------------------------------------------------------------
+
+class WatchService::WatchStream final : public Stream {
+ public:
+  WatchStream(WatchService& service, const Call& call, bool needs_leader)
+      : Stream(service.streams_, call, needs_leader), service_(service) {}
+  ~WatchStream() override {
+    while (!ids_.empty()) close(ids_.begin()->first);
+  }
+
+  // Call when a watch of this stream has changed its state.
+  void changed(WatchId id, Watch::State from, Watch::State to) {
+    busy_count_ += (to != Watch::State::kIdle) - (from != Watch::State::kIdle);
+    if (to == Watch::State::kReady) ready_.push_back(id);
+    if (to == Watch::State::kReady || (progress_requested_ && busy_count_ == 0)) wake();
+  }
+
+ private:
+  void take(Bytes message) override {
+    inbox_.push_back(std::move(message));
+    wake();
+  }
+
+  // Clients of the gateway notice that their watch was cancelled only if the response ends.
+  bool done() const override { return call_.form == Form::kJson && ids_.empty() && inbox_.empty(); }
+
+  std::optional<Encoded> next_response() override {
+    service_.notice_changes();
+    while (outbox_.empty() && !failed()) {
+      if (!inbox_.empty() && rights_ != Rights::kAwaited) {
+        serve_request();
+      } else if (!ready_.empty()) {
+        const WatchId id = ready_.front();
+        ready_.pop_front();
+        if (Watch* watch = service_.find(id)) serve(id, *watch);
+      } else if (progress_requested_ && has_sent_all()) {
+        progress_requested_ = false;
+        send(response_for(kNoWatch));
+      } else {
+        break;
+      }
+    }
+    if (outbox_.empty()) return std::nullopt;
+    Encoded next = std::move(outbox_.front());
+    outbox_.pop_front();
+    return next;
+  }
+
+  // Progress must not move the position of a watch back that begins in the future.
+  bool has_sent_all() const {
+    const auto has_begun = [this](const auto& named) {
+      return service_.find(named.second)->from <= calls_.store().revision().next();
+    };
+    return busy_count_ == 0 && std::ranges::all_of(ids_, has_begun);
+  }
+
+  pb::WatchResponse response_for(std::int64_t name) {
+    pb::WatchResponse response;
+    *response.mutable_header() = calls_.header(calls_.store().revision());
+    response.set_watch_id(name);
+    return response;
+  }
+  void send(const pb::WatchResponse& response) {
+    outbox_.push_back(encode(response, call_.form, true));
+  }
+
+  // --- Requests ---
+
+  void serve_request() {
+    pb::WatchRequest request;
+    if (!decode(inbox_.front(), request)) return;
+    if (request.has_create_request()) create(request.create_request());
+    if (rights_ == Rights::kAwaited) return;
+    if (request.has_cancel_request() && ids_.contains(request.cancel_request().watch_id())) {
+      cancel(response_for(request.cancel_request().watch_id()));
+    }
+    progress_requested_ |= request.has_progress_request();
+    rights_ = Rights::kMayBeOld;
+    inbox_.pop_front();
+    taken();
+  }
+
+  // Returns why the watch cannot be created; empty if it can, or if the rights are awaited.
+  std::string refusal_of(const kv::KeyRange& range, std::int64_t name) {
+    if (range.start.size() > kv::kKeyBytes ||
+        (range.end && range.end->size() > kv::kKeyBytes + 1)) {
+      return "a key has at most 4096 bytes in anchor";
+    }
+    if (auto denied = calls_.store().access().check(call_.caller, kv::Right::kRead, range)) {
+      if (rights_ == Rights::kCurrent) return cancel_reason(calls_.status_of(call_, *denied));
+      await_rights();
+      return "";
+    }
+    if (range.empty()) return "mvcc: watcher range is empty";
+    if (name != 0 && ids_.contains(name)) {
+      return "mvcc: duplicate watch ID provided on the WatchStream";
+    }
+    return service_.size() < kMostWatches ? "" : "this server has a million watches already";
+  }
+
+  // The right may be newer than this server's state.
+  void await_rights() {
+    rights_ = Rights::kAwaited;
+    calls_.node().catch_up([this, alive = weak_from_this()](bool /*caught_up*/) {
+      if (alive.expired()) return;
+      rights_ = Rights::kCurrent;
+      wake();
+    });
+  }
+
+  void create(const pb::WatchRequest::Create& request) {
+    const std::string& key = request.key();
+    const kv::KeyRange range =
+        range_of(key.empty() ? std::string(1, '\0') : key, request.range_end());
+    const std::string refusal = refusal_of(range, request.watch_id());
+    if (rights_ == Rights::kAwaited) return;
+    pb::WatchResponse response;
+    *response.mutable_header() = calls_.header();
+    response.set_created(true);
+    response.set_canceled(!refusal.empty());
+    response.set_cancel_reason(refusal);
+    response.set_watch_id(refusal.empty() ? open(request, range) : kNoWatch);
+    send(response);
+  }
+
+  // Returns the watch's name.
+  std::int64_t open(const pb::WatchRequest::Create& request, const kv::KeyRange& range) {
+    std::int64_t name = request.watch_id();
+    if (name == 0) {
+      while (ids_.contains(next_name_)) ++next_name_;
+      name = next_name_++;
+    }
+    WatchedKeys keys = WatchedKeys::of_range(range);
+    for (const int filter : request.filters()) {
+      keys.shows_puts &= filter != pb::WatchRequest::Create::NOPUT;
+      keys.shows_deletes &= filter != pb::WatchRequest::Create::NODELETE;
+    }
+    const kv::Revision from =
+        request.start_revision() == 0
+            ? calls_.known_revision().next()
+            : kv::Revision(std::max<std::int64_t>(request.start_revision(), 1));
+    const WatchId id = service_.positions_.open(std::move(keys), from, call_.caller);
+    ids_.emplace(name, id);
+    Watch& watch = service_.watches_[id.value()] = {.stream = this,
+                                                    .name = name,
+                                                    .from = from,
+                                                    .previous = request.prev_kv(),
+                                                    .fragments = request.fragment(),
+                                                    .notifies_progress = request.progress_notify(),
+                                                    .more = true};
+    if (from < calls_.store().compaction()) {
+      watch.compacted_before = calls_.store().history().compacted().next();
+    } else if (from > calls_.store().revision()) {
+      service_.read(id, watch);  // finds nothing, and saves a turn
+    }
+    service_.settle(id, watch);
+    return name;
+  }
+
+  void cancel(pb::WatchResponse response) {
+    close(response.watch_id());
+    response.set_canceled(true);
+    send(response);
+  }
+
+  void close(std::int64_t name) {
+    const WatchId id = ids_.extract(name).mapped();
+    busy_count_ -= service_.find(id)->state != Watch::State::kIdle;
+    service_.positions_.close(id);
+    service_.watches_.erase(id.value());
+  }
+
+  // --- Events ---
+
+  void serve(WatchId id, Watch& watch) {
+    // A client resumes after the revision of its last event, so a revision is never split.
+    std::size_t whole = 0;
+    for (std::size_t at = 0; !watch.ends(); service_.read(id, watch)) {
+      for (; at < watch.events.size(); ++at) {
+        if (watch.events[at].last_of_revision) whole = at + 1;
+      }
+      if (whole > 0 || watch.events.empty() || !watch.more) break;
+    }
+    pb::WatchResponse response = response_for(watch.name);
+    if (watch.ends()) {
+      response.set_compact_revision(static_cast<std::int64_t>(watch.compacted_before.value()));
+      if (watch.denied)
+        response.set_cancel_reason(cancel_reason(calls_.status_of(call_, *watch.denied)));
+      return cancel(std::move(response));
+    }
+    if (whole > 0) {
+      send_events(response, watch, whole);
+    } else if (!watch.more) {
+      send(response);  // the watch was ready only to report its progress
+    }
+    service_.settle(id, watch);
+  }
+
+  // Sends the first `count` of the watch's events, and removes them.
+  void send_events(pb::WatchResponse& response, Watch& watch, std::size_t count) {
+    std::vector rest(watch.events.begin() + static_cast<std::ptrdiff_t>(count), watch.events.end());
+    const auto events = std::make_shared<const std::vector<Watches::Event>>(
+        std::exchange(watch.events, std::move(rest)));
+    watch.was_quiet = false;
+    for (std::size_t begin = 0, end = 0; begin < count; begin = end) {
+      end = watch.fragments ? begin + 1 : count;
+      for (std::size_t bytes = (*events)[begin].change.size_bytes(); end < count; ++end) {
+        bytes += (*events)[end].change.size_bytes();
+        if (bytes > kEventBytes) break;
+      }
+      response.set_fragment(end < count);
+      Encoder encoder(call_.form, true);
+      encoder.add(response);
+      encoder.add_list(kEvents, events_between(events, begin, end, watch.previous));
+      auto encoded = encoder.finish();
+      if (!encoded) return fail(encoded.error());
+      outbox_.push_back(*std::move(encoded));
+    }
+  }
+
+  WatchService& service_;
+  std::deque<Bytes> inbox_;
+  // For the first request in the inbox.
+  enum class Rights : std::uint8_t { kMayBeOld, kAwaited, kCurrent } rights_{};
+  std::deque<Encoded> outbox_;
+  std::map<std::int64_t, WatchId> ids_;  // by name
+  std::int64_t next_name_ = 0;
+  std::deque<WatchId> ready_;
+  std::ptrdiff_t busy_count_ = 0;  // watches that are not idle
+  bool progress_requested_ = false;
+};
+
+// --- All watches --------------------------------------------------------------------------------
+
+void WatchService::open(const Call& call, const Request& request) {
+  streams_.open(std::make_shared<WatchStream>(*this, call, request.needs_leader), request.body);
+}
+
+WatchService::Watch* WatchService::find(WatchId id) {
+  const auto found = watches_.find(id.value());
+  return found == watches_.end() ? nullptr : &found->second;
+}
+
+void WatchService::turn(Instant now) {
+  // In examined changes; a few milliseconds.
+  constexpr std::size_t kCostPerTurn = 64 << 10;
+  notice_changes();
+  for (std::size_t cost = 0; cost < kCostPerTurn && !searching_.empty();) {
+    const WatchId id = searching_.front();
+    searching_.pop_front();
+    Watch* watch = find(id);
+    if (watch == nullptr) continue;
+    cost += read(id, *watch);
+    settle(id, *watch);
+  }
+  if (now < next_progress_) return;
+  next_progress_ = now + kProgressInterval;
+  notify_progress();
+}
+
+void WatchService::notice_changes() {
+  for (const WatchId id : positions_.notice(calls_.store())) {
+    Watch& watch = *find(id);
+    watch.more = true;
+    if (watch.state == Watch::State::kIdle) settle(id, watch);
+  }
+}
+
+std::size_t WatchService::read(WatchId id, Watch& watch) {
+  constexpr std::size_t kCostPerRead = 16;
+  auto found = positions_.read(id, calls_.store(), kEventBytes);
+  if (auto* denied = std::get_if<kv::Denied>(&found)) {
+    watch.denied = std::move(*denied);
+    return kCostPerRead;
+  }
+  if (const auto* resync = std::get_if<Watches::Resync>(&found)) {
+    watch.compacted_before = resync->compacted.next();
+    return kCostPerRead;
+  }
+  auto& [events, revision, more] = std::get<Watches::Events>(found);
+  const std::size_t cost = kCostPerRead + (more ? kChangesPerRead : events.size());
+  watch.more = more;
+  if (watch.events.empty()) {
+    watch.events = std::move(events);
+  } else {
+    std::ranges::move(events, std::back_inserter(watch.events));
+  }
+  return cost;
+}
+
+void WatchService::settle(WatchId id, Watch& watch) {
+  Watch::State state = watch.more ? Watch::State::kSearching : Watch::State::kIdle;
+  if (watch.ends() || !watch.events.empty()) state = Watch::State::kReady;
+  if (state == Watch::State::kSearching) searching_.push_back(id);
+  watch.stream->changed(id, std::exchange(watch.state, state), state);
+}
+
+void WatchService::notify_progress() {
+  for (auto& [id, watch] : watches_) {
+    if (!watch.notifies_progress || !std::exchange(watch.was_quiet, true)) continue;
+    if (watch.state != Watch::State::kIdle || watch.from > calls_.store().revision().next())
+      continue;
+    watch.state = Watch::State::kReady;
+    watch.stream->changed(WatchId(id), Watch::State::kIdle, watch.state);
+  }
+}
+
+}  // namespace anchor::etcd
