@@ -465,7 +465,7 @@ void GrpcConnection::retire(Call& call) {
   tell_abandoned(call);
   count_held(call);
   const bool is_ready = call.stage == Call::Stage::kReady;
-  if (call.unanswered || call.in_changed || (is_ready && call.offered)) return;
+  if (call.unanswered || call.in_changed || (is_ready && call.offered && session_)) return;
   if (is_ready) std::erase(ready_, &call);
   release_room(call);
   held_bytes_ -= call.held_bytes;
@@ -832,7 +832,7 @@ void GrpcConnection::abandon() {
   if (!session_) return;
   session_.reset();
   for (const auto& call : calls_) {
-    if (call->open) mark_closed(*call);
+    call->open ? mark_closed(*call) : mark_changed(*call);
   }
   // No call is freed while the handler runs.
   const bool was_busy = std::exchange(busy_, true);

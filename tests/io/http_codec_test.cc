@@ -396,5 +396,19 @@ TEST(HttpCodec, KnowsTargetWhileMoreHeadersArrive) {
   }
 }
 
+TEST(HttpCodec, GivesTargetsWithPrefixTheirOwnBodyLimit) {
+  const HttpLimits limits{.body_bytes = 2, .large_body_prefix = "/v3", .large_body_bytes = 4};
+  const auto post = [](const std::string& target, const std::string& body) {
+    return "POST " + target +
+           " HTTP/1.1\r\nHost: a\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" +
+           body;
+  };
+  const auto seen = events({post("/v3/kv", "1234"), post("/kv/v3", "123")}, limits);
+  ASSERT_EQ(seen.size(), 2U);
+  EXPECT_TRUE(seen[0].ends_with("|1234"));
+  EXPECT_EQ(seen[1], "413");
+  EXPECT_EQ(events({post("/v3/kv", "12345")}, limits), std::vector<std::string>{"413"});
+}
+
 }  // namespace
 }  // namespace anchor::io::http_codec_test

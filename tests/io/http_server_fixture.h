@@ -38,6 +38,7 @@ class Client {
   Client& operator=(const Client&) = delete;
 
   bool connected() const { return connected_; }
+  int descriptor() const { return fd_; }
 
   // Returns false if the server stops reading.
   bool send(std::string_view bytes) {
