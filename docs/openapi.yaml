@@ -148,6 +148,7 @@ paths:
         - $ref: '#/components/parameters/Previous'
         - $ref: '#/components/parameters/KeyLease'
         - $ref: '#/components/parameters/KeyTtl'
+        - $ref: '#/components/parameters/Large'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/Session'
@@ -184,6 +185,7 @@ paths:
         - $ref: '#/components/parameters/Previous'
         - $ref: '#/components/parameters/KeyLease'
         - $ref: '#/components/parameters/KeyTtl'
+        - $ref: '#/components/parameters/Large'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/Session'
@@ -685,6 +687,34 @@ paths:
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /compact:
+    post:
+      operationId: compact
+      tags: [settings]
+      summary: Drops the history before a revision
+      description: Needs feature level 4. The state and the changes of the revision itself stay.
+      parameters:
+        - name: revision
+          in: query
+          required: true
+          description: The oldest revision to keep; at most the current one.
+          schema: {type: integer, minimum: 1}
+      responses:
+        '200': {$ref: '#/components/responses/CompactionDone'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/LevelTooLow'}
+        '410': {$ref: '#/components/responses/AlreadyCompacted'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+
   /auth:
     get:
       operationId: getAccess
@@ -1479,7 +1509,7 @@ components:
       name: id
       in: path
       required: true
-      schema: {$ref: '#/components/schemas/Number'}
+      schema: {$ref: '#/components/schemas/LeaseId'}
     AccessName:
       name: name
       in: path
@@ -1584,6 +1614,13 @@ components:
       in: query
       description: The id of the lease that the key gets.
       schema: {type: integer, minimum: 1}
+    Large:
+      name: large
+      in: query
+      description: >-
+        Allows a value of up to 1.5 MiB. A value above 1 MiB needs feature level 4, and cannot have
+        `ttl`.
+      schema: {type: boolean}
     KeyTtl:
       name: ttl
       in: query
@@ -1703,7 +1740,7 @@ components:
 
   requestBodies:
     Value:
-      description: The value; at most 1 MiB.
+      description: The value; at most 1 MiB, or 1.5 MiB with `large`.
       required: true
       content:
         application/octet-stream: {}
@@ -1803,7 +1840,7 @@ components:
     Lease:
       description: The id of the key's lease; 0 if it has none.
       required: true
-      schema: {$ref: '#/components/schemas/Number'}
+      schema: {$ref: '#/components/schemas/LeaseId'}
     CacheControl:
       description: Caches must not reuse the answer without asking the server.
       required: true
@@ -1896,6 +1933,17 @@ components:
       content:
         application/json:
           schema: {$ref: '#/components/schemas/TransactionDone'}
+    CompactionDone:
+      description: The history is compacted. The answer has the current revision.
+      headers:
+        Anchor-Revision: {$ref: '#/components/headers/Revision'}
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [revision]
+            properties:
+              revision: {$ref: '#/components/schemas/Number'}
     SessionOpened:
       description: The session is open.
       content:
@@ -2245,6 +2293,12 @@ components:
         peer port accepts plain connections (`insecure_peers`), or the feature level is still 1
         (`feature_level`).
       content: *error
+    LevelTooLow:
+      description: The cluster's feature level is below 4 (`feature_level`).
+      content: *error
+    AlreadyCompacted:
+      description: An earlier request has compacted the history to this revision or a later one.
+      content: *error
     LevelNotReported:
       description: >-
         Some members have not reported the new feature level (`feature_level`). The message names
@@ -2269,7 +2323,9 @@ components:
         queue.
       content: *error
     SessionOrder:
-      description: The number is neither the session's last number nor the next one.
+      description: >-
+        The number is neither the session's last number nor the next one, or the request needs a
+        higher feature level (`feature_level`).
       content: *error
     AdminConflict:
       description: >-
@@ -2402,6 +2458,12 @@ components:
       type: integer
       minimum: 0
       maximum: 9007199254740991
+    LeaseId:
+      description: >-
+        Up to 2^64 - 1. Only ids that clients of etcd have chosen are above 2^53 - 1, where some
+        JSON parsers round.
+      type: integer
+      minimum: 0
     Encoding:
       description: The key or value beside this field is encoded in base64.
       type: string
@@ -2511,7 +2573,7 @@ components:
         create_revision: {$ref: '#/components/schemas/Number'}
         mod_revision: {$ref: '#/components/schemas/Number'}
         version: {$ref: '#/components/schemas/Number'}
-        lease: {$ref: '#/components/schemas/Number'}
+        lease: {$ref: '#/components/schemas/LeaseId'}
     ListedKeyValue:
       description: A key-value; without the value if only keys were requested.
       type: object
@@ -2524,7 +2586,7 @@ components:
         create_revision: {$ref: '#/components/schemas/Number'}
         mod_revision: {$ref: '#/components/schemas/Number'}
         version: {$ref: '#/components/schemas/Number'}
-        lease: {$ref: '#/components/schemas/Number'}
+        lease: {$ref: '#/components/schemas/LeaseId'}
     PreviousKeyValue:
       description: The previous key-value, or null if there was none.
       oneOf:
@@ -2627,7 +2689,7 @@ components:
             create_revision: {$ref: '#/components/schemas/Number'}
             mod_revision: {$ref: '#/components/schemas/Number'}
             version: {$ref: '#/components/schemas/Number'}
-            lease: {$ref: '#/components/schemas/Number'}
+            lease: {$ref: '#/components/schemas/LeaseId'}
             prev: {$ref: '#/components/schemas/PreviousKeyValue'}
     DeleteEvent:
       type: object
@@ -2677,7 +2739,7 @@ components:
       type: object
       required: [id, ttl_ms]
       properties:
-        id: {$ref: '#/components/schemas/Number'}
+        id: {$ref: '#/components/schemas/LeaseId'}
         ttl_ms: {$ref: '#/components/schemas/Number'}
     Leases:
       type: object
@@ -2690,7 +2752,7 @@ components:
       type: object
       required: [id, ttl_ms, remaining_ms, keys, more]
       properties:
-        id: {$ref: '#/components/schemas/Number'}
+        id: {$ref: '#/components/schemas/LeaseId'}
         ttl_ms: {$ref: '#/components/schemas/Number'}
         remaining_ms:
           description: The lease does not expire before this time has passed.
@@ -2731,6 +2793,9 @@ components:
       additionalProperties: false
       properties:
         compare:
+          description: >-
+            A comparison has `key`, or from feature level 4 on any of `prefix`, `start` and `end`.
+            It must then hold for each key in that range; an empty range counts as a missing key.
           type: array
           items:
             oneOf:
@@ -2743,21 +2808,36 @@ components:
       description: If the key does not exist, all its numbers are 0.
       type: object
       additionalProperties: false
-      required: [key, target, op, value]
+      required: [target, op, value]
       properties:
         key: {type: string}
         key_encoding: {$ref: '#/components/schemas/Encoding'}
+        prefix: {type: string}
+        prefix_encoding: {$ref: '#/components/schemas/Encoding'}
+        start: {type: string}
+        start_encoding: {$ref: '#/components/schemas/Encoding'}
+        end: {type: string}
+        end_encoding: {$ref: '#/components/schemas/Encoding'}
         target: {type: string, enum: [version, create_revision, mod_revision, lease]}
         op: {type: string, enum: ['=', '!=', '<', '>']}
-        value: {$ref: '#/components/schemas/Number'}
+        value:
+          anyOf:
+            - $ref: '#/components/schemas/Number'
+            - $ref: '#/components/schemas/LeaseId'
     CompareValue:
       description: If the key does not exist, the comparison does not hold, whatever `op` is.
       type: object
       additionalProperties: false
-      required: [key, target, op, value]
+      required: [target, op, value]
       properties:
         key: {type: string}
         key_encoding: {$ref: '#/components/schemas/Encoding'}
+        prefix: {type: string}
+        prefix_encoding: {$ref: '#/components/schemas/Encoding'}
+        start: {type: string}
+        start_encoding: {$ref: '#/components/schemas/Encoding'}
+        end: {type: string}
+        end_encoding: {$ref: '#/components/schemas/Encoding'}
         target: {type: string, const: value}
         op: {type: string, enum: ['=', '!=', '<', '>']}
         value: {type: string}
@@ -2765,10 +2845,16 @@ components:
     CompareExistence:
       type: object
       additionalProperties: false
-      required: [key, target, op, value]
+      required: [target, op, value]
       properties:
         key: {type: string}
         key_encoding: {$ref: '#/components/schemas/Encoding'}
+        prefix: {type: string}
+        prefix_encoding: {$ref: '#/components/schemas/Encoding'}
+        start: {type: string}
+        start_encoding: {$ref: '#/components/schemas/Encoding'}
+        end: {type: string}
+        end_encoding: {$ref: '#/components/schemas/Encoding'}
         target: {type: string, const: exists}
         op: {type: string, enum: ['=', '!=']}
         value: {type: boolean}
@@ -2780,9 +2866,10 @@ components:
           - $ref: '#/components/schemas/DeleteOperation'
           - $ref: '#/components/schemas/GetOperation'
     PutOperation:
+      description: Needs `value` or `keep_value`. To keep its value or lease, the key must exist.
       type: object
       additionalProperties: false
-      required: [op, key, value]
+      required: [op, key]
       properties:
         op: {type: string, const: put}
         key: {type: string}
@@ -2791,7 +2878,9 @@ components:
         encoding: {$ref: '#/components/schemas/Encoding'}
         lease:
           description: The id of the key's lease; 0 or absent for none.
-          $ref: '#/components/schemas/Number'
+          $ref: '#/components/schemas/LeaseId'
+        keep_value: {type: boolean, description: In place of `value`. Needs feature level 4.}
+        keep_lease: {type: boolean, description: In place of `lease`. Needs feature level 4.}
         prev: {type: boolean, description: Returns the previous key-value.}
     DeleteOperation:
       description: >-
@@ -2907,11 +2996,12 @@ components:
       maximum: 10000000
     FeatureLevel:
       description: >-
-        Which commands can be used. All members must know them. Level 2 adds users and roles, and
-        level 3 a data format with faster writes. The level can never be lowered.
+        Which commands can be used. All members must know them. Level 2 adds users and roles, level 3
+        a data format with faster writes, and level 4 the commands that clients of etcd need. The
+        level can never be lowered.
       type: integer
       minimum: 1
-      maximum: 3
+      maximum: 4
     Settings:
       type: object
       additionalProperties: false

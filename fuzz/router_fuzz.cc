@@ -128,7 +128,7 @@ void check_accepted(const ReplicaRequest& request, std::string_view target) {
   } else if (const auto* erase = std::get_if<kv::Delete>(&command.body)) {
     check_key(erase->key, target);
   } else if (const auto* transaction = std::get_if<kv::Transaction>(&command.body)) {
-    ANCHOR_ASSERT(kv::fault_in(*transaction).empty());
+    ANCHOR_ASSERT(kv::fault_in(*transaction, true).empty());
   }
   ANCHOR_ASSERT(!kv::only_leaders_propose(command.body));
 }

@@ -14,6 +14,7 @@ struct Founder {
 struct FoundingProposal {
   clusterId @0 :UInt64;
   founders @1 :List(Founder);
+  featureLevel @2 :UInt64 = 1;
 }
 
 struct FoundingRequest {
@@ -32,6 +33,7 @@ struct FoundingHello {
   seen @3 :List(Text);
   # Whether the server has accepted a proposal whose outcome it does not know yet.
   prepared @4 :Bool;
+  featureLevel @5 :UInt64 = 1;  # the highest at which the server would create a cluster
 }
 
 enum ProposalOutcome {

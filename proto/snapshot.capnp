@@ -48,6 +48,7 @@ struct SnapshotBlock {
     access @5 :List(Command.KeyValue);  # format 4
     logins @6 :List(Command.KeyValue);  # format 5
     compaction @7 :Compaction;  # format 5
+    undos @8 :List(Undo);  # format 5, in place of changes
   }
 }
 
@@ -59,6 +60,12 @@ struct Change {
   revision @0 :UInt64;
   before @1 :Command.KeyValue;  # null: none
   after @2 :Command.KeyValue;
+}
+
+# A change without the item that it wrote: that item is current, or it is in the key's next Undo.
+struct Undo {
+  revision @0 :UInt64;
+  item @1 :Command.KeyValue;  # before the change; only the key if the change created it
 }
 
 # The footer has a fixed size, so that it can be located from the end of the file.

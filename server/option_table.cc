@@ -169,6 +169,7 @@ Result<void> set_snapshot_bytes(Options& options, std::string_view text) {
   const auto size = parse_size(text, 64 << 10, std::uint64_t{64} << 30);
   if (!size) return std::unexpected(size.error());
   options.snapshot_bytes = *size;
+  options.snapshot_bytes_given = true;
   return {};
 }
 
@@ -209,6 +210,13 @@ Result<void> set_session_ttl(Options& options, std::string_view text) {
   const auto ttl = parse_duration(text, setting(kName).least * 1ms, setting(kName).most * 1ms);
   if (!ttl) return std::unexpected(ttl.error());
   return set_first(options, kName, static_cast<std::uint64_t>(*ttl / 1ms));
+}
+
+Result<void> set_feature_level(Options& options, std::string_view text) {
+  const auto level = parse_number(text, 1, kv::kFeatureLevel);
+  if (!level) return std::unexpected(level.error());
+  options.feature_level = *level;
+  return {};
 }
 
 Result<void> set_log_level(Options& options, std::string_view text) {
@@ -330,8 +338,10 @@ constexpr auto kOptions = std::to_array<Option>({
     {"max-clock-drift", "PERCENT",
      "maximum rate at which any server's clock runs fast or slow; lease reads depend on it",
      set_max_clock_drift, "1%"},
-    {"snapshot-bytes", "SIZE", "take a snapshot each time the log has grown by this size",
-     set_snapshot_bytes, "64MiB"},
+    {"snapshot-bytes", "SIZE",
+     "take a snapshot each time the log has grown by this size (default: 64MiB, or up to 192MiB if "
+     "the snapshot is large)",
+     set_snapshot_bytes},
     {"disk-reserve", "SIZE",
      "disk space to reserve for deletes and snapshots; when too many servers have little more than "
      "that free, writes that need space are refused (0: never)",
@@ -353,16 +363,20 @@ constexpr auto kOptions = std::to_array<Option>({
     {"scrub-interval", "DURATION",
      "interval at which the data in memory is verified against its digest",
      [](Options& o, std::string_view text) { return set_duration(o.scrub_interval, text); }, "10m"},
+    {"feature-level", "N",
+     "new clusters only: the highest feature level to start at; 1 lets every older version join",
+     set_feature_level, "4"},
     {"history-revisions", "N",
-     "new clusters only: maximum number of past revisions to keep; this and the next four are "
-     "initial values, which PUT /settings can change later",
+     "new clusters only: maximum number of past revisions to keep (default: 100000 to 600000, in "
+     "proportion to --history-bytes); this and the next four are initial values, which PUT "
+     "/settings can change later",
      [](Options& o, std::string_view text) {
        return set_first_number(o, "history_revisions", text);
-     },
-     "100000"},
-    {"history-bytes", "SIZE", "new clusters only: maximum size of the past revisions",
-     [](Options& o, std::string_view text) { return set_first_size(o, "history_bytes", text); },
-     "64MiB"},
+     }},
+    {"history-bytes", "SIZE",
+     "new clusters only: maximum size of the past revisions (default: 64MiB to 1GiB, as memory, "
+     "disk and quota allow)",
+     [](Options& o, std::string_view text) { return set_first_size(o, "history_bytes", text); }},
     {"quota-bytes", "SIZE", "new clusters only: maximum size of the store",
      [](Options& o, std::string_view text) { return set_first_size(o, "quota_bytes", text); },
      "8GiB"},

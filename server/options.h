@@ -71,6 +71,7 @@ struct Options {
 
   // A snapshot is saved each time the log has grown by this size.
   std::uint64_t snapshot_bytes = 64 << 20;
+  bool snapshot_bytes_given = false;  // if not, a large snapshot may be deferred
   // How often members compare the digests of their states, and verify their own.
   Duration digest_interval = 10s;
   Duration scrub_interval = std::chrono::minutes(10);
@@ -86,6 +87,8 @@ struct Options {
 
   // Initial values of the replicated settings, used if this server bootstraps a cluster.
   std::vector<kv::SettingValue> first_settings;
+  // The highest feature level at which this server bootstraps a cluster.
+  std::uint64_t feature_level = kv::kFeatureLevel;
 
   LogLevel log_level = LogLevel::kInfo;
   LogFormat log_format = LogFormat::kAuto;

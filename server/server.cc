@@ -10,6 +10,7 @@
 #include "core/base/assert.h"
 #include "core/base/text.h"
 #include "io/host_port.h"
+#include "io/storage/history_budget.h"
 #include "io/uv_support.h"
 #include "server/descriptors.h"
 #include "server/lone_server.h"
@@ -296,7 +297,8 @@ void Server::finish_founding() {
   const FoundingProposal proposal = *std::exchange(founded_, std::nullopt);
   auto opened = store_founder(directory_, id_, proposal);
   if (!opened) fail(kExitStorage, opened.error().message);
-  log_.info("created a cluster with " + std::to_string(proposal.founders.size()) + " servers");
+  log_.info("created a cluster with " + std::to_string(proposal.founders.size()) + " servers",
+            Fields().add("feature_level", proposal.feature_level));
   if (proposal.founders.size() == 1) {
     log_.warn("this cluster has only one server: if its disk is lost, all data is lost");
   }
@@ -389,17 +391,21 @@ void Server::become_member(io::OpenedLogStore opened) {
         "change everything");
   }
   const LogSizes log = fitting_log_sizes(options_, log_);
+  const auto budget = io::HistoryBudget::measure(options_.dir, options_.first_settings);
+  const std::uint64_t deferred_bytes =
+      options_.snapshot_bytes_given ? 0 : std::min(budget.spare_log_bytes(), log.log_bytes / 4);
   const Node::Options options{
       .replica = {.raft = {.election_timeout = options_.election_timeout,
                            .heartbeat_interval = options_.heartbeat_interval,
                            .max_clock_drift_ppm = options_.max_clock_drift_ppm,
                            .trailing_bytes = log.trailing_bytes,
-                           .log_bytes = log.log_bytes},
+                           .log_bytes = log.log_bytes,
+                           .deferred_bytes = deferred_bytes},
                   .leader_wait = 4 * options_.election_timeout,
                   .snapshot_bytes = log.snapshot_bytes,
                   .dropped_history_bytes = kDroppedHistoryBytes,
                   .digest_interval = options_.digest_interval,
-                  .first_settings = options_.first_settings},
+                  .first_settings = budget.first_settings(opened.recovered.features.level)},
       .scrub_interval = options_.scrub_interval,
       .disk_reserve_bytes = options_.disk_reserve_bytes,
       .directory = options_.dir,

@@ -1,10 +1,12 @@
 #include "server/start_up.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
+#include "core/kv/command.h"
 #include "core/raft/configuration.h"
 #include "server/access/certificate_files.h"
 #include "server/system.h"
@@ -31,7 +33,8 @@ Founding::Options founding_options(const Options& options) {
           .expect = static_cast<std::uint32_t>(options.bootstrap_expect.value_or(1)),
           .peers = options.peers,
           .seed = fresh_seed(),
-          .founders = std::move(founders)};
+          .founders = std::move(founders),
+          .feature_level = options.feature_level};
 }
 
 // Continues with the proposal that this server has accepted, whatever the flags say now.
@@ -42,6 +45,11 @@ std::expected<Beginning, Exit> resume_founding(const Options& options, const std
     return std::unexpected(
         refused(kExitStorage, path + ": " + proposal.error().message +
                                   "; this server has stored nothing yet: empty the directory"));
+  }
+  if (proposal->feature_level > kv::kFeatureLevel) {
+    return std::unexpected(refused(
+        kExitStorage, path + ": a newer version was creating a cluster at feature level " +
+                          std::to_string(proposal->feature_level) + "; start that version"));
   }
   FoundCluster found{.options = founding_options(options), .accepted = {}};
   found.options.expect = static_cast<std::uint32_t>(proposal->founders.size());
@@ -182,8 +190,17 @@ Result<io::OpenedLogStore> store_founder(const io::DataDirectory& directory, con
                                    .self = {.id = raft::ServerId(id), .incarnation = {}},
                                    .boot = {},
                                    .hard_state = {.term = raft::Term(1), .vote = {}}};
-  const raft::Entry first = founding_entry(proposal);
-  auto opened = io::LogStore::create(directory, initial, std::span(&first, 1));
+  // Every founder writes the same entries, so the level is in force before any leader's entry.
+  const kv::Command raise(kv::ChangeSettings{{{"feature_level", proposal.feature_level}}});
+  const std::array entries{
+      founding_entry(proposal),
+      raft::Entry{.index = raft::Index(2),
+                  .term = raft::Term(1),
+                  .payload = raft::Command{kv::encode_command(raise, Caller::server())}}};
+  // Released servers, which know only level 1, write only the first.
+  auto opened = io::LogStore::create(directory, initial,
+                                     std::span(entries).first(proposal.feature_level > 1 ? 2 : 1),
+                                     {proposal.feature_level, raft::Index()});
   if (!opened) return opened;
   if (auto removed = directory.remove_file(kFoundingFile); !removed) {
     return std::unexpected(removed.error());

@@ -7,6 +7,8 @@
 #include <fstream>
 #include <thread>
 
+#include "io/control_groups.h"
+
 namespace anchor::server {
 namespace {
 
@@ -26,19 +28,9 @@ std::optional<std::size_t> quota_of_group(const std::string& directory) {
 
 std::optional<std::size_t> cpu_quota(const std::string& root) {
   std::optional<std::size_t> lowest;
-  std::ifstream groups(root + "/proc/self/cgroup");
-  // Each line is "number:controllers:/path". Version 2 names no controllers.
-  std::string number;
-  std::string controllers;
-  std::string path;
-  while (std::getline(groups, number, ':') && std::getline(groups, controllers, ':') &&
-         std::getline(groups, path)) {
-    const std::string mount = root + "/sys/fs/cgroup/" + controllers;
-    for (path += '/'; path.contains('/');) {
-      path.resize(path.rfind('/'));
-      const auto quota = quota_of_group(mount + path);
-      if (quota && (!lowest || *quota < *lowest)) lowest = quota;
-    }
+  for (const std::string& group : io::control_groups(root)) {
+    const auto quota = quota_of_group(group);
+    if (quota && (!lowest || *quota < *lowest)) lowest = quota;
   }
   return lowest;
 }

@@ -49,7 +49,7 @@ Result<void> read_key_file(const std::string& path, const std::string& key,
   if (!file) return std::unexpected(io::system_error("cannot open " + in_quotes(key), errno));
   // One byte beyond the limit is enough for the caller to refuse the value.
   std::string value(
-      std::min<std::uint64_t>(file->size_bytes().value_or(kv::kValueBytes), kv::kValueBytes) + 1,
+      std::min<std::uint64_t>(file->size_bytes().value_or(UINT64_MAX), kv::kLargeValueBytes) + 1,
       '\0');
   const auto size = file->read_at(0, std::as_writable_bytes(std::span(value)));
   if (!size) return error_at(in_quotes(key), size.error());

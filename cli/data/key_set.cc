@@ -17,8 +17,8 @@ Result<void> KeySet::add(std::string_view key, std::string_view value,
   const std::string name = renaming_.prefix + std::string(key.substr(renaming_.strip.size()));
   if (name.size() > kv::kKeyBytes)
     return failure("the key " + in_quotes(name) + " is longer than the limit of 4,096 bytes");
-  if (value.size() > kv::kValueBytes)
-    return failure("the value of " + in_quotes(key) + " is larger than the limit of 1 MiB");
+  if (value.size() > kv::kLargeValueBytes)
+    return failure("the value of " + in_quotes(key) + " is larger than the limit of 1.5 MiB");
   if (keys_.put(kv::Item::create(name, as_bytes(value), fields)))
     note("a key occurs again; its last value is used");
   reach(fields.mod_revision);
@@ -52,14 +52,18 @@ std::vector<std::string> KeySet::notes() const {
   return texts;
 }
 
-Result<kv::Store> KeySet::to_store() const {
+Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
   if (revision_.value() > io::kLastNumber / 2) return failure("the source's revision is too high");
   kv::Store::Restorer restorer({.revision = revision_,
                                 .compacted = revision_,
                                 .next_lease = leases_.next_id(),
                                 .next_session = kv::SessionId(1),
-                                .settings = {}});
+                                .settings = settings});
   for (auto at = keys_.begin(); at.valid(); at.next()) {
+    if (settings.feature_level < kv::kEtcdLevel && at.item()->value().size() > kv::kValueBytes) {
+      return failure("the value of " + in_quotes(at.item()->key()) +
+                     " is larger than 1 MiB, which needs feature level 4");
+    }
     if (const auto added = restorer.add(at.item()); !added)
       return error_at(in_quotes(at.item()->key()), added.error());
   }

@@ -42,7 +42,7 @@ class KeySet {
   const kv::Leases& leases() const { return leases_; }
   std::vector<std::string> notes() const;
   // Returns the state of a new cluster with these keys and leases.
-  Result<kv::Store> to_store() const;
+  Result<kv::Store> to_store(const kv::Settings& settings = {}) const;
 
  private:
   Renaming renaming_;

@@ -14,7 +14,7 @@ constexpr std::size_t kMostFields = 100;
 class TokenLimits {
  public:
   static constexpr const char* kExceeded =
-      "a string is larger than 8 MiB, or the text between two strings is larger than 1 MiB";
+      "a string is larger than 10 MiB, or the text between two strings is larger than 1 MiB";
 
   // Call with each character of the text.
   bool accepts(char c) {
@@ -23,7 +23,7 @@ class TokenLimits {
       size_ = 0;
     }
     escaped_ = !escaped_ && c == '\\';
-    return ++size_ <= (in_string_ ? 8 << 20 : 1 << 20);
+    return ++size_ <= (in_string_ ? 10 << 20 : 1 << 20);
   }
 
  private:

@@ -50,11 +50,11 @@ TextInput::int_type TextInput::underflow() {
 
 Result<void> TextInput::read_piece() {
   constexpr std::size_t kPieceBytes = 64 << 10;
-  // The largest value takes 6 MiB in JSON if each byte is escaped.
-  constexpr std::size_t kRecordBytes = 8 << 20;
+  // The largest value takes 9 MiB in JSON if each byte is escaped.
+  constexpr std::size_t kRecordBytes = 10 << 20;
   if (record_bytes_ > kRecordBytes) {
     return failure("line " + std::to_string(line_) +
-                   ": a record is larger than 8 MiB: its value exceeds the limit of 1 MiB, or a "
+                   ": a record is larger than 10 MiB: its value exceeds the limit of 1.5 MiB, or a "
                    "closing quote is missing");
   }
   const std::size_t kept = raw_.size();

@@ -21,7 +21,7 @@ class TextInput final : public std::streambuf {
   TextInput(const TextInput&) = delete;
   TextInput& operator=(const TextInput&) = delete;
 
-  // Call after each record. A record of more than 8 MiB is an error, which limits a parser's
+  // Call after each record. A record of more than 10 MiB is an error, which limits a parser's
   // memory.
   void end_record() { record_bytes_ = 0; }
   // Returns the unread part of the current piece; empty only at the end of the text.

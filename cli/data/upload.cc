@@ -10,6 +10,7 @@
 #include "cli/arguments.h"
 #include "cli/connection_options.h"
 #include "cli/http/answer.h"
+#include "cli/http/key_calls.h"
 #include "cli/process/signal_queue.h"
 #include "core/base/text.h"
 #include "core/kv/key_range.h"
@@ -216,15 +217,35 @@ class UploadWorker {
     return same ? KeyOutcome::kUnchanged : KeyOutcome::kChanged;
   }
 
+  // Such a value is too large for a transaction's JSON.
+  static bool is_large(const PlannedKey& key) { return key.item->value().size() > kv::kValueBytes; }
+
+  // Does the same as write_batch() for one large value.
+  std::expected<bool, Failure> write_large(const PlannedKey& key) {
+    PutLease lease;
+    if (key.item->lease() != kv::LeaseId()) {
+      const auto id = queue_.lease_for(key.item->lease(), client_);
+      if (!id) return std::unexpected(id.error());
+      lease.id = *id;
+    }
+    const auto reply = put_key(client_, key.item->key(), as_text(key.item->value()),
+                               {.if_absent = options_.if_absent, .large = true}, lease);
+    if (!reply && reply.error().code == ExitCode::kConditionFailed) return false;
+    if (!reply) return std::unexpected(reply.error());
+    *key.outcome = key.plan;
+    return true;
+  }
+
   // Writes as many of the first keys as fit into a transaction. Returns false and writes nothing if
   // they must be absent and another client has created one.
   std::expected<bool, Failure> write_batch(std::span<const PlannedKey> task) {
+    if (is_large(task.front())) return write_large(task.front());
     // Granting leases takes time, during which the first one must not expire.
     const auto send_at = std::chrono::steady_clock::now() + kv::kLeaseTtlLeast / 10;
     std::string checks;
     std::string puts;
     std::size_t count = 0;
-    while (count < std::min(task.size(), kv::kTransactionOperations) &&
+    while (count < std::min(task.size(), kv::kTransactionOperations) && !is_large(task[count]) &&
            checks.size() + puts.size() < kTransactionBytes) {
       const kv::Item& item = *task[count++].item;
       std::expected<std::uint64_t, Failure> lease = 0;

@@ -109,6 +109,7 @@ std::expected<HttpReplyIn, Failure> put_key(Client& client, std::string_view key
                                             const PutLease& lease) {
   Target target = Target::of_key(key);
   if (options.previous) target.add("prev", "true");
+  if (options.large) target.add("large", "true");
   if (lease.ttl) target.add("ttl", in_one_unit(*lease.ttl));
   if (lease.id) target.add("lease", *lease.id);
   return client.write({.method = io::HttpMethod::kPut,

@@ -66,6 +66,7 @@ struct WriteOptions {
   std::optional<std::uint64_t> if_revision{};
   bool if_absent = false;
   bool previous = false;
+  bool large = false;  // a put may have up to kv::kLargeValueBytes
 };
 
 // The lease to attach to the key; none by default.

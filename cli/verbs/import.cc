@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <filesystem>
+#include <optional>
 #include <sstream>
 
 #include "cli/data/import_sources.h"
@@ -8,6 +10,7 @@
 #include "cli/http/answer.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
+#include "io/storage/history_budget.h"
 
 namespace anchor::cli {
 namespace {
@@ -57,6 +60,9 @@ class ImportVerb final : public Verb {
                     return directory.empty() ? failure("the name is empty") : Result<void>();
                   });
     cluster_.declare_member(arguments);
+    arguments.number("--feature-level",
+                     "with --into: the new cluster's level (default: the newest)",
+                     {.low = 1, .high = kv::kFeatureLevel}, feature_level_);
     arguments.number("--voters", "anchor-go: the number of voters that the cluster had",
                      {.low = 1, .high = 1000}, sources_.go_cluster.voters);
     arguments.add("--alias", "NAME=ID,...",
@@ -65,6 +71,7 @@ class ImportVerb final : public Verb {
   }
   Result<void> check(const GlobalOptions&) const override {
     if (!asks_servers()) return cluster_.check();
+    if (feature_level_) return failure("--feature-level requires --into DIR");
     if (cluster_.member == raft::Member()) return {};
     return failure("--id, --advertise and --http-advertise require --into DIR");
   }
@@ -80,6 +87,7 @@ class ImportVerb final : public Verb {
   KeySet::Renaming renaming_;
   UploadOptions options_;
   NewCluster cluster_;
+  std::optional<std::uint64_t> feature_level_;
 };
 
 Result<void> ImportVerb::take_aliases(const std::string& list) {
@@ -94,8 +102,14 @@ Result<void> ImportVerb::take_aliases(const std::string& list) {
 }
 
 ExitCode ImportVerb::write_directory(const KeySet& keys, const Context& context) const {
-  auto store =
-      keys.keys().empty() ? failure("there are no keys for a new cluster") : keys.to_store();
+  kv::Settings settings{.feature_level = feature_level_.value_or(kv::kFeatureLevel)};
+  std::error_code unknown;
+  std::filesystem::path volume = std::filesystem::absolute(cluster_.directory, unknown);
+  while (volume.has_relative_path() && !exists(volume, unknown)) volume = volume.parent_path();
+  kv::change(settings,
+             io::HistoryBudget::measure(volume, {}).first_settings(settings.feature_level));
+  auto store = keys.keys().empty() ? failure("there are no keys for a new cluster")
+                                   : keys.to_store(settings);
   if (!store)
     return report({ExitCode::kLocalFile, store.error().message, "nothing was imported"}, context);
   if (options_.dry_run)

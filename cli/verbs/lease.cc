@@ -33,7 +33,7 @@ ExitCode print_answer(const std::expected<Json, Failure>& answer, const Context&
 }
 
 void declare_id(Arguments& arguments, std::uint64_t& id) {
-  arguments.number("id", "the lease's id", {.low = 1}, id).required();
+  arguments.number("id", "the lease's id", {.low = 1, .high = UINT64_MAX}, id).required();
 }
 
 class GrantVerb final : public Verb {

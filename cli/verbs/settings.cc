@@ -85,10 +85,38 @@ class SettingsVerb final : public Verb {
   std::vector<std::string> words_;
 };
 
+class CompactVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {
+        "compact", "drop the history before a revision, and print the current revision",
+        "anchorctl compact 5000                     revision 5000 and later ones stay readable"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.number("revision", "the oldest revision to keep", {.low = 1}, revision_).required();
+  }
+  ExitCode run(const Context& context) const override {
+    const auto answer =
+        ask_json(context.client, {.method = io::HttpMethod::kPost,
+                                  .target = Target("/compact").add("revision", revision_).text(),
+                                  .harmless_twice = true});
+    if (!answer) return report(answer.error(), context);
+    if (context.options.format == OutputFormat::kJson) {
+      print_json(*answer, context);
+    } else {
+      context.console.out << number_in(*answer, "revision") << "\n";
+    }
+    return ExitCode::kOk;
+  }
+
+ private:
+  std::uint64_t revision_ = 0;
+};
+
 }  // namespace
 
 Verbs settings_verbs() {
-  return make_verbs<SettingsVerb>();
+  return make_verbs<SettingsVerb, CompactVerb>();
 }
 
 }  // namespace anchor::cli

@@ -96,12 +96,17 @@ class PutVerb final : public Verb {
         .excludes("--if-rev");
     arguments.duration("--ttl", "delete the key after this time, unless its lease is renewed",
                        {.least = kv::kLeaseTtlLeast, .most = kv::kLeaseTtlMost}, lease_.ttl);
-    arguments.number("--lease", "delete the key when this lease ends", {.low = 1}, lease_.id)
+    arguments
+        .number("--lease", "delete the key when this lease ends", {.low = 1, .high = UINT64_MAX},
+                lease_.id)
         .excludes("--ttl");
     arguments.flag("--keep-lease", "keep the present lease of the key", keeps_lease_)
         .excludes("--ttl")
         .excludes("--lease")
         .excludes("--if-absent");
+    arguments
+        .flag("--large", "allow a value of up to 1.5 MiB; needs feature level 4", options_.large)
+        .excludes("--ttl");
     arguments.flag("--yes", "do not ask for confirmation if this breaks a lock", yes_);
   }
   ExitCode run(const Context& context) const override;

@@ -17,6 +17,7 @@ void write_founder(proto::Founder::Builder to, const Founder& founder) {
 
 void write_proposal(proto::FoundingProposal::Builder to, const FoundingProposal& proposal) {
   to.setClusterId(proposal.cluster_id.value());
+  to.setFeatureLevel(proposal.feature_level);
   auto founders = to.initFounders(static_cast<unsigned>(proposal.founders.size()));
   for (unsigned i = 0; i < founders.size(); ++i) write_founder(founders[i], proposal.founders[i]);
 }
@@ -27,6 +28,7 @@ void write_hello(proto::FoundingHello::Builder to, const FoundingHello& hello) {
   to.setExpect(hello.expect);
   write_ids(to.initSeen(static_cast<unsigned>(hello.seen.size())), hello.seen);
   to.setPrepared(hello.prepared);
+  to.setFeatureLevel(hello.feature_level);
 }
 
 proto::ProposalOutcome as_proto(ProposalOutcome outcome) {
@@ -76,7 +78,9 @@ Result<Founder> read_founder(proto::Founder::Reader from) {
 }
 
 Result<FoundingProposal> read_proposal(proto::FoundingProposal::Reader from) {
-  FoundingProposal proposal{.cluster_id = raft::ClusterId(from.getClusterId()), .founders = {}};
+  FoundingProposal proposal{.cluster_id = raft::ClusterId(from.getClusterId()),
+                            .founders = {},
+                            .feature_level = from.getFeatureLevel()};
   for (const proto::Founder::Reader reader : from.getFounders()) {
     auto founder = read_founder(reader);
     if (!founder) return std::unexpected(founder.error());
@@ -95,7 +99,8 @@ Result<FoundingHello> read_hello(proto::FoundingHello::Reader from) {
                        .nonce = from.getNonce(),
                        .expect = from.getExpect(),
                        .seen = std::move(*seen),
-                       .prepared = from.getPrepared()};
+                       .prepared = from.getPrepared(),
+                       .feature_level = from.getFeatureLevel()};
 }
 
 Result<FoundingReply> read_member(proto::FoundingReply::Member::Reader from) {

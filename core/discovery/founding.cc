@@ -31,6 +31,7 @@ std::string join(const std::vector<raft::ServerId>& ids) {
 bool valid(const FoundingProposal& proposal) {
   const auto not_ascending = [](const Founder& a, const Founder& b) { return a.id >= b.id; };
   return proposal.cluster_id != raft::ClusterId() && !proposal.founders.empty() &&
+         proposal.feature_level > 0 &&
          std::ranges::adjacent_find(proposal.founders, not_ascending) == proposal.founders.end();
 }
 
@@ -82,7 +83,8 @@ FoundingHello Founding::hello() const {
           .nonce = nonce_,
           .expect = options_.expect,
           .seen = seen_ids(),
-          .prepared = accepted_.has_value()};
+          .prepared = accepted_.has_value(),
+          .feature_level = options_.feature_level};
 }
 
 std::vector<raft::ServerId> Founding::seen_ids() const {
@@ -121,6 +123,10 @@ FoundingReply Founding::consider(const FoundingProposal& proposal, Output& outpu
   if (proposal.founders.size() != options_.expect) {
     return FoundingRefused{options_.self.id.name() + " expects " + std::to_string(options_.expect) +
                            " servers"};
+  }
+  if (proposal.feature_level > options_.feature_level) {
+    return FoundingRefused{options_.self.id.name() + " accepts feature levels up to " +
+                           std::to_string(options_.feature_level)};
   }
   const bool listed =
       std::ranges::find(proposal.founders, options_.self) != proposal.founders.end();
@@ -195,9 +201,11 @@ void Founding::take_hello(const FoundingHello& from, Output& output) {
   const auto before = seen_.find(id);
   const bool stayed = before != seen_.end() && before->second.hello.founder == from.founder;
   seen_[id] = {from, now_, stayed ? before->second.there_since : now_};
-  // A founder that has moved cannot accept the proposal, which has its old address.
+  // A founder that has moved cannot accept the proposal, which has its old address. Neither can one
+  // that has restarted with a lower level.
   if (coordination_ && coordination_->accepted.contains(id) &&
-      std::ranges::count(coordination_->proposal.founders, from.founder) == 0) {
+      (std::ranges::count(coordination_->proposal.founders, from.founder) == 0 ||
+       from.feature_level < coordination_->proposal.feature_level)) {
     coordination_.reset();
   }
   propose_if_complete(output);
@@ -260,10 +268,13 @@ void Founding::propose_if_complete(Output& output) {
   if (accepted_ || coordination_ || !views_agree(output) || held_) return;
   if (!seen_.empty() && seen_.begin()->first < options_.self.id) return;
   FoundingProposal proposal{.cluster_id = raft::ClusterId(random_.next() | 1),
-                            .founders = {options_.self}};
+                            .founders = {options_.self},
+                            .feature_level = options_.feature_level};
   coordination_.emplace();
   for (const auto& [id, seen] : seen_) {
     proposal.founders.push_back(seen.hello.founder);
+    proposal.feature_level =
+        std::clamp<std::uint64_t>(seen.hello.feature_level, 1, proposal.feature_level);
     coordination_->accepted[id] = false;
   }
   for (const auto& [id, seen] : seen_) {

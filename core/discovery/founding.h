@@ -30,6 +30,8 @@ struct Founder {
 struct FoundingProposal {
   raft::ClusterId cluster_id;
   std::vector<Founder> founders;
+  // The level at which the cluster starts: the lowest in the founders' hellos.
+  std::uint64_t feature_level = 1;
 
   const raft::ServerId& coordinator() const { return founders.front().id; }
   friend bool operator==(const FoundingProposal&, const FoundingProposal&) = default;
@@ -43,6 +45,7 @@ struct FoundingHello {
   std::uint32_t expect = 0;
   std::vector<raft::ServerId> seen{};  // ascending, including the sender
   bool prepared = false;
+  std::uint64_t feature_level = 1;  // the sender's Founding::Options::feature_level
 
   friend bool operator==(const FoundingHello&, const FoundingHello&) = default;
 };
@@ -97,6 +100,8 @@ class Founding {
     // two proposals then have the same founders, so at most one is committed, however many servers
     // there are and whichever of them see each other.
     std::vector<raft::ServerId> founders{};
+    // The highest feature level at which this server creates a cluster.
+    std::uint64_t feature_level = 1;
   };
 
   // A request to an address.

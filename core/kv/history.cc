@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -24,20 +25,33 @@ ItemRef set(Tree& tree, std::string_view key, const ItemRef& item) {
   return item ? tree.put(item) : tree.erase(key);
 }
 
-// A tree is kept after this amount of changes, or after this part of the history's maximum size if
-// that is less. More changes between trees would slow down reads of the past, which take one or two
-// milliseconds for this amount. Fewer would use more memory, since every kept tree needs its own
-// copies of the nodes above changed keys.
-constexpr std::uint64_t kChangedAtMost = 4 << 20;
-constexpr std::uint64_t kParts = 16;
+}  // namespace
 
-// Includes a fixed cost, because small changes take time too.
-std::uint64_t cost_of(const Change& change) {
-  constexpr std::uint64_t kBeside = 512;
-  return kBeside + change.size_bytes();
+// Fewer changes between trees would use more memory, since every kept tree needs its own copies of
+// the nodes above changed keys. More would slow down reads of the past. The limit on bytes bounds
+// the compacted changes that stay in memory.
+bool History::Stretch::is_full(std::uint64_t size_bytes) const {
+  constexpr std::size_t kMostChanges = 32 << 10;
+  constexpr std::uint64_t kMostBytes = 64 << 20;
+  return changes >= kMostChanges || bytes >= std::min(kMostBytes, size_bytes / 8);
 }
 
-}  // namespace
+Undo Undo::of(const Change& change) {
+  return {change.revision, change.before ? change.before : Item::create(change.key(), {}, {})};
+}
+
+std::optional<std::vector<Change>> changes_of(std::vector<Undo> undos, Tree tree) {
+  std::vector<Change> changes(undos.size());
+  for (; !undos.empty(); undos.pop_back()) {
+    const Undo& undo = undos.back();
+    Change& change = changes[undos.size() - 1];
+    change.revision = undo.revision;
+    if (!undo.creates()) change.before = undo.item;
+    change.after = set(tree, undo.item->key(), change.before);
+    if (!change.before && !change.after) return std::nullopt;
+  }
+  return changes;
+}
 
 std::uint64_t Change::size_bytes() const {
   std::uint64_t size = kChangeBytes;
@@ -45,11 +59,6 @@ std::uint64_t Change::size_bytes() const {
     if (item) size += item->key().size() + item->value().size();
   }
   return size;
-}
-
-const History::Kept& History::at_place(std::size_t place) const {
-  const std::size_t chunk = place / kChunkSize;
-  return chunk < full_.size() ? (*full_[chunk])[place % kChunkSize] : growing_[place % kChunkSize];
 }
 
 void History::append(Change change) {
@@ -60,12 +69,19 @@ void History::append(Change change) {
   kept.prefix = prefix_of(kept.change.key());
   kept.hash =
       hash_of_change(newest_, hash_or_zero(kept.change.before), hash_or_zero(kept.change.after));
-  kept.size_bytes = kept.change.size_bytes();
+  kept.size_bytes = static_cast<std::uint32_t>(kept.change.size_bytes());
+  const ItemRef& before = kept.change.before;
+  kept.undo_bytes =
+      static_cast<std::uint32_t>(kept.change.key().size() + (before ? before->value().size() : 0));
   ++size_;
   size_bytes_ += kept.size_bytes;
-  changed_bytes_ += cost_of(kept.change);
+  undo_bytes_ += kept.undo_bytes;
+  stretch_.add(kept);
   digest_ += kept.hash;
   growing_.push_back(std::move(kept));
+  // A change copies at most the nodes on one path.
+  constexpr std::size_t kPathNodes = 8;
+  release(kPathNodes);
   if (growing_.size() < kChunkSize) return;
   full_.push_back(std::make_shared<const Chunk>(std::exchange(growing_, {})));
   growing_.reserve(kChunkSize);
@@ -78,21 +94,29 @@ void History::compact(std::uint64_t revisions, std::uint64_t size_bytes, bool ke
     while (size_ > 0 && kept(0).change.revision == oldest) drop_first();
     compacted_ = oldest;
   }
-  let_go();
+  for (; trees_.size() > 1 && trees_[1].revision <= compacted_; trees_.pop_front()) {
+    unused_trees_.add(std::move(trees_.front().tree));
+  }
 }
 
 void History::drop_first() {
   const Kept& first = kept(0);
   size_bytes_ -= first.size_bytes;
+  undo_bytes_ -= first.undo_bytes;
   digest_ -= first.hash;
   --size_;
   ++dropped_;
 }
 
-// Drops the trees and changes from which no readable past state is computed.
-void History::let_go() {
-  while (trees_.size() > 1 && trees_[1].revision <= compacted_) trees_.pop_front();
-  while (!full_.empty() && full_.front()->back().change.revision <= trees_.front().revision) {
+bool History::first_chunk_is_unused() const {
+  return !full_.empty() && full_.front()->back().change.revision <= trees_.front().revision;
+}
+
+void History::release(std::size_t effort) {
+  constexpr std::size_t kChunkEffort = 32;
+  std::size_t spent = 0;
+  for (; spent < effort && !unused_trees_.empty(); ++spent) unused_trees_.release_next();
+  for (; spent < effort && first_chunk_is_unused(); spent += kChunkEffort) {
     // Otherwise releasing the items would wait for one cache miss after another.
     for (const Kept& each : *full_.front()) {
       each.change.before.prefetch();
@@ -124,33 +148,42 @@ std::size_t History::first_after(Revision revision) const {
 
 // --- Past trees ---------------------------------------------------------------------------------
 
-// Keeps the tree if enough has changed since the last one. The size of a single revision does not
-// matter: earlier states are read from the previous tree, and this state and later ones from this
-// tree.
-void History::keep_tree(Revision revision, const Tree& tree, std::uint64_t size_bytes) {
-  if (changed_bytes_ < std::min(kChangedAtMost, size_bytes / kParts)) return;
-  trees_.push_back({revision, tree});
-  changed_bytes_ = 0;
+// The size of a single revision does not matter: earlier states can be read from the previous tree,
+// and this state and later ones from this tree.
+void History::end_revision(const Tree& tree, std::uint64_t size_bytes) {
+  if (!stretch_.is_full(size_bytes)) return;
+  trees_.push_back({newest_, tree});
+  stretch_ = {};
 }
 
-const PastTree& History::tree_before(Revision revision) const {
-  ANCHOR_ASSERT(revision >= compacted_);
-  return *std::prev(std::ranges::upper_bound(trees_, revision, {}, &PastTree::revision));
+PastTree History::nearest_tree(Revision revision, const Tree& present) const {
+  ANCHOR_ASSERT(revision >= compacted_ && revision <= newest_);
+  const auto next = std::ranges::upper_bound(trees_, revision, {}, &PastTree::revision);
+  const PastTree& earlier = *std::prev(next);
+  const PastTree later = next == trees_.end() ? PastTree{newest_, present} : *next;
+  const std::size_t place = place_after(revision);
+  return place - place_after(earlier.revision) <= place_after(later.revision) - place ? earlier
+                                                                                      : later;
 }
 
 bool History::find_trees(Tree tree, std::uint64_t size_bytes) {
-  for (std::size_t at = size_; at > 0; --at) {
-    const Change& change = kept(at - 1).change;
-    if (!equal(set(tree, change.key(), change.before), change.after)) return false;
-  }
-  trees_.assign(1, {compacted_, tree});
-  changed_bytes_ = 0;
+  trees_.assign(1, {compacted_, Tree()});
+  stretch_ = {};
   for (std::size_t at = 0; at < size_; ++at) {
-    const Change& change = kept(at).change;
-    set(tree, change.key(), change.after);
-    changed_bytes_ += cost_of(change);
-    const bool last = at + 1 == size_ || kept(at + 1).change.revision != change.revision;
-    if (last) keep_tree(change.revision, tree, size_bytes);
+    stretch_.add(kept(at));
+    const Revision revision = kept(at).change.revision;
+    const bool last = at + 1 == size_ || kept(at + 1).change.revision != revision;
+    if (!last || !stretch_.is_full(size_bytes)) continue;
+    trees_.push_back({revision, Tree()});
+    stretch_ = {};
+  }
+  std::size_t at = size_;
+  for (PastTree& past : std::views::reverse(trees_)) {
+    for (; at > 0 && kept(at - 1).change.revision > past.revision; --at) {
+      const Change& change = kept(at - 1).change;
+      if (!equal(set(tree, change.key(), change.before), change.after)) return false;
+    }
+    past.tree = tree;
   }
   return true;
 }

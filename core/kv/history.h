@@ -1,9 +1,11 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -32,13 +34,24 @@ struct PastTree {
   Tree tree;
 };
 
+// A change without the item that it wrote. That item is current, or the key's next change has it.
+struct Undo {
+  Revision revision;
+  // The item before the change. If the change created the key, an item with only that key.
+  ItemRef item;
+
+  static Undo of(const Change& change);
+  bool creates() const { return item->version() == 0; }
+};
+
 // The changes of the newest revisions, in order. Reads at past revisions and watches that start in
 // the past are served from them. The history is bounded: older changes are compacted. Values are
 // shared with the tree, and a copy shares nearly all memory with the original.
 //
-// The history also keeps the tree of some revisions. A past state is read from such a tree and the
-// few changes since, so the cost does not depend on the length of the history. These trees follow
-// from the changes: they affect no answer and are in no snapshot and no digest.
+// The history also keeps the tree of some revisions. A past state is read from the nearest tree,
+// earlier or later, and the changes in between, so the cost does not depend on the length of the
+// history. These trees follow from the changes: they affect no answer and are in no snapshot and no
+// digest.
 class History {
  public:
   // `compacted` is the newest revision whose changes are missing. The state at that revision can
@@ -52,7 +65,9 @@ class History {
   // Number of changes, and their size.
   std::size_t size() const { return size_; }
   std::uint64_t size_bytes() const { return size_bytes_; }
-  // Number of changes in memory, including compacted ones that past states are still read from.
+  // Returns the bytes of keys and values in the Undo of all changes.
+  std::uint64_t undo_bytes() const { return undo_bytes_; }
+  // Number of changes in memory, including compacted ones.
   std::size_t held() const { return dropped_ + size_; }
   // Digest of the changes, updated in O(1) by each. recomputed_digest() computes it from all
   // changes.
@@ -64,12 +79,15 @@ class History {
   void append(Change change);
   // Call after the last change of newest(), with the tree that resulted. `size_bytes` is the limit
   // that compact() gets.
-  void end_revision(const Tree& tree, std::uint64_t size_bytes) {
-    keep_tree(newest_, tree, size_bytes);
-  }
+  void end_revision(const Tree& tree, std::uint64_t size_bytes);
   // Drops whole revisions, the oldest first, until both limits are met, or only the newest
   // revision is left and `keeps_newest` is set.
   void compact(std::uint64_t revisions, std::uint64_t size_bytes, bool keeps_newest = false);
+  // Returns whether compaction has left memory that release() would free.
+  bool has_unused() const { return !unused_trees_.empty() || first_chunk_is_unused(); }
+  // Frees some of that memory, with about the effort of freeing this number of tree nodes. Each
+  // append() also frees more than it uses.
+  void release(std::size_t effort);
   // Rebuilds the past trees of a history that was restored from its changes, starting from the
   // current keys. Returns false if the changes do not lead to these keys.
   bool find_trees(Tree tree, std::uint64_t size_bytes);
@@ -87,11 +105,12 @@ class History {
   // Returns the index of the first change after `revision`; size() if there is none.
   std::size_t first_after(Revision revision) const;
 
-  // Returns the newest kept tree of this or an earlier revision. Requires: compacted() <= revision.
-  const PastTree& tree_before(Revision revision) const;
-  // Calls `visit` in order with the changes after `from` and up to `to` whose keys are in the
-  // range. Most keys outside the range are skipped by their prefix alone. Requires: `from` is the
-  // revision of tree_before(to).
+  // Returns the tree with the fewest changes between its revision and `revision`: a kept one, or
+  // `present`, which is that of newest(). Requires: compacted() <= revision <= newest().
+  PastTree nearest_tree(Revision revision, const Tree& present) const;
+  // Calls `visit` in order with the changes between two revisions whose keys are in the range. Most
+  // keys outside the range are skipped by their prefix alone. Requires: `from` is the revision of
+  // nearest_tree(to).
   template <typename Visit>
   void visit(Revision from, Revision to, const KeyRange& range, Visit visit) const;
 
@@ -100,19 +119,35 @@ class History {
     Change change;
     std::uint64_t prefix = 0;  // of the key
     std::uint64_t hash = 0;
-    std::uint64_t size_bytes = 0;  // so that compaction need not read the items
+    // So that compaction need not read the items.
+    std::uint32_t size_bytes = 0;
+    std::uint32_t undo_bytes = 0;
+  };
+  // The changes since the last kept tree.
+  struct Stretch {
+    std::size_t changes = 0;
+    std::uint64_t bytes = 0;
+
+    void add(const Kept& kept) {
+      ++changes;
+      bytes += kept.size_bytes;
+    }
+    // Returns whether the next tree is due, in a history of at most `size_bytes`.
+    bool is_full(std::uint64_t size_bytes) const;
   };
   using Chunk = std::vector<Kept>;
   static constexpr std::size_t kChunkSize = 256;
 
   // A place counts from the first change in memory, an index from the first that is not compacted.
   // Compacted changes stay in memory while past states are read from an older tree.
-  const Kept& at_place(std::size_t place) const;
+  const Kept& at_place(std::size_t place) const {
+    const std::size_t chunk = place / kChunkSize;
+    return (chunk < full_.size() ? *full_[chunk] : growing_)[place % kChunkSize];
+  }
   const Kept& kept(std::size_t at) const { return at_place(dropped_ + at); }
   std::size_t place_after(Revision revision) const;
   void drop_first();
-  void let_go();
-  void keep_tree(Revision revision, const Tree& tree, std::uint64_t size_bytes);
+  bool first_chunk_is_unused() const;
 
   Revision compacted_;
   Revision newest_;
@@ -122,24 +157,35 @@ class History {
   std::size_t dropped_ = 0;  // compacted changes in memory
   std::size_t size_ = 0;
   std::uint64_t size_bytes_ = 0;
+  std::uint64_t undo_bytes_ = 0;
   std::uint64_t digest_ = 0;
 
   // Ascending. The first is of compacted() or an earlier revision, all others are of later ones.
   std::deque<PastTree> trees_;
-  // Size of the changes since the last of these trees.
-  std::uint64_t changed_bytes_ = 0;
+  Stretch stretch_;
+  Tree::Disposal unused_trees_;
 };
 
 template <typename Visit>
 void History::visit(Revision from, Revision to, const KeyRange& range, Visit visit) const {
   const std::uint64_t low = prefix_of(range.start);
   const std::uint64_t high = range.end ? prefix_of(*range.end) : UINT64_MAX;
-  const std::size_t end = place_after(to);
-  for (std::size_t place = place_after(from); place < end; ++place) {
+  const auto may_match = [&](const Kept& each) {
+    return each.prefix >= low && each.prefix <= high;
+  };
+  const std::size_t end = place_after(std::max(from, to));
+  constexpr std::size_t kAhead = 16;
+  for (std::size_t place = place_after(std::min(from, to)); place < end; ++place) {
+    const Kept& later = at_place(std::min(place + kAhead, end - 1));
+    if (may_match(later))
+      (later.change.after ? later.change.after : later.change.before).prefetch();
     const Kept& each = at_place(place);
-    if (each.prefix < low || each.prefix > high) continue;
-    if (range.contains(each.change.key())) visit(each.change);
+    if (may_match(each) && range.contains(each.change.key())) visit(each.change);
   }
 }
+
+// Returns the changes that the undos stand for, given the keys after the last of them. Returns
+// nullopt if an undo deletes a key that does not exist.
+std::optional<std::vector<Change>> changes_of(std::vector<Undo> undos, Tree tree);
 
 }  // namespace anchor::kv

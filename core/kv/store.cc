@@ -27,19 +27,43 @@ bool holds(const Condition& condition, const ItemRef* item) {
 }
 
 // Merges the changes, which are in the order of their revisions, into one change for each key, in
-// the order of the keys: from the item before the key's first change to the item after its last.
-std::vector<Change> one_of_each_key(std::vector<const Change*> changes) {
-  std::ranges::stable_sort(changes, {}, &Change::key);
+// the order of the keys: from the item before the key's first change to the item after its last, or
+// the other way round if they are `undone`.
+std::vector<Change> one_of_each_key(const std::vector<const Change*>& changes, bool undone) {
+  if (changes.empty()) return {};
+  // Sorts by the first bytes in which the keys differ, so that few comparisons read an item.
+  std::string_view common = changes.front()->key();
+  for (const Change* change : changes) {
+    const std::string_view key = change->key();
+    if (!key.starts_with(common)) common = {common.begin(), std::ranges::mismatch(common, key).in1};
+  }
+  struct Sorted {
+    std::uint64_t prefix;
+    std::string_view rest;
+    const Change* change;
+  };
+  std::vector<Sorted> sorted;
+  sorted.reserve(changes.size());
+  for (const Change* change : changes) {
+    const std::string_view rest = change->key().substr(common.size());
+    sorted.push_back({prefix_of(rest), rest, change});
+  }
+  std::ranges::stable_sort(sorted, [](const Sorted& a, const Sorted& b) {
+    return a.prefix != b.prefix ? a.prefix < b.prefix : a.rest < b.rest;
+  });
   std::vector<Change> merged;
-  for (auto first = changes.begin(); first != changes.end();) {
-    const auto next = std::find_if(first, changes.end(), [&](const Change* change) {
-      return change->key() != (*first)->key();
-    });
-    const Change* last = *std::prev(next);
-    if ((*first)->before || last->after) {
-      merged.push_back({last->revision, (*first)->before, last->after});
+  for (auto first = sorted.begin(), last = first; first != sorted.end(); first = ++last) {
+    while (last + 1 != sorted.end() && last[1].prefix == first->prefix &&
+           last[1].rest == first->rest)
+      ++last;
+    constexpr std::ptrdiff_t kAhead = 8;
+    if (sorted.end() - last > kAhead) {
+      last[kAhead].change->before.prefetch();
+      last[kAhead].change->after.prefetch();
     }
-    first = next;
+    Change change{last->change->revision, first->change->before, last->change->after};
+    if (undone) std::swap(change.before, change.after);
+    if (change.before || change.after) merged.push_back(std::move(change));
   }
   return merged;
 }
@@ -326,13 +350,16 @@ ItemRef Store::find(std::string_view key) const {
 
 std::expected<ItemRef, Compacted> Store::find(std::string_view key, Revision at) const {
   if (at < oldest_readable()) return std::unexpected(Compacted{oldest_readable()});
-  if (at == revision_) return find(key);
-  // The last change up to `at` determines the item. Without one, the past tree has it.
-  const PastTree& past = history_.tree_before(at);
-  const Change* last = nullptr;
-  history_.visit(past.revision, at, KeyRange::of_key(key),
-                 [&](const Change& change) { last = &change; });
-  if (last != nullptr) return last->after;
+  ItemRef current = find(key);
+  if (at == revision_ || (current && current->mod_revision() <= at)) return current;
+  // The change that is nearest to `at` determines the item. Without one, the tree has it.
+  const PastTree past = history_.nearest_tree(at, tree_);
+  const bool undone = past.revision > at;
+  const Change* nearest = nullptr;
+  history_.visit(past.revision, at, KeyRange::of_key(key), [&](const Change& change) {
+    if (!undone || nearest == nullptr) nearest = &change;
+  });
+  if (nearest != nullptr) return undone ? nearest->before : nearest->after;
   const ItemRef* item = past.tree.find(key);
   return item == nullptr ? ItemRef() : *item;
 }
@@ -340,10 +367,10 @@ std::expected<ItemRef, Compacted> Store::find(std::string_view key, Revision at)
 std::expected<RangeView, Compacted> Store::view(KeyRange range, Revision at) const {
   if (at < oldest_readable()) return std::unexpected(Compacted{oldest_readable()});
   if (at == revision_) return view(std::move(range));
-  const PastTree& past = history_.tree_before(at);
+  const PastTree past = history_.nearest_tree(at, tree_);
   std::vector<const Change*> all;
   history_.visit(past.revision, at, range, [&](const Change& change) { all.push_back(&change); });
-  return RangeView(past.tree, std::move(range), at, one_of_each_key(std::move(all)));
+  return RangeView(past.tree, std::move(range), at, one_of_each_key(all, past.revision > at));
 }
 
 // --- The digest ---------------------------------------------------------------------------------

@@ -77,8 +77,11 @@ class Store {
   // Returns the approximate size of a snapshot of this store.
   std::uint64_t snapshot_bytes() const {
     constexpr std::uint64_t kBeside = 128;  // for each change, beyond its size in the history
-    return size_bytes() + history_.size_bytes() + kBeside * history_.size() +
-           logins_.table().size_bytes();
+    constexpr std::uint64_t kBesideUndo = 72;
+    const std::uint64_t history = has_etcd_level()
+                                      ? history_.undo_bytes() + kBesideUndo * history_.size()
+                                      : history_.size_bytes() + kBeside * history_.size();
+    return size_bytes() + history + logins_.table().size_bytes();
   }
 
   // The last recorded digest, to be compared with other servers' (core/replica/digest_agreement.h).
@@ -89,6 +92,9 @@ class Store {
   std::uint64_t digest() const;
   // Computes the digest from the whole state, to verify digest().
   std::uint64_t recomputed_digest() const;
+
+  // See History::release(). Does not change the state.
+  void release_memory(std::size_t effort) { history_.release(effort); }
 
   // Turns this state into that of a restored cluster. Drops history, sessions and logins, and skips
   // `gap` revisions, lease ids and session ids, which clients of the old cluster may have seen.
@@ -164,8 +170,9 @@ class Store {
   DigestCheck digest_check_;
 };
 
-// Builds a store from a snapshot. Add its items, changes, leases and sessions in this order, as
-// stored. An error is final: no store could hold the element, or not after those before it.
+// Builds a store from a snapshot. Add its items, changes or undos, leases and sessions in this
+// order, as stored. An error is final: no store could hold the element, or not after those before
+// it.
 class Store::Restorer {
  public:
   struct Begin {
@@ -181,6 +188,7 @@ class Store::Restorer {
   // Requires: no item is null, except in a change.
   Result<void> add(ItemRef item);
   Result<void> add(Change change);
+  void add_undo(Undo undo) { undos_.push_back(std::move(undo)); }
   Result<void> add_lease(ItemRef lease);
   Result<void> add_session(ItemRef session);
   void add_access_record(ItemRef record) { access_records_.push_back(std::move(record)); }
@@ -191,7 +199,10 @@ class Store::Restorer {
   Result<Store> finish();
 
  private:
+  Result<void> check(const Change& change) const;
+
   Store store_;
+  std::vector<Undo> undos_;
   ItemRef last_;
   std::vector<ItemRef> access_records_;
   // The item that the newest change of each key left. The key's next change shares it.

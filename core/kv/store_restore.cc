@@ -54,7 +54,7 @@ Result<void> Store::Restorer::add(ItemRef item) {
   return {};
 }
 
-Result<void> Store::Restorer::add(Change change) {
+Result<void> Store::Restorer::check(const Change& change) const {
   const History& history = store_.history_;
   const bool first = history.size() == 0;
   const bool follows =
@@ -66,6 +66,11 @@ Result<void> Store::Restorer::add(Change change) {
                          change.after->mod_revision() == change.revision)) &&
       (!change.before || !change.after || change.before->key() == change.after->key());
   if (!sound) return impossible("a change");
+  return {};
+}
+
+Result<void> Store::Restorer::add(Change change) {
+  if (Result<void> sound = check(change); !sound) return sound;
   const auto left = left_.find(change.key());
   if (left != left_.end() && equal(left->second, change.before)) change.before = left->second;
   const ItemRef* held = store_.tree_.find(change.key());
@@ -102,6 +107,13 @@ Result<void> Store::Restorer::set_compaction(Revision revision) {
 }
 
 Result<Store> Store::Restorer::finish() {
+  auto changes = changes_of(std::move(undos_), store_.tree_);
+  if (!changes) return failure("its changes do not result in its keys");
+  for (Change& change : *changes) {
+    if (Result<void> sound = check(change); !sound) return std::unexpected(sound.error());
+    store_.history_.append(std::move(change));
+  }
+  changes.reset();
   if (store_.history_.newest() != store_.revision_) return failure("its history has a gap");
   if (!store_.leases_.sound()) return failure("its keys and its leases do not match");
   if (!store_.history_.find_trees(store_.tree_, store_.settings_.history_bytes)) {

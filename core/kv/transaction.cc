@@ -114,6 +114,17 @@ std::string fault_in_writes(const std::vector<Operation>& operations, std::strin
          " writes it";
 }
 
+std::string fault_in_lists(const Transaction& transaction, bool extended) {
+  ElementCheck check(extended);
+  std::string fault = check.of_list(transaction.compare, "compare");
+  for (const auto& [operations, name] :
+       {std::pair(&transaction.success, "success"), std::pair(&transaction.failure, "failure")}) {
+    if (fault.empty()) fault = check.of_list(*operations, name);
+    if (fault.empty() && !extended) fault = fault_in_writes(*operations, name);
+  }
+  return fault;
+}
+
 // The keys that some operations may write. It points into those operations.
 struct PossibleWrites {
   std::set<std::string_view> puts{};
@@ -219,15 +230,13 @@ bool may_write_twice(const Transaction& transaction) {
 
 std::string fault_in(const Transaction& transaction, bool extended) {
   if (!extended && is_extended(transaction)) return "this transaction needs feature level 4";
-  ElementCheck check(extended);
-  std::string fault = check.of_list(transaction.compare, "compare");
-  for (const auto& [operations, name] :
-       {std::pair(&transaction.success, "success"), std::pair(&transaction.failure, "failure")}) {
-    if (fault.empty()) fault = check.of_list(*operations, name);
-    if (fault.empty() && !extended) fault = fault_in_writes(*operations, name);
-  }
+  std::string fault = fault_in_lists(transaction, extended);
   if (fault.empty() && extended && may_write_twice(transaction)) return "a key is written twice";
   return fault;
+}
+
+std::string fault_in_flat(const Transaction& transaction) {
+  return fault_in_lists(transaction, false);
 }
 
 }  // namespace anchor::kv

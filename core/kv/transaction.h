@@ -140,6 +140,8 @@ using OperationResult = std::variant<PutResult, DeleteResult, GetResult, ViewRes
 // Returns what is wrong with the transaction, for the client; empty if it is valid. `extended`
 // selects the rules of kEtcdLevel, which also allow larger values and deletes that overlap.
 std::string fault_in(const Transaction& transaction, bool extended = false);
+// Does the same for a transaction with the limits of level 1, whose elements may be extended.
+std::string fault_in_flat(const Transaction& transaction);
 // Returns whether one run of the transaction could put a key twice, or put and delete it.
 bool may_write_twice(const Transaction& transaction);
 

@@ -34,6 +34,18 @@ Tree::Node* Tree::NodeRef::writable() {
   return node_;
 }
 
+void Tree::Disposal::release_next() {
+  const NodeRef last = std::move(nodes_.back());
+  nodes_.pop_back();
+  if (last.get()->leaf || last.get()->references.load(std::memory_order_acquire) != 1) return;
+  // The children must outlive their parent. Those that another tree shares do so anyway.
+  const auto& inner = static_cast<const Inner&>(*last.get());
+  for (std::size_t at = 0; at < inner.count; ++at) {
+    const NodeRef& child = inner.children[at];
+    if (child.get()->references.load(std::memory_order_relaxed) == 1) nodes_.push_back(child);
+  }
+}
+
 // --- Reading -----------------------------------------------------------------------------------
 
 const ItemRef* Tree::find(std::string_view key) const {

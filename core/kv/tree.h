@@ -5,6 +5,7 @@
 #include <functional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/kv/item.h"
 
@@ -54,6 +55,9 @@ class Tree {
   Cursor begin() const;
   // Returns a cursor at the last key; invalid if the tree is empty.
   Cursor last() const;
+
+  // Frees trees node by node. Destroying a large tree takes tens of milliseconds.
+  class Disposal;
 
   // Asserts the invariants of every node; for tests.
   void check_invariants() const;
@@ -128,6 +132,19 @@ class Tree::Cursor {
   // The path from the root to a leaf: the first `depth_` steps. Zero steps: the cursor is invalid.
   std::array<Step, kDeepest> path_{};
   std::size_t depth_ = 0;
+};
+
+class Tree::Disposal {
+ public:
+  void add(Tree tree) {
+    if (tree.root_) nodes_.push_back(std::move(tree.root_));
+  }
+  bool empty() const { return nodes_.empty(); }
+  // Releases one node. Requires: !empty().
+  void release_next();
+
+ private:
+  std::vector<NodeRef> nodes_;
 };
 
 inline Tree::Cursor Tree::begin() const {

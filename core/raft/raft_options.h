@@ -35,6 +35,9 @@ struct Options {
   // writes above half of this limit, and refuses them above the limit. While the log is within a
   // quarter of the limit, the leader retains the entries that any responsive follower lacks.
   std::uint64_t log_bytes = 512 << 20;
+  // Maximum bytes of entries by which a large snapshot is deferred; at most log_bytes / 4. They are
+  // added to the quarter within which the leader retains entries.
+  std::uint64_t deferred_bytes = 0;
   // Maximum bytes of uncommitted entries; above it the leader refuses proposals.
   std::uint64_t uncommitted_bytes = 64 << 20;
 };

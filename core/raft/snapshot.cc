@@ -119,7 +119,8 @@ bool is_sent(const Role& role, const SnapshotFile& file) {
 // most a quarter full, the leader retains entries for each responsive follower that is behind the
 // newest snapshot and can still catch up from the log.
 void keep_log(const State& state, Progress& progress) {
-  const bool ample = state.log.bytes() <= state.options.log_bytes / 4;
+  const bool ample =
+      state.log.bytes() <= state.options.log_bytes / 4 + state.options.deferred_bytes;
   if (auto& kept = progress.kept_log) {
     if (!ample && !kept->sent_snapshot) return kept.reset();
     kept->after = std::max(kept->after, progress.match);

@@ -59,14 +59,18 @@ std::vector<Settled> Proposals::replaced(raft::Index index) {
 }
 
 // Only a founder can tell that there was no command before, because its log begins with the first
-// entry.
+// entry. A command directly after the first configuration is from the bootstrap, which has set the
+// feature level with it: a leader's first entry is never a command.
 void propose_first_settings(ReplicaState& replica) {
   const std::vector<kv::SettingValue>& settings = replica.options.first_settings;
   const raft::Log& log = replica.raft.log();
   const bool founder = replica.raft.state().self.incarnation == raft::Incarnation();
   if (settings.empty() || !founder || log.base().index > raft::Index()) return;
   for (raft::Index index(1); index <= log.last().index; ++index) {
-    if (std::holds_alternative<raft::Command>(log.at(index).payload)) return;
+    const bool from_bootstrap =
+        index == raft::Index(2) &&
+        std::holds_alternative<raft::SharedConfiguration>(log.at(index.previous()).payload);
+    if (!from_bootstrap && std::holds_alternative<raft::Command>(log.at(index).payload)) return;
   }
   // The log is nearly empty, so the proposal is not refused.
   replica.propose(kv::ChangeSettings{settings});

@@ -10,6 +10,9 @@
 namespace anchor {
 namespace {
 
+// Takes less than a millisecond (kv::History::release).
+constexpr std::size_t kReleasedPerStep = 512;
+
 // Returns the cost of a command besides its entry: the size of its result and the keys that it
 // deleted. A small command may read or delete much.
 std::uint64_t cost_of(const kv::CommandResult& result) {
@@ -56,6 +59,7 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   leader_contact_.forget_answered(requests_);
   reads_.forget_answered(requests_);
 
+  state_.store.release_memory(kReleasedPerStep);
   features_.note_state(state_);
   Output output{state_.raft.finish_step(), requests_.take_replies(), snapshots_.take_due(state_)};
   if (output.persist) features_.add_to(*output.persist);
@@ -95,7 +99,7 @@ std::optional<Instant> Replica::deadline() const {
   const raft::Raft& raft = state_.raft;
   const bool applies = state_.applied_index < raft.commit_index() && !raft.state().needs_snapshot();
   std::optional<Instant> due = raft.deadline();
-  if (applies) due = earlier(due, state_.now);
+  if (applies || state_.store.history().has_unused()) due = earlier(due, state_.now);
   due = earlier(due, requests_.deadline(state_));
   due = earlier(due, received_forwards_.deadline(state_));
   due = earlier(due, reads_.deadline(state_));
@@ -147,7 +151,7 @@ void Replica::take(const ClusterReplaced& /*input*/) {
 }
 
 void Replica::take(const SnapshotSaved& input) {
-  snapshots_.saved();
+  snapshots_.saved(state_.now);
   state_.raft.snapshot_saved(input.file);
 }
 

@@ -20,6 +20,11 @@ bool changes_settings_soon(const ReplicaState& replica) {
 
 }  // namespace
 
+void SnapshotSchedule::saved(Instant now) {
+  saving_ = false;
+  save_time_ = now - save_begun_;
+}
+
 void SnapshotSchedule::installed(const kv::Store& store) {
   newest_bytes_ = store.snapshot_bytes();
   bytes_since_snapshot_ = 0;
@@ -31,7 +36,11 @@ std::optional<SnapshotSave> SnapshotSchedule::take_due(ReplicaState& replica) {
   if (saving_ || !replica.serves() || replica.applied_index == raft::Index()) return std::nullopt;
   const bool requested = std::exchange(requested_, false);
   const bool wanted = replica.raft.take_snapshot_wanted() || requested || frees_space(replica);
-  if (!wanted && bytes_since_snapshot_ < replica.options.snapshot_bytes) return std::nullopt;
+  if (save_time_ && replica.now - period_.begun > *save_time_) {
+    period_ = {.begun = replica.now, .previous_bytes = period_.bytes};
+  }
+  const std::uint64_t due_bytes = replica.options.snapshot_bytes + deferred_bytes(replica);
+  if (!wanted && bytes_since_snapshot_ < due_bytes) return std::nullopt;
   saving_ = true;
   return state_to_save(replica);
 }
@@ -39,10 +48,21 @@ std::optional<SnapshotSave> SnapshotSchedule::take_due(ReplicaState& replica) {
 SnapshotSave SnapshotSchedule::state_to_save(const ReplicaState& replica) {
   bytes_since_snapshot_ = 0;
   newest_bytes_ = replica.store.snapshot_bytes();
+  save_begun_ = replica.now;
+  period_ = {.begun = replica.now};
   const raft::Log& log = replica.raft.log();
   return {.position = {replica.applied_index, *log.term_at(replica.applied_index)},
           .configuration = log.configuration_at(replica.applied_index),
           .store = replica.store};
+}
+
+std::uint64_t SnapshotSchedule::deferred_bytes(const ReplicaState& replica) const {
+  if (!save_time_) return 0;
+  const auto excess = [](std::uint64_t a, std::uint64_t b) { return a - std::min(a, b); };
+  // Leaves room for a save that takes three times as long as the last.
+  const std::uint64_t growth = 3 * std::max(period_.bytes, period_.previous_bytes);
+  return std::min(excess(newest_bytes_, replica.options.snapshot_bytes),
+                  excess(replica.options.raft.deferred_bytes, growth));
 }
 
 // Returns whether a new snapshot would free space on a disk that is nearly full: the log could be

@@ -12,16 +12,23 @@ namespace anchor {
 // Decides when a replica saves a snapshot of its own state: after a configured number of bytes of
 // entries, on request, and when a new snapshot would free space on a disk that is nearly full. One
 // snapshot is saved at a time.
+//
+// A snapshot that is larger than those entries is deferred until the entries are as large, by at
+// most raft::Options::deferred_bytes. The faster the log grows, the less it is deferred: it must be
+// durable before the leader would delay writes.
 class SnapshotSchedule {
  public:
   explicit SnapshotSchedule(const kv::Store& store) : newest_bytes_(store.snapshot_bytes()) {}
 
   // Call when an entry of this size was applied.
-  void applied(std::uint64_t entry_bytes) { bytes_since_snapshot_ += entry_bytes; }
+  void applied(std::uint64_t entry_bytes) {
+    bytes_since_snapshot_ += entry_bytes;
+    period_.bytes += entry_bytes;
+  }
   // Call when an operator requests a snapshot.
   void request() { requested_ = true; }
   // Call when the snapshot that take_due() has returned is durable.
-  void saved() { saving_ = false; }
+  void saved(Instant now);
   // Call when another server's snapshot has replaced the state.
   void installed(const kv::Store& store);
 
@@ -33,13 +40,24 @@ class SnapshotSchedule {
   SnapshotSave state_to_save(const ReplicaState& replica);
 
  private:
+  // The log's growth is measured in periods that are as long as the last save took.
+  struct Period {
+    Instant begun{};
+    std::uint64_t bytes = 0;
+    std::uint64_t previous_bytes = 0;
+  };
+
   bool frees_space(const ReplicaState& replica) const;
+  std::uint64_t deferred_bytes(const ReplicaState& replica) const;
 
   // Bytes of entries applied since the newest snapshot was begun or installed, or since the start.
   std::uint64_t bytes_since_snapshot_ = 0;
   // Approximate size of the newest snapshot.
   std::uint64_t newest_bytes_;
   bool saving_ = false;
+  Instant save_begun_{};
+  std::optional<Duration> save_time_;  // nullopt before this process has saved a snapshot
+  Period period_;
   // Whether an operator has requested a snapshot that is not started yet.
   bool requested_ = false;
 };

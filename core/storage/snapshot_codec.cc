@@ -79,17 +79,22 @@ std::optional<Bytes> SnapshotWriter::block() {
     }
     return items;
   };
+  const kv::History& history = store_.history();
+  const auto take_changes = [&]<typename Stored>(Stored (*convert)(const kv::Change&)) {
+    std::vector<Stored> changes;
+    for (; size < kSnapshotBlockBytes && change_ < history.size(); ++change_) {
+      history.prefetch_after(change_);
+      size += snapshot_change_bytes(changes.emplace_back(convert(history[change_])));
+    }
+    return changes;
+  };
   SnapshotBlock block{.ordinal = block_count_};
   if (item_.valid()) {
     block.content = SnapshotItems{take_items(item_)};
-  } else if (change_ < store_.history().size()) {
-    SnapshotChanges content;
-    for (; size < kSnapshotBlockBytes && change_ < store_.history().size(); ++change_) {
-      store_.history().prefetch_after(change_);
-      content.changes.push_back(store_.history()[change_]);
-      size += snapshot_change_bytes(content.changes.back());
-    }
-    block.content = std::move(content);
+  } else if (change_ < history.size() && store_.settings().feature_level >= kv::kEtcdLevel) {
+    block.content = SnapshotUndos{take_changes(kv::Undo::of)};
+  } else if (change_ < history.size()) {
+    block.content = SnapshotChanges{take_changes(+[](const kv::Change& change) { return change; })};
   } else if (lease_.valid()) {
     block.content = SnapshotLeases{take_items(lease_)};
   } else if (session_.valid()) {
@@ -205,6 +210,11 @@ Result<void> SnapshotReader::take_content(SnapshotChanges& block) {
   for (kv::Change& change : block.changes) {
     if (Result<void> added = begun_->restorer.add(std::move(change)); !added) return added;
   }
+  return {};
+}
+
+Result<void> SnapshotReader::take_content(SnapshotUndos& block) {
+  for (kv::Undo& undo : block.undos) begun_->restorer.add_undo(std::move(undo));
   return {};
 }
 

@@ -97,6 +97,7 @@ class SnapshotReader {
   Result<void> take_part(SnapshotBlock& block);
   Result<void> take_content(SnapshotItems& block);
   Result<void> take_content(SnapshotChanges& block);
+  Result<void> take_content(SnapshotUndos& block);
   Result<void> take_content(SnapshotLeases& block);
   Result<void> take_content(SnapshotSessions& block);
   Result<void> take_content(SnapshotAccess& block);

@@ -32,6 +32,13 @@ struct ContentWriter {
       if (change.after) kv::write_item(changes[i].initAfter(), *change.after);
     }
   }
+  void operator()(const SnapshotUndos& block) {
+    auto undos = to.initUndos(static_cast<unsigned>(block.undos.size()));
+    for (unsigned i = 0; i < undos.size(); ++i) {
+      undos[i].setRevision(block.undos[i].revision.value());
+      kv::write_item(undos[i].initItem(), *block.undos[i].item);
+    }
+  }
   void operator()(const SnapshotLeases& block) {
     const auto size = static_cast<unsigned>(block.leases.size());
     kv::write_items(to.initLeases(size), block.leases);
@@ -107,9 +114,12 @@ struct PartSize {
   std::size_t operator()(const SnapshotAccess& block) const { return of(block.records); }
   std::size_t operator()(const SnapshotLogins& block) const { return of(block.logins); }
   std::size_t operator()(const SnapshotCompaction&) const { return sizeof(std::uint64_t); }
-  std::size_t operator()(const SnapshotChanges& block) const {
+  std::size_t operator()(const SnapshotChanges& block) const { return of_changes(block.changes); }
+  std::size_t operator()(const SnapshotUndos& block) const { return of_changes(block.undos); }
+  template <typename Changes>
+  static std::size_t of_changes(const Changes& changes) {
     std::size_t size = 0;
-    for (const kv::Change& change : block.changes) size += snapshot_change_bytes(change);
+    for (const auto& change : changes) size += snapshot_change_bytes(change);
     return size;
   }
   static std::size_t of(const std::vector<kv::ItemRef>& items) {
@@ -155,12 +165,23 @@ std::vector<kv::Change> read_changes(capnp::List<proto::Change>::Reader from) {
   return changes;
 }
 
+std::vector<kv::Undo> read_undos(capnp::List<proto::Undo>::Reader from) {
+  std::vector<kv::Undo> undos;
+  undos.reserve(from.size());
+  for (const proto::Undo::Reader undo : from) {
+    undos.push_back({kv::Revision(undo.getRevision()), kv::read_item(undo.getItem())});
+  }
+  return undos;
+}
+
 Result<SnapshotPart> read_block(proto::SnapshotBlock::Reader from) {
   switch (from.which()) {
     case proto::SnapshotBlock::ITEMS:
       return SnapshotBlock{from.getOrdinal(), SnapshotItems{kv::read_items(from.getItems())}};
     case proto::SnapshotBlock::CHANGES:
       return SnapshotBlock{from.getOrdinal(), SnapshotChanges{read_changes(from.getChanges())}};
+    case proto::SnapshotBlock::UNDOS:
+      return SnapshotBlock{from.getOrdinal(), SnapshotUndos{read_undos(from.getUndos())}};
     case proto::SnapshotBlock::LEASES:
       return SnapshotBlock{from.getOrdinal(), SnapshotLeases{kv::read_items(from.getLeases())}};
     case proto::SnapshotBlock::SESSIONS:
@@ -199,6 +220,11 @@ std::size_t snapshot_change_bytes(const kv::Change& change) {
   constexpr std::size_t kElementBytes = 24;
   return kElementBytes + (change.before ? kv::written_bytes(*change.before) : 0) +
          (change.after ? kv::written_bytes(*change.after) : 0);
+}
+
+std::size_t snapshot_change_bytes(const kv::Undo& undo) {
+  constexpr std::size_t kElementBytes = 16;
+  return kElementBytes + kv::written_bytes(*undo.item);
 }
 
 Bytes encode_snapshot_frame(const SnapshotFrame& frame) {

@@ -32,6 +32,10 @@ struct SnapshotItems {
 struct SnapshotChanges {
   std::vector<kv::Change> changes{};
 };
+// From kv::kEtcdLevel on, in place of the changes.
+struct SnapshotUndos {
+  std::vector<kv::Undo> undos{};
+};
 struct SnapshotLeases {
   std::vector<kv::ItemRef> leases{};
 };
@@ -51,8 +55,8 @@ struct SnapshotCompaction {
 };
 struct SnapshotBlock {
   std::uint64_t ordinal = 0;  // starts at zero
-  std::variant<SnapshotItems, SnapshotChanges, SnapshotLeases, SnapshotSessions, SnapshotAccess,
-               SnapshotLogins, SnapshotCompaction>
+  std::variant<SnapshotItems, SnapshotChanges, SnapshotUndos, SnapshotLeases, SnapshotSessions,
+               SnapshotAccess, SnapshotLogins, SnapshotCompaction>
       content{};
 };
 
@@ -73,6 +77,7 @@ struct SnapshotFrame {
 
 // Returns the encoded size of a change in a block.
 std::size_t snapshot_change_bytes(const kv::Change& change);
+std::size_t snapshot_change_bytes(const kv::Undo& undo);
 // A block is closed when its contents reach this size.
 inline constexpr std::size_t kSnapshotBlockBytes = 64 << 10;
 // Maximum size of a frame: an almost full block, the largest element that can be added to it, and

@@ -132,7 +132,9 @@ std::string level_mismatch(const PeerContext& context, const raft::ServerId& id,
   if (level >= context.required_level) return {};
   return "the cluster uses feature level " + std::to_string(context.required_level) +
          ", but the server " + in_quotes(id.name()) + " knows only level " + std::to_string(level) +
-         ": upgrade that server";
+         ": upgrade that server. For servers that cannot be upgraded, create a cluster with "
+         "--feature-level " +
+         std::to_string(level);
 }
 
 GateConnection::GateConnection(kj::Own<KjStream> stream, const PeerTransportOptions& options)

@@ -190,9 +190,14 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
 
 Result<OpenedLogStore> LogStore::create(const DataDirectory& directory,
                                         const codec::StableState& initial,
-                                        std::span<const raft::Entry> entries) {
+                                        std::span<const raft::Entry> entries,
+                                        const raft::FeatureNote& features) {
   const Result<void> made =
       make_member(directory, initial, [&](const LmdbTransaction& transaction) -> Result<void> {
+        if (features != raft::FeatureNote()) {
+          Result<void> done = db::put_features(transaction, {.id = {}, .features = features});
+          if (!done) return done;
+        }
         return db::append_entries(transaction.bucket(db::kLogs), initial.cluster_id, entries);
       });
   if (!made) return std::unexpected(made.error());

@@ -60,7 +60,8 @@ class LogStore {
   // entries are contiguous from index 1 and none has a term above the initial one.
   static Result<OpenedLogStore> create(const DataDirectory& directory,
                                        const codec::StableState& initial,
-                                       std::span<const raft::Entry> entries);
+                                       std::span<const raft::Entry> entries,
+                                       const raft::FeatureNote& features = {});
   // Does the same for a server that joins a cluster. It begins in term zero, and knows only the
   // members that it was told of. Requires: it is one of them.
   static Result<OpenedLogStore> create_joiner(const DataDirectory& directory,

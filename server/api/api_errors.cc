@@ -160,8 +160,8 @@ ApiError unsupported_content(std::string message) {
 ApiError too_large(std::string message) {
   return {.status = 413, .code = "too_large", .message = std::move(message)};
 }
-ApiError value_too_large() {
-  return too_large("a value has at most " + std::to_string(kv::kValueBytes) + " bytes");
+ApiError value_too_large(std::size_t limit) {
+  return too_large("a value has at most " + std::to_string(limit) + " bytes");
 }
 ApiError value_without_length() {
   return {.status = 411,
@@ -284,6 +284,29 @@ ApiError revision_compacted(kv::Revision oldest) {
 ApiError revision_in_future(kv::Revision current) {
   return bad_parameter("the revision is in the future: the current revision is " +
                        std::to_string(current.value()));
+}
+
+ApiError state_unmet(kv::Unmet::Reason reason) {
+  switch (reason) {
+    case kv::Unmet::Reason::kKeyMissing:
+      return not_found("keep_value and keep_lease need a key that exists; nothing was applied");
+    case kv::Unmet::Reason::kCompacted:
+      return {.status = 410,
+              .code = "compacted",
+              .message = "the history is already compacted to this revision or a later one"};
+    case kv::Unmet::Reason::kFutureRevision:
+      return bad_parameter("the revision is in the future; nothing was applied");
+    case kv::Unmet::Reason::kLeaseExists:
+      break;  // no route chooses a lease's id
+  }
+  return command_refused();
+}
+ApiError etcd_level_needed() {
+  return {.status = 409,
+          .code = "feature_level",
+          .message =
+              "this request needs feature level 4: upgrade all servers, then run 'anchorctl "
+              "settings feature_level=4', which cannot be undone"};
 }
 
 ApiError lease_not_found() {

@@ -207,16 +207,16 @@ bool JsonFields::flag(const char* name) {
   return false;
 }
 
-std::uint64_t JsonFields::number(const char* name) {
+std::uint64_t JsonFields::number(const char* name, std::uint64_t most) {
   if (!has(name)) fail(named(name) + " is missing");
-  return optional_number(name).value_or(0);
+  return optional_number(name, most).value_or(0);
 }
 
-std::optional<std::uint64_t> JsonFields::optional_number(const char* name) {
+std::optional<std::uint64_t> JsonFields::optional_number(const char* name, std::uint64_t most) {
   const io::JsonValue* value = take(name);
   if (value == nullptr) return std::nullopt;
   const auto* integer = std::get_if<std::uint64_t>(&value->content);
-  if (integer != nullptr && *integer <= io::kLastNumber) return *integer;
+  if (integer != nullptr && *integer <= most) return *integer;
   // Some languages write whole numbers with a fraction, such as "3.0".
   if (std::holds_alternative<double>(value->content)) {
     const double number = std::get<double>(value->content);
@@ -224,8 +224,8 @@ std::optional<std::uint64_t> JsonFields::optional_number(const char* name) {
         number >= 0 && number <= double{io::kLastNumber} && std::trunc(number) == number;
     if (whole) return static_cast<std::uint64_t>(number);
   }
-  fail(named(name) +
-       " is not a whole number from 0 to 9007199254740991: " + shown(as_json(*value)));
+  fail(named(name) + " is not a whole number from 0 to " + std::to_string(most) + ": " +
+       shown(as_json(*value)));
   return std::nullopt;
 }
 

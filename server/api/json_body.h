@@ -41,8 +41,9 @@ class JsonFields {
   std::string optional_text(const char* name);
   bool flag(const char* name);
   // Numbers must be below 2^53, since JSON parsers may not hold larger ones exactly.
-  std::uint64_t number(const char* name);
-  std::optional<std::uint64_t> optional_number(const char* name);
+  std::uint64_t number(const char* name, std::uint64_t most = io::kLastNumber);
+  std::optional<std::uint64_t> optional_number(const char* name,
+                                               std::uint64_t most = io::kLastNumber);
   // Returns text, decoded from base64 if the field `encoding_name` says so; nullopt if missing.
   std::optional<std::string> bytes(const char* name, const char* encoding_name);
   // Returns an empty array if the field is missing.

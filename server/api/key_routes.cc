@@ -142,6 +142,7 @@ class KvParser {
     }
     const bool puts = request_.method == HttpMethod::kPut || request_.method == HttpMethod::kPost;
     if ((name == "lease" || name == "ttl") && puts) return take_lease(parameter);
+    if (name == "large" && puts) return read_flag(parameter, large_);
     return unknown_parameter(parameter, io::method_name(request_.method));
   }
 
@@ -157,7 +158,7 @@ class KvParser {
       return std::nullopt;
     }
     const auto id = parse_lease_id(parameter.value);
-    if (!id) return bad_parameter("lease must be a lease's id, " + number_from(1));
+    if (!id) return bad_parameter("lease must be a lease's id, " + number_from(1, UINT64_MAX));
     lease_ = *id;
     return std::nullopt;
   }
@@ -255,11 +256,28 @@ class KvParser {
   Check take_body() {
     const bool takes_body =
         request_.method == HttpMethod::kPut || request_.method == HttpMethod::kPost;
-    if (takes_body && request_.body.size() > kv::kValueBytes) {
-      return value_too_large();
-    }
+    if (takes_body && request_.body.size() > kv::kValueBytes) return take_large_value();
     if (takes_body || request_.body.empty()) return std::nullopt;
     return bad_request(std::string(io::method_name(request_.method)) + " takes no body");
+  }
+
+  // Only a transaction can put such a value, so the condition is turned into entity tags.
+  Check take_large_value() {
+    if (!large_) return value_too_large();
+    if (request_.body.size() > kv::kLargeValueBytes) return value_too_large(kv::kLargeValueBytes);
+    if (ttl_ != Duration()) return bad_parameter("a value above 1 MiB takes a lease, but no ttl");
+    answer_.needs_etcd_level = true;
+    if (tags_) return std::nullopt;
+    if (std::holds_alternative<kv::Always>(condition_)) {
+      tags_ = {.revisions = {}, .matches = false};
+    } else if (const auto* wanted = std::get_if<kv::IfModRevision>(&condition_)) {
+      tags_ = {.revisions = {wanted->revision}};
+    } else {
+      // A key that does not exist has revision zero.
+      tags_ = {.revisions = {kv::Revision()},
+               .matches = std::holds_alternative<kv::IfAbsent>(condition_)};
+    }
+    return std::nullopt;
   }
 
   ReplicaRequest finish() {
@@ -333,6 +351,7 @@ class KvParser {
   kv::LeaseId lease_;
   Duration ttl_{};
   bool redirect_ = false;
+  bool large_ = false;
   AnswerOptions answer_{};
 };
 

@@ -20,7 +20,8 @@ constexpr std::string_view kKeepAlive = "/keepalive";
 std::expected<kv::LeaseId, ApiError> lease_id_in_path(std::string_view text) {
   const auto id = parse_lease_id(text);
   if (id) return *id;
-  return std::unexpected(bad_request(in_quotes(text) + " is not a lease's id, " + number_from(1)));
+  return std::unexpected(
+      bad_request(in_quotes(text) + " is not a lease's id, " + number_from(1, UINT64_MAX)));
 }
 
 std::expected<ReplicaRequest, ApiError> parse_grant(const HttpTarget& target) {
@@ -150,7 +151,7 @@ Result<Duration> parse_ttl(std::string_view text) {
 }
 
 std::optional<kv::LeaseId> parse_lease_id(std::string_view text) {
-  const auto id = parse_number(text, 1, io::kLastNumber);
+  const auto id = parse_number(text, 1, UINT64_MAX);
   return id ? std::optional(kv::LeaseId(*id)) : std::nullopt;
 }
 

@@ -60,6 +60,7 @@ struct OutcomeRenderer {
   io::HttpResponse operator()(const kv::InvalidCommand&) const {
     // The route has checked everything else about the settings.
     if (options.changes_settings) return error(feature_level_lowered());
+    if (options.needs_etcd_level) return error(etcd_level_needed());
     return error(options.access ? feature_level_too_low() : command_refused());
   }
   io::HttpResponse operator()(const kv::Denied& denied) const {
@@ -68,10 +69,11 @@ struct OutcomeRenderer {
   io::HttpResponse operator()(const kv::ChangeRefused& refused) const {
     return error(change_refused(refused));
   }
-  // No route requests the commands that have these results.
-  io::HttpResponse operator()(const kv::CompactionDone&) const { return error(command_refused()); }
+  io::HttpResponse operator()(const kv::Unmet& unmet) const {
+    return error(state_unmet(unmet.reason));
+  }
+  // No route requests the command that has this result.
   io::HttpResponse operator()(const kv::LoggedIn&) const { return error(command_refused()); }
-  io::HttpResponse operator()(const kv::Unmet&) const { return error(command_refused()); }
   // Only leaders propose the commands that have these results.
   io::HttpResponse operator()(const kv::LeasesExpired&) const { return error(command_refused()); }
   io::HttpResponse operator()(const kv::DigestNoted&) const { return error(command_refused()); }
@@ -106,8 +108,10 @@ struct OutcomeRenderer {
 
 ReplicaRequest json_write(kv::CommandBody body, const std::optional<kv::SessionWrite>& session) {
   ReplicaRequest request;
+  request.answer = {.writes = true,
+                    .error_style = ErrorStyle::kJson,
+                    .needs_etcd_level = kv::needs_etcd_level(body)};
   request.body = kv::Command(std::move(body), session);
-  request.answer = {.writes = true, .error_style = ErrorStyle::kJson};
   return request;
 }
 

@@ -103,6 +103,7 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"/session", kPost, kUser, by<parse_open_session>},
     {"/session/{id}", kDelete, kOwner, by<parse_close_session>},
     {"/settings", kReads | kPut, kOperate, parse_settings, {.with_body = kPut}},
+    {"/compact", kPost, kOperate, by<parse_compact>, {.parameter = "revision"}},
     {"/join", kPost, kOperate, by<parse_join>, kAdminRules},
     {"/remove", kPost, kOperate, by<parse_remove>, kAdminRules},
     {"/promote", kPost, kOperate, by<parse_promote>, kAdminRules},

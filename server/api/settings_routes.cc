@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/text.h"
 #include "server/api/answer_parts.h"
 #include "server/api/json_body.h"
 
@@ -27,6 +28,24 @@ std::expected<ReplicaRequest, ApiError> parse_change_settings(const io::HttpRequ
   ReplicaRequest write = json_write(std::move(change));
   write.answer.changes_settings = true;
   return write;
+}
+
+std::expected<ReplicaRequest, ApiError> parse_compact(const io::HttpRequest& /*request*/,
+                                                      const HttpTarget& target) {
+  if (target.parameters.empty()) {
+    return std::unexpected(bad_parameter(
+        "revision is missing: give the oldest revision to keep, such as ?revision=500"));
+  }
+  const auto revision = parse_number(target.parameters[0].value, 1, io::kLastNumber);
+  if (!revision) return std::unexpected(bad_parameter("revision must be " + number_from(1)));
+  return json_write(kv::Compact{kv::Revision(*revision)});
+}
+
+io::HttpResponse render(const kv::CompactionDone& done, const AnswerOptions& /*options*/) {
+  io::HttpResponse response =
+      json_answer(nlohmann::ordered_json{{"revision", done.revision.value()}});
+  response.add_header("Anchor-Revision", done.revision.value());
+  return response;
 }
 
 io::HttpResponse render_settings(const kv::Settings& settings) {

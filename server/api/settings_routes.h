@@ -19,6 +19,11 @@ struct SettingsRequest {};
 std::expected<ReplicaRequest, ApiError> parse_change_settings(const io::HttpRequest& request,
                                                               const HttpTarget& target);
 
+// POST /compact?revision=N
+std::expected<ReplicaRequest, ApiError> parse_compact(const io::HttpRequest& request,
+                                                      const HttpTarget& target);
+
+io::HttpResponse render(const kv::CompactionDone& done, const AnswerOptions& options);
 io::HttpResponse render_settings(const kv::Settings& settings);
 io::HttpResponse render(const kv::SettingsChanged& changed, const AnswerOptions& options);
 

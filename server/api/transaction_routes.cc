@@ -68,24 +68,6 @@ Bytes read_value(JsonFields& fields) {
   return Bytes::copy_of(value);
 }
 
-kv::Compare read_compare(JsonFields& fields) {
-  kv::Compare compare{.key = read_key(fields),
-                      .target = one_of(fields, "target", kTargets),
-                      .compare = one_of(fields, "op", kOperators)};
-  switch (compare.target) {
-    case kv::CompareTarget::kValue:
-      compare.with = read_value(fields);
-      break;
-    case kv::CompareTarget::kExists:
-      if (!fields.has("value")) fields.check("value", failure("is missing"));
-      compare.with = std::uint64_t{fields.flag("value") ? 1U : 0U};
-      break;
-    default:
-      compare.with = fields.number("value");
-  }
-  return compare;
-}
-
 // Reads a key, or a range by prefix, start and end. A delete must not be open at its end.
 kv::KeyRange read_range(JsonFields& fields, bool deletes = false) {
   const auto key = fields.bytes("key", "key_encoding");
@@ -106,16 +88,52 @@ kv::KeyRange read_range(JsonFields& fields, bool deletes = false) {
   return kv::KeyRange::of_bounds(prefix, start, end);
 }
 
+kv::Compare read_compare(JsonFields& fields) {
+  kv::Compare compare;
+  if (fields.has("prefix") || fields.has("start") || fields.has("end")) {
+    compare.range = read_range(fields);
+  } else {
+    compare.key = read_key(fields);
+  }
+  compare.target = one_of(fields, "target", kTargets);
+  compare.compare = one_of(fields, "op", kOperators);
+  switch (compare.target) {
+    case kv::CompareTarget::kValue:
+      compare.with = read_value(fields);
+      break;
+    case kv::CompareTarget::kExists:
+      if (!fields.has("value")) fields.check("value", failure("is missing"));
+      compare.with = std::uint64_t{fields.flag("value") ? 1U : 0U};
+      break;
+    case kv::CompareTarget::kLease:
+      compare.with = fields.number("value", UINT64_MAX);
+      break;
+    default:
+      compare.with = fields.number("value");
+  }
+  return compare;
+}
+
+kv::PutOperation read_put(JsonFields& fields) {
+  kv::PutOperation put;
+  put.key = read_key(fields);
+  put.keeps_value = fields.flag("keep_value");
+  put.keeps_lease = fields.flag("keep_lease");
+  if (put.keeps_value && fields.has("value")) {
+    fields.check("keep_value", failure("cannot be combined with value"));
+  }
+  if (put.keeps_lease && fields.has("lease")) {
+    fields.check("keep_lease", failure("cannot be combined with lease"));
+  }
+  if (!put.keeps_value) put.value = read_value(fields);
+  put.want_previous = fields.flag("prev");
+  put.lease = kv::LeaseId(fields.optional_number("lease", UINT64_MAX).value_or(0));
+  return put;
+}
+
 kv::Operation read_operation(JsonFields& fields) {
   const std::string name = fields.text("op");
-  if (name == "put") {
-    kv::PutOperation put;
-    put.key = read_key(fields);
-    put.value = read_value(fields);
-    put.want_previous = fields.flag("prev");
-    put.lease = kv::LeaseId(fields.optional_number("lease").value_or(0));
-    return put;
-  }
+  if (name == "put") return read_put(fields);
   if (name == "delete") {
     kv::DeleteOperation erase;
     erase.range = read_range(fields, true);
@@ -189,7 +207,7 @@ std::expected<kv::Transaction, ApiError> read_transaction(const io::HttpRequest&
     error = read_list(failure_list, "failure", read_operation, transaction.failure);
   }
   if (error) return std::unexpected(std::move(*error));
-  if (std::string fault = kv::fault_in(transaction); !fault.empty()) {
+  if (std::string fault = kv::fault_in_flat(transaction); !fault.empty()) {
     return std::unexpected(bad_request(std::move(fault)));
   }
   return transaction;

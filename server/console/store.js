@@ -98,9 +98,11 @@ export async function watchKey(key, after, signal, onChange) {
 export async function compareAndSwap(key, expected, value) {
   const named = keyFields(key);
   const lease = expected?.lease ?? 0;
+  // JavaScript rounds the ids that etcd's clients may choose.
+  const leased = Number.isSafeInteger(lease) ? { lease } : { keep_lease: true };
   const write = value === null
     ? { op: 'delete' }
-    : { op: 'put', value: btoa(value), encoding: 'base64', lease };
+    : { op: 'put', value: btoa(value), encoding: 'base64', ...leased };
   const body = {
     compare: [{ ...named, target: 'mod_revision', op: '=', value: expected?.revision ?? 0 }],
     success: [{ ...named, ...write }],

@@ -6,6 +6,10 @@ foreach(name snapshot tree)
   target_link_libraries(bench_${name}
     PRIVATE anchor_core benchmark::benchmark_main anchor_warnings)
 endforeach()
+# Asks jemalloc how much memory is in use.
+add_executable(bench_history EXCLUDE_FROM_ALL history_bench.cc)
+target_link_libraries(bench_history
+  PRIVATE anchor_core anchor_allocator benchmark::benchmark_main anchor_warnings)
 
 find_package(CLI11 REQUIRED)
 add_executable(bench_watch_load EXCLUDE_FROM_ALL watch_load.cc)

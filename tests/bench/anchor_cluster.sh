@@ -5,6 +5,7 @@
 # BENCH_PROGRAMS is the directory with anchor and anchorctl; the default is build/.
 # BENCH_LEVEL is the cluster's feature level; the default is the newest that the servers know.
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+[[ -z ${BENCH_LEVEL:-} ]] || export ANCHOR_FEATURE_LEVEL=$BENCH_LEVEL
 anchor=${BENCH_PROGRAMS:-$root/build}/anchor
 anchorctl=${BENCH_PROGRAMS:-$root/build}/anchorctl
 data=$root/build/bench
@@ -64,9 +65,10 @@ start_anchor() {
     "$(curl --silent http://127.0.0.1:19201/settings | field feature_level)" >&2
 }
 
-# Raises the level until the servers answer that they do not know the next one.
+# Older programs start at level 1. Raises the level until the servers do not know the next one.
 raise_feature_level() {
-  local level=2 attempt
+  local level attempt
+  level=$(($(curl --silent http://127.0.0.1:19201/settings | field feature_level) + 1))
   for ((attempt = 0; attempt < 150; ++attempt)); do
     ((level <= ${BENCH_LEVEL:-level})) || return 0
     case $(curl --silent --output /dev/null --write-out '%{http_code}' --request PUT \

@@ -33,7 +33,6 @@ start_cluster() {
   done
   first_server[$kind]=$!
   wait_for "$kind" client "$kind" cluster transfer n1
-  wait_for "$kind" client "$kind" settings "feature_level=${BENCH_LEVEL:-3}"
 }
 
 enable_tokens() {

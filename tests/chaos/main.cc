@@ -73,7 +73,7 @@ class Run {
     }
     for (const auto& machine : machines_) {
       machine->start({"--snapshot-bytes", "64KiB", "--bootstrap-expect",
-                      std::to_string(options_.servers), "--peers", peers});
+                      std::to_string(options_.servers), "--peers", peers, "--feature-level", "1"});
     }
     if (std::string wrong = nemesis_.mend(); !wrong.empty()) violations_.push_back(wrong);
     if (violations_.empty()) keep_little_of_the_past(endpoints.front());
@@ -139,12 +139,12 @@ class Run {
     if (!answer || answer->status != 200) violations_.push_back("the settings cannot be changed");
   }
 
-  // Two thirds of the seeds test the write-ahead file. The others stay at level 1.
+  // Two thirds of the seeds test the newest formats. The others stay at level 1.
   void raise_feature_level(const cluster::Endpoint& server) {
     if (options_.seed % 3 == 0) return;
-    std::cout << "feature level 3" << std::endl;
+    std::cout << "feature level 4" << std::endl;
     const bool raised = cluster::eventually([&] {
-      const auto answer = cluster::HttpClient(server).put("/settings", R"({"feature_level": 3})");
+      const auto answer = cluster::HttpClient(server).put("/settings", R"({"feature_level": 4})");
       return answer && answer->status == 200;
     });
     if (!raised) violations_.push_back("the feature level cannot be raised");

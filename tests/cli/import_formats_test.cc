@@ -102,8 +102,8 @@ TEST_F(ImportFormats, ErrorsInTextNameCauseAndLine) {
   expect_error(read_bytes("{\"key\":\"a\",\"val"), "syntax error");
   expect_error(read_bytes("{\"key\":" + std::string(100'000, '[')), "nested");
   expect_error(read_bytes(std::string(4097, 'k') + ",1"), "4,096 bytes");
-  expect_error(read_bytes("a," + std::string(kv::kValueBytes + 1, 'v')), "limit of 1 MiB");
-  expect_error(read_bytes("a,\"" + std::string(9 << 20, 'v')), "larger than 8 MiB");
+  expect_error(read_bytes("a," + std::string(kv::kLargeValueBytes + 1, 'v')), "limit of 1.5 MiB");
+  expect_error(read_bytes("a,\"" + std::string(11 << 20, 'v')), "larger than 10 MiB");
   expect_error(read({"/dev/zero"}), "binary data");
   expect_error(read_bytes("[" + std::string(2 << 20, '\n') + "x"), "larger than 1 MiB");
   expect_error(read_bytes(R"({"key":"a","value":"1","value":"2"})"), "given twice");

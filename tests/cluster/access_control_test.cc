@@ -381,7 +381,6 @@ TEST_F(AccessOnOneServer, AuthorizationIsIgnoredWithoutUsers) {
 }
 
 TEST_F(AccessOnOneServer, EnablingNeedsRootAndConsentToPlainPeers) {
-  raise_feature_level(node_);
   const std::string root = add_root(node_).bearer;
   const std::string shop = add_user(node_, "shop", kAppRole).bearer;
   const std::string enable = "POST /auth/enable";
@@ -403,7 +402,7 @@ TEST_F(AccessOnOneServer, EnablingNeedsRootAndConsentToPlainPeers) {
 
 TEST(FeatureLevel, IsNotRaisedWhileMemberIsDown) {
   Cluster cluster;
-  ASSERT_TRUE(cluster.start());
+  ASSERT_TRUE(cluster.start(kAtFirstLevel));
   Node& down = cluster.follower();
   down.kill();
   for (const Node* node : cluster.others(down)) {

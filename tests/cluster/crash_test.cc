@@ -47,7 +47,7 @@ TEST(Crash, AcknowledgedWritesSurviveKillingLeaderAndThenAllServers) {
 // before, during and after moves to the database.
 TEST(Crash, AcknowledgedWritesSurviveKillingAllServersAtLevel3) {
   Cluster cluster;
-  ASSERT_TRUE(cluster.start());
+  ASSERT_TRUE(cluster.start(kAtFirstLevel));
   Load load(cluster);
   raise_feature_level(cluster.leader(), 3);
   for (const int large_values : {0, 2, 7}) {

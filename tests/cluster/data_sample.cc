@@ -121,8 +121,9 @@ json read_data_sample(HttpClient client, const json& written) {
 
 json write_newest_sample(Node& node) {
   if (request_level(node, 2).status == 400) return write_data_sample(node.client());
-  // A server that knows only level 2 refuses this.
-  request_level(node, 3);
+  // Older servers refuse some of these.
+  for (const int level : {3, 4}) request_level(node, level);
+  answer_to(node.client(), "POST /compact?revision=1");
   node.access().authorization = add_root(node).bearer;
   expect_ok(node.client(), "POST /auth/enable", kInsecurePeers);
   const json in_snapshot = write_sample_user(node, "anna");

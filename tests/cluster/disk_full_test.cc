@@ -134,7 +134,7 @@ void expect_space_back_from_log(int level) {
   Cluster cluster(1);
   io::SmallDisk disk(cluster[0].data_directory(), "1g");
   if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
-  cluster[0].start({"--disk-reserve", "32MiB", "--history-bytes", "0"});
+  cluster[0].start({"--disk-reserve", "32MiB", "--history-bytes", "0", "--feature-level", "1"});
   ASSERT_TRUE(cluster.wait_until_ready());
   raise_feature_level(cluster[0], level);
   ASSERT_TRUE(disk.resize("100m"));

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "tests/cluster/test_cluster.h"
+#include "tests/cluster/test_users.h"
 
 namespace anchor::cluster::founding_test {
 namespace {
@@ -23,6 +24,33 @@ TEST(ClusterBootstrap, ThreeEmptyServersFormOneCluster) {
   }
   EXPECT_EQ(cluster_ids.size(), 1u);
   EXPECT_EQ(leaders, std::set{cluster.leader().id()});
+}
+
+nlohmann::json settings_of(const Node& node) {
+  return expect_ok(node.client(), "PUT /settings", "{}");
+}
+
+TEST(ClusterBootstrap, FirstWriteFindsNewestFeatureLevel) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.start({"--history-bytes", "1GiB"}));
+  expect_ok(cluster.follower().client(), "POST /compact?revision=1");
+  EXPECT_EQ(settings_of(cluster[0]).at("feature_level"), 4);
+  EXPECT_EQ(settings_of(cluster[0]).at("history_revisions"), 600'000);
+}
+
+TEST(ClusterBootstrap, OneFounderLowersFeatureLevel) {
+  Cluster cluster;
+  for (const auto& node : cluster.nodes()) {
+    std::vector<std::string> options = cluster.founding_options();
+    options.insert(options.end(), {"--session-count", "7"});
+    if (node->id() == "n3") options.insert(options.end(), {"--feature-level", "2"});
+    node->start(options);
+  }
+  ASSERT_TRUE(cluster.wait_until_ready());
+  const nlohmann::json settings = settings_of(cluster[0]);
+  EXPECT_EQ(settings.at("feature_level"), 2);
+  EXPECT_EQ(settings.at("history_revisions"), 100'000);
+  EXPECT_EQ(settings.at("session_count"), 7);
 }
 
 TEST(ClusterBootstrap, ServerWithoutPeersFormsItsOwnCluster) {

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "io/storage/file.h"
+#include "io/storage/offline_directory.h"
 #include "tests/cli/run_cli.h"
 #include "tests/cluster/membership_changes.h"
 
@@ -288,6 +289,54 @@ TEST_F(MovingData, ExportAndImportKeepLeasesAndLargestKeysAndValues) {
   output(first_, {"export", "--format", "dir", "-o", path});
   // Files have no leases.
   EXPECT_EQ(output(second_, {"import", path}), "0 created, 2 changed, 3 unchanged\n");
+}
+
+TEST_F(MovingData, ExportAndImportKeepWhatOnlyClientsOfEtcdWrite) {
+  const kv::LeaseId lease(UINT64_MAX);
+  const std::string id = std::to_string(lease.value());
+  const std::string large(kv::kLargeValueBytes, '\1');
+  kv::Store store;
+  store.apply(kv::ChangeSettings{{{"feature_level", kv::kEtcdLevel}}});
+  store.apply(kv::GrantLease{1h, lease});
+  const raft::Member member{.id = raft::ServerId(first_.id()),
+                            .incarnation = {},
+                            .address = first_.peer_address(),
+                            .http_address = first_.http_address()};
+  ASSERT_TRUE(io::write_data_directory(first_.data_directory(), raft::ClusterId(1), member, store));
+  first_.start();
+  second_.start();
+  ASSERT_TRUE(becomes_ready(first_) && becomes_ready(second_));
+  for (const char* key : {"a", "c"}) output(first_, {"put", key, "small", "--lease", id});
+  output(first_, {"put", "b", "-", "--large", "--lease", id}, large);
+  output(first_, {"lease", "keepalive", id});
+
+  const std::string keys = output(first_, {"export"});
+  EXPECT_TRUE(keys.contains("\"lease\":" + id + ",\"ttl_ms\":3600000"));
+  EXPECT_EQ(json(second_, {"import", "-", "--if-absent"}, keys).at("created"), 3);
+  EXPECT_EQ(json(second_, {"import", "-"}, keys).at("unchanged"), 3);
+  EXPECT_TRUE(second_.get("/kv/b")->body == large);
+  EXPECT_EQ(json(second_, {"lease", "revoke", "1"}).at("deleted"), 3);
+  EXPECT_EQ(json(first_, {"lease", "revoke", id}).at("deleted"), 3);
+
+  Node& third = cluster_[2];
+  Words into{"import",
+             "-",
+             "--into",
+             third.data_directory(),
+             "--id",
+             third.id(),
+             "--advertise",
+             third.peer_address(),
+             "--http-advertise",
+             third.http_address()};
+  Words older = into;
+  older.insert(older.end(), {"--feature-level", "3"});
+  EXPECT_TRUE(run(third, older, keys).error.contains("needs feature level 4"));
+  output(third, into, keys);
+  third.start();
+  ASSERT_TRUE(becomes_ready(third));
+  EXPECT_EQ(json(third, {"settings"}).at("feature_level"), 4);
+  EXPECT_TRUE(third.get("/kv/b")->body == large);
 }
 
 TEST_F(MovingData, ImportReplacesLeaseWithAnotherTtl) {

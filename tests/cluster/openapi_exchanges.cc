@@ -29,6 +29,7 @@ const Exchanges kWithoutCluster{
     {{kPost}, "/lock/a?ttl=1h", 503},
     {{kDelete}, "/lock/a?token=1", 503},
     {{kPut}, "/settings", 503, "", "{}"},
+    {{kPost}, "/compact?revision=1", 503},
     {{kGet, kHead}, "/status", 200},
     {{kGet}, "/events", 200},
     {{kGet, kHead}, "/metrics", 200},
@@ -272,8 +273,28 @@ const Exchanges kBelowFeatureLevel{
     {{kPost}, "/auth/users/a/tokens", 409},
     {{kDelete}, "/auth/users/a/tokens/1", 409},
     {{kPut, kDelete}, "/auth/roles/a", 409, "", "{}"},
+    {{kPost}, "/compact?revision=2", 409},
+    {{kPost}, "/txn", 409, "", R"({"success": [{"op": "put", "key": "a", "keep_value": true}]})"},
+    {{kPut, kPost}, "/kv/a?large=true", 409, "", std::string((1 << 20) + 1, 'v')},
     {{kPost}, "/remove", 200, "", R"({"id": "n4"})"},
-    {{kPut}, "/settings", 200, "", R"({"feature_level": 2, "quota_bytes": 1000000})"},
+    {{kPut}, "/settings", 200, "", R"({"feature_level": 4, "quota_bytes": 10000000})"},
+};
+
+const Exchanges kAtLevel4{
+    {{kPost}, "/compact?revision=2", 200},
+    {{kPost}, "/compact?revision=2", 410},
+    {{kPost}, "/compact?revision=1000000", 400},
+    {{kPut, kPost}, "/kv/a?large=true", 200, "", std::string(3 << 19, 'v')},
+    {{kPut, kPost}, "/kv/a?large=true", 413, "", std::string((3 << 19) + 1, 'v')},
+    {{kPost},
+     "/txn",
+     200,
+     "",
+     R"({"compare": [{"prefix": "a", "target": "version", "op": ">", "value": 0},
+                     {"start": "x", "end": "y", "target": "exists", "op": "=", "value": false}],
+         "success": [{"op": "put", "key": "a", "keep_value": true, "keep_lease": true}]})"},
+    {{kPost}, "/txn", 404, "", R"({"success": [{"op": "put", "key": "no", "keep_value": true}]})"},
+    {{kGet, kHead, kDelete}, "/lease/18446744073709551615", 404},
 };
 
 const Exchanges kUsersAndRoles{
@@ -337,6 +358,7 @@ const Exchanges kWithoutQuorum{
     {{kPost}, "/lease/2/keepalive", 503},
     {{kPost}, "/lock/b?ttl=1h", 504},
     {{kPut}, "/settings", 504, "", "{}"},
+    {{kPost}, "/compact?revision=1", 504},
     {{kPost}, "/join", 504, "", R"({"id": "n5", "address": "127.0.0.1:2"})"},
     {{kPost}, "/join", 409, "", R"({"id": "n6", "address": "127.0.0.1:3"})"},
     {{kPost}, "/remove", 409, "", R"({"id": "n1"})"},

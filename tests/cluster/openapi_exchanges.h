@@ -43,6 +43,7 @@ extern const Exchanges kAdministration;
 extern const Exchanges kOnLeader;
 // Requires that n4 is still a member, and removes it.
 extern const Exchanges kBelowFeatureLevel;
+extern const Exchanges kAtLevel4;
 // Requires that access control is on, and that root is the only user and has one token.
 extern const Exchanges kUsersAndRoles;
 // For a server with access control that knows no leader, and a client with an unknown token.

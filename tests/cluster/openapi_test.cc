@@ -70,10 +70,7 @@ class OpenApi : public testing::Test {
  protected:
   // The election timeout is long so that the leader does not change between requests.
   bool start_cluster() {
-    auto options = cluster_.founding_options();
-    options.insert(options.end(), {"--election-timeout", "2s"});
-    for (const auto& node : cluster_.nodes()) node->start(options);
-    return cluster_.wait_until_ready();
+    return cluster_.start({"--election-timeout", "2s", "--feature-level", "1"});
   }
   // Starts a server that waits to join a cluster. It answers requests but has no data.
   Node& start_outside() {
@@ -315,6 +312,7 @@ TEST_F(OpenApi, ServersReturnEveryDescribedStatus) {
   walk_refusals(node);
   walk(cluster_.leader(), kOnLeader);
   walk(node, kBelowFeatureLevel);
+  walk(node, kAtLevel4);
   enable_access_control(cluster_);
   walk(node, kUsersAndRoles);
   walk_credentials(node);

@@ -98,6 +98,7 @@ const std::vector<Row> kRows{
     {{"GET", "HEAD"}, "/cluster", kMonitor},
     {{"GET", "HEAD"}, "/settings", kOperate},
     {{"PUT"}, "/settings", kOperate, R"({"session_count": 5000})"},
+    {{"POST"}, "/compact?revision=<new revision>", kOperate},
     {{"POST"}, "/snapshot", kOperate},
     {{"GET"}, "/backup", kBackup},
     {{"GET", "HEAD"}, "/members", kAnyUser},
@@ -166,6 +167,9 @@ class Rights : public testing::Test {
     if (word == "session") return post("/session", "id");
     if (word == "held lock")
       return name + "?token=" + post("/lock/app/" + name + "?ttl=1h", "token");
+    if (word == "new revision") {
+      return expect_ok(node.client(), "PUT /kv/" + name + "?prev=true").at("revision").dump();
+    }
     if (word == "leader") return cluster_.leader().id();
     if (word == "join request") {
       return nlohmann::json{{"id", "n4"}, {"address", learner_.peer_address()}, {"learner", true}}

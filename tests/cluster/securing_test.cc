@@ -75,7 +75,6 @@ class Securing : public testing::Test {
 
   void enable_access() {
     const Node& first = cluster_[0];
-    raise_feature_level(first);
     const TestUser root = add_root(first);
     for (const auto& node : cluster_.nodes()) node->access().authorization = root.bearer;
     shop_ = add_user(first, "shop", R"({"write": [{"prefix": "client"}]})").bearer;

@@ -20,8 +20,10 @@ std::vector<std::string> Cluster::founding_options() const {
   return {"--bootstrap-expect", std::to_string(size()), "--peers", peers};
 }
 
-bool Cluster::start() {
-  for (const auto& node : nodes_) node->start(founding_options());
+bool Cluster::start(const std::vector<std::string>& more) {
+  std::vector<std::string> options = founding_options();
+  options.insert(options.end(), more.begin(), more.end());
+  for (const auto& node : nodes_) node->start(options);
   return wait_until_ready();
 }
 

@@ -12,6 +12,9 @@
 
 namespace anchor::cluster {
 
+// Options for a new cluster that stays at feature level 1 until a test raises the level.
+inline const std::vector<std::string> kAtFirstLevel{"--feature-level", "1"};
+
 // Servers "n1", "n2", ... with data directories in one temporary directory. None runs at first.
 class Cluster {
  public:
@@ -25,8 +28,8 @@ class Cluster {
   // Returns the options with which the servers bootstrap one cluster.
   std::vector<std::string> founding_options() const;
   // Starts all servers, which bootstrap a cluster or continue with theirs. Returns false if they do
-  // not become ready.
-  bool start();
+  // not become ready. `more` are further options.
+  bool start(const std::vector<std::string>& more = {});
   // Waits until all servers that serve are ready and agree on a leader among them.
   bool wait_until_ready() const;
   // Returns the leader. Waits until all servers that serve agree on it.

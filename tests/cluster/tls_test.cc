@@ -255,7 +255,6 @@ TEST_F(Tls, TransitionDoesNotFallBackToPlainAfterCertificateError) {
 TEST_F(Tls, AccessControlNeedsInsecurePeersWhileAnyServerIsInTransition) {
   start(node_);
   start(second_, {"--tls-transition", "--peers", peer_});
-  raise_feature_level(node_);
   const std::string root = add_root(node_).bearer;
   for (const auto& node : cluster_.nodes()) {
     const HttpAnswer refused = answer_to(node->client_as(root), "POST /auth/enable");

@@ -16,7 +16,7 @@ namespace {
 class WriteAhead : public testing::Test {
  protected:
   void SetUp() override {
-    ASSERT_TRUE(cluster_.start());
+    ASSERT_TRUE(cluster_.start(kAtFirstLevel));
     raise_feature_level(node_, 3);
     for (const std::string key : {"first", "second", "third"})
       expect_ok(node_.client(), "PUT /kv/" + key, key + " value");

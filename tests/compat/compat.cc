@@ -66,7 +66,7 @@ TEST_F(Compatibility, RollingUpgradeAndDowngradeFailNoRequest) {
   EXPECT_EQ(post_json(leader.client(), "/transfer", to_released)->status, 200);
   ASSERT_TRUE(clients.wait_for_acknowledged(500));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
-  raise_feature_level(leader, 3);
+  raise_feature_level(leader, 4);
   ASSERT_TRUE(clients.wait_for_acknowledged(500));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
 
@@ -108,7 +108,9 @@ TEST_F(Compatibility, NewMemberInstallsSnapshotOfOtherVersion) {
     SCOPED_TRACE(released_sends);
     Cluster cluster(2);
     cluster[released_sends ? 0 : 1].set_program(released_program());
-    cluster[0].start({"--snapshot-bytes", "64KiB"});
+    std::vector<std::string> options{"--snapshot-bytes", "64KiB"};
+    if (!released_sends) options.insert(options.end(), {"--feature-level", "1"});
+    cluster[0].start(options);
     ASSERT_TRUE(cluster.wait_until_ready()) << cluster[0].output();
     const nlohmann::json written = write_data_sample(cluster[0].client());
     // These writes cause snapshots, after which the log is compacted.
@@ -145,7 +147,7 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
   EXPECT_EQ(cluster::without_new_fields(read_newest_sample(node, written), found), found);
 
-  raise_feature_level(node, 3);
+  raise_feature_level(node, 4);
   const nlohmann::json raised = read_newest_sample(node, written);
   node.kill();
   node.start();
@@ -162,7 +164,7 @@ class FeatureLevel : public Compatibility, public testing::WithParamInterface<in
   void SetUp() override {
     ASSERT_NO_FATAL_FAILURE(Compatibility::SetUp());
     if (released_knows_level()) GTEST_SKIP() << "the released server knows this level";
-    built_.start();
+    built_.start(cluster::kAtFirstLevel);
     ASSERT_TRUE(cluster_.wait_until_ready());
     released_.set_program(released_program());
   }
@@ -171,7 +173,7 @@ class FeatureLevel : public Compatibility, public testing::WithParamInterface<in
     const Cluster alone(1);
     alone[0].set_program(released_program());
     alone[0].start();
-    return alone.wait_until_ready() && request_level(alone[0], GetParam()).status == 200;
+    return alone.wait_until_ready() && request_level(alone[0], GetParam()).status != 400;
   }
 
   void expect_level_rises_only_after_upgrade() {
@@ -232,11 +234,12 @@ TEST_P(FeatureLevel, ReleasedServerCannotJoinAfterRaise) {
   for (const auto& node : cluster_.nodes()) {
     EXPECT_TRUE(node->logs("the server 'n2' knows only level")) << node->output();
   }
+  EXPECT_TRUE(released_.logs("--feature-level")) << released_.output();
   EXPECT_FALSE(released_.is_ready());
   EXPECT_EQ(expect_ok(built_.client(), "GET /members").at("members").size(), 1U);
 }
 
-INSTANTIATE_TEST_SUITE_P(Each, FeatureLevel, testing::Values(2, 3),
+INSTANTIATE_TEST_SUITE_P(Each, FeatureLevel, testing::Values(2, 3, 4),
                          testing::PrintToStringParamName());
 
 }  // namespace

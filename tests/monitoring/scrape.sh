@@ -77,7 +77,6 @@ selectors() { grep -oP '\b(up\b|[\w:]*anchor_[\w:]+)(\{[^}]*\})?' | sort -u; }
 
 require prometheus jq
 start_cluster --quota-bytes 128KiB
-await '.+' anchorctl -q settings feature_level=2
 ANCHOR_TOKEN=$(anchorctl -q user add root --role root)
 export ANCHOR_TOKEN
 follow monitoring.md

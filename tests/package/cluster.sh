@@ -181,7 +181,6 @@ check_restrictions() {
   quietly "$build/anchorctl" cert ca --dir "$work"
   each restart_with_all_features
   eventually on 1 sh -c "$ctl cluster health"
-  eventually on 1 sh -c "$ctl settings feature_level=3"
   run 1 "$ctl put secure yes; $ctl snapshot save /srv/backup; $ctl user add root --role root"
   # Enough data for each server to save a snapshot.
   run 1 "for i in \$(seq 80); do head -c 1000000 /dev/urandom | $ctl put large; done"

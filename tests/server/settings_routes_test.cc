@@ -24,5 +24,21 @@ TEST(SettingsRoutes, PutChangesSomeSettingsAndReturnsAll) {
             "the field 'session_count': must be from 1 to 100000");
 }
 
+TEST(CompactRoute, NeedsRevisionAndFeatureLevel4) {
+  for (const char* target : {"/compact", "/compact?revision=0", "/compact?revision=x"}) {
+    EXPECT_TRUE(refusal(kPost, target).starts_with("400 ")) << target;
+  }
+  kv::Store store;
+  const auto compact = [&](const std::string& target) {
+    return answer(kPost, target,
+                  WriteApplied{store.apply(std::get<kv::Command>(parse_kv(kPost, target).body))});
+  };
+  expect_error(compact("/compact?revision=1"), 409, "feature_level");
+  store.apply(kv::ChangeSettings{{{"feature_level", kv::kEtcdLevel}}});
+  EXPECT_EQ(body_of(compact("/compact?revision=1")), "{\"revision\":1}\n");
+  expect_error(compact("/compact?revision=1"), 410, "compacted");
+  expect_error(compact("/compact?revision=2"), 400, "bad_parameter");
+}
+
 }  // namespace
 }  // namespace anchor::server::settings_routes_test

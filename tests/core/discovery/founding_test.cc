@@ -35,6 +35,10 @@ class Founders {
 
   Founding& founding(const std::string& address) { return servers_.at(address).founding.value(); }
   void restart(const std::string& address) { start(servers_.at(address)); }
+  void restart_with_level(const std::string& address, std::uint64_t level) {
+    servers_.at(address).options.feature_level = level;
+    restart(address);
+  }
   // Restarts a server at another address.
   void move(const std::string& from, const std::string& to) {
     auto node = servers_.extract(from);
@@ -320,6 +324,30 @@ TEST(Founding, CompletesIfServersMoveAtAnyMoment) {
     ASSERT_EQ(founders.member_count(), 3);
     founders.expect_one_cluster_each();
   }
+}
+
+TEST(FoundingLevel, IsLowestOfFoundersEvenIfOneRestartsWithLowerLevel) {
+  const std::vector<std::string> addresses{"a:1", "b:1", "c:1"};
+  std::map<std::uint64_t, int> clusters_at;
+  for (int seed = 0; seed < 100; ++seed) {
+    Founders founders(seed);
+    for (const std::string& address : addresses) {
+      founders.add(address.substr(0, 1), 3, addresses);
+      founders.restart_with_level(address, address == "b:1" ? 3 : 4);
+    }
+    founders.run(seed % 25, 4);
+    const auto& restarted = founders.server("c:1");
+    const bool bound = restarted.accepted || restarted.member;
+    founders.restart_with_level("c:1", 2);
+    founders.run(200);
+    ASSERT_EQ(founders.member_count(), 3U) << seed;
+    const FoundingProposal& founded = *restarted.member;
+    for (const std::string& address : addresses)
+      EXPECT_EQ(founders.server(address).member, founded);
+    EXPECT_TRUE(founded.feature_level == 2 || (bound && founded.feature_level == 3)) << seed;
+    ++clusters_at[founded.feature_level];
+  }
+  EXPECT_EQ(clusters_at.size(), 2U);
 }
 
 }  // namespace

@@ -270,7 +270,7 @@ std::size_t most_looked_at(const Store& store) {
   std::size_t most = 0;
   for (Revision at = store.history().compacted(); at < store.revision(); ++at) {
     std::size_t changes = 0;
-    store.history().visit(store.history().tree_before(at).revision, at, {},
+    store.history().visit(store.history().nearest_tree(at, store.tree()).revision, at, {},
                           [&](const Change&) { ++changes; });
     most = std::max(most, changes);
   }
@@ -281,6 +281,7 @@ std::size_t most_looked_at(const Store& store) {
 TEST(StoreHistory, ReadsVisitFewChangesInLongHistory) {
   constexpr std::size_t kFew = 8000;
   Store store;
+  store.apply(ChangeSettings{{{"history_bytes", 2 << 20}}});
   for (int from = 0; from < 20'000; from += 100) store.apply(put_all(from, 100));
   EXPECT_LT(most_looked_at(store), kFew);
   store.apply(DeleteRange{});
@@ -295,7 +296,7 @@ TEST(StoreHistory, ReadsVisitFewChangesInLongHistory) {
 
 TEST(StoreHistory, CompactionFreesOldChanges) {
   Store store;
-  store.apply(ChangeSettings{{{"history_revisions", 10}}});
+  store.apply(ChangeSettings{{{"history_revisions", 10}, {"history_bytes", 1 << 20}}});
   for (int from = 0; from < 20'000; from += 100) store.apply(put_all(from, 100));
   EXPECT_LT(store.history().held(), 9000U);
   EXPECT_EQ(store.view({}, store.history().compacted())->count(), 19'000U);

@@ -1,0 +1,40 @@
+#include "io/control_groups.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+
+namespace anchor::io {
+
+std::vector<std::string> control_groups(const std::string& root) {
+  std::vector<std::string> directories;
+  std::ifstream groups(root + "/proc/self/cgroup");
+  // Each line is "number:controllers:/path". Version 2 names no controllers.
+  std::string number;
+  std::string controllers;
+  std::string path;
+  while (std::getline(groups, number, ':') && std::getline(groups, controllers, ':') &&
+         std::getline(groups, path)) {
+    const std::string mount = root + "/sys/fs/cgroup/" + controllers;
+    for (path += '/'; path.contains('/');) {
+      path.resize(path.rfind('/'));
+      directories.push_back(mount + path);
+    }
+  }
+  return directories;
+}
+
+std::uint64_t usable_memory_bytes(const std::string& root) {
+  auto bytes = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
+  for (const std::string& group : control_groups(root)) {
+    // A group without a limit has "max" (cgroup v2) or a huge number (v1).
+    for (const char* file : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
+      std::uint64_t limit = 0;
+      if (std::ifstream(group + file) >> limit) bytes = std::min(bytes, limit);
+    }
+  }
+  return bytes;
+}
+
+}  // namespace anchor::io
