@@ -38,13 +38,15 @@ bool shows_verdict(const Outcome& outcome) {
          !std::holds_alternative<OutcomeUnknown>(outcome);
 }
 
-bool raises_level(const raft::Entry& entry) {
+// Returns the feature level that the entry sets; zero if it sets none.
+std::uint64_t level_set_by(const raft::Entry& entry) {
   const auto* bytes = std::get_if<raft::Command>(&entry.payload);
-  if (bytes == nullptr) return false;
+  if (bytes == nullptr) return 0;
   const auto command = kv::decode_command(bytes->payload);
   const auto* change = command ? std::get_if<kv::ChangeSettings>(&command->body) : nullptr;
-  return change != nullptr &&
-         std::ranges::count(change->values, kv::SettingValue{"feature_level", 2}) > 0;
+  if (change == nullptr) return 0;
+  const auto level = std::ranges::find(change->values, "feature_level", &kv::SettingValue::name);
+  return level == change->values.end() ? 0 : level->value;
 }
 
 template <typename Change>
@@ -95,6 +97,7 @@ void AccessChecks::stepped(std::size_t node, const Replica& replica,
   check_note(process, replica);
   for (const auto& [id, outcome] : output.replies) {
     const Request& request = requests_.at(id);
+    etcd_.answered(request.body, outcome, process.follows);
     if (shows_verdict(outcome)) check_answer(process, request, outcome);
     const bool may_take_effect = std::holds_alternative<raft::AdminRequest>(request.body) &&
                                  std::holds_alternative<OutcomeUnknown>(outcome);
@@ -115,7 +118,8 @@ void AccessChecks::check_command(const raft::Entry& entry) {
   const bool has_rights = model_.rights(entry.index.previous()).allows(*command);
   check(denied == std::holds_alternative<kv::Denied>(expected),
         has_rights && !denied ? "owner-rights" : "write-rights", who + verdict_text(denied));
-  if (denied && has_rights) {
+  etcd_.applied(entry.index, *command, result, store_, digests_.back());
+  if (denied && has_rights && !std::holds_alternative<kv::LogIn>(command->body)) {
     ++counts_.of[AccessCounts::kDeniedNotOwner];
     const kv::SessionWrite write = command->session.value_or(kv::SessionWrite());
     const auto session = store_.sessions().find(write.session);
@@ -163,6 +167,7 @@ void AccessChecks::check_state(const Replica& replica, bool restored) {
   if (restored) {
     check(model_.rights(index).same_as(replica.store().access()), "users-match-log", who);
     if (!model_.rights(index).users.empty()) ++counts_.of[AccessCounts::kRestores];
+    etcd_.restored(replica);
   }
   check(replica.store().digest() == digests_.at(index.value()), "digest", who);
 }
@@ -179,16 +184,17 @@ void AccessChecks::check_note(const Process& process, const Replica& replica) co
 
 void AccessChecks::check_level(Process& process, const Replica& replica,
                                const std::vector<Input>& inputs, const Output& output) {
-  if (replica.store().settings().feature_level >= 2) return;
-  // The peers that have reported the level at any time during this step.
-  std::set<raft::Peer> reported{replica.raft().state().self};
-  for (const auto& [peer, start] : process.connected) {
-    if (start.feature_level >= 2) reported.insert(peer);
+  const std::uint64_t current = replica.store().settings().feature_level;
+  if (current == kv::kFeatureLevel) return;
+  // The processes that were connected at any time during this step.
+  std::vector<raft::ServerStart> seen;
+  if (output.persist && !output.persist->entries.empty()) {
+    for (const auto& [peer, start] : process.connected) seen.push_back(start);
   }
   for (const Input& input : inputs) {
     if (const auto* hello = std::get_if<PeerConnected>(&input)) {
       process.connected[hello->start.peer] = hello->start;
-      if (hello->start.feature_level >= 2) reported.insert(hello->start.peer);
+      seen.push_back(hello->start);
     } else if (const auto* gone = std::get_if<PeerDisconnected>(&input)) {
       std::erase_if(process.connected,
                     [&](const auto& each) { return each.second == gone->start; });
@@ -197,11 +203,15 @@ void AccessChecks::check_level(Process& process, const Replica& replica,
   if (!output.persist) return;
   const raft::Raft& raft = replica.raft();
   for (const raft::Entry& entry : output.persist->entries) {
-    if (!raises_level(entry)) continue;
-    check(process.note.level >= 2, "features-noted", raft.state().self.id.name());
+    const std::uint64_t level = level_set_by(entry);
+    if (level <= current) continue;
+    check(process.note.level >= level, "features-noted", raft.state().self.id.name());
     if (!raft.is_leader() || entry.term != raft.term()) continue;
     for (const auto& member : raft.log().configuration_at(entry.index).configuration->members) {
-      check(reported.contains(member.peer()), "level-reported", member.id.name());
+      const bool reported = std::ranges::any_of(seen, [&](const raft::ServerStart& start) {
+        return start.peer == member.peer() && start.feature_level >= level;
+      });
+      check(reported || member.peer() == raft.state().self, "level-reported", member.id.name());
     }
   }
 }
@@ -228,6 +238,11 @@ bool AccessChecks::allows(const Request& request, raft::Index index) const {
       return rights.allows_read(caller, *key);
     const auto* range = std::get_if<kv::KeyRange>(&read->of);
     if (range != nullptr) return rights.allows(caller, kv::Right::kRead, *range);
+    if (const auto* transaction = std::get_if<ReadTransaction>(&read->of)) {
+      kv::Command reading(**transaction);
+      reading.caller = caller;
+      return rights.allows(reading);
+    }
     const auto* state = std::get_if<AccessState>(&read->of);
     return rights.allows(caller, state != nullptr ? state->right : kv::Right::kUser);
   }

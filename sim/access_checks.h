@@ -9,6 +9,7 @@
 
 #include "core/replica/replica.h"
 #include "sim/cluster_checker.h"
+#include "sim/etcd_checks.h"
 
 namespace anchor::sim {
 
@@ -62,7 +63,7 @@ struct AccessCounts {
 class AccessChecks {
  public:
   explicit AccessChecks(const ClusterChecker& checker)
-      : checker_(checker), model_(checker.model()) {}
+      : checker_(checker), model_(checker.model()), etcd_(checker) {}
 
   void booted(std::size_t node, const Replica& replica, const raft::FeatureNote& stored);
   // Call when a request is given to a replica.
@@ -74,6 +75,7 @@ class AccessChecks {
   void watched(std::size_t node, const Caller& caller, const kv::KeyRange& keys, bool denied);
 
   const AccessCounts& counts() const { return counts_; }
+  const EtcdCounts& etcd_counts() const { return etcd_.counts(); }
 
  private:
   struct Process {
@@ -123,6 +125,7 @@ class AccessChecks {
   std::vector<std::uint64_t> digests_{store_.digest()};
   raft::SharedConfiguration members_;  // the newest committed configuration
   AccessCounts counts_;
+  EtcdChecks etcd_;
 };
 
 }  // namespace anchor::sim

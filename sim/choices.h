@@ -32,6 +32,7 @@ enum class Stream : std::uint8_t {
   kSnapshotWork,
   kWatcher,
   kAccess,
+  kEtcd,
   kCount,
 };
 

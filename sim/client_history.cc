@@ -53,8 +53,10 @@ void History::returned(OperationId id, const Outcome& outcome, Instant now) {
               std::holds_alternative<kv::LeasesFull>(applied->result),
           "answers-the-request", "the answer to a lock request is that of a write");
     ++refused_;
+  } else if (applied != nullptr && !write) {
+    ++reads_;
+    check_evaluated(operation, applied->result);
   } else if (applied != nullptr) {
-    ANCHOR_ASSERT(write);
     ++writes_;
     check_write(operation, applied->result);
   } else if (const auto* read = std::get_if<ReadDone>(&outcome)) {
@@ -154,7 +156,7 @@ void History::check_compacted(const Operation& operation, const RevisionCompacte
   const std::string what = "a refusal of a compacted revision";
   check_point(operation, {read.revision, read.applied_index, read.age}, now, what);
   check_linearizable(request.at_revision && *request.at_revision < read.oldest &&
-                         read.oldest == cluster_.model().compacted(read.applied_index),
+                         read.oldest == cluster_.model().oldest_readable(read.applied_index),
                      what + ": the revision is not compacted");
 }
 
@@ -166,6 +168,31 @@ void History::check_read(const Operation& operation, const ReadDone& read, Insta
   check_point(operation, {read.revision, read.applied_index, read.age}, now, what);
   const raft::Index state = state_of(request, read.applied_index);
   check_linearizable(same(read.item, cluster_.model().find(key, state)), what + ": wrong value");
+}
+
+// The answer does not tell its index, so the newest state that explains it counts as its point.
+void History::check_evaluated(const Operation& operation, const kv::CommandResult& result) {
+  const auto* request = std::get_if<Read>(&operation.request);
+  const auto* transaction = request ? std::get_if<ReadTransaction>(&request->of) : nullptr;
+  check(transaction != nullptr, "answers-the-request", "a read has the answer of a write");
+  const Model& model = cluster_.model();
+  const auto* done = std::get_if<kv::TransactionDone>(&result);
+  const auto explains = [&](raft::Index index) {
+    return (done == nullptr || done->revision == model.revision(index)) &&
+           same(result, model.evaluate(**transaction, index));
+  };
+  const std::string what = "a transaction that only reads";
+  raft::Index point = cluster_.commit_index();
+  for (; !explains(point); point = point.previous()) {
+    check_linearizable(point > raft::Index(), what + ": no committed state produces its answer");
+  }
+  if (request->consistency == Consistency::kStale) {
+    ++stale_reads_;
+  } else if (request->consistency == Consistency::kLease) {
+    check(point >= operation.after, "lease-read", what + " without a valid lease");
+  } else {
+    check_recent(operation, point, what);
+  }
 }
 
 void History::check_range(const Operation& operation, const RangeRead& read, Instant now) {
@@ -199,7 +226,10 @@ void History::check_leases(const Operation& operation, const LeasesRead& read, I
 }
 
 raft::Index History::state_of(const Read& request, raft::Index point) const {
-  return request.at_revision ? cluster_.model().index_of(*request.at_revision) : point;
+  if (!request.at_revision) return point;
+  check_linearizable(*request.at_revision >= cluster_.model().oldest_readable(point),
+                     "a compacted revision was read");
+  return cluster_.model().index_of(*request.at_revision);
 }
 
 void History::check_point(const Operation& operation, const Told& told, Instant now,

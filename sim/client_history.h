@@ -67,6 +67,7 @@ class History {
     std::optional<Duration> age{};
   };
   void check_read(const Operation& operation, const ReadDone& read, Instant now);
+  void check_evaluated(const Operation& operation, const kv::CommandResult& result);
   void check_range(const Operation& operation, const RangeRead& read, Instant now);
   void check_leases(const Operation& operation, const LeasesRead& read, Instant now);
   void check_compacted(const Operation& operation, const RevisionCompacted& read, Instant now);

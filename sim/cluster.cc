@@ -59,7 +59,8 @@ Cluster::Cluster(const Mix& mix, Choices& choices, FaultCounts& faults, Trace tr
                             : std::nullopt),
       history_(checker_, mix.faults.drift_ppm) {
   const raft::Configuration configuration = configuration_of(mix.nodes);
-  if (has_access_control(mix)) access_.emplace(checker_);
+  if (has_access_control(mix) || (mix.etcd_level_from && states_sound(mix)))
+    access_.emplace(checker_);
   nodes_.reserve(images_.size());
   for (std::size_t number = 0; number < images_.size(); ++number) {
     const Duration offset = draw_clock_offset(choices, number);
@@ -315,10 +316,12 @@ void Cluster::start(Node& node) {
 // An old version differs only in the level that it reports. It cannot open a newer directory.
 raft::ServerStart Cluster::draw_start(const Node& node) {
   raft::ServerStart start = node.replica->raft().state().start;
-  const bool old = now_ < Instant(mix_.old_versions_until) &&
-                   node.disk->image().features.level == 1 &&
-                   choices_.below(3, Stream::kAccess) == 0;
-  start.feature_level = old ? 1 : kv::kFeatureLevel;
+  if (now_ < Instant(mix_.old_versions_until) && choices_.below(3, Stream::kAccess) == 0) {
+    const std::uint64_t level = 1 + choices_.below(kv::kFeatureLevel - 1, Stream::kAccess);
+    start.feature_level = std::max(level, node.disk->image().features.level);
+  } else {
+    start.feature_level = kv::kFeatureLevel;
+  }
   return start;
 }
 

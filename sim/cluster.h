@@ -117,9 +117,10 @@ class Cluster {
   Network& network() { return network_; }
   const ClusterChecker& checker() const { return checker_; }
   const History& history() const { return history_; }
-  // Returns null if the mix has no access control.
+  // Returns null if the mix stays at feature level 1, or damages states.
   AccessChecks* access_checks() { return access_ ? &*access_ : nullptr; }
   AccessCounts access_counts() const { return access_ ? access_->counts() : AccessCounts(); }
+  EtcdCounts etcd_counts() const { return access_ ? access_->etcd_counts() : EtcdCounts(); }
   std::uint64_t event_count() const { return events_; }
   std::uint64_t step_count() const { return steps_; }
   std::uint64_t elections() const { return elections_; }
@@ -181,7 +182,7 @@ class Cluster {
 
   // Restarts the node at a new address, which no other node knows.
   void move(std::size_t number);
-  // Restarts the node if it reports feature level 1 and the time of old versions is over.
+  // Restarts the node if it reports an old feature level and the time of old versions is over.
   void upgrade(std::size_t number);
   // Lets all nodes that can reach this one connect to it. Otherwise a connection begins with its
   // first message. Requires: the node is up.

@@ -20,7 +20,7 @@ auto at(std::size_t node, raft::Index index) {
 
 std::uint64_t payload_hash(const raft::Entry& entry) {
   if (const auto* command = std::get_if<raft::Command>(&entry.payload)) {
-    return command_hash(command->payload);
+    return hash_bytes(command->payload.view(), 1);
   }
   return entry.payload.index();
 }
@@ -48,7 +48,10 @@ bool changes_history_bytes(const kv::CommandBody& body) {
 }  // namespace
 
 std::uint64_t command_hash(const Bytes& command) {
-  return hash_bytes(command.view(), 1);
+  auto decoded = kv::decode_command(command);
+  if (!decoded || decoded->origin == kv::Origin()) return hash_bytes(command.view(), 1);
+  decoded->origin = {};
+  return hash_bytes(kv::encode_command(*decoded).view(), 1);
 }
 
 ClusterChecker::ClusterChecker(const std::vector<const DiskImage*>& disks,
@@ -235,7 +238,7 @@ void ClusterChecker::add_commit(std::size_t node, const raft::Raft& raft, raft::
     const auto decoded = kv::decode_command(command->payload);
     if (decoded && !std::holds_alternative<kv::Denied>(committed.expected)) {
       sessions_.committed(*decoded, committed.expected, now_);
-      leases_.committed(*decoded, committed.expected, now_);
+      leases_.committed(*decoded, committed.expected, model_, index, now_);
     }
     if (!decoded || !of_a_replica(decoded->body)) {
       committed.command = command_hash(command->payload);

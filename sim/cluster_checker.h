@@ -155,7 +155,8 @@ class ClusterChecker {
   LockChecks locks_;
 };
 
-// Returns the hash that identifies a command in the checkers.
+// Returns the hash that identifies a command in the checkers. It ignores the command's origin,
+// which the replica adds.
 std::uint64_t command_hash(const Bytes& command);
 
 }  // namespace anchor::sim

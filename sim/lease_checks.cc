@@ -14,20 +14,26 @@ bool LeaseChecks::over(const Open& lease, Instant now) const {
 }
 
 void LeaseChecks::committed(const kv::Command& command, const kv::CommandResult& result,
-                            Instant now) {
+                            const Model& model, raft::Index index, Instant now) {
+  const auto existed = [&](kv::LeaseId id) { return model.lease_owner(id, index.previous()); };
+  const auto open = [&](kv::LeaseId id, Duration ttl) {
+    open_[id] = {.ttl = ttl, .kept = now};
+    granted_[id] = now;
+    gone_.erase(id);
+  };
   if (const auto* granted = std::get_if<kv::LeaseGranted>(&result)) {
-    open_[granted->id] = {.ttl = granted->ttl, .kept = now};
-  } else if (const auto* put = std::get_if<kv::Put>(&command.body)) {
-    const auto* done = std::get_if<kv::PutDone>(&result);
-    const bool first = done != nullptr && put->ttl != Duration();
-    // A retry in a session gets the first result again, so the lease may be known already.
-    if (first) open_.try_emplace(done->lease, Open{.ttl = put->ttl, .kept = now});
+    open(granted->id, granted->ttl);
+  } else if (const auto* done = std::get_if<kv::PutDone>(&result)) {
+    // A retry in a session gets the first result again, and grants nothing.
+    if (model.has_lease(done->lease) && !existed(done->lease)) {
+      open(done->lease, std::get<kv::Put>(command.body).ttl);
+    }
   } else if (std::holds_alternative<kv::LeaseRevoked>(result)) {
     open_.erase(std::get<kv::RevokeLease>(command.body).id);
   } else if (std::holds_alternative<kv::LeasesExpired>(result)) {
     for (const kv::LeaseId id : std::get<kv::ExpireLeases>(command.body).leases) {
       const auto lease = open_.find(id);
-      if (lease == open_.end()) continue;
+      if (lease == open_.end() || !existed(id) || model.has_lease(id)) continue;
       check(!max_drift_ || over(lease->second, now), "lease-ends-too-early",
             "lease " + std::to_string(id.value()));
       open_.erase(lease);
@@ -37,6 +43,10 @@ void LeaseChecks::committed(const kv::Command& command, const kv::CommandResult&
 
 void LeaseChecks::told(const kv::LeaseQuery& query, const kv::LeaseAnswer& answer, bool exists,
                        Instant asked, Instant now) {
+  // The answer may be about either of two leases with this id.
+  if (const auto last = granted_.find(query.id); last != granted_.end() && last->second >= asked) {
+    return;
+  }
   const std::string what = "lease " + std::to_string(query.id.value());
   if (!answer) gone_.try_emplace(query.id, now);
   const auto gone = gone_.find(query.id);

@@ -7,22 +7,24 @@
 #include "core/kv/command.h"
 #include "core/kv/lease_query.h"
 #include "core/kv/store.h"
+#include "sim/model.h"
 
 namespace anchor::sim {
 
 // Checks that no lease ends before its TTL is over by the slowest clock that is allowed. The time
 // counts from the grant, or from the client's last successful request to keep the lease alive,
 // however often the leader changed and however fast the leaders' clocks ran. Also checks that a
-// lease stays gone once a client was told so.
+// lease stays gone once a client was told so, until its id is granted again.
 class LeaseChecks {
  public:
   // Nullopt if clock drift has no bound or states are damaged: then the times are not checked.
   explicit LeaseChecks(std::optional<std::uint32_t> max_drift_ppm) : max_drift_(max_drift_ppm) {}
 
-  // Call when the command was committed with this result.
-  void committed(const kv::Command& command, const kv::CommandResult& result, Instant now);
-  // Checks a leader's answer to a query that was sent at `asked`. `exists`: the lease exists now,
-  // and so did when the query was sent.
+  // Call when the command was committed with this result, and the model has applied it at `index`.
+  void committed(const kv::Command& command, const kv::CommandResult& result, const Model& model,
+                 raft::Index index, Instant now);
+  // Checks a leader's answer to a query that was sent at `asked`. `exists`: a lease with the id
+  // exists now.
   void told(const kv::LeaseQuery& query, const kv::LeaseAnswer& answer, bool exists, Instant asked,
             Instant now);
 
@@ -37,6 +39,8 @@ class LeaseChecks {
   std::optional<std::uint32_t> max_drift_;
   // Leases by ID. A lease that was deleted with its key may still be listed.
   std::map<kv::LeaseId, Open> open_;
+  // When each ID was last granted.
+  std::map<kv::LeaseId, Instant> granted_;
   // Leases that a client was told are gone, and when it was told.
   std::map<kv::LeaseId, Instant> gone_;
 };

@@ -142,9 +142,10 @@ Json faults_json(const FaultCounts& faults) {
           {"snapshots_received", faults.snapshots_received}};
 }
 
-Json access_json(const AccessCounts& counts) {
+template <typename Counts>
+Json cases_json(const Counts& counts) {
   Json json;
-  for (std::size_t i = 0; i < counts.of.size(); ++i) json[AccessCounts::kNames[i]] = counts.of[i];
+  for (std::size_t i = 0; i < counts.of.size(); ++i) json[Counts::kNames[i]] = counts.of[i];
   return json;
 }
 
@@ -170,7 +171,8 @@ Json swarm_json(const SwarmResult& result, const SimulationOptions& options) {
             {"unknown", totals.unknown}}},
           {"elections", totals.elections},
           {"faults", faults_json(totals.faults)},
-          {"access", access_json(totals.access)},
+          {"access", cases_json(totals.access)},
+          {"etcd", cases_json(totals.etcd)},
           {"violations", std::move(violations)}};
 }
 
@@ -191,6 +193,7 @@ void print_text(const Json& result) {
   list("operations:", result["operations"]);
   list("faults:", result["faults"]);
   list("access:", result["access"]);
+  list("etcd:", result["etcd"]);
   std::cout << (result["violations"].empty() ? "held" : "violated") << '\n';
 }
 

@@ -6,24 +6,14 @@
 #include "core/kv/history.h"
 
 namespace anchor::sim {
-namespace {
 
-kv::ItemRef as_item(const std::string& key, const Model::KeyValue& state) {
+kv::ItemRef Model::as_item(const std::string& key, const KeyValue& state) {
   return kv::Item::create(key, state.value.view(),
                           {.create_revision = state.create_revision,
                            .mod_revision = state.mod_revision,
                            .version = state.version,
                            .lease = state.lease});
 }
-
-template <typename T>
-bool compares(const T& a, kv::CompareOperator how, const T& b) {
-  if (how == kv::CompareOperator::kEqual) return a == b;
-  if (how == kv::CompareOperator::kNotEqual) return a != b;
-  return how == kv::CompareOperator::kLess ? a < b : a > b;
-}
-
-}  // namespace
 
 // --- Commands -----------------------------------------------------------------------------------
 
@@ -37,11 +27,13 @@ kv::CommandResult Model::apply(const Bytes* command, raft::Term term) {
   if (std::holds_alternative<kv::ChangeAccess>(decoded->body) && settings_.feature_level < 2) {
     return kv::InvalidCommand{};
   }
+  if (!has_etcd_level() && is_of_etcd_level(decoded->body)) return kv::InvalidCommand{};
   if (!rights(now()).allows(*decoded) || !owners_allow(*decoded)) return kv::Denied{};
   user_ = rights(now()).enabled ? decoded->caller.user : UserId();
   writer_ = settings_.feature_level > 1 ? decoded->caller.user : UserId();
   if (decoded->session) return run_in_session(*decoded->session, decoded->body);
-  return run(decoded->body);
+  const auto* login = std::get_if<kv::LogIn>(&decoded->body);
+  return login != nullptr ? log_in(*login, decoded->caller) : run(decoded->body);
 }
 
 kv::CommandResult Model::run(const kv::CommandBody& body) {
@@ -54,9 +46,10 @@ kv::CommandResult Model::run(const kv::CommandBody& body) {
   }
   if (const auto* command = std::get_if<kv::ChangeSettings>(&body)) {
     if (!kv::change(settings_, command->values)) return kv::InvalidCommand{};
-    compact();
+    limit_history();
     return kv::SettingsChanged{settings_};
   }
+  if (const auto* command = std::get_if<kv::Compact>(&body)) return compact(*command);
   if (const auto* command = std::get_if<kv::ChangeAccess>(&body)) return change_access(*command);
   if (const auto* command = std::get_if<kv::GrantLease>(&body)) return grant(*command);
   if (const auto* command = std::get_if<kv::RevokeLease>(&body)) return revoke(*command);
@@ -91,6 +84,8 @@ kv::CommandResult Model::run_in_session(const kv::SessionWrite& write,
   // The other commands change no keys and are not allowed in a session.
   constexpr std::size_t kLastThatWrites = 3;
   if (body.index() > kLastThatWrites) return kv::InvalidCommand{};
+  const auto* transaction = std::get_if<kv::Transaction>(&body);
+  if (transaction != nullptr && has_view_or_nesting(*transaction)) return kv::InvalidCommand{};
   if (write.session == kv::SessionId() || write.session >= next_session_) {
     return kv::SessionUnknown{};
   }
@@ -108,7 +103,7 @@ kv::CommandResult Model::run_in_session(const kv::SessionWrite& write,
   if (std::holds_alternative<kv::OverQuota>(result) ||
       std::holds_alternative<kv::ResultTooLarge>(result) ||
       std::holds_alternative<kv::LeaseUnknown>(result) ||
-      std::holds_alternative<kv::LeasesFull>(result) ||
+      std::holds_alternative<kv::LeasesFull>(result) || std::holds_alternative<kv::Unmet>(result) ||
       std::holds_alternative<kv::InvalidCommand>(result)) {
     return result;
   }
@@ -190,20 +185,25 @@ bool Model::takes_keys(kv::LeaseId id) const {
 
 kv::CommandResult Model::grant(const kv::GrantLease& grant) {
   if (!kv::valid_ttl(grant.ttl)) return kv::InvalidCommand{};
+  if (leases_.contains(grant.id)) return kv::Unmet{kv::Unmet::Reason::kLeaseExists};
   if (leases_.size() >= settings_.lease_count) return kv::LeasesFull{};
-  if (!has_room(0, lease_bytes())) return kv::OverQuota{states_.back().revision};
-  return kv::LeaseGranted{add_lease({.ttl = grant.ttl}), grant.ttl};
+  const bool chosen = grant.id != kv::LeaseId();
+  if (!has_room(0, lease_bytes(chosen))) return kv::OverQuota{states_.back().revision};
+  return kv::LeaseGranted{add_lease({.ttl = grant.ttl, .chosen = chosen}, grant.id), grant.ttl};
 }
 
-kv::LeaseId Model::add_lease(Lease lease) {
-  leases_[next_lease_] = lease;
-  lease_records_[next_lease_] = {.owner = user_, .granted = now()};
-  return std::exchange(next_lease_, next_lease_.next());
+kv::LeaseId Model::add_lease(Lease lease, kv::LeaseId id) {
+  while (leases_.contains(next_lease_)) ++next_lease_;
+  lease.serial = std::exchange(next_lease_, next_lease_.next());
+  if (id == kv::LeaseId()) id = lease.serial;
+  leases_[id] = lease;
+  lease_records_[id].push_back({.owner = user_, .granted = now()});
+  return id;
 }
 
 void Model::erase_lease(kv::LeaseId id) {
   leases_.erase(id);
-  lease_records_.at(id).ended = now();
+  lease_records_.at(id).back().ended = now();
 }
 
 kv::CommandResult Model::revoke(const kv::RevokeLease& revoke) {
@@ -216,6 +216,8 @@ kv::CommandResult Model::expire(const kv::ExpireLeases& expire) {
   kv::LeasesExpired expired;
   for (const kv::LeaseId id : expire.leases) {
     if (!leases_.contains(id)) continue;
+    const bool spares_new = has_etcd_level() && expire.granted_before != kv::LeaseId();
+    if (spares_new && leases_.at(id).serial >= expire.granted_before) continue;
     expired.deleted += end_lease(id);
     ++expired.count;
   }
@@ -232,86 +234,6 @@ std::uint64_t Model::end_lease(kv::LeaseId id) {
   }
   erase_lease(id);
   return deleted;
-}
-
-// --- Transactions -------------------------------------------------------------------------------
-
-bool Model::holds(const kv::Compare& compare) const {
-  const auto state = find(compare.key);
-  if (const auto* bytes = std::get_if<Bytes>(&compare.with)) {
-    return state && compares(state->value.text(), compare.compare, bytes->text());
-  }
-  std::uint64_t number = 0;
-  if (state) {
-    if (compare.target == kv::CompareTarget::kVersion) number = state->version;
-    if (compare.target == kv::CompareTarget::kCreateRevision) {
-      number = state->create_revision.value();
-    }
-    if (compare.target == kv::CompareTarget::kModRevision) number = state->mod_revision.value();
-    if (compare.target == kv::CompareTarget::kLease) number = state->lease.value();
-    if (compare.target == kv::CompareTarget::kExists) number = 1;
-  }
-  return compares(number, compare.compare, std::get<std::uint64_t>(compare.with));
-}
-
-kv::CommandResult Model::transact(const kv::Transaction& transaction) {
-  if (!kv::fault_in(transaction).empty()) return kv::InvalidCommand{};
-  kv::TransactionDone done{.revision = {}, .succeeded = true};
-  for (const kv::Compare& compare : transaction.compare) done.succeeded &= holds(compare);
-  const auto& operations = done.succeeded ? transaction.success : transaction.failure;
-  std::uint64_t before = 0;
-  std::uint64_t after = 0;
-  bool leases_known = true;
-  for (const kv::Operation& operation : operations) {
-    const auto* put = std::get_if<kv::PutOperation>(&operation);
-    if (put == nullptr) continue;
-    const bool leased = put->lease != kv::LeaseId();
-    leases_known &= !leased || takes_keys(put->lease);
-    before += stored_bytes_of(put->key);
-    after += stored_bytes(put->key.size(), put->value.size(), leased);
-  }
-  const std::uint64_t previous = previous_bytes(operations);
-  if (previous >= kv::kTransactionResultBytes) return kv::ResultTooLarge{};
-  if (!leases_known) return kv::LeaseUnknown{};
-  if (!has_room(before, after)) return kv::OverQuota{states_.back().revision};
-  std::uint64_t room = kv::kTransactionResultBytes - previous;
-  for (const kv::Operation& operation : operations) {
-    done.results.push_back(operate(operation, room));
-  }
-  done.revision = finish();
-  return done;
-}
-
-kv::OperationResult Model::operate(const kv::Operation& operation, std::uint64_t& room) {
-  if (const auto* put = std::get_if<kv::PutOperation>(&operation)) {
-    const kv::ItemRef previous = item(put->key);
-    write(put->key, put->value, put->lease);
-    return kv::PutResult{put->want_previous ? previous : kv::ItemRef()};
-  }
-  if (const auto* erase = std::get_if<kv::DeleteOperation>(&operation)) {
-    kv::DeleteResult result;
-    for (const auto& [key, state] : range(erase->range, now())) {
-      if (erase->want_previous) result.previous.push_back(as_item(key, state));
-    }
-    result.deleted = erase_range(erase->range);
-    return result;
-  }
-  const auto& get = std::get<kv::GetOperation>(operation);
-  KeyValues found = range(get.range, now());
-  kv::GetResult result{.count = found.size(), .keys_only = get.keys_only};
-  if (get.reverse) std::ranges::reverse(found);
-  for (const auto& [key, state] : found) {
-    result.more = get.limit > 0 && result.items.size() == get.limit;
-    if (result.more) break;
-    KeyValue shown = state;
-    if (get.keys_only) shown.value = Bytes();
-    const std::uint64_t bytes = written_bytes(key.size(), shown.value.size());
-    room -= std::min(room, bytes);
-    result.more = room == 0;
-    if (result.more) break;
-    result.items.push_back(as_item(key, shown));
-  }
-  return result;
 }
 
 // --- Writing ------------------------------------------------------------------------------------
@@ -351,20 +273,35 @@ kv::Revision Model::finish() {
   ++states_.back().revision;
   history_.push_back({states_.back().revision, std::exchange(changed_bytes_, 0)});
   changed_keys_.push_back(std::exchange(changing_keys_, {}));
-  compact();
+  limit_history();
   return states_.back().revision;
 }
 
-void Model::compact() {
+void Model::limit_history() {
   const auto too_much = [&] {
     std::uint64_t bytes = 0;
     for (const Changed& changed : history_) bytes += changed.bytes;
     return history_.size() > settings_.history_revisions || bytes > settings_.history_bytes;
   };
-  while (!history_.empty() && too_much()) {
-    states_.back().compacted = history_.front().revision;
-    history_.erase(history_.begin());
+  const bool keeps_newest =
+      has_etcd_level() && settings_.history_revisions > 0 && settings_.history_bytes > 0;
+  while (history_.size() > (keeps_newest ? 1U : 0U) && too_much()) drop_oldest_revision();
+}
+
+void Model::drop_oldest_revision() {
+  states_.back().compacted = history_.front().revision;
+  history_.erase(history_.begin());
+}
+
+kv::CommandResult Model::compact(const kv::Compact& compact) {
+  State& state = states_.back();
+  if (compact.revision > state.revision) return kv::Unmet{kv::Unmet::Reason::kFutureRevision};
+  if (state.compaction != kv::Revision() && compact.revision <= state.compaction) {
+    return kv::Unmet{kv::Unmet::Reason::kCompacted};
   }
+  state.compaction = compact.revision;
+  while (!history_.empty() && history_.front().revision < compact.revision) drop_oldest_revision();
+  return kv::CompactionDone{state.revision};
 }
 
 // --- Reading ------------------------------------------------------------------------------------

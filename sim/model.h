@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <string>
@@ -25,10 +27,20 @@ class Model {
     kv::LeaseId lease{};
   };
   using KeyValues = std::vector<std::pair<std::string, KeyValue>>;
+  struct Login {
+    std::string token_hash;
+    std::uint64_t expires_s = 0;
+    Caller caller;
+  };
+  using Logins = std::map<std::uint64_t, Login>;  // by number
 
   // Applies the next entry, which has this term, and returns the result that its command must have.
   // `command` may contain any bytes; null if the entry has no command.
   kv::CommandResult apply(const Bytes* command, raft::Term term);
+
+  // Returns the result of a transaction that only reads, in the state after the entry at `index`.
+  // Does not check rights.
+  kv::CommandResult evaluate(const kv::Transaction& transaction, raft::Index index) const;
 
   // Returns the state after the entry at `index` was applied.
   std::optional<KeyValue> find(const std::string& key, raft::Index index) const;
@@ -45,8 +57,14 @@ class Model {
   const kv::Settings& settings() const { return settings_; }
   bool has_lease(kv::LeaseId id) const { return leases_.contains(id); }
   std::vector<kv::LeaseId> leases() const;
-  // Returns the oldest revision that can be read.
+  const Logins& logins(raft::Index index) const {
+    return std::prev(logins_.upper_bound(index))->second;
+  }
+  // Returns the newest revision whose changes are gone.
   kv::Revision compacted(raft::Index index) const { return states_[index.value()].compacted; }
+  kv::Revision oldest_readable(raft::Index index) const {
+    return std::max(compacted(index), states_[index.value()].compaction);
+  }
   // Returns the keys that the revision set or deleted, in order. Requires: the revision exists.
   const std::vector<std::string>& changed_at(kv::Revision revision) const {
     return changed_keys_[revision.value()];
@@ -62,11 +80,14 @@ class Model {
   struct State {
     kv::Revision revision{1};
     kv::Revision compacted{1};
+    kv::Revision compaction{};  // as a client has requested it
     raft::Index rights_changed{};
   };
   struct Lease {
     Duration ttl{};
     bool of_key = false;
+    bool chosen = false;  // whether a client has chosen its id
+    kv::LeaseId serial{};
   };
   struct LeaseRecord {
     UserId owner;
@@ -89,7 +110,18 @@ class Model {
     kv::Revision revision;
     std::uint64_t bytes = 0;
   };
+  // The way that a transaction takes through its branches.
+  struct Path {
+    bool succeeded = true;
+    // Each nested transaction is followed by its operations. Puts have what they keep.
+    std::vector<kv::Operation> operations{};
+    std::vector<bool> nested{};  // whether each of those transactions succeeds
+    std::optional<kv::Unmet> unmet{};
+    std::uint64_t room = kv::kTransactionResultBytes;  // bytes that gets may still return
+  };
 
+  bool has_etcd_level() const { return settings_.feature_level >= 4; }
+  static kv::ItemRef as_item(const std::string& key, const KeyValue& state);
   raft::Index now() const { return raft::Index(states_.size() - 1); }
   std::optional<KeyValue> find(const std::string& key) const { return find(key, now()); }
   kv::ItemRef item(const std::string& key) const;
@@ -97,11 +129,13 @@ class Model {
   // Returns whether the caller may use the command's session and leases, and see a stored answer.
   bool owners_allow(const kv::Command& command) const;
   kv::CommandResult change_access(const kv::ChangeAccess& change);
+  kv::CommandResult log_in(const kv::LogIn& login, const Caller& caller);
   kv::CommandResult run(const kv::CommandBody& body);
   kv::CommandResult run_in_session(const kv::SessionWrite& write, const kv::CommandBody& body);
   // Returns the size before and after the write as the store counts it, without the session's last
   // answer.
   Growth growth_in_session(const kv::CommandBody& body) const;
+  Growth growth_of_puts(const std::vector<kv::Operation>& operations) const;
   // Returns the size of the previous values that the operations return.
   std::uint64_t previous_bytes(const std::vector<kv::Operation>& operations) const;
   std::uint64_t most_of_get(const kv::GetOperation& get,
@@ -109,32 +143,37 @@ class Model {
   kv::CommandResult put(const kv::Put& put);
   kv::CommandResult erase(const kv::Delete& erase);
   kv::CommandResult transact(const kv::Transaction& transaction);
-  // `room` is the number of bytes that the transaction may still return.
-  kv::OperationResult operate(const kv::Operation& operation, std::uint64_t& room);
+  Path path_of(const kv::Transaction& transaction, raft::Index index) const;
+  // Both run the path's next operation. read() requires that it changes nothing.
+  kv::OperationResult operate(const kv::Operation& operation, Path& path);
+  kv::OperationResult read(const kv::Operation& operation, Path& path, raft::Index index) const;
+  kv::CommandResult compact(const kv::Compact& compact);
   kv::CommandResult expire(const kv::ExpireSessions& expire);
   kv::CommandResult grant(const kv::GrantLease& grant);
   kv::CommandResult revoke(const kv::RevokeLease& revoke);
   kv::CommandResult expire(const kv::ExpireLeases& expire);
-  kv::LeaseId add_lease(Lease lease);
+  // Assigns the id if `id` is zero.
+  kv::LeaseId add_lease(Lease lease, kv::LeaseId id = {});
   void erase_lease(kv::LeaseId id);
   // Returns the number of keys that were deleted with the lease.
   std::uint64_t end_lease(kv::LeaseId id);
   bool takes_keys(kv::LeaseId id) const;
   static bool meets(const kv::Condition& condition, const std::optional<KeyValue>& state);
-  bool holds(const kv::Compare& compare) const;
+  bool holds(const kv::Compare& compare, raft::Index index) const;
 
   // Sets or deletes the key in the revision that finish() completes.
   void write(const std::string& key, const std::optional<Bytes>& value, kv::LeaseId lease = {});
   std::uint64_t erase_range(const kv::KeyRange& range);
   kv::Revision finish();
-  void compact();
+  void limit_history();
+  void drop_oldest_revision();
   static std::uint64_t stored_bytes(std::size_t key, std::size_t value);
   // Includes the additional entry of a key that is attached to a lease.
   static std::uint64_t stored_bytes(std::size_t key, std::size_t value, bool leased);
   // Returns the size of the key's current state, with its lease if that belongs to this key alone.
   std::uint64_t stored_bytes_of(const std::string& key) const;
   bool has_own_lease(const std::string& key) const;
-  static std::uint64_t lease_bytes();
+  static std::uint64_t lease_bytes(bool chosen = false);
   static std::uint64_t written_bytes(std::size_t key, std::size_t value);
   std::uint64_t size_bytes() const;
   bool has_room(std::uint64_t before, std::uint64_t after) const;
@@ -144,13 +183,16 @@ class Model {
   std::vector<State> states_{State()};
   std::vector<Changed> history_;
   std::map<kv::LeaseId, Lease> leases_;
-  std::map<kv::LeaseId, LeaseRecord> lease_records_;  // includes leases that have ended
+  // All leases that have had each id, in order.
+  std::map<kv::LeaseId, std::vector<LeaseRecord>> lease_records_;
   kv::LeaseId next_lease_{1};
   std::map<kv::SessionId, Session> sessions_;
   kv::SessionId next_session_{1};
   kv::Settings settings_;
   // By the index of the change that led to them.
   std::map<raft::Index, Rights> rights_{{raft::Index(), Rights()}};
+  std::map<raft::Index, Logins> logins_{{raft::Index(), Logins()}};
+  std::uint64_t login_count_ = 0;
   // The user of the command that is being applied; zero while access control is off.
   UserId user_;
   UserId writer_{};                 // the same, but also while access control is off
@@ -161,6 +203,10 @@ class Model {
   // By revision; the empty store has revision 1.
   std::vector<std::vector<std::string>> changed_keys_{{}, {}};
 };
+
+// Returns whether the command is invalid below feature level 4, whatever its sizes are.
+bool is_of_etcd_level(const kv::CommandBody& body);
+bool has_view_or_nesting(const kv::Transaction& transaction);
 
 // Returns whether the store's item is the same as the model's.
 bool same(const kv::ItemRef& item, const std::optional<Model::KeyValue>& expected);

@@ -2,7 +2,8 @@
 
 #include "sim/model.h"
 
-// The model's users, and the owners of its sessions and leases. The rest of Model is in model.cc.
+// The model's users and logins, and the owners of its sessions and leases.
+// The rest of Model is in model.cc.
 namespace anchor::sim {
 namespace {
 
@@ -25,17 +26,23 @@ std::vector<kv::ItemRef> items_shown(const kv::CommandResult& answer) {
   return items;
 }
 
-// Returns the leases to which a command could attach keys.
+// Appends the leases to which a transaction could attach keys.
+void add_leases_used(const kv::Transaction& transaction, std::vector<kv::LeaseId>& leases) {
+  for (const auto* branch : {&transaction.success, &transaction.failure}) {
+    for (const kv::Operation& operation : *branch) {
+      if (const auto* put = std::get_if<kv::PutOperation>(&operation)) leases.push_back(put->lease);
+      if (const auto* nested = std::get_if<kv::Transaction>(&operation)) {
+        add_leases_used(*nested, leases);
+      }
+    }
+  }
+}
+
 std::vector<kv::LeaseId> leases_used(const kv::CommandBody& body) {
   if (const auto* put = std::get_if<kv::Put>(&body)) return {put->lease};
   std::vector<kv::LeaseId> leases;
   const auto* transaction = std::get_if<kv::Transaction>(&body);
-  if (transaction == nullptr) return leases;
-  for (const auto* branch : {&transaction->success, &transaction->failure}) {
-    for (const kv::Operation& operation : *branch) {
-      if (const auto* put = std::get_if<kv::PutOperation>(&operation)) leases.push_back(put->lease);
-    }
-  }
+  if (transaction != nullptr) add_leases_used(*transaction, leases);
   return leases;
 }
 
@@ -51,11 +58,26 @@ kv::CommandResult Model::change_access(const kv::ChangeAccess& change) {
   return result;
 }
 
+// The model has no limit on the number of logins.
+kv::CommandResult Model::log_in(const kv::LogIn& login, const Caller& caller) {
+  if (login.token_hash.size() != kv::kTokenHashBytes) return kv::InvalidCommand{};
+  if (!rights(now()).knows(caller)) return kv::Denied{};
+  Logins changed = logins(now());
+  for (int dropped = 0; dropped < 16 && !changed.empty(); ++dropped) {
+    if (changed.begin()->second.expires_s <= login.now_s) changed.erase(changed.begin());
+  }
+  changed[++login_count_] = {login.token_hash, login.expires_s, caller};
+  logins_[now()] = std::move(changed);
+  return kv::LoggedIn{login_count_};
+}
+
 std::optional<UserId> Model::lease_owner(kv::LeaseId id, raft::Index index) const {
   const auto found = lease_records_.find(id);
   if (found == lease_records_.end()) return std::nullopt;
-  const auto& [owner, granted, ended] = found->second;
-  return granted <= index && index < ended ? std::optional(owner) : std::nullopt;
+  for (const auto& [owner, granted, ended] : found->second) {
+    if (granted <= index && index < ended) return owner;
+  }
+  return std::nullopt;
 }
 
 bool Model::owners_allow(const kv::Command& command) const {

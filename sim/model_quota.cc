@@ -27,9 +27,9 @@ std::uint64_t Model::stored_bytes_of(const std::string& key) const {
          (has_own_lease(key) ? lease_bytes() : 0);
 }
 
-std::uint64_t Model::lease_bytes() {
+std::uint64_t Model::lease_bytes(bool chosen) {
   constexpr std::size_t kNumber = 8;
-  return stored_bytes(kNumber, kNumber + 1);
+  return stored_bytes(kNumber, kNumber + 1 + (chosen ? kNumber : 0));
 }
 
 // Returns the size in an answer.
@@ -42,7 +42,7 @@ std::uint64_t Model::size_bytes() const {
   for (const auto& [key, state] : range({}, now())) {
     bytes += stored_bytes(key.size(), state.value.size(), state.lease != kv::LeaseId());
   }
-  bytes += leases_.size() * lease_bytes();
+  for (const auto& [id, lease] : leases_) bytes += lease_bytes(lease.chosen);
   constexpr std::size_t kNumber = 8;
   for (const auto& [id, session] : sessions_) {
     bytes += stored_bytes(kNumber, 2 * kNumber + session.answer_bytes);
@@ -54,19 +54,28 @@ bool Model::has_room(std::uint64_t before, std::uint64_t after) const {
   return after <= before || size_bytes() + after - before <= settings_.quota_bytes;
 }
 
+Model::Growth Model::growth_of_puts(const std::vector<kv::Operation>& operations) const {
+  Growth growth;
+  for (const kv::Operation& operation : operations) {
+    const auto* put = std::get_if<kv::PutOperation>(&operation);
+    if (put == nullptr) continue;
+    growth.before += stored_bytes_of(put->key);
+    growth.after += stored_bytes(put->key.size(), put->value.size(), put->lease != kv::LeaseId());
+    if (put->keeps_lease && has_own_lease(put->key)) growth.after += lease_bytes();
+  }
+  return growth;
+}
+
 Model::Growth Model::growth_in_session(const kv::CommandBody& body) const {
   Growth growth;
-  const auto add = [&](const std::string& key, const Bytes& value, bool leased) {
-    growth.before += stored_bytes_of(key);
-    growth.after += stored_bytes(key.size(), value.size(), leased);
-  };
   const auto returned_of = [&](const std::string& key) {
     const kv::ItemRef previous = item(key);
     return previous ? stored_bytes(previous->key().size(), previous->value().size()) : 0;
   };
   if (const auto* put = std::get_if<kv::Put>(&body); put && meets(put->condition, find(put->key))) {
     const bool own = put->ttl != Duration();
-    add(put->key, put->value, own || put->lease != kv::LeaseId());
+    const bool leased = own || put->lease != kv::LeaseId();
+    growth = {stored_bytes_of(put->key), stored_bytes(put->key.size(), put->value.size(), leased)};
     growth.after += own ? lease_bytes() : 0;
     if (put->want_previous) growth.after += returned_of(put->key);
   }
@@ -74,16 +83,15 @@ Model::Growth Model::growth_in_session(const kv::CommandBody& body) const {
     growth.before = growth.after = returned_of(erase->key);
   }
   const auto* transaction = std::get_if<kv::Transaction>(&body);
-  if (transaction == nullptr || !kv::fault_in(*transaction).empty()) return growth;
-  const bool succeeds = std::ranges::all_of(
-      transaction->compare, [this](const kv::Compare& compare) { return holds(compare); });
-  const auto& operations = succeeds ? transaction->success : transaction->failure;
+  if (transaction == nullptr || !kv::fault_in(*transaction, has_etcd_level()).empty()) {
+    return growth;
+  }
+  const Path path = path_of(*transaction, now());
+  const std::vector<kv::Operation>& operations = path.operations;
   std::uint64_t returned = previous_bytes(operations);
-  if (returned >= kv::kTransactionResultBytes) return {};
+  if (path.unmet || returned >= kv::kTransactionResultBytes) return {};
+  growth = growth_of_puts(operations);
   for (const kv::Operation& operation : operations) {
-    if (const auto* put = std::get_if<kv::PutOperation>(&operation)) {
-      add(put->key, put->value, put->lease != kv::LeaseId());
-    }
     if (const auto* erase = std::get_if<kv::DeleteOperation>(&operation);
         erase && erase->want_previous) {
       for (const auto& [key, state] : range(erase->range, now())) {

@@ -43,6 +43,10 @@ Mix draw_cluster(Choices& choices) {
   mix.waiting_bytes = one_of({128 << 20, 128 << 20, 50'000}, choices);
   mix.digest_interval = one_of({500ms, 2000ms, 10'000ms}, choices);
   if (choices.below(5, Stream::kAccess) < 2) add_access_control(mix, choices);
+  if (choices.below(5, Stream::kEtcd) < 3) {
+    mix.etcd_level_from = choices.between(0s, 2s, Stream::kEtcd);
+    if (choices.below(4, Stream::kEtcd) == 0) mix.old_versions_until = 2s;
+  }
   return mix;
 }
 
@@ -163,6 +167,7 @@ Mix draw_damage(Choices& choices) {
   add_snapshots(mix, choices);
   mix.raft.trailing_bytes = 1 << 30;
   mix.raft.log_bytes = 1 << 30;
+  mix.old_versions_until = {};
   mix.digest_interval = one_of({300ms, 1000ms}, choices);
   if (coin(choices)) add_network_faults(mix.faults, choices);
   if (coin(choices)) add_node_faults(mix.faults, choices);

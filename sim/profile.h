@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -98,10 +99,13 @@ struct Mix {
   std::size_t waiting_bytes = 128 << 20;
   std::uint64_t snapshot_bytes = 64 << 20;
   Duration digest_interval = 10s;
-  // About how often users and roles change. If zero, the cluster stays at feature level 1.
+  // About how often users and roles change. If zero, the cluster has none.
   Duration access_changes_every{};
-  // Until this time, some processes report that they know only feature level 1.
+  // Until this time, some processes report that they know only an older feature level.
   Duration old_versions_until{};
+  // From this time on, the feature level is raised to 4. If nullopt, it stays at 1, or at 2 with
+  // access control.
+  std::optional<Duration> etcd_level_from{};
   Faults faults{};
 };
 

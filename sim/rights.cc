@@ -131,9 +131,11 @@ struct TouchedKeys {
     }
   }
   void operator()(const kv::GetOperation& get) { read.push_back(get.range); }
+  void operator()(const kv::ViewOperation& view) { read.push_back(view.range); }
   void operator()(const kv::Transaction& transaction) {
-    for (const auto& compare : transaction.compare)
-      read.push_back(kv::KeyRange::of_key(compare.key));
+    for (const auto& compare : transaction.compare) {
+      read.push_back(compare.range.value_or(kv::KeyRange::of_key(compare.key)));
+    }
     for (const kv::Operation& operation : transaction.success) std::visit(*this, operation);
     for (const kv::Operation& operation : transaction.failure) std::visit(*this, operation);
   }
@@ -159,6 +161,10 @@ kv::CommandResult Rights::apply(const kv::ChangeAccess& command) {
   *this = std::move(editor.rights);
   editor.answer.enabled = enabled;
   return editor.answer;
+}
+
+bool Rights::knows(const Caller& caller) const {
+  return authenticated(*this, caller) != nullptr;
 }
 
 bool Rights::allows(const Caller& caller, Right right) const {
@@ -209,8 +215,9 @@ bool Rights::allows(const kv::Command& command) const {
   }
   if (!enabled) return true;
   if (kv::only_leaders_propose(command.body)) return caller.is_server();
-  const bool settings = std::holds_alternative<kv::ChangeSettings>(command.body);
-  bool allowed = allows(caller, settings ? Right::kOperate : Right::kUser);
+  const bool operates = std::holds_alternative<kv::ChangeSettings>(command.body) ||
+                        std::holds_alternative<kv::Compact>(command.body);
+  bool allowed = allows(caller, operates ? Right::kOperate : Right::kUser);
   TouchedKeys touched;
   std::visit(touched, command.body);
   for (const kv::KeyRange& keys : touched.read) allowed &= allows(caller, Right::kRead, keys);

@@ -24,6 +24,8 @@ struct Rights {
   // Makes the change, or refuses it without a message. Does not check rights.
   kv::CommandResult apply(const kv::ChangeAccess& command);
 
+  // Returns whether the caller has a current credential, even if access control is off.
+  bool knows(const Caller& caller) const;
   // Each of these functions returns whether the caller is allowed.
   bool allows(const Caller& caller, kv::Right right) const;
   bool allows(const Caller& caller, kv::Right right, const kv::KeyRange& keys) const;

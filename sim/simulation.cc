@@ -59,6 +59,7 @@ class Simulation {
             .simulated = cluster_.now() - Instant(),
             .faults = counts_,
             .access = cluster_.access_counts(),
+            .etcd = cluster_.etcd_counts(),
             .writes = history.write_count(),
             .reads = history.read_count(),
             .refused = history.refused_count(),

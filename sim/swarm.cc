@@ -33,6 +33,7 @@ struct Report {
   std::int64_t simulated_us;
   FaultCounts faults;
   AccessCounts access;
+  EtcdCounts etcd;
 };
 static_assert(std::is_trivially_copyable_v<Report>);
 
@@ -67,6 +68,7 @@ Report run_seed(SimulationOptions options, std::uint64_t seed) {
   report.simulated_us = result.simulated.count();
   report.faults = result.faults;
   report.access = result.access;
+  report.etcd = result.etcd;
   return report;
 }
 
@@ -192,6 +194,7 @@ class Swarm {
     totals.simulated += Duration(report.simulated_us);
     totals.faults.add(report.faults);
     totals.access.add(report.access);
+    totals.etcd.add(report.etcd);
     if (report.violated) {
       result_.violations.push_back({report.seed, report.kind, report.invariant.data()});
     }

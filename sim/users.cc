@@ -81,6 +81,13 @@ Caller Users::caller_for(std::size_t client) {
 
 void Users::start() {
   if (has_access_control(mix_)) later(mix_.access_changes_every);
+  if (mix_.etcd_level_from) cluster_.after(*mix_.etcd_level_from, [this] { reach_etcd_level(); });
+}
+
+void Users::reach_etcd_level() {
+  if (stopped_ || cluster_.checker().model().settings().feature_level >= kv::kEtcdLevel) return;
+  raise_level(draw(4) == 0 ? kv::kWriteAheadLevel : kv::kEtcdLevel);
+  cluster_.after(choices_.between(0us, 300ms, Stream::kAccess), [this] { reach_etcd_level(); });
 }
 
 void Users::later(Duration longest) {
@@ -98,7 +105,7 @@ std::optional<std::size_t> Users::choose_node() {
 void Users::act() {
   constexpr Duration kSoon = 200ms;
   if (cluster_.checker().model().settings().feature_level < 2) {
-    raise_level();
+    raise_level(kv::kAccessControlLevel);
     return later(kSoon);
   }
   const auto node = choose_node();
@@ -114,14 +121,16 @@ void Users::act() {
   later(mix_.access_changes_every);
 }
 
-void Users::raise_level() {
+void Users::raise_level(std::uint64_t level) {
   cluster_.upgrade(draw(cluster_.size()));
   const auto node = choose_node();
   if (!node) return;
   cluster_.connect_to(*node);
   // A change before the level is raised must have no effect.
-  if (draw(8) == 0) cluster_.submit(*node, kv::Command(any_change()));
-  cluster_.submit(*node, kv::Command(kv::ChangeSettings{{{"feature_level", 2}}}));
+  if (level == kv::kAccessControlLevel && draw(8) == 0) {
+    cluster_.submit(*node, kv::Command(any_change()));
+  }
+  cluster_.submit(*node, kv::Command(kv::ChangeSettings{{{"feature_level", level}}}), root());
 }
 
 std::vector<kv::ChangeAccess> Users::repairs() {

@@ -37,7 +37,9 @@ class Users {
  private:
   void later(Duration longest);
   void act();
-  void raise_level();
+  void raise_level(std::uint64_t level);
+  // Raises the level to 4, sometimes by way of 3, and repeats until that is committed.
+  void reach_etcd_level();
   // Returns changes that lead to the usual users and roles, with access control on.
   std::vector<kv::ChangeAccess> repairs();
   kv::ChangeAccess any_change();

@@ -8,8 +8,8 @@
 namespace anchor::sim {
 namespace {
 
-std::string name_of(std::size_t number, const WatchedKeys& keys) {
-  return "watcher " + std::to_string(number) + " of " + keys.key + (keys.prefix ? "*" : "");
+std::string name_of(std::size_t number, const kv::KeyRange& range) {
+  return "watcher " + std::to_string(number) + " from " + range.start;
 }
 
 }  // namespace
@@ -62,9 +62,14 @@ void Watchers::begin(Watcher& watcher, std::size_t number) {
   const auto draw = [&](std::uint64_t bound) {
     return choices_.below(bound, Stream::kWatcher, number);
   };
-  const std::uint64_t kind = draw(4);
+  const std::uint64_t kind = draw(6);
   const std::string key = "k" + std::to_string(draw(mix_.keys));
-  watcher.keys = {.key = kind == 0 ? "k" : key, .prefix = kind < 2};
+  watcher.range = kv::KeyRange::of_key(key);
+  if (kind < 2) watcher.range = kv::KeyRange::of_prefix(kind == 0 ? "k" : key);
+  if (kind == 2) watcher.range.end = std::max(key, "k" + std::to_string(draw(mix_.keys))) + "5";
+  if (kind == 3) watcher.range.end = draw(4) == 0 ? std::nullopt : std::optional<std::string>("l");
+  watcher.shows_puts = draw(6) != 0;
+  watcher.shows_deletes = draw(6) != 0;
   const kv::Revision newest =
       cluster_.checker().model().revision(cluster_.checker().commit_index());
   const std::uint64_t back = draw(50);
@@ -85,7 +90,10 @@ void Watchers::connect(Watcher& watcher, std::size_t number) {
   watcher.node = node;
   watcher.process_number = cluster_.node(node).process_number;
   watcher.seen = 0;
-  watcher.id = cluster_.watch(node, watcher.keys, watcher.next, watcher.caller);
+  WatchedKeys keys = WatchedKeys::of_range(watcher.range);
+  keys.shows_puts = watcher.shows_puts;
+  keys.shows_deletes = watcher.shows_deletes;
+  watcher.id = cluster_.watch(node, std::move(keys), watcher.next, watcher.caller);
 }
 
 void Watchers::leave(Watcher& watcher) {
@@ -100,16 +108,18 @@ bool Watchers::read(Watcher& watcher, std::size_t number) {
   const auto read = cluster_.read_watch(*watcher.node, watcher.id, bytes);
   const bool denied = std::holds_alternative<kv::Denied>(read);
   if (AccessChecks* checks = cluster_.access_checks()) {
-    checks->watched(*watcher.node, watcher.caller, watcher.keys.range(), denied);
+    checks->watched(*watcher.node, watcher.caller, watcher.range, denied);
   }
   if (denied) {
     watcher.node.reset();
     return false;
   }
-  const std::string who = name_of(number, watcher.keys);
+  const std::string who = name_of(number, watcher.range);
   if (const auto* resync = std::get_if<Watches::Resync>(&read)) {
     watcher.node.reset();
-    check(watcher.next <= resync->compacted && resync->compacted <= resync->revision,
+    const ClusterChecker& checker = cluster_.checker();
+    check(watcher.next <= resync->compacted && resync->compacted <= resync->revision &&
+              resync->compacted <= checker.model().compacted(checker.commit_index()),
           "watch-ends-without-need", who);
     begin(watcher, number);
     watcher.next = std::max(watcher.next, resync->compacted.next());
@@ -122,8 +132,13 @@ bool Watchers::read(Watcher& watcher, std::size_t number) {
 }
 
 std::vector<std::string> Watchers::wanted(const Watcher& watcher, kv::Revision revision) const {
-  std::vector<std::string> keys = cluster_.checker().model().changed_at(revision);
-  std::erase_if(keys, [&](const std::string& key) { return !watcher.keys.contains(key); });
+  const Model& model = cluster_.checker().model();
+  std::vector<std::string> keys = model.changed_at(revision);
+  std::erase_if(keys, [&](const std::string& key) {
+    if (!watcher.range.contains(key)) return true;
+    const bool put = model.find(key, model.index_of(revision)).has_value();
+    return put ? !watcher.shows_puts : !watcher.shows_deletes;
+  });
   return keys;
 }
 

@@ -14,11 +14,11 @@
 
 namespace anchor::sim {
 
-// Clients that watch a key or a prefix on any node, some of them slowly. From time to time, and
-// when the node is gone, a watcher continues on another node after the last revision that it has
-// seen completely. The events are compared with the model. Each change must appear once, in order,
-// with the key before and after the change. No change may be missing up to the revision that the
-// node reports.
+// Clients that watch a key, a prefix or a range on any node, some of them slowly. From time to
+// time, and when the node is gone, a watcher continues on another node after the last revision that
+// it has seen completely. The events are compared with the model. Each change must appear once, in
+// order, with the key before and after the change. No change may be missing up to the revision that
+// the node reports.
 class Watchers {
  public:
   Watchers(const Mix& mix, Cluster& cluster, Users& users, Choices& choices);
@@ -31,7 +31,9 @@ class Watchers {
 
  private:
   struct Watcher {
-    WatchedKeys keys{};
+    kv::KeyRange range{};
+    bool shows_puts = true;
+    bool shows_deletes = true;
     // The watcher has seen every revision before `next`, and `seen` changes of that one.
     kv::Revision next{};
     std::size_t seen = 0;
@@ -51,7 +53,7 @@ class Watchers {
   bool read(Watcher& watcher, std::size_t number);
   void check_event(Watcher& watcher, const Watches::Event& event, const std::string& who);
   void check_all_shown(Watcher& watcher, kv::Revision revision, const std::string& who) const;
-  // Returns the watched keys that the revision changed.
+  // Returns the keys of the revision's changes that the watcher wants.
   std::vector<std::string> wanted(const Watcher& watcher, kv::Revision revision) const;
 
   const Mix& mix_;

@@ -58,6 +58,7 @@ Workload::Workload(const Mix& mix, Cluster& cluster, Users& users, Choices& choi
 
 void Workload::start() {
   for (std::size_t number = 0; number < clients_.size(); ++number) later(number);
+  if (mix_.etcd_level_from) reuse_lease_id();
 }
 
 bool Workload::idle() const {
@@ -191,6 +192,9 @@ void Workload::learn(Client& client, const kv::CommandResult& result) {
     client.lease = {};
   }
   if (const auto* granted = std::get_if<kv::LeaseGranted>(&result)) client.lease = granted->id;
+  const auto* put = std::get_if<kv::PutDone>(&result);
+  const kv::LeaseId seen = put != nullptr ? put->lease : client.lease;
+  if (seen != kv::LeaseId()) client.last_lease = seen;
   if (const auto* opened = std::get_if<kv::SessionOpened>(&result)) {
     client.session = opened->id;
     client.sequence = 0;
@@ -199,7 +203,8 @@ void Workload::learn(Client& client, const kv::CommandResult& result) {
     if (done) ++client.sequence;
     const bool refused = std::holds_alternative<kv::OverQuota>(result) ||
                          std::holds_alternative<kv::LeaseUnknown>(result) ||
-                         std::holds_alternative<kv::LeasesFull>(result);
+                         std::holds_alternative<kv::LeasesFull>(result) ||
+                         std::holds_alternative<kv::Unmet>(result);
     if (!done && !refused) client.session = {};
   } else if (std::holds_alternative<kv::SessionClosed>(result)) {
     client.session = {};

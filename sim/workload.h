@@ -17,10 +17,11 @@ namespace anchor::sim {
 
 // Clients that send requests to any node, one at a time each: puts, creations, compare-and-swaps,
 // deletes, transactions, and reads (linearizable, by lease, stale, of the past) of a few keys and
-// ranges; leases that are granted, attached to keys, kept alive or left to expire; locks; and
-// changes of settings. Clients mostly retry a refused request, often on another node. They
-// sometimes retry a request with an unknown outcome, which may then take effect twice, as with
-// impatient clients in practice. Clients with a session retry until they know the outcome.
+// ranges; leases that are granted, attached to keys, kept alive or left to expire; locks; changes
+// of settings; and the commands of feature level 4. Clients mostly retry a refused request, often
+// on another node. They sometimes retry a request with an unknown outcome, which may then take
+// effect twice, as with impatient clients in practice. Clients with a session retry until they know
+// the outcome.
 class Workload {
  public:
   Workload(const Mix& mix, Cluster& cluster, Users& users, Choices& choices);
@@ -62,11 +63,12 @@ class Workload {
     // Zero if no session is open. `sequence` is the number of its last answered write.
     kv::SessionId session{};
     std::uint64_t sequence = 0;
-    bool in_session = false;  // whether the request in flight is the session's next write
-    bool foreign = false;     // whether it uses another client's session or lease
-    kv::LeaseId lease{};      // zero if the client has none
-    std::string lock{};       // that the client holds or requests
-    LockAcquired locked{};    // token zero if the client holds none
+    bool in_session = false;   // whether the request in flight is the session's next write
+    bool foreign = false;      // whether it uses another client's session or lease
+    kv::LeaseId lease{};       // zero if the client has none
+    kv::LeaseId last_lease{};  // the last that it has seen, which may have ended
+    std::string lock{};        // that the client holds or requests
+    LockAcquired locked{};     // token zero if the client holds none
   };
 
   void next(std::size_t number);
@@ -77,7 +79,7 @@ class Workload {
   void consider_retry(std::size_t number, OperationId operation, bool certain);
   ClientRequestBody choose(Client& client, std::size_t number);
   kv::CommandBody choose_write(Client& client, std::size_t number);
-  Read choose_read(const Client& client, std::size_t number);
+  Read choose_read(Client& client, std::size_t number);
   kv::KeyRange choose_range(const Client& client, std::size_t number);
   kv::Operation choose_operation(Client& client, std::size_t number);
   kv::Transaction choose_transaction(Client& client, std::size_t number);
@@ -87,6 +89,14 @@ class Workload {
   std::optional<ClientRequestBody> use_lock(Client& client, std::size_t number);
   std::optional<kv::CommandBody> use_session(const Client& client, std::size_t number);
   std::optional<ClientRequestBody> use_foreign(Client& client, std::size_t number);
+  std::optional<ClientRequestBody> use_etcd(Client& client, std::size_t number);
+  bool has_etcd_level() const;
+  kv::Revision choose_revision(const Client& client, std::size_t number);
+  kv::Compare choose_compare(const Client& client, std::size_t number);
+  kv::Transaction choose_extended(Client& client, std::size_t number, bool writes,
+                                  std::size_t depth = 0);
+  kv::Transaction choose_many_views(Client& client, std::size_t number);
+  void reuse_lease_id();
   void learn(Client& client, const Outcome& outcome);
   void learn(Client& client, const kv::CommandResult& result);
 

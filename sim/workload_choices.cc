@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -7,7 +8,7 @@
 // What clients request. How they send it is in workload.cc.
 namespace anchor::sim {
 
-Read Workload::choose_read(const Client& client, std::size_t number) {
+Read Workload::choose_read(Client& client, std::size_t number) {
   const auto draw = [&](std::uint64_t bound) {
     return choices_.below(bound, Stream::kClient, number);
   };
@@ -22,6 +23,11 @@ Read Workload::choose_read(const Client& client, std::size_t number) {
       const std::uint64_t times = draw(3);
       read.max_staleness = Duration(times * draw(100'000));
     }
+  }
+  // Transactions that only read work at every feature level.
+  if (draw(12) == 0) {
+    return {std::make_shared<const kv::Transaction>(choose_extended(client, number, false)),
+            read.consistency};
   }
   // A revision that the client has seen; sometimes a later one, which may not exist yet.
   const auto seen = client.seen.find(client.key);
@@ -204,6 +210,7 @@ ClientRequestBody Workload::choose(Client& client, std::size_t number) {
   client.foreign = foreign.has_value();
   if (foreign) return *std::move(foreign);
   if (draw(100) < mix_.reads) return choose_read(client, number);
+  if (auto request = use_etcd(client, number)) return *std::move(request);
   if (auto request = use_lease(client, number)) return *std::move(request);
   if (auto request = use_lock(client, number)) return *std::move(request);
   if (auto body = use_session(client, number)) return kv::Command(*std::move(body));
