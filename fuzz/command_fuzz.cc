@@ -51,6 +51,8 @@ bool may_change(const kv::CommandResult& result) {
          std::holds_alternative<kv::SettingsChanged>(result) ||
          std::holds_alternative<kv::AccessChanged>(result) ||
          std::holds_alternative<kv::DigestNoted>(result) ||
+         std::holds_alternative<kv::CompactionDone>(result) ||
+         std::holds_alternative<kv::LoggedIn>(result) ||
          std::holds_alternative<kv::LeaseGranted>(result) ||
          std::holds_alternative<kv::LeaseRevoked>(result) ||
          std::holds_alternative<kv::LeasesExpired>(result);
@@ -77,7 +79,7 @@ void apply_twice(const Bytes& command, kv::Store store) {
 // Checks that an anonymous client changes nothing, and that users and roles can be restored after
 // any change.
 void apply_with_users(const Bytes& bytes) {
-  static const kv::Store guarded = kv::with_users(small_store());
+  static const kv::Store guarded = kv::at_etcd_level(kv::with_users(small_store()));
   const auto command = kv::decode_command(bytes);
   if (!command) return;
   apply_twice(bytes, guarded);
@@ -93,10 +95,27 @@ void apply_with_users(const Bytes& bytes) {
   ANCHOR_ASSERT(restored && restored->digest() == store.access().digest());
 }
 
-void answer_is_bounded(const Bytes& command) {
-  static const kv::Store large = large_store();
+// Checks that a session can store its answers, and that a leader can send the others, unless their
+// views are too large for a reply.
+void answer_is_bounded(const Bytes& bytes) {
+  static const kv::Store large = kv::at_etcd_level(large_store());
+  const auto command = kv::decode_command(bytes);
+  if (!command) return;
   kv::Store store = large;
-  ANCHOR_ASSERT(kv::encode_result(store.apply(command)).size() <= kv::kAnswerBytes);
+  const kv::CommandResult result = store.apply(*command);
+  const auto* transaction = std::get_if<kv::Transaction>(&command->body);
+  const bool storable = transaction == nullptr || kv::fits_session(*transaction);
+  ANCHOR_ASSERT((!storable && !kv::fits_reply(result)) ||
+                kv::encode_result(result).size() <= (storable ? 1 : 2) * kv::kAnswerBytes);
+}
+
+// Checks that a transaction that only reads has the same result with and without a log entry.
+void evaluate(const Bytes& bytes) {
+  const auto command = kv::decode_command(bytes);
+  const auto* transaction = command ? std::get_if<kv::Transaction>(&command->body) : nullptr;
+  if (transaction == nullptr || !kv::only_reads(*transaction)) return;
+  ANCHOR_ASSERT(small_store().evaluate(*transaction, {}) ==
+                kv::at_etcd_level(small_store()).apply(*transaction));
 }
 
 }  // namespace
@@ -113,6 +132,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
   apply_twice(bytes, kv::Store());
   apply_twice(bytes, small_store());
+  apply_twice(bytes, kv::at_etcd_level(small_store()));
+  evaluate(bytes);
   apply_with_users(bytes);
   answer_is_bounded(bytes);
   return 0;

@@ -39,6 +39,22 @@ inline kv::Command any_access_command(Decisions& decisions) {
   return kv::by(kv::kAdmin, commands[decisions.below(commands.size())]);
 }
 
+// Returns a command that needs feature level 4.
+inline kv::Command any_etcd_command(Decisions& decisions) {
+  switch (decisions.below(4)) {
+    case 0:
+      return kv::Compact{kv::Revision(decisions.below(8))};
+    case 1:
+      return kv::GrantLease{1s, kv::LeaseId(decisions.coin() ? 1 : UINT64_MAX)};
+    case 2:
+      return kv::LogIn{kv::token_hash('t'), decisions.below(4), decisions.below(4)};
+    default:
+      const kv::Transaction views{
+          {}, {kv::ViewOperation{{}, kv::Revision(decisions.below(4))}}, {}};
+      return kv::Transaction{{}, {kv::PutOperation{"a", {}}, views}, {}};
+  }
+}
+
 // Returns a request to n1 that its administrator or a peer may send.
 inline raft::AdminRequest any_admin_request(Decisions& decisions) {
   const raft::ServerId id = peer_of(1 + decisions.below(4)).id;
@@ -218,6 +234,8 @@ inline raft::Proposal Peers::any_proposal() {
       return raft::Command{Bytes::copy_of("no command")};
     case 7:
       return raft::Command{kv::encode_command(any_access_command(decisions_))};
+    case 6:
+      return raft::Command{kv::encode_command(any_etcd_command(decisions_))};
     case 8:
       return raft::Query{Bytes::copy_of("no query")};
     case 9:

@@ -103,6 +103,9 @@ class HostilePeers {
       case 6:
         entry.payload = raft::Command{kv::encode_command(any_access_command(decisions_))};
         break;
+      case 7:
+        entry.payload = raft::Command{kv::encode_command(any_etcd_command(decisions_))};
+        break;
       case 1:
         entry.payload =
             raft::Command{kv::encode_command(kv::Put{"a", Bytes::copy_of("value"), kv::Always{}})};

@@ -34,8 +34,13 @@ inline raft::Recovered founded() {
 }
 
 // A third of the inputs begin with access control on, since it takes many steps to get there.
+// Half begin at feature level 4, with more data than the views in a leader's reply may have.
 inline kv::Store first_store(ByteView input) {
-  return input.size() % 3 == 0 ? kv::with_users() : kv::Store();
+  kv::Store store = input.size() % 3 == 0 ? kv::with_users() : kv::Store();
+  if (input.size() % 2 == 0) return store;
+  const Bytes large = Bytes::copy_of(std::string(70'000, 'v'));
+  store.apply(kv::by(kv::kAdmin, kv::Put{"large", large, kv::Always{}}));
+  return kv::at_etcd_level(std::move(store));
 }
 
 // Small limits, so that the fuzzer reaches them.
@@ -153,6 +158,9 @@ class ReplicaShell {
         return AcquireLock{"m", 1s, Duration(100'000) * static_cast<int>(decisions_.below(16))};
       case 5:
         return ReleaseLock{"m", kv::Revision(decisions_.below(8))};
+      case 6:
+        return Read{std::make_shared<const kv::Transaction>(
+            kv::Transaction{{}, {kv::ViewOperation{}}, {}})};
       default:
         return Read{"a"};
     }
@@ -163,6 +171,7 @@ class ReplicaShell {
     if (kind == 0) return kv::Command(kv::OpenSession{});
     if (kind == 1) return kv::Command(kv::GrantLease{1s});
     if (kind == 2) return kv::Command(kv::RevokeLease{kv::LeaseId(1 + decisions_.below(2))});
+    if (kind == 6) return any_etcd_command(decisions_);
     if (kind == 7) return any_access_command(decisions_);
     const Bytes value = Bytes::copy_of(std::string(decisions_.below(256), 'v'));
     kv::Put put{"a", value, kv::IfAbsent{}, true};

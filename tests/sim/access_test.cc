@@ -12,14 +12,20 @@ namespace {
 
 TEST(AccessControl, ProfileReachesEachCaseAndAllowsMostRequests) {
   AccessCounts counts;
+  EtcdCounts etcd;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     const auto result = simulate({.seed = seed, .time = 8s, .profile = find_profile("access")});
     EXPECT_FALSE(result.violation) << seed << " " << result.violation->invariant;
     counts.add(result.access);
+    etcd.add(result.etcd);
   }
   for (std::size_t i = 0; i < counts.of.size(); ++i) {
     EXPECT_GT(counts.of[i], 0U) << AccessCounts::kNames[i];
   }
+  for (std::size_t i = 0; i < etcd.of.size(); ++i) {
+    EXPECT_GT(etcd.of[i], 0U) << EtcdCounts::kNames[i];
+  }
+  EXPECT_LT(etcd.of[EtcdCounts::kRuns], counts.of[AccessCounts::kRuns]) << "some stay at level 2";
   EXPECT_GT(counts.of[AccessCounts::kAllowed],
             3 * (counts.of[AccessCounts::kDeniedWrites] + counts.of[AccessCounts::kDeniedReads]));
 }

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 
 #include "tests/sim/stage.h"
@@ -62,6 +63,22 @@ TEST_F(HistoryTest, AcceptsReadOfAnyStateBetweenCallAndReturn) {
 TEST_F(HistoryTest, FindsReadThatMissesEarlierCommit) {
   const OperationId read = history_.call(Read{"a"});
   EXPECT_EQ(returned(read, read_of("1", 2, 2)), "linearizability");
+}
+
+TEST_F(HistoryTest, ChecksTransactionsThatOnlyRead) {
+  const auto get = std::make_shared<const kv::Transaction>(
+      kv::Transaction{.compare = {}, .success = {kv::GetOperation{}}, .failure = {}});
+  const auto verdict = [&](Consistency consistency, std::string_view value,
+                           std::uint64_t revision) {
+    const kv::GetResult found{.items = {read_of(value, revision, 0).item}, .count = 1};
+    return returned(history_.call(Read{get, consistency}),
+                    WriteApplied{kv::TransactionDone{kv::Revision(revision), true, {found}}});
+  };
+  EXPECT_EQ(verdict(Consistency::kLinearizable, "2", 3), "none");
+  EXPECT_EQ(verdict(Consistency::kStale, "1", 2), "none");
+  EXPECT_EQ(verdict(Consistency::kLinearizable, "1", 2), "linearizability");
+  EXPECT_EQ(verdict(Consistency::kLease, "1", 2), "lease-read");
+  EXPECT_EQ(verdict(Consistency::kStale, "1", 3), "linearizability");
 }
 
 TEST_F(HistoryTest, FindsReadOfUncommittedState) {

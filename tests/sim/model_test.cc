@@ -52,6 +52,7 @@ RC_GTEST_PROP(Model, GivesSameAnswersAsStore, ()) {
     ++index;
     RC_ASSERT(model.revision(raft::Index(index)) == store.revision());
     RC_ASSERT(model.compacted(raft::Index(index)) == store.history().compacted());
+    RC_ASSERT(model.oldest_readable(raft::Index(index)) == store.oldest_readable());
     for (const char* key : {"a", "ab", "b", "c"}) {
       RC_ASSERT(same(store.find(key), model.find(key, raft::Index(index))));
     }
@@ -67,10 +68,25 @@ RC_GTEST_PROP(Model, DeniesSameCommandsAsStore, ()) {
   };
   const auto callers = rc::gen::element(kv::kAnna, kv::kBert, kv::kAdmin, Caller());
   for (const kv::Command& command : kv::access_setup()) {
-    apply(*kv::few_commands(), {});
+    apply(kv::draw_command(), {});
     apply(command, command.caller);
   }
   for (const kv::Command& command : kv::draw_commands()) apply(command, *callers);
+}
+
+RC_GTEST_PROP(Model, EvaluatesTransactionsLikeStore, ()) {
+  kv::Store store;
+  Model model;
+  raft::Index index;
+  for (const kv::Command& command : kv::draw_commands()) {
+    const Bytes encoded = kv::encode_command(command);
+    store.apply(encoded);
+    model.apply(&encoded, raft::Term(1));
+    ++index;
+    const kv::Transaction transaction = kv::draw_transaction(true);
+    if (!kv::only_reads(transaction)) continue;
+    RC_ASSERT(same(store.evaluate(transaction, {}), model.evaluate(transaction, index)));
+  }
 }
 
 // Compares all revisions that the store still has.
@@ -82,12 +98,12 @@ RC_GTEST_PROP(Model, HasSamePastRevisionsAsStore, ()) {
     store.apply(encoded);
     model.apply(&encoded, raft::Term(1));
   }
-  const kv::KeyRange range = *kv::few_ranges();
+  const kv::KeyRange range = kv::draw_range();
   for (kv::Revision at(1); at <= store.revision(); ++at) {
     const raft::Index index = model.index_of(at);
     const auto view = store.view(range, at);
     const auto item = store.find("a", at);
-    RC_ASSERT(view.has_value() == (at >= store.history().compacted()));
+    RC_ASSERT(view.has_value() == (at >= store.oldest_readable()));
     RC_ASSERT(item.has_value() == view.has_value());
     if (!view) continue;
     RC_ASSERT(same(*item, model.find("a", index)));

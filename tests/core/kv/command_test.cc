@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include <set>
 #include <string>
 
 #include "tests/core/codec/damage.h"
@@ -89,6 +90,72 @@ TEST(CommandCodec, AccessControlMatchesGoldenFiles) {
     expect_golden("command", "access_" + std::to_string(++number), encode_command(command, kAdmin));
   }
   expect_golden("command", "denied", encode_result(Denied{Right::kWrite, "anna", {"a", "b"}}));
+}
+
+// Has each extended part, and two levels of nesting.
+Command example_extended() {
+  const Compare compare{"", CompareTarget::kEtcdLease, CompareOperator::kLess, 7U, KeyRange{"a"}};
+  const Transaction inner{{}, {ViewOperation{{"a", "b"}, Revision(2)}}, {}};
+  const Transaction outer{{compare}, {inner}, {PutOperation{"a", {}, true, {}, true, true}}};
+  Command command(Transaction{{}, {outer, DeleteOperation{{"b"}}}, {inner}});
+  command.origin = {11, 12};
+  return command;
+}
+
+TEST(CommandCodec, EtcdLevelMatchesGoldenFiles) {
+  expect_golden("command", "extended_transaction", encode_command(example_extended()));
+  expect_golden("command", "grant_lease_with_id", encode_command(GrantLease{30s, LeaseId(9)}));
+  expect_golden("command", "compact", encode_command(Compact{Revision(3)}));
+  expect_golden("command", "log_in", encode_command(LogIn{token_hash('t'), 100, 400}, kAnna));
+  Tree tree;
+  tree.put(example_item());
+  const ViewResult view{RangeView(tree, {}, Revision(7))};
+  expect_golden("command", "extended_transaction_done",
+                encode_result(TransactionDone{Revision(8), true, {NestedResult{true}, view}}));
+  expect_golden("command", "compaction_done", encode_result(CompactionDone{Revision(8)}));
+  expect_golden("command", "logged_in", encode_result(LoggedIn{5}));
+  expect_golden("command", "unmet", encode_result(Unmet{Unmet::Reason::kLeaseExists}));
+}
+
+// Sessions store answers, so their bytes are in digests and snapshots. The golden file has those
+// of the versions before kEtcdLevel.
+TEST(CommandCodec, ResultOfPlainTransactionMatchesGoldenFile) {
+  const TransactionDone done{Revision(8),
+                             true,
+                             {PutResult{example_item()}, DeleteResult{1, {example_item()}},
+                              GetResult{{example_item()}, 2, true}}};
+  expect_golden("command", "plain_transaction_done", encode_result(done));
+}
+
+TEST(CommandCodec, DamagedExtendedTransactionsAreRefusedOrDecodeToOthers) {
+  const Bytes bytes = encode_command(example_extended());
+  std::set<std::string> errors;
+  for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
+    const auto command = decode_command(codec::with_flipped_bit(bytes, bit));
+    if (command) {
+      EXPECT_EQ(decode_command(encode_command(*command)), command) << bit;
+    } else {
+      errors.insert(command.error().message);
+    }
+  }
+  EXPECT_TRUE(errors.contains("a transaction is missing, or is nested too deeply"));
+  EXPECT_TRUE(errors.contains("a transaction is in the wrong form"));
+}
+
+TEST(CommandCodec, RefusesTransactionsThatAreNestedTooDeeply) {
+  Transaction transaction;
+  for (std::size_t depth = 1; depth <= kTransactionDepth + 1; ++depth) {
+    transaction = {{}, {}, {transaction}};
+    EXPECT_EQ(decode_command(encode_command(transaction)).has_value(), depth <= kTransactionDepth);
+  }
+}
+
+TEST(CommandCodec, RefusesUnknownReasonAndViewWithInvalidKey) {
+  EXPECT_FALSE(decode_result(encode_result(Unmet{static_cast<Unmet::Reason>(4)})));
+  Tree tree;
+  tree.put(Item::create(std::string(kKeyBytes + 1, 'k'), {}, {}));
+  const ViewResult view{RangeView(tree, {}, Revision(7))};
+  EXPECT_FALSE(decode_result(encode_result(TransactionDone{Revision(8), true, {view}})));
 }
 
 TEST(CommandCodec, ReadsCommandsOfReleasedVersions) {

@@ -3,6 +3,7 @@
 #include <rapidcheck.h>
 
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <utility>
@@ -10,177 +11,165 @@
 
 #include "core/kv/command.h"
 
-// Generates commands that affect each other: they use few keys and few sessions, and limits that
-// are soon reached.
+// Draws commands that affect each other: they use few keys and few sessions, and limits that are
+// soon reached. Call these functions within a property. They draw nothing but numbers, since each
+// of rapidcheck's combinators takes long to compile.
 namespace anchor::kv {
 
-inline rc::Gen<std::string> few_keys() {
-  return rc::gen::element<std::string>("a", "ab", "b", "c");
+inline std::uint64_t draw_below(std::uint64_t bound) {
+  return *rc::gen::resize(rc::kNominalSize, rc::gen::inRange<std::uint64_t>(0, bound));
+}
+inline bool draw_flag() {
+  return draw_below(2) == 1;
+}
+template <typename T>
+T draw_one_of(std::initializer_list<T> values) {
+  return values.begin()[draw_below(values.size())];
 }
 
-inline rc::Gen<Bytes> few_values() {
-  // At most three of the longest values fit into one result.
-  const auto text = rc::gen::weightedElement<std::string>(
-      {{6, ""}, {6, "1"}, {6, "2"}, {6, std::string(300, 'v')}, {1, std::string(600'000, 'v')}});
-  return rc::gen::map(text, [](const std::string& drawn) { return Bytes::copy_of(drawn); });
+inline std::string draw_key() {
+  return draw_one_of({"a", "ab", "b", "c"});
 }
 
-inline rc::Gen<KeyRange> few_ranges() {
-  return rc::gen::oneOf(
-      rc::gen::map(few_keys(), [](const std::string& key) { return KeyRange::of_key(key); }),
-      rc::gen::map(few_keys(), [](const std::string& key) { return KeyRange::of_prefix(key); }),
-      rc::gen::apply([](std::string start,
-                        std::string end) { return KeyRange{std::move(start), std::move(end)}; },
-                     few_keys(), few_keys()),
-      rc::gen::just(KeyRange()));
+// At most three of the longest values fit into one result.
+inline Bytes draw_value() {
+  if (draw_below(25) == 24) return Bytes::copy_of(std::string(600'000, 'v'));
+  return Bytes::copy_of(draw_one_of<std::string>({"", "1", "2", std::string(300, 'v')}));
 }
 
-inline rc::Gen<Compare> few_compares() {
-  return rc::gen::apply(
-      [](std::string key, int target, int compare, std::uint64_t number, Bytes value) {
-        Compare made{.key = std::move(key),
-                     .target = static_cast<CompareTarget>(target),
-                     .compare = static_cast<CompareOperator>(compare),
-                     .with = number};
-        if (made.target == CompareTarget::kValue) made.with = std::move(value);
-        return made;
-      },
-      few_keys(), rc::gen::inRange(0, 6), rc::gen::inRange(0, 4),
-      rc::gen::inRange<std::uint64_t>(0, 4), few_values());
+inline KeyRange draw_range() {
+  const std::uint64_t kind = draw_below(4);
+  if (kind == 0) return KeyRange::of_key(draw_key());
+  if (kind == 1) return KeyRange::of_prefix(draw_key());
+  return kind == 2 ? KeyRange{draw_key(), draw_key()} : KeyRange();
 }
 
-// Mostly LeaseId(0), which means no lease.
-inline rc::Gen<LeaseId> few_leases() {
-  return rc::gen::map(rc::gen::element<std::uint64_t>(0, 0, 0, 1, 2, 3),
-                      [](std::uint64_t id) { return LeaseId(id); });
+// Often LeaseId(0), which means no lease.
+inline LeaseId draw_lease() {
+  return LeaseId(draw_one_of<std::uint64_t>({0, 0, 0, 0, 1, 2, 3, UINT64_MAX}));
 }
 
-inline rc::Gen<Operation> few_operations() {
-  const auto put = rc::gen::apply(
-      [](std::string key, Bytes value, bool previous, LeaseId lease) {
-        return Operation(PutOperation{std::move(key), std::move(value), previous, lease});
-      },
-      few_keys(), few_values(), rc::gen::arbitrary<bool>(), few_leases());
-  const auto erase = rc::gen::apply(
-      [](KeyRange range, bool previous) {
-        return Operation(DeleteOperation{std::move(range), previous});
-      },
-      few_ranges(), rc::gen::arbitrary<bool>());
-  const auto get = rc::gen::apply(
-      [](KeyRange range, std::uint64_t limit, bool keys_only, bool reverse) {
-        return Operation(GetOperation{std::move(range), limit, keys_only, reverse});
-      },
-      few_ranges(), rc::gen::inRange<std::uint64_t>(0, 3), rc::gen::arbitrary<bool>(),
-      rc::gen::arbitrary<bool>());
-  return rc::gen::oneOf(put, put, erase, get);
+// With `extended`, these functions also draw what needs kEtcdLevel.
+inline Compare draw_compare(bool extended) {
+  Compare compare{.key = draw_key(),
+                  .target = static_cast<CompareTarget>(draw_below(extended ? 7 : 6)),
+                  .compare = static_cast<CompareOperator>(draw_below(4)),
+                  .with = draw_below(4)};
+  if (compare.target == CompareTarget::kValue) compare.with = draw_value();
+  if (compare.target == CompareTarget::kEtcdLease) {
+    compare.with = static_cast<std::uint64_t>(etcd_id_of(draw_lease()));
+  }
+  if (extended && draw_flag()) compare.range = draw_range();
+  return compare;
 }
 
-inline rc::Gen<Condition> few_conditions() {
-  return rc::gen::oneOf(rc::gen::just(Condition(Always{})), rc::gen::just(Condition(Always{})),
-                        rc::gen::just(Condition(IfAbsent{})), rc::gen::just(Condition(IfPresent{})),
-                        rc::gen::map(rc::gen::inRange<std::uint64_t>(1, 12), [](auto revision) {
-                          return Condition(IfModRevision{Revision(revision)});
-                        }));
+inline Transaction draw_transaction(bool extended);
+
+inline Operation draw_operation(bool extended) {
+  switch (draw_below(extended ? 6 : 4)) {
+    case 0:
+    case 1:
+      return PutOperation{draw_key(),
+                          draw_value(),
+                          draw_flag(),
+                          draw_lease(),
+                          extended && draw_below(4) == 3,
+                          extended && draw_below(4) == 3};
+    case 2:
+      return DeleteOperation{draw_range(), draw_flag()};
+    case 3:
+      return GetOperation{draw_range(), draw_below(3), draw_flag(), draw_flag()};
+    case 4:
+      return ViewOperation{draw_range(), Revision(draw_flag() ? draw_below(12) : 0)};
+    default:
+      return draw_transaction(draw_flag());
+  }
+}
+
+inline std::vector<Operation> draw_operations(std::uint64_t most, bool extended = false) {
+  std::vector<Operation> operations(draw_below(most + 1));
+  for (Operation& operation : operations) operation = draw_operation(extended);
+  return operations;
+}
+
+inline Transaction draw_transaction(bool extended) {
+  std::vector<Compare> compares(draw_below(3));
+  for (Compare& compare : compares) compare = draw_compare(extended);
+  return {std::move(compares), draw_operations(3, extended), draw_operations(2, extended)};
+}
+
+inline Condition draw_condition() {
+  return draw_one_of<Condition>(
+      {Always{}, Always{}, IfAbsent{}, IfPresent{}, IfModRevision{Revision(1 + draw_below(11))}});
 }
 
 // Some of the names and values are invalid.
-inline rc::Gen<CommandBody> few_settings() {
-  const auto value = [](std::string name, std::vector<std::uint64_t> values) {
-    return rc::gen::map(rc::gen::elementOf(values), [name](std::uint64_t drawn) {
-      return CommandBody(ChangeSettings{{{name, drawn}}});
-    });
+inline ChangeSettings draw_settings() {
+  const auto value = [](const char* name, std::initializer_list<std::uint64_t> values) {
+    return SettingValue{name, draw_one_of(values)};
   };
-  return rc::gen::oneOf(
-      value("history_revisions", {0, 1, 3, 1000}), value("history_bytes", {0, 500, 100'000}),
-      value("quota_bytes", {0, 4096, 1 << 20, 3 << 20}), value("session_count", {1, 2, 5}),
-      value("lease_count", {1, 3}), value("no such setting", {1}));
+  return {{draw_one_of(
+      {value("history_revisions", {0, 1, 3, 1000}), value("history_bytes", {0, 500, 100'000}),
+       value("quota_bytes", {0, 4096, 1 << 20, 3 << 20}), value("session_count", {1, 2, 5}),
+       value("lease_count", {1, 3}), value("no such setting", {1})})}};
 }
 
-// Commands that grant, revoke or expire leases.
-inline rc::Gen<CommandBody> lease_bodies() {
-  const auto grant = rc::gen::map(rc::gen::element<std::int64_t>(0, 1, 60), [](std::int64_t ttl) {
-    return CommandBody(GrantLease{std::chrono::seconds(ttl)});
-  });
-  const auto revoke =
-      rc::gen::map(few_leases(), [](LeaseId id) { return CommandBody(RevokeLease{id}); });
-  const auto end = rc::gen::apply(
-      [](LeaseId one, LeaseId other) {
-        return CommandBody(ExpireLeases{.term = 1, .leases = {one, other}});
-      },
-      few_leases(), few_leases());
-  return rc::gen::weightedOneOf<CommandBody>({{2, grant}, {1, revoke}, {1, end}});
+inline CommandBody draw_rare_body() {
+  switch (draw_below(12)) {
+    case 0:
+    case 1:
+      return OpenSession{};
+    case 2:
+      return CloseSession{SessionId(draw_below(4))};
+    case 3:
+      return ExpireSessions{{{SessionId(draw_below(4)), draw_below(3)}}};
+    case 4:
+      return RevokeLease{draw_lease()};
+    case 5:
+      return ExpireLeases{1, {draw_lease(), draw_lease()}, LeaseId(draw_below(5))};
+    case 6:
+      return CheckDigest{draw_below(3)};
+    case 7:
+      return JudgeDigest{draw_below(3), draw_one_of<std::optional<std::uint64_t>>({{}, 7})};
+    case 8:
+      return draw_settings();
+    case 9:
+      return Compact{Revision(draw_below(12))};
+    case 10:
+      return LogIn{std::string(draw_one_of({kTokenHashBytes, kTokenHashBytes, 1UZ}), 'h'),
+                   draw_below(4), 1 + draw_below(4)};
+    default:
+      return DeleteRange{draw_range()};
+  }
 }
 
-inline rc::Gen<CommandBody> few_bodies() {
-  const auto put = rc::gen::apply(
-      [](std::string key, Bytes value, Condition condition, bool previous, LeaseId lease,
-         std::int64_t ttl_seconds) {
-        return CommandBody(Put{std::move(key), std::move(value), condition, previous, lease,
-                               std::chrono::seconds(ttl_seconds)});
-      },
-      few_keys(), few_values(), few_conditions(), rc::gen::arbitrary<bool>(), few_leases(),
-      rc::gen::element<std::int64_t>(0, 0, 0, 10, -1));
-  const auto erase = rc::gen::apply(
-      [](std::string key, Condition condition, bool previous) {
-        return CommandBody(Delete{std::move(key), condition, previous});
-      },
-      few_keys(), few_conditions(), rc::gen::arbitrary<bool>());
-  const auto erase_range = rc::gen::map(
-      few_ranges(), [](KeyRange range) { return CommandBody(DeleteRange{std::move(range)}); });
-  const auto few = [](const auto& gen) { return rc::gen::resize(3, gen); };
-  const auto transaction = rc::gen::apply(
-      [](std::vector<Compare> compare, std::vector<Operation> success,
-         std::vector<Operation> failure) {
-        return CommandBody(Transaction{std::move(compare), std::move(success), std::move(failure)});
-      },
-      few(rc::gen::container<std::vector<Compare>>(few_compares())),
-      few(rc::gen::container<std::vector<Operation>>(few_operations())),
-      few(rc::gen::container<std::vector<Operation>>(few_operations())));
-  const auto session = rc::gen::map(rc::gen::inRange<std::uint64_t>(0, 4),
-                                    [](std::uint64_t id) { return SessionId(id); });
-  const auto close =
-      rc::gen::map(session, [](SessionId id) { return CommandBody(CloseSession{id}); });
-  const auto expire = rc::gen::apply(
-      [](SessionId id, std::uint64_t last) { return CommandBody(ExpireSessions{{{id, last}}}); },
-      session, rc::gen::inRange<std::uint64_t>(0, 3));
-  const auto open = rc::gen::just(CommandBody(OpenSession{}));
-  const auto few_numbers = rc::gen::inRange<std::uint64_t>(0, 3);
-  const auto check = rc::gen::map(
-      few_numbers, [](std::uint64_t number) { return CommandBody(CheckDigest{number}); });
-  const auto judge = rc::gen::apply(
-      [](std::uint64_t number, std::uint64_t digest, bool majority) {
-        return CommandBody(JudgeDigest{number, majority ? std::optional(digest) : std::nullopt});
-      },
-      few_numbers, rc::gen::arbitrary<std::uint64_t>(), rc::gen::arbitrary<bool>());
-  return rc::gen::weightedOneOf<CommandBody>({{6, put},
-                                              {3, erase},
-                                              {1, erase_range},
-                                              {6, transaction},
-                                              {2, open},
-                                              {1, close},
-                                              {1, expire},
-                                              {4, lease_bodies()},
-                                              {1, check},
-                                              {1, judge},
-                                              {1, few_settings()}});
+inline CommandBody draw_body() {
+  const std::uint64_t kind = draw_below(32);
+  if (kind < 6) {
+    return Put{draw_key(),  draw_value(), draw_condition(),
+               draw_flag(), draw_lease(), draw_one_of<Duration>({0s, 0s, 0s, 10s, -1s})};
+  }
+  if (kind < 8) return Delete{draw_key(), draw_condition(), draw_flag()};
+  if (kind < 17) return draw_transaction(kind >= 12);
+  if (kind < 20) return GrantLease{draw_one_of<Duration>({1s, 60s, 60s, 0s}), draw_lease()};
+  return draw_rare_body();
 }
 
-inline rc::Gen<Command> few_commands() {
-  const auto session = rc::gen::apply(
-      [](std::uint64_t id, std::uint64_t sequence, bool any) {
-        return any ? std::optional(SessionWrite{SessionId(id), sequence}) : std::nullopt;
-      },
-      rc::gen::inRange<std::uint64_t>(0, 4), rc::gen::inRange<std::uint64_t>(0, 4),
-      rc::gen::arbitrary<bool>());
-  return rc::gen::apply(
-      [](CommandBody body, const std::optional<SessionWrite>& write) {
-        return Command(std::move(body), write);
-      },
-      few_bodies(), session);
+inline Command draw_command() {
+  Command command(draw_body());
+  if (draw_below(3) == 2) command.session = SessionWrite{SessionId(draw_below(3)), draw_below(4)};
+  return command;
 }
 
+// Half of the sequences raise the feature level to kEtcdLevel near their beginning.
 inline std::vector<Command> draw_commands() {
-  return *rc::gen::scale(2.0, rc::gen::container<std::vector<Command>>(few_commands()));
+  auto commands = *rc::gen::scale(
+      2.0, rc::gen::container<std::vector<Command>>(rc::gen::exec([] { return draw_command(); })));
+  if (draw_flag()) {
+    const auto at = static_cast<std::ptrdiff_t>(draw_below(commands.size() / 4 + 1));
+    commands.emplace(commands.begin() + at, ChangeSettings{{{"feature_level", kEtcdLevel}}});
+  }
+  return commands;
 }
 
 }  // namespace anchor::kv

@@ -28,6 +28,12 @@ inline Command raise_level() {
   return ChangeSettings{{{"feature_level", kAccessControlLevel}}};
 }
 
+inline Store at_etcd_level(Store store = {}) {
+  store.apply(by(kAdmin, ChangeSettings{{{"feature_level", kEtcdLevel}}}));
+  ANCHOR_ASSERT(store.settings().feature_level == kEtcdLevel);
+  return store;
+}
+
 // Returns the commands that switch access control on. The user admin has the right root. The users
 // anna and bert have the role app: it reads and writes the prefix "a", only reads "b", only writes
 // "c", and takes the lock "m".

@@ -227,6 +227,9 @@ Result<Store> restored(const Store& store) {
       return std::unexpected(added.error());
     }
   }
+  if (auto set = restorer.set_compaction(store.compaction()); !set) {
+    return std::unexpected(set.error());
+  }
   return restorer.finish();
 }
 

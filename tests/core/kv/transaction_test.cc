@@ -121,7 +121,7 @@ TEST(TransactionResult, LargestAnswerOfSessionFitsIntoSnapshot) {
 RC_GTEST_PROP(TransactionResult, SizeIsLimitedForAnyOperations, ()) {
   Store store = store_of(*rc::gen::inRange<std::size_t>(0, 4000), 600);
   store.apply(put_of("a", "1"));
-  const auto operations = *rc::gen::container<std::vector<Operation>>(few_operations());
+  const std::vector<Operation> operations = draw_operations(6);
   const CommandResult result = run(store, operations);
   RC_ASSERT(encode_result(result).size() <= kAnswerBytes);
 }
@@ -186,7 +186,7 @@ RC_GTEST_PROP(TransactionInSession, StoreStaysWithinQuotaAndAllowanceForSmallAns
   store.apply(OpenSession{});
   set_quota(store, store.size_bytes() + *rc::gen::inRange<std::uint64_t>(0, 20'000));
   const std::uint64_t before = store.size_bytes();
-  Command command(transaction(*rc::gen::container<std::vector<Operation>>(few_operations())));
+  Command command(transaction(draw_operations(6)));
   command.session = SessionWrite{SessionId(1), 1};
   store.apply(command);
   constexpr std::uint64_t kSmall = 4096;

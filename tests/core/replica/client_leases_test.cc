@@ -10,6 +10,7 @@
 #include "core/kv/lease_query.h"
 #include "core/kv/store.h"
 #include "core/replica/replica.h"
+#include "tests/core/kv/sample_users.h"
 #include "tests/core/replica/replicas.h"
 
 namespace anchor::lease_expiry_test {
@@ -166,6 +167,15 @@ TEST(LeaseExpiry, NewLeaderLoadsLeasesInBatches) {
     EXPECT_GT(remaining(expiry, store, 25, 0s), 900ms) << "loaded or not";
     expiry.advance(store.leases());
   }
+}
+
+TEST(LeaseExpiry, NewLeaderLoadsChosenIdsUpToTheHighest) {
+  kv::Store store = kv::at_etcd_level(with_leases(1));
+  const std::vector ids{kv::LeaseId(1), kv::LeaseId(1000), kv::LeaseId(UINT64_MAX)};
+  for (const kv::LeaseId id : ids) store.apply(kv::GrantLease{1s, id});
+  LeaseExpiry expiry(kDriftPpm, 1);
+  begin(expiry, store, 0s);
+  for (const kv::LeaseId id : ids) EXPECT_EQ(due_at(expiry, store, kLonger), std::vector{id});
 }
 
 TEST(LeaseExpiry, LoadingPreservesEarlierKeepAlive) {

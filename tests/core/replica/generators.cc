@@ -1,5 +1,166 @@
 #include "tests/core/replica/generators.h"
 
+#include "tests/core/kv/commands.h"
+
+// These functions draw only numbers and text, since a generator for each type takes long to
+// compile.
+namespace anchor::kv::generators {
+namespace {
+
+// Half of the numbers are small, so that equal ones occur.
+template <typename T = std::uint64_t>
+T any_number() {
+  return T(draw_flag() ? *rc::gen::arbitrary<std::uint64_t>() : draw_below(5));
+}
+std::string any_text() {
+  return *rc::gen::arbitrary<std::string>();
+}
+Bytes any_bytes() {
+  return Bytes::copy_of(any_text());
+}
+template <typename T>
+std::vector<T> any_list(T (*element)()) {
+  std::vector<T> list;
+  for (std::uint64_t count = draw_below(4); count > 0; --count) list.push_back(element());
+  return list;
+}
+
+KeyRange any_range() {
+  return {any_text(), draw_flag() ? std::optional(any_text()) : std::nullopt};
+}
+
+Compare any_compare() {
+  Compare compare{any_text(), static_cast<CompareTarget>(draw_below(7)),
+                  static_cast<CompareOperator>(draw_below(4)), any_number()};
+  if (draw_flag()) compare.with = any_bytes();
+  if (draw_below(8) == 7) compare.range = any_range();
+  return compare;
+}
+
+Transaction any_transaction();
+
+// Most operations are not extended, so that many transactions are not.
+Operation any_operation() {
+  const std::uint64_t kind = draw_below(16);
+  if (kind < 6) {
+    return PutOperation{any_text(), any_bytes(), draw_flag(), any_number<LeaseId>(),
+                        kind == 4,  kind == 5};
+  }
+  if (kind < 10) return DeleteOperation{any_range(), draw_flag()};
+  if (kind < 14) return GetOperation{any_range(), any_number(), draw_flag(), draw_flag()};
+  if (kind == 14) return ViewOperation{any_range(), any_number<Revision>()};
+  return any_transaction();
+}
+
+Transaction any_transaction() {
+  return {any_list(any_compare), any_list(any_operation), any_list(any_operation)};
+}
+
+ChangeAccess any_change() {
+  const std::string name = any_text();
+  const std::string hash = any_text();
+  const std::vector<std::string> roles = any_list(any_text);
+  return draw_one_of<ChangeAccess>(
+      {{SetRole{
+           {name, {Right::kBackup, Right::kMonitor}, any_list(any_range), any_list(any_range)}}},
+       {RemoveRole{name}},
+       {AddUser{name, roles, hash, any_text()}},
+       {ChangeUser{name, roles, hash}},
+       {ChangeUser{name, std::vector<std::string>(), std::nullopt}},
+       {ChangeUser{name, std::nullopt, ""}},
+       {RemoveUser{name}},
+       {AddToken{name, hash}},
+       {RevokeToken{name, any_number()}},
+       {RecoverRoot{hash}},
+       {SwitchAccess{draw_flag()}}});
+}
+
+ExpireSessions::Idle any_idle() {
+  return {any_number<SessionId>(), any_number()};
+}
+SettingValue any_setting() {
+  return {std::string(kSettings[draw_below(kSettings.size())].name), any_number()};
+}
+
+CommandBody any_body() {
+  if (draw_below(4) == 3) return any_transaction();
+  return draw_one_of<CommandBody>(
+      {Put{any_text(), any_bytes(), draw_condition(), draw_flag(), any_number<LeaseId>(),
+           any_number<Duration>()},
+       Delete{any_text(), draw_condition(), draw_flag()}, DeleteRange{any_range()}, OpenSession{},
+       CloseSession{any_number<SessionId>()}, ExpireSessions{any_list(any_idle)},
+       ChangeSettings{any_list(any_setting)}, CheckDigest{any_number()},
+       JudgeDigest{any_number(), draw_flag() ? std::optional(any_number()) : std::nullopt},
+       GrantLease{any_number<Duration>(), any_number<LeaseId>()},
+       RevokeLease{any_number<LeaseId>()},
+       ExpireLeases{any_number(), any_list(any_number<LeaseId>), any_number<LeaseId>()},
+       any_change(), Compact{any_number<Revision>()},
+       LogIn{any_text(), any_number(), any_number()}});
+}
+
+Command any_command() {
+  Command command(any_body());
+  if (draw_flag()) command.session = SessionWrite{any_number<SessionId>(), any_number()};
+  command.caller = *any_caller();
+  const auto* transaction = std::get_if<Transaction>(&command.body);
+  if (transaction != nullptr && is_extended(*transaction)) {
+    command.origin = {any_number(), any_number()};
+  }
+  return command;
+}
+
+ItemRef any_item() {
+  const std::string key = "k" + any_text();
+  const Bytes value = any_bytes();
+  return Item::create(
+      key, value.view(),
+      {any_number<Revision>(), any_number<Revision>(), any_number(), any_number<LeaseId>()});
+}
+ItemRef any_previous() {
+  return draw_flag() ? any_item() : ItemRef();
+}
+
+OperationResult any_operation_result() {
+  Tree tree;
+  for (const ItemRef& item : any_list(any_item)) tree.put(item);
+  return draw_one_of<OperationResult>(
+      {PutResult{any_previous()}, DeleteResult{any_number(), any_list(any_item)},
+       GetResult{any_list(any_item), any_number(), draw_flag(), draw_flag()},
+       ViewResult{RangeView(tree, {}, any_number<Revision>())}, NestedResult{draw_flag()}});
+}
+
+CommandResult any_result() {
+  const auto revision = any_number<Revision>();
+  if (draw_below(4) == 3)
+    return TransactionDone{revision, draw_flag(), any_list(any_operation_result)};
+  return draw_one_of<CommandResult>({PutDone{revision, any_previous(), any_number<LeaseId>()},
+                                     DeleteDone{revision, draw_flag(), any_previous()},
+                                     ConditionFailed{revision, any_number<Revision>()},
+                                     RangeDeleted{revision, any_number()},
+                                     SessionOpened{SessionId(7), Duration(5)},
+                                     SessionClosed{},
+                                     SessionsExpired{3},
+                                     SettingsChanged{},
+                                     OverQuota{},
+                                     SessionUnknown{},
+                                     SessionExpired{},
+                                     SessionOutOfOrder{4},
+                                     SessionsFull{},
+                                     ResultTooLarge{},
+                                     InvalidCommand{},
+                                     LeaseGranted{LeaseId(9), Duration(6)},
+                                     LeaseRevoked{revision, 2},
+                                     LeasesExpired{revision, 3, 4},
+                                     LeaseUnknown{},
+                                     LeasesFull{},
+                                     CompactionDone{revision},
+                                     LoggedIn{any_number()},
+                                     Unmet{static_cast<Unmet::Reason>(draw_below(4))}});
+}
+
+}  // namespace
+}  // namespace anchor::kv::generators
+
 namespace rc {
 
 Gen<anchor::codec::StableState> Arbitrary<anchor::codec::StableState>::arbitrary() {
@@ -39,98 +200,6 @@ Gen<anchor::FoundingHello> Arbitrary<anchor::FoundingHello>::arbitrary() {
       anchor::field(&FoundingHello::prepared));
 }
 
-Gen<anchor::kv::Condition> Arbitrary<anchor::kv::Condition>::arbitrary() {
-  namespace kv = anchor::kv;
-  return gen::oneOf(gen::just(kv::Condition(kv::Always{})),
-                    gen::just(kv::Condition(kv::IfAbsent{})),
-                    gen::just(kv::Condition(kv::IfPresent{})),
-                    gen::map(gen::inRange<std::uint64_t>(1, 20), [](std::uint64_t revision) {
-                      return kv::Condition(kv::IfModRevision{kv::Revision(revision)});
-                    }));
-}
-
-Gen<anchor::kv::Put> Arbitrary<anchor::kv::Put>::arbitrary() {
-  using anchor::kv::Put;
-  return anchor::build<Put>(anchor::field(&Put::key), anchor::field(&Put::value),
-                            anchor::field(&Put::condition), anchor::field(&Put::want_previous),
-                            anchor::field(&Put::lease), anchor::field(&Put::ttl));
-}
-
-Gen<anchor::kv::Delete> Arbitrary<anchor::kv::Delete>::arbitrary() {
-  using anchor::kv::Delete;
-  return anchor::build<Delete>(anchor::field(&Delete::key), anchor::field(&Delete::condition),
-                               anchor::field(&Delete::want_previous));
-}
-
-Gen<anchor::kv::KeyRange> Arbitrary<anchor::kv::KeyRange>::arbitrary() {
-  using anchor::kv::KeyRange;
-  const auto end = gen::oneOf(gen::just(std::optional<std::string>()),
-                              gen::map(gen::arbitrary<std::string>(), [](std::string key) {
-                                return std::optional<std::string>(std::move(key));
-                              }));
-  return anchor::build<KeyRange>(anchor::field(&KeyRange::start),
-                                 anchor::field(&KeyRange::end, end));
-}
-
-Gen<anchor::kv::DeleteRange> Arbitrary<anchor::kv::DeleteRange>::arbitrary() {
-  using anchor::kv::DeleteRange;
-  return anchor::build<DeleteRange>(anchor::field(&DeleteRange::range));
-}
-
-Gen<anchor::kv::Compare> Arbitrary<anchor::kv::Compare>::arbitrary() {
-  namespace kv = anchor::kv;
-  using With = std::variant<std::uint64_t, anchor::Bytes>;
-  return anchor::build<kv::Compare>(
-      anchor::field(&kv::Compare::key),
-      anchor::field(&kv::Compare::target,
-                    gen::map(gen::inRange(0, 6),
-                             [](int target) { return static_cast<kv::CompareTarget>(target); })),
-      anchor::field(
-          &kv::Compare::compare,
-          gen::map(gen::inRange(0, 4),
-                   [](int compare) { return static_cast<kv::CompareOperator>(compare); })),
-      anchor::field(&kv::Compare::with,
-                    anchor::any_of_kinds<With, std::uint64_t, anchor::Bytes>()));
-}
-
-Gen<anchor::kv::Operation> Arbitrary<anchor::kv::Operation>::arbitrary() {
-  namespace kv = anchor::kv;
-  const auto put = anchor::build<kv::PutOperation>(
-      anchor::field(&kv::PutOperation::key), anchor::field(&kv::PutOperation::value),
-      anchor::field(&kv::PutOperation::want_previous), anchor::field(&kv::PutOperation::lease));
-  const auto erase =
-      anchor::build<kv::DeleteOperation>(anchor::field(&kv::DeleteOperation::range),
-                                         anchor::field(&kv::DeleteOperation::want_previous));
-  const auto get = anchor::build<kv::GetOperation>(
-      anchor::field(&kv::GetOperation::range), anchor::field(&kv::GetOperation::limit),
-      anchor::field(&kv::GetOperation::keys_only), anchor::field(&kv::GetOperation::reverse));
-  const auto widen = [](auto operation) { return kv::Operation(std::move(operation)); };
-  return gen::oneOf(gen::map(put, widen), gen::map(erase, widen), gen::map(get, widen));
-}
-
-Gen<anchor::kv::Transaction> Arbitrary<anchor::kv::Transaction>::arbitrary() {
-  using anchor::kv::Transaction;
-  return gen::scale(0.3, anchor::build<Transaction>(anchor::field(&Transaction::compare),
-                                                    anchor::field(&Transaction::success),
-                                                    anchor::field(&Transaction::failure)));
-}
-
-Gen<anchor::kv::GrantLease> Arbitrary<anchor::kv::GrantLease>::arbitrary() {
-  using anchor::kv::GrantLease;
-  return anchor::build<GrantLease>(anchor::field(&GrantLease::ttl));
-}
-
-Gen<anchor::kv::RevokeLease> Arbitrary<anchor::kv::RevokeLease>::arbitrary() {
-  using anchor::kv::RevokeLease;
-  return anchor::build<RevokeLease>(anchor::field(&RevokeLease::id));
-}
-
-Gen<anchor::kv::ExpireLeases> Arbitrary<anchor::kv::ExpireLeases>::arbitrary() {
-  using anchor::kv::ExpireLeases;
-  return anchor::build<ExpireLeases>(anchor::field(&ExpireLeases::term),
-                                     anchor::field(&ExpireLeases::leases));
-}
-
 Gen<anchor::kv::LeaseStatus> Arbitrary<anchor::kv::LeaseStatus>::arbitrary() {
   using anchor::kv::LeaseStatus;
   return anchor::build<LeaseStatus>(
@@ -138,146 +207,16 @@ Gen<anchor::kv::LeaseStatus> Arbitrary<anchor::kv::LeaseStatus>::arbitrary() {
       anchor::field(&LeaseStatus::keys), anchor::field(&LeaseStatus::more_keys));
 }
 
-Gen<anchor::kv::CloseSession> Arbitrary<anchor::kv::CloseSession>::arbitrary() {
-  using anchor::kv::CloseSession;
-  return anchor::build<CloseSession>(anchor::field(&CloseSession::id));
-}
-
-Gen<anchor::kv::ExpireSessions> Arbitrary<anchor::kv::ExpireSessions>::arbitrary() {
-  using anchor::kv::ExpireSessions;
-  using Idle = ExpireSessions::Idle;
-  const auto idle =
-      anchor::build<Idle>(anchor::field(&Idle::id), anchor::field(&Idle::last_sequence));
-  return anchor::build<ExpireSessions>(
-      anchor::field(&ExpireSessions::sessions, gen::container<std::vector<Idle>>(idle)));
-}
-
-Gen<anchor::kv::ChangeSettings> Arbitrary<anchor::kv::ChangeSettings>::arbitrary() {
-  using anchor::kv::ChangeSettings;
-  using anchor::kv::SettingValue;
-  const auto names =
-      gen::map(gen::inRange<std::size_t>(0, anchor::kv::kSettings.size()),
-               [](std::size_t at) { return std::string(anchor::kv::kSettings[at].name); });
-  const auto value = anchor::build<SettingValue>(anchor::field(&SettingValue::name, names),
-                                                 anchor::field(&SettingValue::value));
-  return anchor::build<ChangeSettings>(
-      anchor::field(&ChangeSettings::values, gen::container<std::vector<SettingValue>>(value)));
-}
-
 Gen<anchor::kv::ChangeAccess> Arbitrary<anchor::kv::ChangeAccess>::arbitrary() {
-  namespace kv = anchor::kv;
-  return gen::exec([] {
-    const auto text = gen::arbitrary<std::string>();
-    const auto ranges = gen::arbitrary<std::vector<kv::KeyRange>>();
-    const std::string name = *text;
-    const std::string hash = *text;
-    const auto roles = *gen::arbitrary<std::vector<std::string>>();
-    return *gen::elementOf(std::vector<kv::ChangeAccess>{
-        {kv::SetRole{{name, {kv::Right::kBackup, kv::Right::kMonitor}, *ranges, *ranges}}},
-        {kv::RemoveRole{name}},
-        {kv::AddUser{name, roles, hash, *text}},
-        {kv::ChangeUser{name, roles, hash}},
-        {kv::ChangeUser{name, std::vector<std::string>(), std::nullopt}},
-        {kv::ChangeUser{name, std::nullopt, ""}},
-        {kv::RemoveUser{name}},
-        {kv::AddToken{name, hash}},
-        {kv::RevokeToken{name, *gen::arbitrary<std::uint64_t>()}},
-        {kv::RecoverRoot{hash}},
-        {kv::SwitchAccess{*gen::arbitrary<bool>()}}});
-  });
-}
-
-Gen<anchor::kv::CheckDigest> Arbitrary<anchor::kv::CheckDigest>::arbitrary() {
-  using anchor::kv::CheckDigest;
-  return anchor::build<CheckDigest>(anchor::field(&CheckDigest::number));
-}
-
-Gen<anchor::kv::JudgeDigest> Arbitrary<anchor::kv::JudgeDigest>::arbitrary() {
-  using anchor::kv::JudgeDigest;
-  const auto digest = anchor::any_optional<std::uint64_t>();
-  return anchor::build<JudgeDigest>(anchor::field(&JudgeDigest::number),
-                                    anchor::field(&JudgeDigest::digest, digest));
+  return gen::exec([] { return anchor::kv::generators::any_change(); });
 }
 
 Gen<anchor::kv::Command> Arbitrary<anchor::kv::Command>::arbitrary() {
-  namespace kv = anchor::kv;
-  const auto command = [](kv::CommandBody body, const std::optional<kv::SessionWrite>& session,
-                          const anchor::Caller& caller) {
-    kv::Command made(std::move(body), session);
-    made.caller = caller;
-    return made;
-  };
-  const auto write = anchor::build<kv::SessionWrite>(anchor::field(&kv::SessionWrite::session),
-                                                     anchor::field(&kv::SessionWrite::sequence));
-  const auto session = gen::oneOf(gen::just(std::optional<kv::SessionWrite>()),
-                                  gen::map(write, [](const kv::SessionWrite& drawn) {
-                                    return std::optional<kv::SessionWrite>(drawn);
-                                  }));
-  return gen::apply(
-      command,
-      anchor::any_of_kinds<kv::CommandBody, kv::Put, kv::Delete, kv::DeleteRange, kv::Transaction,
-                           kv::CloseSession, kv::ExpireSessions, kv::ChangeSettings,
-                           kv::CheckDigest, kv::JudgeDigest, kv::GrantLease, kv::RevokeLease,
-                           kv::ExpireLeases, kv::ChangeAccess>(),
-      session, anchor::any_caller());
-}
-
-Gen<anchor::kv::ItemRef> Arbitrary<anchor::kv::ItemRef>::arbitrary() {
-  namespace kv = anchor::kv;
-  using Fields = kv::Item::Fields;
-  const auto fields = anchor::build<Fields>(
-      anchor::field(&Fields::create_revision), anchor::field(&Fields::mod_revision),
-      anchor::field(&Fields::version), anchor::field(&Fields::lease));
-  const auto item =
-      gen::apply([](const std::string& key, const anchor::Bytes& value,
-                    const Fields& drawn) { return kv::Item::create(key, value.view(), drawn); },
-                 gen::arbitrary<std::string>(), gen::arbitrary<anchor::Bytes>(), fields);
-  return gen::oneOf(gen::just(kv::ItemRef()), item);
-}
-
-Gen<anchor::kv::OperationResult> Arbitrary<anchor::kv::OperationResult>::arbitrary() {
-  namespace kv = anchor::kv;
-  const auto items = gen::container<std::vector<kv::ItemRef>>(
-      gen::suchThat(gen::arbitrary<kv::ItemRef>(),
-                    [](const kv::ItemRef& item) { return static_cast<bool>(item); }));
-  const auto put = anchor::build<kv::PutResult>(anchor::field(&kv::PutResult::previous));
-  const auto erase = anchor::build<kv::DeleteResult>(
-      anchor::field(&kv::DeleteResult::deleted), anchor::field(&kv::DeleteResult::previous, items));
-  const auto get = anchor::build<kv::GetResult>(
-      anchor::field(&kv::GetResult::items, items), anchor::field(&kv::GetResult::count),
-      anchor::field(&kv::GetResult::more), anchor::field(&kv::GetResult::keys_only));
-  const auto widen = [](auto result) { return kv::OperationResult(std::move(result)); };
-  return gen::oneOf(gen::map(put, widen), gen::map(erase, widen), gen::map(get, widen));
+  return gen::exec([] { return anchor::kv::generators::any_command(); });
 }
 
 Gen<anchor::kv::CommandResult> Arbitrary<anchor::kv::CommandResult>::arbitrary() {
-  namespace kv = anchor::kv;
-  const auto put = anchor::build<kv::PutDone>(anchor::field(&kv::PutDone::revision),
-                                              anchor::field(&kv::PutDone::previous),
-                                              anchor::field(&kv::PutDone::lease));
-  const auto erase = anchor::build<kv::DeleteDone>(anchor::field(&kv::DeleteDone::revision),
-                                                   anchor::field(&kv::DeleteDone::deleted),
-                                                   anchor::field(&kv::DeleteDone::previous));
-  const auto failed =
-      anchor::build<kv::ConditionFailed>(anchor::field(&kv::ConditionFailed::revision),
-                                         anchor::field(&kv::ConditionFailed::mod_revision));
-  const auto widen = [](auto result) { return kv::CommandResult(std::move(result)); };
-  const auto just = [](kv::CommandResult result) { return gen::just(std::move(result)); };
-  const auto transaction = anchor::build<kv::TransactionDone>(
-      anchor::field(&kv::TransactionDone::revision), anchor::field(&kv::TransactionDone::succeeded),
-      anchor::field(&kv::TransactionDone::results));
-  const auto range = anchor::build<kv::RangeDeleted>(anchor::field(&kv::RangeDeleted::revision),
-                                                     anchor::field(&kv::RangeDeleted::deleted));
-  return gen::oneOf(
-      gen::map(put, widen), gen::map(erase, widen), gen::map(failed, widen),
-      gen::map(gen::scale(0.3, transaction), widen), gen::map(range, widen),
-      just(kv::SessionOpened{kv::SessionId(7), anchor::Duration(5)}), just(kv::SessionClosed{}),
-      just(kv::SessionsExpired{3}), just(kv::SettingsChanged{}), just(kv::OverQuota{}),
-      just(kv::SessionUnknown{}), just(kv::SessionExpired{}), just(kv::SessionOutOfOrder{4}),
-      just(kv::SessionsFull{}), just(kv::ResultTooLarge{}), just(kv::InvalidCommand{}),
-      just(kv::LeaseGranted{kv::LeaseId(9), anchor::Duration(6)}),
-      just(kv::LeaseRevoked{kv::Revision(8), 2}), just(kv::LeasesExpired{kv::Revision(8), 3, 4}),
-      just(kv::LeaseUnknown{}), just(kv::LeasesFull{}));
+  return gen::exec([] { return anchor::kv::generators::any_result(); });
 }
 
 }  // namespace rc

@@ -44,78 +44,8 @@ struct Arbitrary<anchor::FoundingHello> {
 // --- Key-value ----------------------------------------------------------------------------------
 
 template <>
-struct Arbitrary<anchor::kv::Condition> {
-  static Gen<anchor::kv::Condition> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::Put> {
-  static Gen<anchor::kv::Put> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::Delete> {
-  static Gen<anchor::kv::Delete> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::KeyRange> {
-  static Gen<anchor::kv::KeyRange> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::DeleteRange> {
-  static Gen<anchor::kv::DeleteRange> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::Compare> {
-  static Gen<anchor::kv::Compare> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::Operation> {
-  static Gen<anchor::kv::Operation> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::Transaction> {
-  static Gen<anchor::kv::Transaction> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::GrantLease> {
-  static Gen<anchor::kv::GrantLease> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::RevokeLease> {
-  static Gen<anchor::kv::RevokeLease> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::ExpireLeases> {
-  static Gen<anchor::kv::ExpireLeases> arbitrary();
-};
-
-template <>
 struct Arbitrary<anchor::kv::LeaseStatus> {
   static Gen<anchor::kv::LeaseStatus> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::CloseSession> {
-  static Gen<anchor::kv::CloseSession> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::ExpireSessions> {
-  static Gen<anchor::kv::ExpireSessions> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::ChangeSettings> {
-  static Gen<anchor::kv::ChangeSettings> arbitrary();
 };
 
 template <>
@@ -124,28 +54,8 @@ struct Arbitrary<anchor::kv::ChangeAccess> {
 };
 
 template <>
-struct Arbitrary<anchor::kv::CheckDigest> {
-  static Gen<anchor::kv::CheckDigest> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::JudgeDigest> {
-  static Gen<anchor::kv::JudgeDigest> arbitrary();
-};
-
-template <>
 struct Arbitrary<anchor::kv::Command> {
   static Gen<anchor::kv::Command> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::ItemRef> {
-  static Gen<anchor::kv::ItemRef> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::OperationResult> {
-  static Gen<anchor::kv::OperationResult> arbitrary();
 };
 
 template <>

@@ -4,6 +4,7 @@
 #include <rapidcheck/gtest.h>
 
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace anchor::watches_test {
@@ -60,6 +61,41 @@ TEST(Watches, ShowKeysWithPrefix) {
   const WatchId id = watches.open({"a/", true}, kv::Revision(1));
   watches.notice(store);
   EXPECT_EQ(shown(watches.read(id, store, kMuch)), (Lines{"a/1@2.", "a/2@5.", "a/@6."}));
+}
+
+TEST(Watches, ShowKeysOfAnyRange) {
+  const std::vector<std::pair<kv::KeyRange, Lines>> cases{
+      {kv::KeyRange::of_key("ab"), {"ab@3."}},
+      {kv::KeyRange::of_prefix("ab"), {"ab@3.", "abc@4."}},
+      {{"a", "abc"}, {"a@2.", "ab@3."}},
+      {{"abc", "c"}, {"abc@4.", "b@5."}},
+      {{"b"}, {"b@5.", "c@6."}}};
+  for (const auto& [range, lines] : cases) {
+    kv::Store store;
+    Watches watches;
+    const WatchId id = watches.open(WatchedKeys::of_range(range), kv::Revision(2));
+    watches.notice(store);
+    watches.read(id, store, kMuch);
+    for (const char* key : {"a", "ab", "abc", "b", "c"}) put(store, key);
+    EXPECT_EQ(watches.notice(store), Ids{id});
+    EXPECT_EQ(shown(watches.read(id, store, kMuch)), lines);
+    EXPECT_EQ(WatchedKeys::of_range(range).range(), range) << "rights are checked for it";
+  }
+}
+
+TEST(Watches, FilteredChangesAreNotShownAndWakeNoWatch) {
+  kv::Store store;
+  put(store, "a");
+  Watches watches;
+  const WatchId puts = watches.open({.key = "", .prefix = true, .shows_deletes = false}, {});
+  const WatchId deletes = watches.open({.key = "", .prefix = true, .shows_puts = false}, {});
+  store.apply(kv::Transaction{
+      {}, {kv::PutOperation{"b", {}}, kv::DeleteOperation{kv::KeyRange::of_key("a")}}, {}});
+  watches.notice(store);
+  EXPECT_EQ(shown(watches.read(puts, store, kMuch)), (Lines{"a@2.", "b@3."}));
+  EXPECT_EQ(shown(watches.read(deletes, store, kMuch)), Lines{"a@3."});
+  put(store, "c");
+  EXPECT_EQ(watches.notice(store), Ids{puts});
 }
 
 TEST(Watches, WithEmptyPrefixShowAllKeys) {
