@@ -59,6 +59,7 @@ void add_snapshots(Mix& mix, Choices& choices) {
   const std::uint64_t wide = 200 * mix.raft.snapshot_chunk_bytes;
   mix.raft.snapshot_window_bytes = one_of<std::uint64_t>({1, 2000, wide}, choices);
   mix.raft.snapshot_bytes_per_second = one_of({20 << 10, 1 << 20, 128 << 20}, choices);
+  mix.defers_snapshots = choices.below(3, Stream::kMix) == 0;
   if (!coin(choices)) return;
   // With a small limit for the log, snapshots are sent fast. Otherwise the leader would delay
   // writes for as long as it keeps the log for a follower.
@@ -332,6 +333,7 @@ constexpr std::array kProfiles = {
 Replica::Options draw_replica_options(const Mix& mix, Choices& choices, std::size_t node) {
   raft::Options raft = mix.raft;
   raft.election_timeout = draw_election_timeout(mix, choices, node);
+  if (mix.defers_snapshots) raft.deferred_bytes = raft.log_bytes / 4;
   return {.raft = raft,
           .seed = choices.draw(Stream::kSetup, node),
           .leader_wait = 4 * mix.raft.election_timeout,

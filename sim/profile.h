@@ -98,6 +98,8 @@ struct Mix {
   std::size_t waiting_requests = 100'000;
   std::size_t waiting_bytes = 128 << 20;
   std::uint64_t snapshot_bytes = 64 << 20;
+  // Whether a snapshot that is larger than that waits for more entries.
+  bool defers_snapshots = false;
   Duration digest_interval = 10s;
   // About how often users and roles change. If zero, the cluster has none.
   Duration access_changes_every{};

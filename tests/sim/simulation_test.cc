@@ -47,9 +47,9 @@ TEST(Simulation, TraceDoesNotChangeRun) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0xf53b7d9ca5806c68, 0xc53017232e83e504,
-                                                    0x615312326e72a086, 0x458c65c8f36aa550,
-                                                    0x38f9819291eb25e2};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0x3698526d45871ecf, 0x37c72926a3bf7a38,
+                                                    0xa5398e2447976cd5, 0x46f3eb8fbe0471fe,
+                                                    0x936cceaeefab4a3b};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

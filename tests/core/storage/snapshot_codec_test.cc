@@ -343,7 +343,7 @@ TEST(Snapshot, InvalidItemIsRefused) {
   EXPECT_FALSE(taken({item_of("a", 2, 5, 2), item_of("a", 3, 3, 1)}));
   EXPECT_FALSE(taken({item_of("", 2, 2, 1)}));
   EXPECT_FALSE(taken({item_of(std::string(kv::kKeyBytes + 1, 'k'), 2, 2, 1)}));
-  EXPECT_FALSE(taken({item_of("a", 2, 2, 1, kv::kValueBytes + 1)}));
+  EXPECT_FALSE(taken({item_of("a", 2, 2, 1, kv::kLargeValueBytes + 1)}));
   EXPECT_FALSE(taken({item_of("a", 3, 2, 1)}));
   EXPECT_FALSE(taken({item_of("a", 2, 6, 1)}));
   EXPECT_FALSE(taken({item_of("a", 2, 2, 0)}));
