@@ -1,8 +1,10 @@
-// Sends a closed-loop load to etcd through its Go client (gRPC). The flags and the JSON output are
-// those of `anchorctl bench`, so that one script can use both programs.
+// Sends a closed-loop load to etcd or anchor through etcd's Go client (gRPC). The flags and the
+// JSON output are those of `anchorctl bench`, so that one script can use both programs. The output
+// also has the CPU time of this program and of the servers.
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"flag"
@@ -10,6 +12,7 @@ import (
 	"math/rand"
 	"os"
 	"sort"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -27,6 +30,8 @@ type plan struct {
 	duration   time.Duration
 	timeout    time.Duration
 	watchers   int
+	writers    int
+	serverPids []string
 	leases     []clientv3.LeaseID // to keep alive
 }
 
@@ -37,6 +42,9 @@ type tally struct {
 	errors    int
 	lastError error
 }
+
+// CPU time, in the kernel and outside.
+type usage struct{ generator, servers time.Duration }
 
 // The number of keys in a list.
 const listed = 1000
@@ -49,6 +57,32 @@ func randomValue(size int) string {
 		letters[i] = byte('a' + rand.Intn(26))
 	}
 	return string(letters)
+}
+
+func cpuTime(pid string) time.Duration {
+	stat, err := os.ReadFile("/proc/" + pid + "/stat")
+	if err != nil {
+		fail(err)
+	}
+	// utime and stime are the 12th and 13th field after the name, in hundredths of a second.
+	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+	user, _ := strconv.Atoi(fields[11])
+	system, _ := strconv.Atoi(fields[12])
+	return time.Duration(user+system) * 10 * time.Millisecond
+}
+
+// Waits until `end`, and returns the CPU time that was used since `begin`.
+func measureCPU(p plan, begin, end time.Time) usage {
+	sample := func(at time.Time) usage {
+		time.Sleep(time.Until(at))
+		used := usage{generator: cpuTime("self")}
+		for _, pid := range p.serverPids {
+			used.servers += cpuTime(pid)
+		}
+		return used
+	}
+	before, after := sample(begin), sample(end)
+	return usage{after.generator - before.generator, after.servers - before.servers}
 }
 
 func connect(endpoints string, count int) []*clientv3.Client {
@@ -102,46 +136,73 @@ func grantAll(connections []*clientv3.Client, p plan) []clientv3.LeaseID {
 	return leases
 }
 
-// Watches all keys of the load with each watcher. Counts the events from the end of the warm-up,
-// and checks their order.
-func watch(connections []*clientv3.Client, p plan) int {
+// Puts keys until the context ends. Each value begins with the time since `epoch`.
+func writeStamped(ctx context.Context, client *clientv3.Client, p plan, value string,
+	epoch time.Time, t *tally) {
+	for ctx.Err() == nil {
+		stamped := fmt.Sprintf("%d ", time.Since(epoch))
+		if len(value) > len(stamped) {
+			stamped += value[len(stamped):]
+		}
+		_, err := client.Put(ctx, keyName(rand.Intn(p.keys)), stamped)
+		if err != nil && ctx.Err() == nil {
+			t.errors++
+			t.lastError = err
+		}
+	}
+}
+
+// Counts the events between `begin` and `end`, and checks their order. If this program writes, the
+// latency of a message is the time since the put of its oldest event was sent.
+func receive(replies clientv3.WatchChan, begin, end time.Time, t *tally) {
+	var seen int64
+	for reply := range replies {
+		now := time.Now()
+		if reply.Err() != nil && now.Before(end) {
+			t.errors++
+			t.lastError = reply.Err()
+		}
+		for _, event := range reply.Events {
+			if event.Kv.ModRevision < seen {
+				t.errors++
+				t.lastError = fmt.Errorf("revision %d follows %d", event.Kv.ModRevision, seen)
+			}
+			seen = event.Kv.ModRevision
+		}
+		if now.Before(begin) || now.After(end) || len(reply.Events) == 0 {
+			continue
+		}
+		t.ops += len(reply.Events)
+		if stamp, _, found := bytes.Cut(reply.Events[0].Kv.Value, []byte(" ")); found {
+			sent, _ := strconv.ParseInt(string(stamp), 10, 64)
+			t.latencies = append(t.latencies, now.Sub(begin)-time.Duration(sent))
+		}
+	}
+}
+
+// Watches all keys of the load with each watcher.
+func watch(connections []*clientv3.Client, p plan, value string) int {
 	ctx, cancel := context.WithCancel(context.Background())
 	begin := time.Now().Add(p.warmup)
 	end := begin.Add(p.duration)
-	var events, errors int64
-	var watchers sync.WaitGroup
-	for i := 0; i < p.watchers; i++ {
-		watchers.Add(1)
-		go func(client *clientv3.Client) {
-			defer watchers.Done()
-			var seen int64
-			for reply := range client.Watch(ctx, "bench-", clientv3.WithPrefix()) {
-				now := time.Now()
-				if reply.Err() != nil && ctx.Err() == nil {
-					atomic.AddInt64(&errors, 1)
-				}
-				for _, event := range reply.Events {
-					if event.Kv.ModRevision < seen {
-						atomic.AddInt64(&errors, 1)
-					}
-					seen = event.Kv.ModRevision
-				}
-				if now.After(begin) && now.Before(end) {
-					atomic.AddInt64(&events, int64(len(reply.Events)))
-				}
+	tallies := make([]tally, p.watchers+p.writers)
+	var callers sync.WaitGroup
+	for i := range tallies {
+		callers.Add(1)
+		go func(i int, client *clientv3.Client) {
+			defer callers.Done()
+			if i < p.watchers {
+				replies := client.Watch(ctx, "bench-", clientv3.WithPrefix())
+				receive(replies, begin, end, &tallies[i])
+			} else {
+				writeStamped(ctx, client, p, value, begin, &tallies[i])
 			}
-		}(connections[i%len(connections)])
+		}(i, connections[i%len(connections)])
 	}
-	time.Sleep(time.Until(end))
+	used := measureCPU(p, begin, end)
 	cancel()
-	watchers.Wait()
-	json.NewEncoder(os.Stdout).Encode(map[string]interface{}{
-		"ops": events, "ops_per_second": float64(events) / p.duration.Seconds(), "p99_us": 0,
-		"errors": errors, "unknown": 0, "seconds": p.duration.Seconds()})
-	if errors > 0 || events == 0 {
-		return 1
-	}
-	return 0
+	callers.Wait()
+	return report(tallies, p, used)
 }
 
 func call(client *clientv3.Client, p plan, key, value string) error {
@@ -208,7 +269,7 @@ func loop(client *clientv3.Client, p plan, seed int64, value string, begin, end 
 	}
 }
 
-func report(tallies []tally, p plan) int {
+func report(tallies []tally, p plan, used usage) int {
 	var all []time.Duration
 	ops, errors := 0, 0
 	for _, t := range tallies {
@@ -230,7 +291,9 @@ func report(tallies []tally, p plan) int {
 		"ops": ops, "ops_per_second": float64(ops) / p.duration.Seconds(),
 		"p50_us": quantile(.5), "p90_us": quantile(.9), "p99_us": quantile(.99),
 		"p999_us": quantile(.999), "max_us": quantile(1),
-		"errors": errors, "unknown": 0, "seconds": p.duration.Seconds()})
+		"generator_cpu_us": used.generator.Microseconds(),
+		"servers_cpu_us":   used.servers.Microseconds(),
+		"errors":           errors, "unknown": 0, "seconds": p.duration.Seconds()})
 	if errors > 0 || ops == 0 {
 		return 1
 	}
@@ -247,7 +310,9 @@ func main() {
 	endpoints := flag.String("endpoints", "127.0.0.1:2379", "host:port,...")
 	connectionCount := flag.Int("connections", 16, "HTTP/2 connections that the callers share")
 	flag.StringVar(&p.mode, "mode", "put", "put, get, txn, list, grant, keepalive or watch")
-	flag.IntVar(&p.watchers, "watchers", 100, "watchers in the mode watch, which writes nothing")
+	flag.IntVar(&p.watchers, "watchers", 100, "watchers in the mode watch")
+	flag.IntVar(&p.writers, "writers", 0, "callers that put keys in the mode watch")
+	serverPids := flag.String("server-pids", "", "processes whose CPU time is reported: 'PID ...'")
 	flag.IntVar(&p.clients, "clients", 64, "callers, each with one request in flight")
 	flag.IntVar(&p.keys, "keys", 10000, "number of keys")
 	flag.IntVar(&p.valueBytes, "value-bytes", 256, "size of a value")
@@ -255,12 +320,13 @@ func main() {
 	flag.DurationVar(&p.duration, "duration", 10*time.Second, "length of the measurement")
 	flag.DurationVar(&p.timeout, "timeout", 5*time.Second, "maximum time for a request")
 	flag.Parse()
+	p.serverPids = strings.Fields(*serverPids)
 
 	value := randomValue(p.valueBytes)
 	connections := connect(*endpoints, *connectionCount)
 	switch p.mode {
 	case "watch":
-		os.Exit(watch(connections, p))
+		os.Exit(watch(connections, p, value))
 	case "keepalive":
 		p.leases = grantAll(connections, p)
 	case "put", "grant":
@@ -278,6 +344,7 @@ func main() {
 			loop(connections[i%len(connections)], p, int64(i), value, begin, end, &tallies[i])
 		}(i)
 	}
+	used := measureCPU(p, begin, end)
 	callers.Wait()
-	os.Exit(report(tallies, p))
+	os.Exit(report(tallies, p, used))
 }

@@ -1,0 +1,121 @@
+#!/usr/bin/env bash
+# Tests the etcd API with Go: the tests in go/, the examples of etcd's client library, and
+# etcd-runner. All of them are compiled into one program, from Debian's packages.
+#
+#   tests/etcd/go_clients.sh BUILD_DIRECTORY [--long]
+#
+# SEED repeats a run of the differential test.
+set -euo pipefail
+
+# shellcheck source=servers.sh
+source "$(dirname "$0")/servers.sh"
+readonly library=/usr/share/gocode/src/go.etcd.io/etcd/clientv3
+readonly api_tests='Test(Range|Txn|Compact|Watch|Lease|Cluster|Large|Kubernetes|Patroni)'
+seed=${SEED:-1}
+[[ $long == false ]] || seed=${SEED:-$RANDOM}
+
+compile() {
+  local file
+  mkdir source
+  cp "$here"/go/*.go source
+  for file in "$library"/example_{cluster,kv,lease,maintenance}_test.go \
+    "$library"/concurrency/{example_*,election_test.go}; do
+    sed 's/^package .*/package etcd/' "$file" >"source/library_${file##*/}"
+  done
+  (cd source && GO111MODULE=off GOPATH=/usr/share/gocode \
+    go test -c -vet=off -ldflags='-s -w' -o ../go_tests)
+}
+
+# run_tests PATTERN [FLAG...]: runs the tests whose names begin with the pattern.
+run_tests() {
+  ./go_tests -test.v -test.timeout 20m -test.run "^($1)" -long="$long" -seed "$seed" "${@:2}" |
+    tee -a results | grep -v '^=== ' || fail "a test of $1 failed"
+  seed=$((seed + 1))
+}
+
+runner() {
+  timeout 300 ./go_tests etcd-runner --endpoints "$ANCHOR_ENDPOINTS" --req-rate 1000 "$@" \
+    &>runner.log || fail "etcd-runner $* failed"
+  echo "etcd-runner $1 passed"
+}
+
+run_etcd_runner() {
+  local rounds=3 keys=50 renewals=2 renewer
+  [[ $long == false ]] || rounds=100 keys=1000 renewals=30
+  ./go_tests etcd-runner --endpoints "$ANCHOR_ENDPOINTS" lease-renewer --ttl 3 &>renewer.log &
+  renewer=$!
+  runner election --rounds "$rounds" --total-client-connections 5
+  runner lock-racer --rounds "$rounds"
+  runner watcher --rounds 1 --prefix runner --total-keys "$keys" --watch-per-prefix 3
+  await 1 awk "/renewed lease/ { n++ } END { print (n >= $renewals) }" renewer.log
+  kill "$renewer" || fail "etcd-runner lease-renewer has ended"
+}
+
+# restart_stopped_server EXIT_CODE: one server must have ended, with this code.
+restart_stopped_server() {
+  local n status=0
+  for n in 1 2 3; do
+    kill -0 "${server_pids[n]}" 2>/dev/null && continue
+    wait "${server_pids[n]}" || status=$?
+    ((status == $1)) || fail "node$n ended with exit code $status instead of $1"
+    start_anchor_server "$n"
+    await_anchor
+    return
+  done
+  fail "no server has ended"
+}
+
+run_failure_tests() {
+  run_tests TestFailureOfQuorum
+  await_anchor
+  run_tests TestFailureByGracefulStop
+  restart_stopped_server 0
+  run_tests TestFailureByKill
+  restart_stopped_server 137
+}
+
+# run_access_tests [OPTION...]: the tests add the other users.
+run_access_tests() {
+  local scheme=https
+  local -x ANCHOR_TLS_CA=$scratch/ca.crt ANCHOR_TOKEN=
+  rm -f ./*.crt ./*.key
+  start_anchor "$@"
+  ANCHOR_TOKEN=$(anchorctl -q user add root --role root)
+  await '.*is on' anchorctl -q auth enable
+  run_tests TestAccess
+}
+
+require go etcd
+[[ -d $library ]] || fail "golang-etcd-server-dev is not installed; ./dev test installs it"
+compile &
+compiler=$!
+start_both --io-threads 0
+wait "$compiler" || fail "the Go tests do not compile"
+run_tests TestDifferential
+run_tests "$api_tests|TestLoad"
+# One example sleeps for seconds.
+run_tests 'Example(Election|Mutex|STM)|TestResumeElection' &
+examples=$!
+run_tests 'Example(KV|Lease|Cluster)'
+wait "$examples" || exit
+run_etcd_runner
+run_tests TestExamplesWithoutOutput
+[[ $long == false ]] || run_failure_tests
+
+echo "With I/O threads"
+start_both --io-threads 2
+run_tests TestDifferential
+run_tests "$api_tests|TestLoad"
+run_failure_tests
+
+echo "At feature level 1"
+start_both --feature-level 1
+run_tests TestDifferential -old-level
+run_tests TestOldLevel
+
+echo "With TLS and access control"
+run_access_tests --io-threads 0
+[[ $long == false ]] || run_access_tests --io-threads 2
+
+expect '' comm -23 <(./go_tests -test.list . | sort) \
+  <(awk '$2 == "PASS:" { print $3 }' results | sort -u)

@@ -1,0 +1,95 @@
+# shellcheck shell=bash
+# Starts anchor and etcd for the tests of the etcd API. Source this file with the directory of the
+# programs as $1, and optionally --long as $2. tls_cluster.sh provides the temporary directory, the
+# script's own part of the loopback network, and the assertions.
+#
+# anchor's server N is at $network.N, and etcd, a single server, at $network.7.
+
+here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+# shellcheck source=../cluster/tls_cluster.sh
+source "$here/../cluster/tls_cluster.sh"
+unset ANCHOR_TLS_CA "${!ETCD@}"
+readonly http_port=23001 peer_port=23002 etcd_port=23379
+export ANCHOR_ENDPOINTS=$network.1:$http_port,$network.2:$http_port,$network.3:$http_port
+export REFERENCE_ENDPOINT=$network.7:$http_port
+scheme=http
+etcd_pid=
+long=false
+# shellcheck disable=SC2034
+[[ ${2:-} != --long ]] || long=true
+
+# start_anchor [OPTION...]: replaces the cluster by an empty one, and waits until it is ready. The
+# servers use TLS if $scheme is https.
+start_anchor() {
+  local n
+  server_options=("$@")
+  for n in "${!server_pids[@]}"; do kill_server "$n"; done
+  rm -rf data[123]
+  [[ $scheme == http ]] || anchorctl -q cert ca >/dev/null
+  for n in 1 2 3; do start_anchor_server "$n"; done
+  await_anchor
+}
+
+start_anchor_server() {
+  local n=$1 tls=()
+  if [[ $scheme == https ]]; then
+    anchorctl -q cert server "node$n" --host "$network.$n" --force >/dev/null
+    tls=(--tls-cert "node$n.crt" --tls-key "node$n.key" --tls-ca ca.crt --tls-client-auth request)
+  fi
+  anchor --id "node$n" --dir "data$n" --listen "$network.$n" --port "$peer_port" \
+    --http-port "$http_port" --etcd-port "$etcd_port" --bootstrap-expect 3 \
+    --peers "${ANCHOR_ENDPOINTS//:$http_port/:$peer_port}" --election-timeout 1s \
+    --disk-reserve 0 "${tls[@]}" "${server_options[@]}" 2>>"node$n.log" &
+  server_pids[n]=$!
+  export ANCHOR_PIDS=${server_pids[*]}
+}
+
+await_anchor() {
+  local n
+  for n in 1 2 3; do
+    await 200 curl -sS --max-time 60 --cacert ca.crt -o /dev/null -w '%{http_code}' \
+      "$scheme://$network.$n:$http_port/readyz"
+  done
+}
+
+# start_both [OPTION...]: replaces anchor and etcd by empty ones, so that their revisions agree.
+start_both() {
+  [[ -z $etcd_pid ]] || { kill -KILL "$etcd_pid" && wait "$etcd_pid"; } 2>/dev/null || true
+  rm -rf etcd
+  local peer=http://$network.7:$peer_port
+  etcd --name node1 --data-dir etcd --unsafe-no-fsync --initial-cluster "node1=$peer" \
+    --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
+    --listen-client-urls "http://$REFERENCE_ENDPOINT" \
+    --advertise-client-urls "http://$REFERENCE_ENDPOINT" 2>etcd.log &
+  etcd_pid=$!
+  start_anchor "$@"
+  await '.*"true".*' curl -sS --max-time 60 "http://$REFERENCE_ENDPOINT/health"
+}
+
+# side_by_side FUNCTION: calls the function with $endpoint set to etcd, and meanwhile with $endpoint
+# set to a follower of anchor. Each call has a directory of its own. Both must print the same, after
+# the function `normalize` has removed what may differ.
+side_by_side() {
+  local system status=0 pids=()
+  local -A endpoints=([etcd]=$REFERENCE_ENDPOINT [anchor]=$(anchor_follower))
+  for system in etcd anchor; do
+    mkdir -p "$1.$system"
+    (
+      trap 'jobs -p | xargs -r kill 2>/dev/null || true' EXIT
+      cd "$1.$system" || exit
+      endpoint=${endpoints[$system]} "$1" >output
+    ) &
+    pids+=($!)
+  done
+  wait "${pids[0]}" || status=$?
+  wait "${pids[1]}" || status=$?
+  diff --text --unified=6 --label etcd <(normalize <"$1.etcd/output") \
+    --label anchor <(normalize <"$1.anchor/output") || fail "$1: anchor differs from etcd"
+  ((status == 0)) || fail "$1 ended with exit code $status"
+  echo "$1: $(grep --text --count '^\$ ' "$1.anchor/output") commands print the same"
+}
+
+anchor_follower() {
+  etcdctl --endpoints "$ANCHOR_ENDPOINTS" endpoint status |
+    awk -F', ' '$5 == "false" { follower = $1 } END { print follower }'
+}
