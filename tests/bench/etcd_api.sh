@@ -78,7 +78,8 @@ run_loads() {
         printf '%s\t' "$(field "$name" <<<"$json")"
       done
       echo
-    } | tee -a "$results" >&2
+    } >>"$results"
+    echo "round $round, $system, $load: $(field ops_per_second <<<"$json") operations/s" >&2
   done
   # A planned stop of a whole cluster would only wait for a successor of the leader.
   { kill -KILL "${pids[@]}" && stop_nodes; } 2>/dev/null

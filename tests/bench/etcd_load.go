@@ -136,16 +136,14 @@ func grantAll(connections []*clientv3.Client, p plan) []clientv3.LeaseID {
 	return leases
 }
 
-// Puts keys until the context ends. Each value begins with the time since `epoch`.
-func writeStamped(ctx context.Context, client *clientv3.Client, p plan, value string,
-	epoch time.Time, t *tally) {
-	for ctx.Err() == nil {
-		stamped := fmt.Sprintf("%d ", time.Since(epoch))
+// Puts keys until `end`. Each value starts with the time since `begin`.
+func writeStamped(client *clientv3.Client, p plan, value string, begin, end time.Time, t *tally) {
+	for time.Now().Before(end) {
+		stamped := fmt.Sprintf("%d ", time.Since(begin))
 		if len(value) > len(stamped) {
 			stamped += value[len(stamped):]
 		}
-		_, err := client.Put(ctx, keyName(rand.Intn(p.keys)), stamped)
-		if err != nil && ctx.Err() == nil {
+		if err := call(client, p, keyName(rand.Intn(p.keys)), stamped); err != nil {
 			t.errors++
 			t.lastError = err
 		}
@@ -195,7 +193,7 @@ func watch(connections []*clientv3.Client, p plan, value string) int {
 				replies := client.Watch(ctx, "bench-", clientv3.WithPrefix())
 				receive(replies, begin, end, &tallies[i])
 			} else {
-				writeStamped(ctx, client, p, value, begin, &tallies[i])
+				writeStamped(client, p, value, begin, end, &tallies[i])
 			}
 		}(i, connections[i%len(connections)])
 	}
@@ -209,7 +207,7 @@ func call(client *clientv3.Client, p plan, key, value string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), p.timeout)
 	defer cancel()
 	switch p.mode {
-	case "put":
+	case "put", "watch":
 		_, err := client.Put(ctx, key, value)
 		return err
 	case "txn":
@@ -241,7 +239,8 @@ func call(client *clientv3.Client, p plan, key, value string) error {
 	return err
 }
 
-func loop(client *clientv3.Client, p plan, seed int64, value string, begin, end time.Time, t *tally) {
+func loop(client *clientv3.Client, p plan, seed int64, value string, begin, end time.Time,
+	t *tally) {
 	random := rand.New(rand.NewSource(seed))
 	for {
 		sent := time.Now()
