@@ -113,7 +113,7 @@ errors() {
   post_for_code /v3/kv/put '{"key":"not base64!"}'
   post_for_code /v3/kv/range '{"key":<a>,"limit":"many"}'
   post_for_code /v3/kv/range '{"key":<a>,"sort_order":"SIDEWAYS"}'
-  post /v3/kv/unknown '{}' -o /dev/null -w '%{http_code}\n'
+  post_for_code /v3/kv/txn '{"compare":[{"key":<a>,"result":"not_equal"}]}'
   post /v3/kv/range '' -X GET -o /dev/null -w '%{http_code}\n'
 }
 
@@ -189,6 +189,7 @@ only_anchor() {
   local endpoint=$network.1:$etcd_port port
   expect '.*"kvs":\[\{"key":"YQ==".*200 application/json' post /v3alpha/kv/range '{"key":<a>}'
   expect '.*"code":12.*501 application/json' post /v3/cluster/member/add '{}'
+  expect '.*"code":12.*501 application/json' post /v3/kv/unknown '{}'
   expect '.*"code":9.*400 application/json' post /v3/auth/authenticate '{}'
   for port in "$http_port" "$etcd_port"; do
     expect '\{"etcdserver":"3.5.21","etcdcluster":"3.5.0"\}' \

@@ -91,15 +91,18 @@ compile &
 compiler=$!
 start_both --io-threads 0
 wait "$compiler" || fail "the Go tests do not compile"
+# Waits for seconds, and writes nothing.
+run_tests TestQuietWatch &
+quiet=$!
 run_tests TestDifferential
 run_tests "$api_tests|TestLoad"
 # One example sleeps for seconds.
-run_tests 'Example(Election|Mutex|STM)|TestResumeElection' &
+run_tests 'Example|TestResumeElection' &
 examples=$!
-run_tests 'Example(KV|Lease|Cluster)'
-wait "$examples" || exit
 run_etcd_runner
+wait "$examples" || exit
 run_tests TestExamplesWithoutOutput
+wait "$quiet" || exit
 [[ $long == false ]] || run_failure_tests
 
 echo "With I/O threads"

@@ -109,10 +109,7 @@ func TestAccessLoginWorksOnEveryServer(t *testing.T) {
 	c.expect(&pb.AuthenticateRequest{Name: "root"}, rpctypes.ErrGRPCAuthFailed)
 	// Clients send their outdated token with the next login.
 	c.with("token", "outdated").logIn("anna")
-	var answer pb.TxnResponse // has a bool with the number of AuthStatus's `enabled`
-	check(t, c.conn.Invoke(c.asRoot().ctx, "/etcdserverpb.Auth/AuthStatus", &pb.StatusRequest{},
-		&answer))
-	equal(t, "enabled", answer.Succeeded, true)
+	equal(t, "enabled", c.asRoot().authEnabled(), true)
 }
 
 func TestAccessLibraryLogsInAgainWhenTokenIsInvalid(t *testing.T) {

@@ -165,6 +165,14 @@ func (c client) status() *pb.StatusResponse {
 	return c.must(&pb.StatusRequest{}).(*pb.StatusResponse)
 }
 
+// Calls AuthStatus, which etcd 3.4 lacks. Two other messages have the same encoding.
+func (c client) authEnabled() bool {
+	c.t.Helper()
+	var answer pb.LeaseKeepAliveResponse
+	check(c.t, c.conn.Invoke(c.ctx, "/etcdserverpb.Auth/AuthStatus", &pb.StatusRequest{}, &answer))
+	return answer.ID == 1
+}
+
 func (c client) compact(revision int64) {
 	c.t.Helper()
 	c.must(&pb.CompactionRequest{Revision: revision})

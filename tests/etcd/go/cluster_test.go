@@ -93,10 +93,7 @@ func TestClusterWithoutAccessControlAcceptsClientsWithUser(t *testing.T) {
 	library := libraryClient(t, clientv3.Config{Endpoints: endpoints, Username: "a", Password: "b"})
 	_, err := library.Put(c.ctx, t.Name(), "")
 	check(t, err)
-	// The library lacks AuthStatus. This response has a bool with the number of `enabled`.
-	var answer pb.TxnResponse
-	check(t, c.conn.Invoke(c.ctx, "/etcdserverpb.Auth/AuthStatus", &pb.StatusRequest{}, &answer))
-	equal(t, "enabled", answer.Succeeded, false)
+	equal(t, "enabled", c.authEnabled(), false)
 }
 
 func TestClusterAnswersUnimplementedForOtherMethods(t *testing.T) {

@@ -158,7 +158,33 @@ func (g *generator) txnRequest(depth int) *pb.TxnRequest {
 	for n := g.Intn(4 - depth); n > 0; n-- {
 		r.Failure = append(r.Failure, ops(g.operation(depth))...)
 	}
+	if *oldLevel {
+		restrictToOldLevel(r)
+	}
 	return r
+}
+
+// Removes ordered comparisons of leases, reads of the past, and deletes that may overlap.
+func restrictToOldLevel(r *pb.TxnRequest) {
+	for _, c := range r.Compare {
+		if c.Target == pb.Compare_LEASE && c.Result != pb.Compare_EQUAL {
+			c.Result = pb.Compare_NOT_EQUAL
+		}
+	}
+	for _, branch := range [][]*pb.RequestOp{r.Success, r.Failure} {
+		hasDelete := false
+		for i, op := range branch {
+			if read := op.GetRequestRange(); read != nil {
+				read.Revision = 0
+			}
+			if op.GetRequestDeleteRange() != nil {
+				if hasDelete {
+					branch[i] = ops(get("a"))[0]
+				}
+				hasDelete = true
+			}
+		}
+	}
 }
 
 func (g *generator) leaseRequest() any {

@@ -28,7 +28,8 @@ func TestLeaseThatIsUnknownFailsOnlyRevoke(t *testing.T) {
 func TestLeaseTTLIsClamped(t *testing.T) {
 	c := follower(t)
 	const year = 366 * 24 * 3600
-	for asked, want := range map[int64]int64{-1: 2, 0: 2, 1: 1, year: year, 9000000000: year} {
+	ttls := map[int64]int64{-1: 2, 0: 2, 1: 2, 3: 3, year: year, 9000000000: year}
+	for asked, want := range ttls {
 		granted := c.must(&pb.LeaseGrantRequest{TTL: asked}).(*pb.LeaseGrantResponse)
 		equal(t, fmt.Sprint("TTL for ", asked), granted.TTL, want)
 	}
@@ -43,7 +44,7 @@ func TestLeaseExpiryDeletesKeysInOneRevision(t *testing.T) {
 	s := c.watch(watchPrefix(p, 0))
 	var id int64
 	eventually(t, "keys are written before their lease expires", func() bool {
-		id = c.grant(1)
+		id = c.grant(2)
 		_, err := c.call(putMany(p, 2, "v", id))
 		return err == nil
 	})

@@ -49,6 +49,17 @@ func TestOldLevelServesLocks(t *testing.T) {
 	check(t, <-locked)
 }
 
+func TestOldLevelRefusesWriteWithLargeAnswer(t *testing.T) {
+	c, p := follower(t), t.Name()+"/"
+	for _, name := range []string{"a", "b", "c"} {
+		c.put(p+name, strings.Repeat("x", mebibyte))
+	}
+	request := delPrefix(p)
+	request.PrevKv = true
+	c.expectNeedsLevel4(request)
+	equal(t, "keys", len(c.get(getPrefix(p)).Kvs), 3)
+}
+
 // Raises the level, so it is the last test of its cluster.
 func TestOldLevelRefusesNewRequestsUntilItIsRaised(t *testing.T) {
 	all, key := dialAll(t), t.Name()
@@ -61,6 +72,10 @@ func TestOldLevelRefusesNewRequestsUntilItIsRaised(t *testing.T) {
 	requests := []any{
 		txnIf(rangeCompare, put(key+"/compared", "")),
 		txn(txn(put(key+"/nested", ""))),
+		txn(getAt(key, revision-1), del(key+"/none")),
+		txn(del(key+"/none"), delPrefix(key+"/none")),
+		txnIf(&pb.Compare{Key: []byte(key), Target: pb.Compare_LEASE, Result: pb.Compare_LESS},
+			del(key)),
 		&pb.PutRequest{Key: []byte(key), IgnoreLease: true},
 		&pb.PutRequest{Key: []byte(key), IgnoreValue: true, Lease: lease},
 		put(key+"/large", strings.Repeat("x", mebibyte+1)),
@@ -72,6 +87,7 @@ func TestOldLevelRefusesNewRequestsUntilItIsRaised(t *testing.T) {
 		c.expectNeedsLevel4(request)
 	}
 	equal(t, "revision", c.revision(), revision)
+	c.expect(txnIf(rangeCompare, txn(getAt(key, revision-1))), nil)
 	login := &pb.AuthenticateRequest{Name: "root", Password: password}
 	c.expect(login, rpctypes.ErrGRPCAuthNotEnabled)
 

@@ -178,3 +178,15 @@ func TestWatchProgressNeverOvertakesEvents(t *testing.T) {
 		}
 	}
 }
+
+func TestQuietWatchGetsProgressOnlyIfItAsks(t *testing.T) {
+	c := follower(t)
+	s := c.watch(watchKey(t.Name()))
+	created := s.create(&pb.WatchCreateRequest{Key: []byte(t.Name()), ProgressNotify: true})
+	answer := s.next()
+	equal(t, "notification", fmt.Sprint(answer.WatchId, answer.Created, answer.Canceled,
+		len(answer.Events)), "1 false false 0")
+	if r := answer.Header.Revision; r < created.Header.Revision || r > c.revision() {
+		t.Errorf("the notification has the revision %d", r)
+	}
+}
