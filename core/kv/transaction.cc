@@ -66,7 +66,9 @@ class ElementCheck {
     return "";
   }
 
-  std::string operator()(const Compare& compare) { return fault_in(compare); }
+  std::string operator()(const Compare& compare) {
+    return compare.range && ++scans_ > kTransactionScans ? kTooManyScans : fault_in(compare);
+  }
   std::string operator()(const Operation& operation) { return std::visit(*this, operation); }
   std::string operator()(const PutOperation& put) {
     if (put.value.size() <= value_limit_) return fault_in_key(put.key);
@@ -74,7 +76,13 @@ class ElementCheck {
   }
   std::string operator()(const DeleteOperation& erase) { return fault_in_range(erase.range); }
   std::string operator()(const GetOperation& get) { return fault_in_range(get.range); }
-  std::string operator()(const ViewOperation& view) { return fault_in_range(view.range); }
+  std::string operator()(const ViewOperation& view) {
+    if (view.revision == Revision()) return fault_in_range(view.range);
+    if (++past_views_ > kTransactionPastViews)
+      return "a transaction has at most 256 reads of the past";
+    const bool scans = view.range != KeyRange::of_key(view.range.start);
+    return scans && ++scans_ > kTransactionScans ? kTooManyScans : fault_in_range(view.range);
+  }
   std::string operator()(const Transaction& nested) {
     if (++depth_ > kTransactionDepth) return "transactions are nested at most 16 deep";
     std::string fault = of_list(nested.compare, "compare");
@@ -85,9 +93,14 @@ class ElementCheck {
   }
 
  private:
+  static constexpr const char* kTooManyScans =
+      "a transaction has at most 16 comparisons of ranges and reads of past ranges";
+
   std::size_t list_limit_;
   std::size_t value_limit_;
   std::size_t elements_ = 0;
+  std::size_t scans_ = 0;
+  std::size_t past_views_ = 0;
   std::size_t depth_ = 0;
 };
 

@@ -44,6 +44,7 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   if (state_.options.check_invariants) invariants.emplace(state_.raft);
 
   state_.now = now;
+  revision_before_step_ = state_.store.revision();
   state_.raft.begin_step(now);
   for (const Input& input : inputs) {
     std::visit([&](const auto& kind) { take(kind); }, input);
@@ -233,13 +234,20 @@ void Replica::apply_committed() {
   std::uint64_t bytes = 0;
   while (state_.applied_index < state_.raft.commit_index() && bytes < state_.options.apply_bytes &&
          !state_.raft.state().needs_snapshot()) {
+    const raft::Entry& entry = state_.raft.log().at(state_.applied_index.next());
+    const auto* encoded = std::get_if<raft::Command>(&entry.payload);
+    const auto command = encoded != nullptr
+                             ? kv::command_to_apply(encoded->payload, entry.term.value())
+                             : std::nullopt;
+    // Watches look at the history between steps, and must see this step's changes before they go.
+    const bool compacts = command && std::holds_alternative<kv::Compact>(command->body);
+    if (compacts && state_.store.revision() != revision_before_step_) break;
     ++state_.applied_index;
-    const raft::Entry& entry = state_.raft.log().at(state_.applied_index);
     bytes += raft::entry_bytes(entry);
     snapshots_.applied(raft::entry_bytes(entry));
     std::optional<kv::CommandResult> result;
-    if (const auto* command = std::get_if<raft::Command>(&entry.payload)) {
-      result = apply(command->payload, entry.term);
+    if (encoded != nullptr) {
+      result = command ? apply(*command) : kv::InvalidCommand{};
       bytes += cost_of(*result);
     }
     while (auto settled = proposals_.applied(state_, entry, result)) {
@@ -250,14 +258,12 @@ void Replica::apply_committed() {
   digests_.send_report(state_);
 }
 
-kv::CommandResult Replica::apply(const Bytes& payload, raft::Term term) {
-  const auto command = kv::command_to_apply(payload, term.value());
-  if (!command) return kv::InvalidCommand{};
-  kv::CommandResult result = state_.store.apply(*command);
-  leases_.applied(state_, *command, result);
-  sessions_.applied(state_, *command, result);
-  if (command->origin.process == state_.process() && serves() && !kv::fits_reply(result)) {
-    requests_.answer(RequestId(command->origin.request), WriteApplied{result}, state_.now);
+kv::CommandResult Replica::apply(const kv::Command& command) {
+  kv::CommandResult result = state_.store.apply(command);
+  leases_.applied(state_, command, result);
+  sessions_.applied(state_, command, result);
+  if (command.origin.process == state_.process() && serves() && !kv::fits_reply(result)) {
+    requests_.answer(RequestId(command.origin.request), WriteApplied{result}, state_.now);
   }
   if (std::holds_alternative<kv::AccessChanged>(result)) requests_.advance_locks(state_);
   if (const auto* judged = std::get_if<kv::DigestJudged>(&result)) {

@@ -88,7 +88,7 @@ class Replica {
   void propose_held_forwards();
   void propose(const Proposer& proposer, const raft::Proposal& proposal, const Caller& caller);
   void apply_committed();
-  kv::CommandResult apply(const Bytes& payload, raft::Term term);
+  kv::CommandResult apply(const kv::Command& command);
   void update_trust(bool served);
   void serve_reads();
   void answer(const Proposer& proposer, std::optional<Outcome>&& outcome);
@@ -107,6 +107,7 @@ class Replica {
   DigestAgreement digests_;
   SnapshotSchedule snapshots_;
   HistoryCompaction history_compaction_;
+  kv::Revision revision_before_step_;
 };
 
 }  // namespace anchor

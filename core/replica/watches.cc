@@ -117,7 +117,8 @@ void Watches::note(const Ids& ids, const kv::Change& change, const Place& place,
 
 std::variant<Watches::Events, Watches::Resync, kv::Denied> Watches::read(WatchId id,
                                                                          const kv::Store& store,
-                                                                         std::size_t bytes_most) {
+                                                                         std::size_t bytes_most,
+                                                                         bool whole_revisions) {
   Watch& watch = watches_.at(id);
   const kv::History& history = store.history();
   ANCHOR_ASSERT(seen_ == store.revision());
@@ -130,7 +131,9 @@ std::variant<Watches::Events, Watches::Resync, kv::Denied> Watches::read(WatchId
     return Resync{history.compacted(), store.revision()};
   }
   Events read{.revision = store.revision()};
-  if (watch.due && watch.next <= store.revision()) read_on(watch, history, bytes_most, read);
+  if (watch.due && watch.next <= store.revision()) {
+    read_on(watch, history, bytes_most, whole_revisions, read);
+  }
   if (read.more) return read;
   watch.next = std::max(watch.next, store.revision().next());
   watch.skipped = 0;
@@ -138,9 +141,9 @@ std::variant<Watches::Events, Watches::Resync, kv::Denied> Watches::read(WatchId
   return read;
 }
 
-// Examines a limited number of changes, even within one revision. The next read continues there.
+// Examines a limited number of changes. The next read continues there.
 void Watches::read_on(Watch& watch, const kv::History& history, std::size_t bytes_most,
-                      Events& read) const {
+                      bool whole_revisions, Events& read) const {
   const auto first_of = [&](kv::Revision revision) {
     return history.first_after(revision.previous());
   };
@@ -158,14 +161,18 @@ void Watches::read_on(Watch& watch, const kv::History& history, std::size_t byte
   std::size_t looked_at = 0;
   for (std::size_t at = begin + watch.skipped; at < end || watch.held; ++at) {
     watch.skipped = at - begin;
-    read.more = bytes >= bytes_most || (at < end && looked_at++ == changes_per_read_);
+    const bool enough = bytes >= bytes_most || (at < end && looked_at++ >= changes_per_read_);
+    read.more = enough && !whole_revisions;
     if (read.more) return;
     const bool revision_ends = at == end || history[at].revision != watch.next;
     if (revision_ends && watch.held) show(true);
     if (at == end) return;
     if (revision_ends) {
       watch.next = history[at].revision;
+      watch.skipped = 0;
       begin = at;
+      read.more = enough;
+      if (read.more) return;
     }
     if (!watch.keys.shows(history[at])) continue;
     if (watch.held) show(false);

@@ -83,10 +83,12 @@ class Watches {
   // nothing to read before this call and may have events now, in the order of their ids.
   std::vector<WatchId> notice(const kv::Store& store);
   // Returns the next events, up to about `bytes_most` bytes; a long history is searched in several
-  // reads. A revision may be split between two reads. If the watch's caller may not read its keys,
-  // the watch is closed. Requires: the watch is open, and notice() has seen the current store.
+  // reads. A revision may be split between two reads, unless `whole_revisions` is set. If the
+  // watch's caller may not read its keys, the watch is closed. Requires: the watch is open, and
+  // notice() has seen the current store.
   std::variant<Events, Resync, kv::Denied> read(WatchId id, const kv::Store& store,
-                                                std::size_t bytes_most);
+                                                std::size_t bytes_most,
+                                                bool whole_revisions = false);
 
  private:
   // The position of a change in the history: its revision, and its number within that, from zero.
@@ -116,7 +118,7 @@ class Watches {
   std::vector<WatchId> notice_changes(const kv::Store& store);
   static std::optional<kv::Denied> check_rights(Watch& watch, const kv::Access& access);
   void read_on(Watch& watch, const kv::History& history, std::size_t bytes_most,
-               Events& read) const;
+               bool whole_revisions, Events& read) const;
   void note(const kv::Change& change, const Place& place, std::vector<WatchId>& due);
   void note(const Ids& ids, const kv::Change& change, const Place& place,
             std::vector<WatchId>& due);

@@ -105,6 +105,8 @@ struct GrpcConnection::Call {
   std::size_t data_sent = 0;
   HttpParts parts{};
   bool in_parts = false;
+  std::size_t parts_hold_bytes = 0;
+  std::optional<Instant> unread_since{};  // since when no byte of the answer has left
   bool wants_part = false;
   bool in_parts_due = false;
   bool ending = false;  // the trailers follow `data`
@@ -242,6 +244,7 @@ struct GrpcConnection::Callbacks {
     grpc.output_.append(octets_as_text(head, kFrameHeadBytes),
                         std::string_view(call.data).substr(call.data_sent, size));
     call.data_sent += size;
+    call.unread_since.reset();
     if (!call.in_parts && !grpc.parts_due_.empty()) grpc.parts_overtaken_ = true;
     if (call.unsent_bytes() > 0) return 0;
     std::string().swap(call.data);
@@ -424,10 +427,11 @@ void GrpcConnection::mark_changed(Call& call) {
 void GrpcConnection::count_held(Call& call) {
   const std::size_t held = kCallCost + call.head.size_bytes() + call.input.size_bytes() +
                            call.body.size() + call.untaken_bytes + call.unanswered_bytes +
-                           call.data.size();
+                           call.data.size() + call.parts_hold_bytes;
   held_bytes_ += held - std::exchange(call.held_bytes, held);
   // One answer that is not read must not stop the other calls, however large it is.
-  const std::size_t unread = call.in_parts ? 0 : std::min(call.data.size(), limits_.waiting_bytes);
+  const std::size_t unread =
+      std::min(call.in_parts ? call.parts_hold_bytes : call.data.size(), limits_.waiting_bytes);
   unread_bytes_ += unread - std::exchange(call.unread_bytes, unread);
 }
 
@@ -462,6 +466,7 @@ void GrpcConnection::retire(Call& call) {
   std::string().swap(call.data);
   call.data_sent = 0;
   call.parts = nullptr;
+  call.parts_hold_bytes = 0;
   tell_abandoned(call);
   count_held(call);
   const bool is_ready = call.stage == Call::Stage::kReady;
@@ -659,6 +664,7 @@ std::optional<HttpAnswered> GrpcConnection::respond(std::uint64_t stream, HttpRe
   if (response.grpc_status.code != 0) call->status = std::move(response.grpc_status);
   if (auto* parts = std::get_if<HttpParts>(&response.body)) {
     call->parts = std::move(*parts);
+    call->parts_hold_bytes = response.parts_hold_bytes;
     call->in_parts = call->wants_part = true;
     send_head(*call);
     schedule_part(*call);
@@ -879,7 +885,16 @@ bool GrpcConnection::expire_calls() {
 
 void GrpcConnection::expire_call(Call& call) {
   const bool drained = draining_since_ && now_ - *draining_since_ >= limits_.drain_timeout;
-  if (call.awaits_client() && now_ - call.since >= limits_.request_timeout) {
+  // Only an answer without an end may stay unread for any time.
+  const bool ends = call.head_sent && call.is_grpc && (!call.in_parts || call.parts_hold_bytes > 0);
+  if (ends && !call.unread_since) call.unread_since = now_;
+  const bool has_window =
+      nghttp2_session_get_stream_remote_window_size(session_.get(), call.stream) > 0 &&
+      nghttp2_session_get_remote_window_size(session_.get()) > 0;
+  if (ends && !has_window && now_ - *call.unread_since >= limits_.write_timeout) {
+    check_submitted(nghttp2_submit_rst_stream(session_.get(), 0, call.stream, NGHTTP2_CANCEL));
+    unserialised_ = true;
+  } else if (call.awaits_client() && now_ - call.since >= limits_.request_timeout) {
     refuse(call, {GrpcCode::kDeadlineExceeded,
                   {408, "bad_request", "the message took too long to arrive"}});
   } else if (drained && call.stage == Call::Stage::kArriving) {

@@ -105,6 +105,8 @@ struct HttpResponse {
   // A part without meaning, for a body whose parts may be far apart. It is sent when the client has
   // closed its side of the connection, because only a write shows whether the client still reads.
   std::string_view idle_part{};
+  // The memory that the parts hold until they end, if it is much. Not for endless answers.
+  std::size_t parts_hold_bytes = 0;
   // Each part must be a chunk of its own, so parts are not made ahead of the client.
   bool keeps_parts_apart = false;
   GrpcStatus grpc_status{};

@@ -40,7 +40,7 @@ Authenticator::Verdict Authenticator::judge(Attempt& attempt) {
     return unauthenticated("this server requires a valid client certificate");
   }
   // A server that is not in a cluster has neither users nor data.
-  if (node_ == nullptr) return Caller();
+  if (node_ == nullptr || needs == Needs::kAnyone) return Caller();
   if (!node_->rights_known()) return rights_unknown();
 
   attempt.strict = node_->access().enabled() || needs == Needs::kRootEvenIfOff;

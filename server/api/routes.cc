@@ -156,7 +156,8 @@ constexpr auto kEtcdRoutes = std::to_array<EtcdRoute>({
     {"/etcdserverpb.Lease/LeaseRevoke", "/lease/revoke", kOwner, Rpc::kLeaseRevoke},
     {"/etcdserverpb.Lease/LeaseTimeToLive", "/lease/timetolive", kOwner, Rpc::kLeaseTimeToLive},
     {"/etcdserverpb.Lease/LeaseLeases", "/lease/leases", kUser, Rpc::kLeaseLeases},
-    {"/etcdserverpb.Cluster/MemberList", "/cluster/member/list", kUser, Rpc::kMemberList},
+    // Patroni asks for the members before it logs in.
+    {"/etcdserverpb.Cluster/MemberList", "/cluster/member/list", kAnyone, Rpc::kMemberList},
     {"/etcdserverpb.Maintenance/Status", "/maintenance/status", kUser, Rpc::kStatus},
     {"/etcdserverpb.Maintenance/Alarm", "/maintenance/alarm", kUser, Rpc::kAlarm},
     {"/etcdserverpb.Maintenance/Defragment", "/maintenance/defragment", kOperate, Rpc::kDefragment},
@@ -320,6 +321,7 @@ Needs needs_of(const io::HttpRequest& request) {
 kv::Right right_for(Needs needs) {
   switch (needs) {
     case Needs::kNothing:
+    case Needs::kAnyone:
     case Needs::kUser:
     case Needs::kKeys:
     case Needs::kOwner:

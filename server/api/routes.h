@@ -34,6 +34,7 @@ using ParsedRequest =
 enum class Needs : std::uint8_t {
   kUnspecified,  // a mistake in the table of routes
   kNothing,
+  kAnyone,  // no user, but a client certificate if the server requires one
   kUser,
   kKeys,   // a user with the rights on the request's keys, which the replica checks
   kOwner,  // the user who owns the session or lease, which the replica checks

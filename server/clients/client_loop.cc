@@ -66,7 +66,7 @@ bool ClientLoop::admit(const io::HttpRequest& request, std::uint64_t connection)
     return true;
   }
   Client& client = clients_.at(connection);
-  const bool uses_pass = right_for(needs) == kv::Right::kUser;
+  const bool uses_pass = right_for(needs) == kv::Right::kUser && needs != Needs::kAnyone;
   if (!admission_) {
     const std::uint64_t epoch = context_.admission_epoch;
     if (uses_pass && client.pass.epoch == epoch && client.pass.fits(request)) {

@@ -45,10 +45,7 @@ void Calls::answer(const Call& call, bool large, Encode encode) {
   constexpr std::size_t kMostWaiting = 1024;
   if (!large) return respond(call, encode(sorted_));
   if (stopped_) return fail(call, server_stopped());
-  // A write has been applied by now, so the error must leave the outcome open.
-  if (waiting_for_lane_ == kMostWaiting) {
-    return fail(call, etcd_error(Code::kUnavailable, "request timed out"));
-  }
+  if (waiting_for_lane_ == kMostWaiting) return fail(call, answer_dropped());
   ++waiting_for_lane_;
   const auto response = std::make_shared<std::expected<Encoded, Status>>();
   lane_.run([this, response, encode = std::move(encode)] { *response = encode(sorted_); },
@@ -60,7 +57,16 @@ void Calls::answer(const Call& call, bool large, Encode encode) {
 
 void Calls::respond(const Call& call, std::expected<Encoded, Status> response) {
   if (!response) return fail(call, response.error());
-  http_.respond(call.ticket, std::move(*response).as_answer());
+  io::HttpResponse answer = std::move(*response).as_answer();
+  const auto* whole = std::get_if<std::string>(&answer.body);
+  const std::size_t bytes = whole != nullptr ? whole->size() : answer.parts_hold_bytes;
+  // Many small requests may each ask for a large value before any answer is counted.
+  constexpr std::size_t kBytesPerTurn = 256 << 20;
+  if (bytes > io::kPartBytes && (http_.crowded() || bytes_in_turn_ > kBytesPerTurn)) {
+    return fail(call, answer_dropped());
+  }
+  bytes_in_turn_ += bytes;
+  http_.respond(call.ticket, std::move(answer));
 }
 
 void Calls::fail(const Call& call, const Status& status) {

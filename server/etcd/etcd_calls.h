@@ -43,6 +43,8 @@ class Calls {
   // Returns the newest revision that this server has applied or told a client. A follower answers a
   // write before it applies it, but etcd's clients expect to see their writes on the same server.
   kv::Revision known_revision() const { return std::max(store().revision(), told_); }
+  // Call while the state may be wrong: the right one may have a lower revision.
+  void forget_told_revision() { told_ = {}; }
   // Returns the header of a response with this revision.
   pb::ResponseHeader header(kv::Revision revision);
   pb::ResponseHeader header() { return header(known_revision()); }
@@ -63,6 +65,8 @@ class Calls {
   void fail(const Call& call, const Status& status);
   Status status_of(const Call& call, const Outcome& failure);
 
+  // Call in each turn of the loop.
+  void turn() { bytes_in_turn_ = 0; }
   // Drops the responses that wait for the other thread. The loop must then run until it is idle.
   void stop();
 
@@ -75,6 +79,7 @@ class Calls {
   std::uint64_t member_id_ = 0;
   kv::Revision told_;
   SortedCount sorted_ = 0;
+  std::size_t bytes_in_turn_ = 0;  // of answers, which I/O threads may not have counted yet
   io::WorkLane lane_;
   std::size_t waiting_for_lane_ = 0;
   bool stopped_ = false;

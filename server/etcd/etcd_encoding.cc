@@ -5,10 +5,12 @@
 
 #include <algorithm>
 #include <array>
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
+#include "io/http/append_text.h"
 
 namespace anchor::etcd {
 namespace {
@@ -39,14 +41,104 @@ std::string to_json(const Message& message) {
   return json;
 }
 
+// The library needs several microseconds for the JSON of one message, so these functions write that
+// of the messages in long lists.
+void append_json(std::string& json, const pb::KeyValue& item) {
+  const auto append_number = [&](std::string_view name, std::int64_t number) {
+    if (number != 0) io::append_text(json, ",\"", name, "\":\"", std::to_string(number), "\"");
+  };
+  io::append_text(json, R"({"key":")", base64(as_bytes(item.key())), "\"");
+  append_number("create_revision", item.create_revision());
+  append_number("mod_revision", item.mod_revision());
+  append_number("version", item.version());
+  if (!item.value().empty())
+    io::append_text(json, R"(,"value":")", base64(as_bytes(item.value())), "\"");
+  append_number("lease", item.lease());
+  json += '}';
+}
+
+void append_json(std::string& json, const Message& element) {
+  if (const auto* item = dynamic_cast<const pb::KeyValue*>(&element))
+    return append_json(json, *item);
+  const auto* event = dynamic_cast<const pb::Event*>(&element);
+  if (event == nullptr) {
+    json += to_json(element);
+    return;
+  }
+  json += event->type() == pb::Event::DELETE ? R"({"type":"DELETE","kv":)" : R"({"kv":)";
+  append_json(json, event->kv());
+  if (event->has_prev_kv()) append_json(json += R"(,"prev_kv":)", event->prev_kv());
+  json += '}';
+}
+
 void append_element(std::string& text, const Message& element, const Field& field, Form form,
                     bool after_element) {
   if (form == Form::kJson) {
-    text.append(after_element ? "," : "").append(to_json(element));
+    append_json(text.append(after_element ? "," : ""), element);
   } else {
     text += field_head(field.number, element.ByteSizeLong());
     element.AppendToString(&text);
   }
+}
+
+// Calls `visit` with the position of each character that is not in a string, and the number of
+// objects and arrays that are open after it.
+template <typename Visit>
+void scan_json(std::string_view text, Visit visit) {
+  std::ptrdiff_t depth = 0;
+  bool in_string = false;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    if (in_string && c == '\\') {
+      ++at;
+    } else if (c == '"') {
+      in_string = !in_string;
+    } else if (!in_string) {
+      depth += (c == '{' || c == '[') - (c == '}' || c == ']');
+      visit(at, depth);
+    }
+  }
+}
+
+// Each element takes the parser about a microsecond. No valid request comes near these limits.
+bool is_too_complex(std::string_view json) {
+  constexpr std::size_t kElements = 50'000;
+  constexpr std::ptrdiff_t kDepth = 100;
+  std::size_t elements = 0;
+  std::ptrdiff_t deepest = 0;
+  scan_json(json, [&](std::size_t at, std::ptrdiff_t depth) {
+    elements += json[at] == ',' || json[at] == '{' || json[at] == '[';
+    deepest = std::max(deepest, depth);
+  });
+  return elements > kElements || deepest > kDepth;
+}
+
+void remove_unknown_fields(nlohmann::json& value, const protobuf::Descriptor& type) {
+  if (value.is_array()) {
+    for (nlohmann::json& element : value) remove_unknown_fields(element, type);
+  }
+  if (!value.is_object()) return;
+  for (auto member = value.begin(); member != value.end();) {
+    const protobuf::FieldDescriptor* field = type.FindFieldByName(member.key());
+    for (int i = 0; field == nullptr && i < type.field_count(); ++i) {
+      if (type.field(i)->json_name() == member.key()) field = type.field(i);
+    }
+    if (field != nullptr && field->message_type() != nullptr) {
+      remove_unknown_fields(*member, *field->message_type());
+    }
+    member = field == nullptr ? value.erase(member) : std::next(member);
+  }
+}
+
+// Ignores unknown fields. The library's option for that would also take a misspelt name in an
+// enumeration for zero, which could turn a comparison into its opposite.
+protobuf::util::Status parse_json(std::string_view json, Message& message) {
+  auto parsed = protobuf::util::JsonStringToMessage({json.data(), json.size()}, &message);
+  if (parsed.ok()) return parsed;
+  nlohmann::json value = nlohmann::json::parse(json, nullptr, false);
+  if (value.is_discarded()) return parsed;
+  remove_unknown_fields(value, *message.GetDescriptor());
+  return protobuf::util::JsonStringToMessage(value.dump(), &message);
 }
 
 }  // namespace
@@ -59,15 +151,8 @@ std::optional<Status> decode(std::string_view bytes, Form form, Message& message
     return Status{Code::kInvalidArgument, "the request is not a valid protobuf message"};
   }
   if (trimmed(bytes).empty()) return std::nullopt;
-  // Each element takes the parser about a microsecond. No valid request has that many.
-  constexpr std::ptrdiff_t kJsonElements = 50'000;
-  if (std::ranges::count(bytes, ',') + std::ranges::count(bytes, '{') > kJsonElements) {
-    return request_too_large();
-  }
-  protobuf::util::JsonParseOptions options;
-  options.ignore_unknown_fields = true;
-  const auto parsed =
-      protobuf::util::JsonStringToMessage({bytes.data(), bytes.size()}, &message, options);
+  if (is_too_complex(bytes)) return request_too_large();
+  const auto parsed = parse_json(bytes, message);
   if (parsed.ok()) return std::nullopt;
   constexpr std::size_t kShownBytes = 200;
   return Status{Code::kInvalidArgument, "the request is not valid (keys and values are base64): " +
@@ -78,20 +163,11 @@ std::vector<Bytes> split_json_objects(const Bytes& body) {
   const std::string_view text = body.text();
   std::vector<Bytes> objects;
   std::size_t begin = 0;
-  std::ptrdiff_t depth = 0;
-  bool in_string = false;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (in_string && text[at] == '\\') {
-      ++at;
-    } else if (text[at] == '"') {
-      in_string = !in_string;
-    } else if (!in_string && text[at] == '{') {
-      ++depth;
-    } else if (!in_string && text[at] == '}' && --depth == 0) {
-      objects.push_back(body.slice(begin, at + 1 - begin));
-      begin = at + 1;
-    }
-  }
+  scan_json(text, [&](std::size_t at, std::ptrdiff_t depth) {
+    if (text[at] != '}' || depth != 0) return;
+    objects.push_back(body.slice(begin, at + 1 - begin));
+    begin = at + 1;
+  });
   if (!trimmed(text.substr(begin)).empty())
     objects.push_back(body.slice(begin, text.size() - begin));
   return objects;
@@ -133,6 +209,8 @@ io::HttpResponse Encoded::as_answer() && {
     take(std::get<std::string>(response.body), SIZE_MAX);
     return response;
   }
+  response.parts_hold_bytes = element_bytes_;
+  for (const Segment& segment : segments_) response.parts_hold_bytes += segment.text.size();
   response.body = [rest = std::move(*this)]() mutable -> std::optional<std::string> {
     std::string part;
     rest.take(part, io::kPartBytes);
@@ -223,11 +301,14 @@ void Encoder::add_list(const Field& field, Elements elements) {
   if (element == nullptr) return;
   if (form_ == Form::kJson && !any) separate(&field);
   // Only gRPC needs the size in advance.
+  std::size_t largest = element->ByteSizeLong();
   for (; form_ == Form::kGrpc && element != nullptr && size_bytes_ <= kResponseBytes;
        element = ahead()) {
     const std::size_t size = element->ByteSizeLong();
     size_bytes_ += field_head(field.number, size).size() + size;
+    largest = std::max(largest, size);
   }
+  encoded_.element_bytes_ += largest;
   Encoded::Segment& segment = encoded_.segments_.back();
   segment.rest = std::move(elements);
   segment.field = field;

@@ -60,6 +60,8 @@ class Encoded {
   Form form_{};
   std::vector<Segment> segments_{1};
   std::size_t next_ = 0;
+  // For each list that is not encoded yet, the largest element: the list keeps a copy of one.
+  std::size_t element_bytes_ = 0;
 };
 
 // Builds a response from its fields, in their order.

@@ -90,6 +90,11 @@ Status server_stopped() {
 Status too_many_requests() {
   return etcd_error(Code::kResourceExhausted, "too many requests");
 }
+Status answer_dropped() {
+  return {Code::kUnavailable,
+          "the request has run, but too many large answers wait for their clients; a write has "
+          "been applied"};
+}
 Status request_too_large() {
   return invalid("request is too large");
 }

@@ -35,6 +35,8 @@ Status invalid(std::string_view text);
 Status no_leader();
 Status server_stopped();
 Status too_many_requests();
+// The request has run, but there is no room for its answer. Clients repeat only reads after this.
+Status answer_dropped();
 Status request_too_large();
 Status revision_compacted();
 Status login_failed();

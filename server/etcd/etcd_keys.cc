@@ -1,5 +1,6 @@
 #include "server/etcd/etcd_keys.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -17,13 +18,28 @@ Read read_of(const Calls& calls, decltype(Read::of) what, bool serializable) {
           .min_revision = lags ? calls.known_revision() : kv::Revision()};
 }
 
+// While clients read their answers too slowly, only requests for many keys are refused.
+bool returns_many(const pb::RangeRequest& request) {
+  return !request.range_end().empty() && !request.count_only() && request.limit() != 1;
+}
+bool returns_many(const pb::TxnRequest& request) {
+  const auto many = [](const pb::RequestOp& operation) {
+    const pb::DeleteRangeRequest& erase = operation.request_delete_range();
+    return returns_many(operation.request_range()) ||
+           (erase.prev_kv() && !erase.range_end().empty()) ||
+           (operation.has_request_txn() && returns_many(operation.request_txn()));
+  };
+  return std::ranges::any_of(request.success(), many) ||
+         std::ranges::any_of(request.failure(), many);
+}
+
 // Runs `finished->request`, and fills in the rest of `finished`.
 void run_transaction(Calls& calls, const Call& call,
                      const std::shared_ptr<FinishedTransaction>& finished) {
   auto translated = translate(finished->request, calls.store().settings().feature_level);
   if (!translated) return calls.fail(call, translated.error());
   kv::Transaction& transaction = translated->transaction;
-  if (kv::returns_items(transaction) && calls.http().crowded()) {
+  if (calls.http().crowded() && returns_many(finished->request)) {
     return calls.fail(call, too_many_requests());
   }
   finished->uses_views = translated->uses_views;
@@ -58,7 +74,9 @@ void range(Calls& calls, const Call& call, const Request& request) {
   const auto asked = std::make_shared<pb::RangeRequest>();
   if (!calls.decode(call, request, *asked)) return;
   if (const auto fault = check_range(*asked)) return calls.fail(call, *fault);
-  if (calls.http().crowded()) return calls.fail(call, too_many_requests());
+  if (calls.http().crowded() && returns_many(*asked)) {
+    return calls.fail(call, too_many_requests());
+  }
   Read read = read_of(calls, range_of(asked->key(), asked->range_end()), asked->serializable());
   if (asked->revision() > 0) read.at_revision = kv::Revision(asked->revision());
   calls.submit<RangeRead>(call, std::move(read), [&calls, call, asked](const RangeRead& found) {
@@ -122,7 +140,14 @@ void compact(Calls& calls, const Call& call, const Request& request) {
   if (asked.revision() < 0) return calls.fail(call, revision_compacted());
   calls.submit<kv::CompactionDone>(
       call, kv::Command(kv::Compact{kv::Revision(asked.revision())}),
-      [&calls, call](const kv::CompactionDone& done) { calls.answer(call, done.revision); });
+      [&calls, call, compacted = kv::Revision(asked.revision())](const kv::CompactionDone& done) {
+        const auto answer = [&calls, call, done](bool /*caught_up*/) {
+          calls.answer(call, done.revision);
+        };
+        // The client's next watch on this server must find the history compacted.
+        if (calls.store().compaction() >= compacted) return answer(true);
+        calls.node().catch_up(answer);
+      });
 }
 
 }  // namespace anchor::etcd

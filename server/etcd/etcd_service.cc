@@ -41,7 +41,6 @@ void Service::set_node(server::Node& node) {
   parts_->calls.set_node(node);
 }
 
-// Calls that arrive during a shutdown are still served, since clients do not repeat failed writes.
 void Service::handle(const Request& request, io::HttpTicket ticket, const Caller& caller) {
   Calls& calls = parts_->calls;
   const Call call{ticket, request.form, caller};
@@ -51,7 +50,9 @@ void Service::handle(const Request& request, io::HttpTicket ticket, const Caller
   }
   if (const auto status = parts_->unavailable()) return calls.fail(call, *status);
   if (request.needs_leader && !calls.node().raft().leader()) return calls.fail(call, no_leader());
-  if (is_stream(request.method) && parts_->draining) return calls.fail(call, server_stopped());
+  // gRPC clients leave by themselves, and would not repeat a write that was on its way.
+  const bool finishes = request.form == Form::kGrpc && !is_stream(request.method);
+  if (parts_->draining && !finishes) return calls.fail(call, server_stopped());
   parts_->dispatch(call, request);
 }
 
@@ -110,7 +111,11 @@ void Service::end_messages(io::HttpTicket ticket) {
 void Service::turn(Instant now) {
   Parts& parts = *parts_;
   if (!parts.calls.has_node()) return;
-  if (const auto status = parts.unavailable()) parts.streams.fail_all(*status);
+  parts.calls.turn();
+  if (const auto status = parts.unavailable()) {
+    parts.streams.fail_all(*status);
+    parts.calls.forget_told_revision();
+  }
   if (now >= parts.next_leader_check) {
     parts.next_leader_check = now + 100ms;
     if (parts.calls.node().no_leader()) parts.streams.fail_all(no_leader(), true);

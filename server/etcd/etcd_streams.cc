@@ -38,12 +38,13 @@ bool Stream::decode(const Bytes& message, Message& request) {
 std::optional<std::string> Stream::next_part() {
   if (ended_) return std::nullopt;
   paused_ = false;
+  constexpr std::size_t kChunkBytes = 64 << 20;
   const bool json = call_.form == Form::kJson;
   std::string part;
   while (json ? part.empty() : part.size() < io::kPartBytes) {
     if (!sending_ && !failure_) sending_ = next_response();
     if (!sending_) break;
-    sending_->take(part, json ? SIZE_MAX : io::kPartBytes);
+    sending_->take(part, json ? kChunkBytes : io::kPartBytes);
     if (sending_->empty()) sending_.reset();
   }
   if (!part.empty()) return part;

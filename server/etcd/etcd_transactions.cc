@@ -242,10 +242,7 @@ class ResponseWriter {
     set_header(*head.mutable_header());
     encoder_.add(head);
     const auto add = [&](const kv::RangeView& view, std::size_t count) {
-      if (add_range(encoder_, request, view, count, sorted_)) return;
-      error_ =
-          Status{Code::kUnavailable,
-                 "the transaction has run, but too many sorted answers wait for their clients"};
+      if (!add_range(encoder_, request, view, count, sorted_)) error_ = answer_dropped();
     };
     if (finished_.uses_views) {
       if (const auto* viewed = take<kv::ViewResult>()) add(viewed->view, viewed->view.count());

@@ -11,6 +11,8 @@ namespace {
 constexpr std::int64_t kNoWatch = -1;
 // Approximate size of the events in a response, unless one revision has more.
 constexpr std::size_t kEventBytes = 1 << 20;
+// The same for the events that a watch holds while its client has no room.
+constexpr std::size_t kHeldEventBytes = 4 << 10;
 constexpr std::size_t kMostWatches = 1'000'000;
 
 constexpr Field kEvents{pb::WatchResponse::kEventsFieldNumber, "events", true};
@@ -70,8 +72,10 @@ class WatchService::WatchStream final : public Stream {
 
   std::optional<Encoded> next_response() override {
     service_.notice_changes();
-    while (outbox_.empty() && !failed()) {
-      if (!inbox_.empty() && rights_ != Rights::kAwaited) {
+    while (!response_ && !failed()) {
+      if (batch_) {
+        send_next_events();
+      } else if (!inbox_.empty() && rights_ != Rights::kAwaited) {
         serve_request();
       } else if (!ready_.empty()) {
         const WatchId id = ready_.front();
@@ -84,10 +88,7 @@ class WatchService::WatchStream final : public Stream {
         break;
       }
     }
-    if (outbox_.empty()) return std::nullopt;
-    Encoded next = std::move(outbox_.front());
-    outbox_.pop_front();
-    return next;
+    return std::exchange(response_, std::nullopt);
   }
 
   // Progress must not move the position of a watch back that begins in the future.
@@ -104,9 +105,7 @@ class WatchService::WatchStream final : public Stream {
     response.set_watch_id(name);
     return response;
   }
-  void send(const pb::WatchResponse& response) {
-    outbox_.push_back(encode(response, call_.form, true));
-  }
+  void send(const pb::WatchResponse& response) { response_ = encode(response, call_.form, true); }
 
   // --- Requests ---
 
@@ -218,13 +217,7 @@ class WatchService::WatchStream final : public Stream {
 
   void serve(WatchId id, Watch& watch) {
     // A client resumes after the revision of its last event, so a revision is never split.
-    std::size_t whole = 0;
-    for (std::size_t at = 0; !watch.ends(); service_.read(id, watch)) {
-      for (; at < watch.events.size(); ++at) {
-        if (watch.events[at].last_of_revision) whole = at + 1;
-      }
-      if (whole > 0 || watch.events.empty() || !watch.more) break;
-    }
+    if (watch.more && !watch.ends()) service_.read(id, watch, true);
     pb::WatchResponse response = response_for(watch.name);
     if (watch.ends()) {
       response.set_compact_revision(static_cast<std::int64_t>(watch.compacted_before.value()));
@@ -232,41 +225,52 @@ class WatchService::WatchStream final : public Stream {
         response.set_cancel_reason(cancel_reason(calls_.status_of(call_, *watch.denied)));
       return cancel(std::move(response));
     }
-    if (whole > 0) {
-      send_events(response, watch, whole);
+    if (!watch.events.empty()) {
+      watch.was_quiet = false;
+      auto events =
+          std::make_shared<const std::vector<Watches::Event>>(std::exchange(watch.events, {}));
+      batch_.emplace(std::move(response), std::move(events), watch.previous, watch.fragments);
     } else if (!watch.more) {
       send(response);  // the watch was ready only to report its progress
     }
     service_.settle(id, watch);
   }
 
-  // Sends the first `count` of the watch's events, and removes them.
-  void send_events(pb::WatchResponse& response, Watch& watch, std::size_t count) {
-    std::vector rest(watch.events.begin() + static_cast<std::ptrdiff_t>(count), watch.events.end());
-    const auto events = std::make_shared<const std::vector<Watches::Event>>(
-        std::exchange(watch.events, std::move(rest)));
-    watch.was_quiet = false;
-    for (std::size_t begin = 0, end = 0; begin < count; begin = end) {
-      end = watch.fragments ? begin + 1 : count;
-      for (std::size_t bytes = (*events)[begin].change.size_bytes(); end < count; ++end) {
-        bytes += (*events)[end].change.size_bytes();
-        if (bytes > kEventBytes) break;
-      }
-      response.set_fragment(end < count);
-      Encoder encoder(call_.form, true);
-      encoder.add(response);
-      encoder.add_list(kEvents, events_between(events, begin, end, watch.previous));
-      auto encoded = encoder.finish();
-      if (!encoded) return fail(encoded.error());
-      outbox_.push_back(*std::move(encoded));
+  // Sends the batch, or its next fragment.
+  void send_next_events() {
+    const std::vector<Watches::Event>& events = *batch_->events;
+    const std::size_t begin = batch_->sent;
+    std::size_t end = batch_->fragments ? begin + 1 : events.size();
+    for (std::size_t bytes = events[begin].change.size_bytes(); end < events.size(); ++end) {
+      bytes += events[end].change.size_bytes();
+      if (bytes > kEventBytes) break;
     }
+    batch_->head.set_fragment(end < events.size());
+    Encoder encoder(call_.form, true);
+    encoder.add(batch_->head);
+    encoder.add_list(kEvents, events_between(batch_->events, begin, end, batch_->previous));
+    batch_->sent = end;
+    if (end == events.size()) batch_.reset();
+    auto encoded = encoder.finish();
+    if (!encoded) return fail(encoded.error());
+    response_ = *std::move(encoded);
   }
+
+  // Whole revisions of one watch. No other response may come between their fragments.
+  struct Batch {
+    pb::WatchResponse head;
+    SharedEvents events;
+    bool previous = false;
+    bool fragments = false;
+    std::size_t sent = 0;
+  };
 
   WatchService& service_;
   std::deque<Bytes> inbox_;
   // For the first request in the inbox.
   enum class Rights : std::uint8_t { kMayBeOld, kAwaited, kCurrent } rights_{};
-  std::deque<Encoded> outbox_;
+  std::optional<Batch> batch_;
+  std::optional<Encoded> response_;
   std::map<std::int64_t, WatchId> ids_;  // by name
   std::int64_t next_name_ = 0;
   std::deque<WatchId> ready_;
@@ -310,9 +314,10 @@ void WatchService::notice_changes() {
   }
 }
 
-std::size_t WatchService::read(WatchId id, Watch& watch) {
+std::size_t WatchService::read(WatchId id, Watch& watch, bool to_send) {
   constexpr std::size_t kCostPerRead = 16;
-  auto found = positions_.read(id, calls_.store(), kEventBytes);
+  auto found =
+      positions_.read(id, calls_.store(), to_send ? kEventBytes : kHeldEventBytes, to_send);
   if (auto* denied = std::get_if<kv::Denied>(&found)) {
     watch.denied = std::move(*denied);
     return kCostPerRead;
@@ -322,7 +327,8 @@ std::size_t WatchService::read(WatchId id, Watch& watch) {
     return kCostPerRead;
   }
   auto& [events, revision, more] = std::get<Watches::Events>(found);
-  const std::size_t cost = kCostPerRead + (more ? kChangesPerRead : events.size());
+  const std::size_t cost =
+      kCostPerRead + (more && events.empty() ? kChangesPerRead : events.size());
   watch.more = more;
   if (watch.events.empty()) {
     watch.events = std::move(events);

@@ -14,8 +14,9 @@ namespace anchor::etcd {
 
 // The watches of etcd's clients. A stream carries any number of them.
 //
-// Each watch holds the next events that its client has not read, even if the client has no room for
-// them. So it fails because of a compaction only if that has reached events which are unread.
+// Each watch holds the first few events that its client has not read, even if the client has no
+// room for them. So it fails because of a compaction only if that has reached events which are
+// unread.
 class WatchService {
  public:
   // After this time without events, a watch that has asked for it is told the store's revision.
@@ -59,8 +60,9 @@ class WatchService {
 
   Watch* find(WatchId id);
   void notice_changes();
-  // Appends the next events to the watch's, or notes why it ends. Returns the cost.
-  std::size_t read(WatchId id, Watch& watch);
+  // Appends the next events to the watch's, or notes why it ends. Returns the cost. `to_send`:
+  // reads enough for a response, and up to the end of a revision.
+  std::size_t read(WatchId id, Watch& watch, bool to_send = false);
   // Puts the watch into the state and the queue that fit what it holds.
   void settle(WatchId id, Watch& watch);
   void notify_progress();

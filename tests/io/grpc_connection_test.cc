@@ -789,5 +789,24 @@ TEST_F(GrpcConnectionTest, StartsNoCallsWhileUnreadAnswersHoldTooMuch) {
   EXPECT_LT(most_held_, 18 * kMiB);
 }
 
+TEST_F(GrpcConnectionTest, CountsAndCancelsUnreadAnswersUnlessTheyAreEndless) {
+  const std::uint32_t whole = call("/x");
+  const std::uint32_t in_parts = call("/x");
+  const std::uint32_t endless = call("/x");
+  grpc().respond(whole, {.body = std::string(kMiB, '#')});
+  const auto part = [] { return std::optional(std::string(kPartBytes, '#')); };
+  grpc().respond(in_parts, {.body = part, .parts_hold_bytes = kMiB});
+  answer_without_end(endless);
+  exchange();
+  EXPECT_GT(grpc().held_bytes(), 2 * kMiB);
+  wait(1ms);
+  wait(limits_.write_timeout - 1ms);
+  EXPECT_FALSE(at(whole).reset || at(in_parts).reset);
+  wait(1ms);
+  EXPECT_TRUE(at(whole).reset && at(in_parts).reset);
+  EXPECT_FALSE(at(endless).reset);
+  EXPECT_LT(grpc().held_bytes(), kMiB);
+}
+
 }  // namespace
 }  // namespace anchor::io::grpc_connection_test

@@ -20,6 +20,14 @@ kv::Store store_of(int keys, std::size_t value_bytes) {
   return store;
 }
 
+std::string json_of(const Message& message) {
+  google::protobuf::util::JsonPrintOptions options;
+  options.preserve_proto_field_names = true;
+  std::string json;
+  EXPECT_TRUE(google::protobuf::util::MessageToJsonString(message, &json, options).ok());
+  return json;
+}
+
 // Builds a transaction's response with two lists, piece by piece and as one message.
 Encoded two_lists(const kv::RangeView& view, Form form, pb::TxnResponse& expected) {
   Encoder encoder(form, false);
@@ -60,9 +68,7 @@ TEST(EtcdEncoder, MakesSameBytesAsProtobufInBoundedParts) {
         kv::append_number(expected, message.ByteSizeLong());
         expected = expected.substr(3) + message.SerializeAsString();
       } else {
-        google::protobuf::util::JsonPrintOptions options;
-        options.preserve_proto_field_names = true;
-        ASSERT_TRUE(google::protobuf::util::MessageToJsonString(message, &expected, options).ok());
+        expected = json_of(message);
       }
       EXPECT_TRUE(bytes == expected) << keys << " keys, form " << static_cast<int>(form);
     }
@@ -101,6 +107,42 @@ TEST(EtcdRanges, LargeAnswersLeaveTheMainLoopUnlessLimited) {
     request.set_limit(2);
     request.set_sort_target(pb::RangeRequest::MOD);
   }));
+}
+
+TEST(EtcdEncoder, WritesEventsAsProtobufDoes) {
+  pb::WatchResponse expected;
+  pb::Event& erased = *expected.add_events();
+  erased.set_type(pb::Event::DELETE);
+  erased.mutable_kv()->set_key("\xff");
+  set_key_value(*erased.mutable_prev_kv(),
+                *kv::Item::create("\xff", as_bytes("ab"),
+                                  {{}, kv::Revision(3), 2, kv::lease_of_etcd_id(-7)}));
+  expected.add_events()->mutable_kv()->set_key("a");
+  Encoder encoder(Form::kJson, false);
+  encoder.add_list({11, "events", true}, [&, at = 0]() mutable {
+    return at < expected.events_size() ? &expected.events(at++) : nullptr;
+  });
+  EXPECT_EQ(std::get<std::string>(encoder.finish().value().as_answer().body), json_of(expected));
+}
+
+TEST(EtcdEncoder, DeclaresMemoryThatLongAnswerHolds) {
+  const kv::Store store = store_of(3, 1 << 20);
+  pb::TxnResponse message;
+  const io::HttpResponse answer = two_lists(store.view({}), Form::kGrpc, message).as_answer();
+  // One encoded value, and one for each list.
+  EXPECT_EQ(answer.parts_hold_bytes >> 20, 3U);
+}
+
+TEST(EtcdJson, IgnoresUnknownFieldsButNotUnknownNames) {
+  pb::TxnRequest request;
+  EXPECT_FALSE(decode(R"({"new":[1],"compare":[{"x":{},"modRevision":7,"result":"LESS"}]})",
+                      Form::kJson, request));
+  EXPECT_EQ(request.compare(0).result(), pb::Compare::LESS);
+  EXPECT_EQ(request.compare(0).mod_revision(), 7);
+  EXPECT_TRUE(decode(R"({"compare":[{"result":"NOTEQUAL"}]})", Form::kJson, request));
+  EXPECT_TRUE(decode(R"({"new":1,"compare":[{"result":"NOTEQUAL"}]})", Form::kJson, request));
+  EXPECT_TRUE(decode(R"({"new":)" + std::string(20'000, '[') + std::string(20'000, ']') + "}",
+                     Form::kJson, request));
 }
 
 TEST(EtcdJson, SplitsStreamAfterEachObject) {

@@ -497,5 +497,21 @@ TEST(RestoredCluster, HasNoLoginsAndNoCompaction) {
   EXPECT_EQ(store.compaction(), Revision());
 }
 
+TEST(ExtendedTransaction, LimitsScansAndPastViews) {
+  const ViewOperation past_range{KeyRange::of_prefix("a"), Revision(1)};
+  const ViewOperation past_key{KeyRange::of_key("a"), Revision(1)};
+  Transaction scans{std::vector(8, of_range({}, CompareOperator::kEqual, 1)),
+                    std::vector<Operation>(8, past_range),
+                    {past_key, ViewOperation{}}};
+  EXPECT_EQ(fault_in(scans, true), "");
+  scans.failure.emplace_back(all_of({past_range}));
+  EXPECT_NE(fault_in(scans, true), "");
+
+  Transaction past = all_of(std::vector<Operation>(kTransactionPastViews, past_key));
+  EXPECT_EQ(fault_in(past, true), "");
+  past.failure.emplace_back(past_key);
+  EXPECT_NE(fault_in(past, true), "");
+}
+
 }  // namespace
 }  // namespace anchor::kv::etcd_level_test

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/replica/watches.h"
 #include "tests/core/replica/replicas.h"
 
 // The requests of etcd's clients in a cluster.
@@ -136,6 +137,29 @@ TEST_F(EtcdRequests, ExpiryOfLeaseThatEndedWithItsKeySparesNewLeaseWithItsId) {
   commit(kv::Put{.key = "a", .value = {}, .condition = {}, .ttl = 1s});
   race_with_expiry({kv::Delete{"a", kv::Always{}}, kv::GrantLease{2s, kId}});
   expect_new_lease_lasts_its_ttl();
+}
+
+TEST_F(EtcdRequests, CompactionDoesNotEndWatchThatHasLostNothing) {
+  Server& follower = servers_[2];
+  Watches watches;
+  const WatchId id = watches.open({"quiet"}, kv::Revision(1));
+  const auto is_open = [&] {
+    watches.notice(follower.store());
+    return std::holds_alternative<Watches::Events>(watches.read(id, follower.store(), 1));
+  };
+  ASSERT_TRUE(is_open());
+  for (int i = 0; i < 3; ++i) servers_[1].write("other");
+  send(1, kv::Compact{kv::Revision(4)});
+  servers_.settle();
+  // The follower learns in one message that all four entries are committed.
+  ASSERT_EQ(follower.store().revision(), kv::Revision(1));
+  servers_[1].wait(10ms);
+  for (raft::Message& message : servers_[1].take_sent()) servers_.carry(std::move(message));
+  ASSERT_EQ(follower.store().revision(), kv::Revision(4));
+  ASSERT_TRUE(is_open());
+  follower.wait_for_deadline();
+  EXPECT_EQ(follower.store().compaction(), kv::Revision(4));
+  EXPECT_TRUE(is_open());
 }
 
 }  // namespace

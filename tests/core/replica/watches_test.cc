@@ -54,6 +54,22 @@ TEST(Watches, ShowChangesFromGivenRevision) {
   EXPECT_EQ(shown(watches.read(id, store, kMuch)), Lines{});
 }
 
+TEST(Watches, ReadWholeRevisionsOnRequest) {
+  kv::Store store;
+  put_all(store, {"a", "b", "c"});
+  put_all(store, {"a", "b"});
+  put(store, "c");
+  Watches watches(2);
+  const WatchId id = watches.open({"", true}, kv::Revision(1));
+  watches.notice(store);
+  EXPECT_EQ(shown(watches.read(id, store, 1)), (Lines{"a@2"}));
+  EXPECT_EQ(shown(watches.read(id, store, 1, true)), (Lines{"b@2", "c@2."}));
+  EXPECT_EQ(shown(watches.read(id, store, kMuch, true)), (Lines{"a@3", "b@3."}));
+  const auto last = watches.read(id, store, 1, true);
+  EXPECT_EQ(shown(last), (Lines{"c@4."}));
+  EXPECT_FALSE(std::get<Watches::Events>(last).more);
+}
+
 TEST(Watches, ShowKeysWithPrefix) {
   kv::Store store;
   for (const char* key : {"a/1", "a", "b", "a/2", "a/"}) put(store, key);
