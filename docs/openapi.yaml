@@ -2298,6 +2298,8 @@ components:
       content: *error
     AlreadyCompacted:
       description: An earlier request has compacted the history to this revision or a later one.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
       content: *error
     LevelNotReported:
       description: >-

@@ -38,6 +38,8 @@ class AnchorctlAccess : public testing::Test {
       options.insert(options.end(),
                      {"--tls-ca", path("ca.crt"), "--tls-cert", path(node->id() + ".crt"),
                       "--tls-key", path(node->id() + ".key"), "--tls-client-auth", "request"});
+      // Adding the first user raises the level.
+      options.insert(options.end(), kAtFirstLevel.begin(), kAtFirstLevel.end());
       options.insert(options.end(), more.begin(), more.end());
       node->start(options);
     }

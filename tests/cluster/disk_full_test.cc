@@ -44,7 +44,7 @@ void expect_service(Cluster& cluster, const Node& without) {
 // In a cluster of one server, no other server can restore lost data.
 TEST(FailedCommit, LosesNoDataAndServerCanRestart) {
   Cluster cluster(1);
-  ASSERT_TRUE(cluster.start());
+  ASSERT_TRUE(cluster.start(kAtFirstLevel));  // commits to raft.db directly
   Node& node = cluster[0];
   ASSERT_EQ(node.put("/kv/before", "1")->status, 200);
   node.disk().fail_next_commit();
@@ -67,7 +67,7 @@ TEST_P(FailedWrite, EndsServerWhileOthersContinue) {
   Node& node = GetParam() == std::string("leader") ? cluster.leader() : cluster.follower();
   node.process().limit_file_size(std::filesystem::file_size(node.database_path()));
   EXPECT_EQ(write_until_it_ends(cluster, node), kStorage);
-  EXPECT_TRUE(node.output().contains(node.database_path())) << node.output();
+  EXPECT_TRUE(node.output().contains(node.data_directory() + "/raft.")) << node.output();
   expect_service(cluster, node);
 
   node.start();
@@ -242,7 +242,7 @@ TEST(FullDisk, RefusesRequestedSnapshotThatDoesNotFit) {
   ASSERT_TRUE(cluster.wait_until_ready());
   for (int i = 0; i < 7; ++i)
     ASSERT_EQ(node.put("/kv/large" + std::to_string(i), std::string(1 << 20, 'v'))->status, 200);
-  ASSERT_TRUE(disk.resize("11m"));
+  ASSERT_TRUE(disk.resize("15m"));  // the write-ahead file has 4 MiB
   ASSERT_TRUE(eventually([&] { return node.status()->at("short_of_disk") == true; }));
   const auto answer = node.request(io::HttpMethod::kPost, "/snapshot");
   EXPECT_EQ(answer->status, 503);

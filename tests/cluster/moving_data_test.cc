@@ -203,7 +203,7 @@ TEST_F(MovingData, RecoverUsesLogUpToDamagedEntry) {
   std::ofstream(first_.database_path()) << database;
   const std::string directory = first_.data_directory();
   EXPECT_EQ(run(first_, {"export", "--from", directory}).code, ExitCode::kLocalFile);
-  EXPECT_TRUE(output(first_, {"recover", directory}).contains("entries 4 to 5 of " + directory));
+  EXPECT_TRUE(output(first_, {"recover", directory}).contains("entries 6 to 7 of " + directory));
   EXPECT_TRUE(
       output(first_, {"recover", "--keep", directory, "--yes"}).contains("of the log is damaged"));
   EXPECT_EQ(output(first_, {"export", "--from", directory + ".recovered", "--format", "csv"}),
@@ -211,7 +211,8 @@ TEST_F(MovingData, RecoverUsesLogUpToDamagedEntry) {
 }
 
 TEST_F(MovingData, ExportLeavesDirectoryUnchangedAfterFailedCommit) {
-  grow(1);
+  first_.start(kAtFirstLevel);  // commits to raft.db directly
+  ASSERT_TRUE(becomes_ready(first_));
   ASSERT_EQ(first_.put("/kv/before", "1")->status, 200);
   first_.disk().fail_next_commit();
   static_cast<void>(first_.put("/kv/during", "1"));
@@ -297,7 +298,7 @@ TEST_F(MovingData, ExportAndImportKeepWhatOnlyClientsOfEtcdWrite) {
   const std::string large(kv::kLargeValueBytes, '\1');
   kv::Store store;
   store.apply(kv::ChangeSettings{{{"feature_level", kv::kEtcdLevel}}});
-  store.apply(kv::GrantLease{1h, lease});
+  store.apply(kv::GrantLease{std::chrono::hours(1), lease});
   const raft::Member member{.id = raft::ServerId(first_.id()),
                             .incarnation = {},
                             .address = first_.peer_address(),

@@ -57,7 +57,7 @@ const std::vector<Row> kRows{
     {{"GET", "HEAD"}, "/kv/app/a", kRead},
     {{"GET", "HEAD"}, "/kv/app/a?consistency=lease", kRead},
     {{"GET", "HEAD"}, "/kv/app/a?consistency=stale", kRead},
-    {{"GET", "HEAD"}, "/kv/app/a?revision=1", kRead, "", 404},
+    {{"GET", "HEAD"}, "/kv/app/absent?revision=<new revision>", kRead, "", 404},
     {{"GET", "HEAD"}, "/kv/app/absent", kRead, "", 404},
     {{"GET", "HEAD"}, "/kv/?prefix=app/", kRead},
     {{"GET", "HEAD"}, "/kv/?prefix=app&count=true", kOnlyRoot},

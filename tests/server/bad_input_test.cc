@@ -4,6 +4,7 @@
 #include <string_view>
 #include <tuple>
 
+#include "core/base/text.h"
 #include "tests/server/bad_requests.h"
 
 // Sends each route missing, repeated, malformed, too large and hostile parameters, headers and
@@ -374,7 +375,6 @@ TEST(BadInput, IsRefusedInRequestsForOneLease) {
       {kPost, "/lease/1/keepalive/", {}, "", "405 ", "GET, HEAD, DELETE"},
       {kGet, "/lease/1/keepalive/", {}, "", "400 ", "'1/keepalive/'"},
       {kGet, "/lease/0", {}, "", "400 ", "'0'"},
-      {kGet, "/lease/9007199254740992", {}, "", "400 ", "'9007199254740992'"},
       {kPost, "/lease/1/keepalive/keepalive", {}, "", "400 ", "'1/keepalive'"},
       {kPost, "/lease/1/KeepAlive", {}, "", "405 ", "GET, HEAD, DELETE"},
       {kPut, "/lease/1", {}, "", "405 ", "GET, HEAD, DELETE"},
@@ -390,6 +390,7 @@ TEST(BadInput, IsRefusedInLeaseOfKey) {
     });
   }
   for (const std::string_view id : kNoNumber) {
+    if (parse_number(id) > io::kLastNumber) continue;  // a client of etcd may choose this id
     expect_refused({
         {kPut, "/kv/a?lease=" + std::string(id), {}, "v", "400 bad_parameter", "lease's id"},
         {kPost, "/kv/a?lease=" + std::string(id), {}, "v", "400 bad_parameter", "lease's id"},
@@ -415,9 +416,8 @@ TEST(BadInput, IsRefusedInLeasesOfTransactions) {
   const auto refused = [](const std::string& operation, std::string_view names) {
     expect_refused({{kPost, "/txn", {}, R"({"success":[)" + operation + "]}", "400 ", names}});
   };
-  for (const std::string_view lease :
-       {"-1", "1.5", "1e300", "9007199254740992", "18446744073709551616", "null", "true", R"("7")",
-        R"("30s")", "[7]", R"({"id":7})"}) {
+  for (const std::string_view lease : {"-1", "1.5", "1e300", "18446744073709551616", "null", "true",
+                                       R"("7")", R"("30s")", "[7]", R"({"id":7})"}) {
     refused(R"({"op":"put","key":"a","value":"1","lease":)" + std::string(lease) + "}",
             "success[0].lease");
   }

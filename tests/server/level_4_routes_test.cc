@@ -15,8 +15,8 @@ class Level4Routes : public testing::Test {
 
   HttpResponse send(HttpMethod method, const std::string& target, const std::string& body,
                     const Headers& headers = {}) {
-    const ParsedRequest parsed = parse(method, target, headers, body);
-    if (const auto* refused = std::get_if<HttpResponse>(&parsed)) return *refused;
+    ParsedRequest parsed = parse(method, target, headers, body);
+    if (auto* refused = std::get_if<HttpResponse>(&parsed)) return std::move(*refused);
     const auto& request = std::get<ReplicaRequest>(parsed);
     return render(WriteApplied{store_.apply(std::get<kv::Command>(request.body))}, request.answer,
                   std::nullopt);
@@ -41,7 +41,7 @@ TEST_F(Level4Routes, ComparisonOfRangeMustHoldForEveryKey) {
 }
 
 TEST_F(Level4Routes, PutKeepsValueOrLease) {
-  store_.apply(kv::GrantLease{1h, kv::LeaseId(UINT64_MAX)});
+  store_.apply(kv::GrantLease{std::chrono::hours(1), kv::LeaseId(UINT64_MAX)});
   expect_error(put(R"("keep_value": true)"), 404, "not_found");
   put(R"("value": "1", "lease": 18446744073709551615)");
   put(R"("value": "2", "keep_lease": true)");
