@@ -239,7 +239,9 @@ bool AccessChecks::allows(const Request& request, raft::Index index) const {
     const auto* range = std::get_if<kv::KeyRange>(&read->of);
     if (range != nullptr) return rights.allows(caller, kv::Right::kRead, *range);
     if (const auto* transaction = std::get_if<ReadTransaction>(&read->of)) {
-      kv::Command reading(**transaction);
+      // An invalid transaction is refused before its keys are looked at.
+      const bool valid = kv::fault_in(**transaction, true).empty();
+      kv::Command reading(valid ? **transaction : kv::Transaction());
       reading.caller = caller;
       return rights.allows(reading);
     }
