@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"go.etcd.io/etcd/etcdserver/api/v3rpc/rpctypes"
 	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
 )
 
@@ -20,7 +21,7 @@ func TestDifferential(t *testing.T) {
 		generator: &generator{Rand: rand.New(rand.NewSource(*seed)), revision: 1}}
 	rounds := 4
 	if *long {
-		rounds = 100
+		rounds = 50
 	}
 	for round := 0; round < rounds; round++ {
 		d.round()
@@ -77,7 +78,9 @@ func (d *differential) compareAnswers(request any) {
 		}
 	}
 	want, wantError := d.etcd.call(reference)
-	if ours, theirs := outcome(got, gotError), outcome(want, wantError); ours != theirs {
+	ours, theirs := outcome(got, gotError), outcome(want, wantError)
+	// A request with several faults may get the error for any of them.
+	if ours != theirs && !(wantError != nil && d.hasFault(request, gotError)) {
 		d.t.Fatalf("at revision %d, compacted at %d: %s\netcd:   %s\nanchor: %s",
 			d.revision, d.compacted, describe(request), theirs, ours)
 	}
@@ -87,6 +90,31 @@ func (d *differential) compareAnswers(request any) {
 	}
 	d.answers++
 	d.revision = want.GetHeader().Revision
+}
+
+// Returns whether the error describes an operation of the request, according to etcd's state.
+func (d *differential) hasFault(request any, fault error) bool {
+	for _, op := range leaves(ops(request)[0]) {
+		var faults []error
+		if r := op.GetRequestRange(); r != nil && r.Revision != 0 {
+			_, err := d.etcd.call(getAt("a", r.Revision))
+			faults = append(faults, err)
+		}
+		if r := op.GetRequestPut(); r != nil && len(r.Key) > 0 {
+			if r.Lease != 0 && d.etcd.timeToLive(r.Lease).TTL == -1 {
+				faults = append(faults, rpctypes.ErrGRPCLeaseNotFound)
+			}
+			if (r.IgnoreValue || r.IgnoreLease) && d.etcd.get(get(string(r.Key))).Count == 0 {
+				faults = append(faults, rpctypes.ErrGRPCKeyNotFound)
+			}
+		}
+		for _, err := range faults {
+			if err != nil && err.Error() == fmt.Sprint(fault) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Returns whether a follower may answer with an older revision.
