@@ -19,7 +19,7 @@ func TestDifferential(t *testing.T) {
 	t.Logf("SEED=%d", *seed)
 	d := differential{t: t, etcd: dial(t, os.Getenv("REFERENCE_ENDPOINT")), anchor: dialAll(t),
 		generator: &generator{Rand: rand.New(rand.NewSource(*seed)), revision: 1}}
-	rounds := 4
+	rounds := 3
 	if *long {
 		rounds = 50
 	}

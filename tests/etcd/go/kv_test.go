@@ -136,6 +136,30 @@ func TestTxnLimitsOperationsAndDepth(t *testing.T) {
 	c.expectCode(nest(1000, put(p, "too deep")), codes.InvalidArgument)
 }
 
+func TestTxnLimitsComparisonsOfRangesAndReadsOfThePast(t *testing.T) {
+	c, p := follower(t), t.Name()+"/"
+	past := getPrefix(p)
+	past.Revision = c.put(p+"a", "")
+	compare := modifiedAt(p, past.Revision)
+	compare.RangeEnd = endOf(p)
+	request := txn(put(t.Name(), ""))
+	for i := 0; i < 8; i++ {
+		request.Compare = append(request.Compare, compare)
+		request.Success = append(request.Success, ops(past)...)
+	}
+	c.expect(request, nil)
+	request.Success = append(request.Success, ops(past)...)
+	c.expectCode(request, codes.InvalidArgument)
+
+	reads := txn()
+	for i := 0; i < 64; i++ {
+		reads.Success = append(reads.Success, ops(getAt(p+"a", past.Revision))...)
+	}
+	c.expect(txn(put(t.Name(), ""), reads, reads, reads, reads), nil)
+	c.expectCode(txn(put(t.Name(), ""), reads, reads, reads, reads, getAt(p+"a", past.Revision)),
+		codes.InvalidArgument)
+}
+
 func TestTxnAppliesNothingIfOneOperationFails(t *testing.T) {
 	c, key := follower(t), t.Name()
 	c.put(key, "1")
