@@ -88,6 +88,16 @@ func TestRangeSeesEachWriteOnEveryServer(t *testing.T) {
 	}
 }
 
+// The STM of etcd's library reads like this, from another endpoint each time.
+func TestRangeThatIsSerializableFindsRevisionOfAnotherServer(t *testing.T) {
+	all := dialAll(t)
+	for i := 0; i < 20; i++ {
+		request := getAt(t.Name(), all[0].put(t.Name(), ""))
+		request.Serializable = true
+		all[1].must([]any{request, txn(request)}[i%2])
+	}
+}
+
 func TestTxnComparesBeforeWritesAndGetsAfterThem(t *testing.T) {
 	c, key := follower(t), t.Name()
 	answer := c.txn(txn(get(key), put(key, "1"), txnIf(modifiedAt(key, 0), get(key))))
