@@ -142,7 +142,8 @@ class WatchStreams::Body {
       return ": the right to watch these keys has ended\n\n";
     }
     if (const auto* resync = std::get_if<Watches::Resync>(&read)) {
-      append_resync(part, *resync);
+      // A Compact command also forbids reading the state before its revision.
+      append_resync(part, {streams_->store->oldest_readable(), resync->revision});
       stream.ended = true;
       return part;
     }

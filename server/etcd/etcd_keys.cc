@@ -46,7 +46,7 @@ void run_transaction(Calls& calls, const Call& call,
   RequestBody body;
   if (kv::only_reads(transaction)) {
     body = read_of(calls, std::make_shared<const kv::Transaction>(std::move(transaction)),
-                   is_serializable(finished->request));
+                   is_serializable(finished->request, calls.store().revision()));
   } else {
     body = kv::Command(std::move(transaction));
   }

@@ -328,8 +328,11 @@ std::expected<Translated, Status> translate(const pb::TxnRequest& request,
   return translated;
 }
 
-bool is_serializable(const pb::TxnRequest& request) {
-  const auto stale = [](const pb::RequestOp& each) { return each.request_range().serializable(); };
+bool is_serializable(const pb::TxnRequest& request, kv::Revision revision) {
+  const auto stale = [revision](const pb::RequestOp& each) {
+    const pb::RangeRequest& range = each.request_range();
+    return range.serializable() && std::cmp_less_equal(range.revision(), revision.value());
+  };
   return request.success_size() + request.failure_size() > 0 &&
          std::ranges::all_of(request.success(), stale) &&
          std::ranges::all_of(request.failure(), stale);

@@ -25,8 +25,9 @@ struct Translated {
 // commands of the first level if possible.
 std::expected<Translated, Status> translate(const pb::TxnRequest& request,
                                             std::uint64_t feature_level);
-// Returns whether the request may be answered from this server's state, however old that is.
-bool is_serializable(const pb::TxnRequest& request);
+// Returns whether the request may be answered from this server's state, which has `revision`. A
+// later revision that the request names may exist on another server.
+bool is_serializable(const pb::TxnRequest& request, kv::Revision revision);
 
 // A transaction that has run, with all that its response needs. Any thread may encode it.
 struct FinishedTransaction {
