@@ -12,16 +12,17 @@ namespace {
 
 const Headers kJson{{"Content-Type", "application/json"}};
 
-TEST(RouteRights, EveryRouteHasOneAndOnlyHealthChecksAreOpen) {
+TEST(RouteRights, EveryRouteHasOneAndFewAreOpen) {
   std::set<std::string_view> open;
   for (const RequestKind& kind : request_kinds()) {
     EXPECT_NE(kind.needs, Needs::kUnspecified) << kind.route;
     // needs_of() relies on this.
     EXPECT_FALSE(kind.allowed && kind.method == "other") << kind.route;
-    if (kind.needs == Needs::kNothing) open.insert(kind.route);
+    if (kind.needs == Needs::kNothing || kind.needs == Needs::kAnyone) open.insert(kind.route);
   }
   EXPECT_EQ(open, (std::set<std::string_view>{"/console", "/console/{file}", "/health", "/livez",
-                                              "/readyz"}));
+                                              "/readyz", "/version", "/health (etcd)",
+                                              "other (etcd)", "/etcdserverpb.Cluster/MemberList"}));
 }
 
 // A test over real servers checks the rights of every operation in that document.

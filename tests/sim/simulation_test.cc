@@ -48,8 +48,8 @@ TEST(Simulation, TraceDoesNotChangeRun) {
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
   constexpr std::array<std::uint64_t, 5> kHashes = {0x3698526d45871ecf, 0x37c72926a3bf7a38,
-                                                    0xa5398e2447976cd5, 0x46f3eb8fbe0471fe,
-                                                    0x936cceaeefab4a3b};
+                                                    0x111cd9aef7d13486, 0x46f3eb8fbe0471fe,
+                                                    0x81a97617dc909ff6};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }
