@@ -21,7 +21,7 @@ source "$here/anchor_cluster.sh"
 readonly results=$data/etcd_api.tsv generator=$data/etcd_load
 readonly etcd_endpoints=127.0.0.1:23501,127.0.0.1:23502,127.0.0.1:23503
 # The mode and the number of clients.
-readonly loads=('put 1' 'put 64' 'get 64' 'txn 64' 'watch 16' 'grant 64' 'keepalive 64')
+readonly loads=('put 1' 'put 64' 'put 256' 'get 64' 'txn 64' 'watch 16' 'grant 64' 'keepalive 64')
 rounds=3
 seconds=3
 only=
