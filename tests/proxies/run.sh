@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs nginx, HAProxy and Caddy with the files of server/deploy/proxies in front of a real cluster.
 # Only addresses, paths and the system user are replaced. With --long, watches and lock waits stay
-# quiet for longer than all timeouts, which adds two minutes.
+# quiet for longer than the ordinary timeouts, and writes time out, which adds over two minutes.
 #
 #   tests/proxies/run.sh BUILD_DIRECTORY [--long]
 set -euo pipefail
@@ -38,7 +38,7 @@ start_haproxy() {
 }
 
 start_caddy() {
-  configure Caddyfile -e "s|^$site|&, https://gateway|"
+  configure Caddyfile -e "s|^$site|&, https://gateway, https://${address[caddy]}|"
   cat >Caddyfile.main <<EOF
 {
   admin off
@@ -58,12 +58,14 @@ start_proxy() { "start_$proxy"; }
 
 # --- Requests through $proxy ---------------------------------------------------------------------
 
-# Runs a function once for each proxy, with $proxy and the command $client set.
+# Runs a function once for each proxy, with $proxy and the commands $client and $etcdctl set.
 for_each_proxy() {
   echo "--- $1"
   for proxy in nginx haproxy caddy; do
     client=(curl -sS -N --path-as-is --max-time 300 --cacert "$scratch/ca.crt"
       --connect-to "::${address[$proxy]}:8443")
+    etcdctl=(etcdctl --endpoints "https://${address[$proxy]}:8443" --cacert "$scratch/ca.crt"
+      --dial-timeout 60s --command-timeout 60s)
     subject=$proxy "$1"
   done
 }
@@ -149,6 +151,58 @@ delivers_event_and_lock() {
   await '."token":.*' cat "$proxy.lock"
 }
 
+# --- etcd's API ----------------------------------------------------------------------------------
+
+# The manual names this limit of Caddy.
+passes_grpc() { [[ $proxy != caddy ]]; }
+
+# json_key KEY [MORE_FIELDS]
+json_key() { printf '{"key":"%s"%s}' "$(printf %s "$1" | base64)" "${2:+,$2}"; }
+json_put() { json_key "$1" "\"value\":\"$(printf %s "$2" | base64)\""; }
+version_of() { ask_server 1 "/kv/?prefix=$1" | jq '.kvs[0].version'; }
+
+# Prints etcdctl's errors too.
+grpc_put() { "${etcdctl[@]}" put "$@" 2>&1; }
+
+passes_largest_etcd_requests() {
+  head -c 1500000 /dev/urandom >etcd_value
+  json_key "json/$proxy" "\"value\":\"$(base64 -w0 etcd_value)\"" >request
+  { cat request && head -c $(((3 << 20) - $(wc -c <request))) /dev/zero | tr '\0' ' '; } >padded
+  expect 200 status_of /v3/kv/put --json @padded
+  ask /v3/kv/range -d "$(json_key "json/$proxy")" | jq -r '.kvs[0].value' | base64 -d |
+    cmp - etcd_value || fail "changed a value in JSON"
+  if passes_grpc; then
+    expect OK "${etcdctl[@]}" put "grpc/$proxy" <etcd_value
+    "${etcdctl[@]}" get "grpc/$proxy" --print-value-only | head -c -1 |
+      cmp - etcd_value || fail "changed a value in gRPC"
+  else
+    expect '.*Unimplemented desc = Caddy cannot.*' grpc_put refused 1
+  fi
+}
+
+begins_etcd_watches() {
+  local key=etcd/$proxy
+  "${client[@]}" "$site/v3/watch" -d "{\"create_request\":$(json_key "$key")}" &>"$proxy.json" &
+  await '.*"created":true.*' cat "$proxy.json"
+  passes_grpc || return 0
+  expect OK ask "/kv/$key" -X PUT -d first
+  "${etcdctl[@]}" watch "$key" --rev 1 &>"$proxy.etcdctl" &
+  await 1 grep -c first "$proxy.etcdctl"
+}
+
+delivers_etcd_events() {
+  expect 200 status_of /v3/kv/put -d "$(json_put "etcd/$proxy" news)"
+  await 1 grep -c "$(printf news | base64)" "$proxy.json"
+  passes_grpc || return 0
+  await 1 grep -c news "$proxy.etcdctl"
+}
+
+etcd_watches_begun() {
+  local n
+  for n in 1 2 3; do ask_server "$n" /metrics; done |
+    awk '/^anchor_http_request_duration_seconds_count.*Watch/ { sum += $2 } END { print sum }'
+}
+
 # --- Failures ------------------------------------------------------------------------------------
 
 readonly trace_id=0123456789abcdef0123456789abcde
@@ -161,14 +215,37 @@ begins_slow_writes() {
     "$site/kv/once/$proxy/[1-3]" -o /dev/null -w '%{http_code}\n' >"$proxy.writes" &
 }
 
+# Sends one write to each server as JSON, and one over gRPC. These clients offer HTTP/2, and repeat
+# a write if the proxy answers REFUSED_STREAM.
+begins_slow_etcd_writes() {
+  local n
+  for n in 1 2 3; do
+    status_of /v3/kv/put -d "$(json_put "once/$proxy/json$n" 1)" >"$proxy.json$n" &
+    if passes_grpc; then grpc_put "once/$proxy/grpc$n" 1 >"$proxy.grpc$n" & fi
+  done
+}
+
+grpc_results() { cat "$proxy".grpc[123] | grep -cE "^($1)"; }
 pending_writes() { ask_server "$1" /metrics | sed -n 's/^anchor_proposals_pending //p'; }
 
 does_not_repeat_writes() {
   await 3 grep -c . "$proxy.writes"
-  expect 1 grep -c 502 "$proxy.writes"
+  await '[0-9]{9}' cat "$proxy".json[123]
+  expect 2 grep -c 502 <(grep -h . "$proxy.writes" "$proxy".json[123])
+  if passes_grpc; then
+    await 3 grpc_results 'OK|Error'
+    expect 1 grpc_results 'Error.*Unavailable'
+  fi
   ask_server 1 "/kv/?prefix=once/$proxy/" >written
   expect 1 jq '[.kvs[].version] | max' written
 }
+
+# etcd's API answers 503 to a write that times out, and may still apply it.
+begins_write_that_times_out() {
+  ask /v3/kv/put -d "$(json_put "late/$proxy" 1)" -w ' %{http_code}' >"$proxy.late" &
+}
+reports_timeout() { await '.*request timed out.* 503' cat "$proxy.late"; }
+applies_late_write_once() { await 1 version_of "late/$proxy"; }
 
 passes_traceparent() { await '.+' grep -h "$trace_id${address[$proxy]: -1}" node1.log node2.log; }
 
@@ -193,6 +270,13 @@ writes_without_stopped_server() {
   await '(200){6}' status_of "/kv/$proxy/after/[1-6]" -X PUT -d 1
 }
 
+serves_etcd_without_stopped_server() {
+  local n
+  expect '(200){3}' status_of '/v3/kv/put#[1-3]' -d "$(json_put "after/$proxy" 1)"
+  passes_grpc || return 0
+  for n in 1 2 3; do expect OK grpc_put "after/$proxy" "$n"; done
+}
+
 # The replacement of node3 runs, but is not in the cluster.
 avoids_unready_server() {
   await '(200){9}' status_of "/kv/$proxy/unready/[1-9]" -X PUT -d 1
@@ -203,6 +287,9 @@ serves_reads_without_quorum() {
   expect news ask "/kv/$proxy?consistency=stale"
   expect 200 status_of /cluster
   expect 503 status_of /kv/a -X DELETE
+  await 200 status_of /v3/kv/range -d "$(json_key "$proxy" '"serializable":true')"
+  passes_grpc || return 0
+  await news "${etcdctl[@]}" get "$proxy" --consistency s --print-value-only
 }
 
 # A new process has not left out any server yet, so it tries all of them.
@@ -214,6 +301,9 @@ start_second_proxy() {
 refuses_unknown_certificate() {
   await '50[23]' status_of /livez
   await '.+' grep -E 'certificate verify error|SSL handshake failure|unknown authority' "$proxy.log"
+  # Only nginx has separate TLS settings for gRPC.
+  [[ $proxy == nginx ]] || return 0
+  expect '.*Unavailable desc = no answer from the server.*' grpc_put refused 1
 }
 
 # start_outsider DIRECTORY: starts a server at node3's address that never finds a cluster, with the
@@ -226,25 +316,40 @@ start_outsider() {
   await 200 ask_server 3 /livez --cacert "$1/ca.crt" -o /dev/null -w '%{http_code}'
 }
 
-require nginx haproxy caddy jq
+require nginx haproxy caddy jq etcdctl
 start_cluster --cors-origin "$site"
-anchorctl -q cert server proxy --host anchor.example.com,gateway >/dev/null
+anchorctl -q cert server proxy \
+  --host "anchor.example.com,gateway$(printf ,%s "${address[@]}" "${address[nginx]}0")" >/dev/null
 for_each_proxy start_proxy
 for_each_proxy uses_all_servers
 for_each_proxy keeps_keys_unchanged
 for_each_proxy passes_largest_requests
 for_each_proxy passes_conditions_and_backups
 for_each_proxy accepts_writes_of_own_pages_only
+for_each_proxy passes_largest_etcd_requests
 for_each_proxy begins_watch_and_lock_wait
+for_each_proxy begins_etcd_watches
 if [[ ${2:-} == --long ]]; then sleep 125; fi
 for_each_proxy delivers_event_and_lock
+for_each_proxy delivers_etcd_events
+# etcdctl resumes a broken watch silently, but the servers would count another call.
+expect 5 etcd_watches_begun
+
+if [[ ${2:-} == --long ]]; then
+  delay_syncs 8
+  for_each_proxy begins_write_that_times_out
+  for_each_proxy reports_timeout
+  delay_syncs 0
+  for_each_proxy applies_late_write_once
+fi
 
 # node3 dies after it has forwarded writes to the leader, and before it can answer them.
 await '.*node1.*' anchorctl cluster transfer node1
 for_each_proxy uses_all_servers
 delay_syncs 3
 for_each_proxy begins_slow_writes
-await 3 pending_writes 3
+for_each_proxy begins_slow_etcd_writes
+await 8 pending_writes 3
 kill_server 3
 delay_syncs 0
 for_each_proxy does_not_repeat_writes
@@ -255,6 +360,7 @@ for_each_proxy uses_all_servers
 kill_server 3
 for_each_proxy begins_large_writes
 for_each_proxy writes_without_stopped_server
+for_each_proxy serves_etcd_without_stopped_server
 
 start_outsider .
 for_each_proxy avoids_unready_server
