@@ -138,31 +138,32 @@ using Rpc = etcd::Method;
 // A method of etcd's API.
 struct EtcdRoute {
   std::string_view path;
-  std::string_view gateway_path;  // without its version
+  std::string_view gateway_path;
   Needs needs;
   Rpc method;
 };
 
 // All of them, and the right that each needs. The last row stands for all other methods.
 constexpr auto kEtcdRoutes = std::to_array<EtcdRoute>({
-    {"/etcdserverpb.KV/Put", "/kv/put", kKeys, Rpc::kPut},
-    {"/etcdserverpb.KV/Range", "/kv/range", kKeys, Rpc::kRange},
-    {"/etcdserverpb.KV/Txn", "/kv/txn", kKeys, Rpc::kTxn},
-    {"/etcdserverpb.KV/DeleteRange", "/kv/deleterange", kKeys, Rpc::kDeleteRange},
-    {"/etcdserverpb.KV/Compact", "/kv/compaction", kOperate, Rpc::kCompact},
-    {"/etcdserverpb.Watch/Watch", "/watch", kKeys, Rpc::kWatch},
-    {"/etcdserverpb.Lease/LeaseGrant", "/lease/grant", kUser, Rpc::kLeaseGrant},
-    {"/etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive", kOwner, Rpc::kLeaseKeepAlive},
-    {"/etcdserverpb.Lease/LeaseRevoke", "/lease/revoke", kOwner, Rpc::kLeaseRevoke},
-    {"/etcdserverpb.Lease/LeaseTimeToLive", "/lease/timetolive", kOwner, Rpc::kLeaseTimeToLive},
-    {"/etcdserverpb.Lease/LeaseLeases", "/lease/leases", kUser, Rpc::kLeaseLeases},
+    {"/etcdserverpb.KV/Put", "/v3/kv/put", kKeys, Rpc::kPut},
+    {"/etcdserverpb.KV/Range", "/v3/kv/range", kKeys, Rpc::kRange},
+    {"/etcdserverpb.KV/Txn", "/v3/kv/txn", kKeys, Rpc::kTxn},
+    {"/etcdserverpb.KV/DeleteRange", "/v3/kv/deleterange", kKeys, Rpc::kDeleteRange},
+    {"/etcdserverpb.KV/Compact", "/v3/kv/compaction", kOperate, Rpc::kCompact},
+    {"/etcdserverpb.Watch/Watch", "/v3/watch", kKeys, Rpc::kWatch},
+    {"/etcdserverpb.Lease/LeaseGrant", "/v3/lease/grant", kUser, Rpc::kLeaseGrant},
+    {"/etcdserverpb.Lease/LeaseKeepAlive", "/v3/lease/keepalive", kOwner, Rpc::kLeaseKeepAlive},
+    {"/etcdserverpb.Lease/LeaseRevoke", "/v3/lease/revoke", kOwner, Rpc::kLeaseRevoke},
+    {"/etcdserverpb.Lease/LeaseTimeToLive", "/v3/lease/timetolive", kOwner, Rpc::kLeaseTimeToLive},
+    {"/etcdserverpb.Lease/LeaseLeases", "/v3/lease/leases", kUser, Rpc::kLeaseLeases},
     // Patroni asks for the members before it logs in.
-    {"/etcdserverpb.Cluster/MemberList", "/cluster/member/list", kAnyone, Rpc::kMemberList},
-    {"/etcdserverpb.Maintenance/Status", "/maintenance/status", kUser, Rpc::kStatus},
-    {"/etcdserverpb.Maintenance/Alarm", "/maintenance/alarm", kUser, Rpc::kAlarm},
-    {"/etcdserverpb.Maintenance/Defragment", "/maintenance/defragment", kOperate, Rpc::kDefragment},
-    {"/etcdserverpb.Auth/Authenticate", "/auth/authenticate", kUser, Rpc::kAuthenticate},
-    {"/etcdserverpb.Auth/AuthStatus", "/auth/status", kUser, Rpc::kAuthStatus},
+    {"/etcdserverpb.Cluster/MemberList", "/v3/cluster/member/list", kAnyone, Rpc::kMemberList},
+    {"/etcdserverpb.Maintenance/Status", "/v3/maintenance/status", kUser, Rpc::kStatus},
+    {"/etcdserverpb.Maintenance/Alarm", "/v3/maintenance/alarm", kUser, Rpc::kAlarm},
+    {"/etcdserverpb.Maintenance/Defragment", "/v3/maintenance/defragment", kOperate,
+     Rpc::kDefragment},
+    {"/etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate", kUser, Rpc::kAuthenticate},
+    {"/etcdserverpb.Auth/AuthStatus", "/v3/auth/status", kUser, Rpc::kAuthStatus},
     {"/version", "", kNothing, Rpc::kVersion},
     {"/health (etcd)", "", kNothing, Rpc::kHealth},
     {"other (etcd)", "", kNothing, Rpc::kUnimplemented},
@@ -170,13 +171,14 @@ constexpr auto kEtcdRoutes = std::to_array<EtcdRoute>({
 // Their kinds follow those of the routes above and of unknown targets.
 constexpr std::size_t kFirstEtcdKind = (kRoutes.size() + 1) * kMethods.size();
 
-// Returns the path without the gateway's version; nullopt if it is not a path of the gateway.
-std::optional<std::string_view> gateway_path_of(std::string_view path) {
+// Returns the path as the table has it; nullopt if it is not a path of the gateway.
+std::optional<std::string> gateway_path_of(std::string_view path) {
   for (const std::string_view version : {"/v3/", "/v3beta/", "/v3alpha/"}) {
     if (!path.starts_with(version)) continue;
-    path.remove_prefix(version.size() - 1);
+    path.remove_prefix(version.size());
     // Older clients know the routes of leases under this name.
-    return path.starts_with("/kv/lease/") ? path.substr(3) : path;
+    if (path.starts_with("kv/lease/")) path.remove_prefix(3);
+    return "/v3/" + std::string(path);
   }
   return std::nullopt;
 }

@@ -356,8 +356,10 @@ TEST_F(OpenApi, EveryRouteIsDescribed) {
         client.request(HttpMethod::kGet, path, {.header_lines = "Accept: application/json\r\n"});
     ASSERT_TRUE(answer) << path;
     const bool absent = answer->status == 404 && answer->body.contains("no such route");
-    // The console is a page for people, and not a part of the API.
-    if (!absent && !path.starts_with("/console")) routed.insert(path);
+    // The console is a page for people, and etcd describes its own API.
+    const bool foreign =
+        path.starts_with("/console") || path.starts_with("/v3") || path == "/version";
+    if (!absent && !foreign) routed.insert(path);
   }
   EXPECT_EQ(routed, described);
 }
