@@ -349,7 +349,7 @@ paths:
       description: >-
         Runs `success` if all comparisons hold, otherwise `failure`. All operations take effect in
         one revision, and no other request sees only a part of them. Each list has at most 128
-        elements, and can write each key only once.
+        elements, and can write each key only once. At most 16 comparisons are of ranges.
       parameters:
         - $ref: '#/components/parameters/Session'
         - $ref: '#/components/parameters/Sequence'

@@ -65,6 +65,8 @@ struct GrpcConnection::Call {
   };
 
   std::size_t unsent_bytes() const { return data.size() - data_sent; }
+  // Only an answer without an end may stay unread for any time.
+  bool is_endless() const { return in_parts && parts_hold_bytes == 0; }
   // Returns whether the client can send the rest of an incomplete message.
   bool awaits_client() const {
     if (!takes_input || awaits_room) return false;
@@ -851,7 +853,7 @@ bool GrpcConnection::expire(Instant now) {
   spare_calls_.clear();
   if (write_began_ && now - *write_began_ >= limits_.write_timeout) {
     // A slow watcher keeps its place, even if it does not read the socket.
-    const auto streams = [](const auto& call) { return call->open && call->in_parts; };
+    const auto streams = [](const auto& call) { return call->open && call->is_endless(); };
     if (draining_since_ || std::ranges::none_of(calls_, streams)) return true;
   }
   if (finished()) {
@@ -885,13 +887,9 @@ bool GrpcConnection::expire_calls() {
 
 void GrpcConnection::expire_call(Call& call) {
   const bool drained = draining_since_ && now_ - *draining_since_ >= limits_.drain_timeout;
-  // Only an answer without an end may stay unread for any time.
-  const bool ends = call.head_sent && call.is_grpc && (!call.in_parts || call.parts_hold_bytes > 0);
+  const bool ends = call.head_sent && call.is_grpc && !call.is_endless();
   if (ends && !call.unread_since) call.unread_since = now_;
-  const bool has_window =
-      nghttp2_session_get_stream_remote_window_size(session_.get(), call.stream) > 0 &&
-      nghttp2_session_get_remote_window_size(session_.get()) > 0;
-  if (ends && !has_window && now_ - *call.unread_since >= limits_.write_timeout) {
+  if (ends && now_ - *call.unread_since >= limits_.write_timeout) {
     check_submitted(nghttp2_submit_rst_stream(session_.get(), 0, call.stream, NGHTTP2_CANCEL));
     unserialised_ = true;
   } else if (call.awaits_client() && now_ - call.since >= limits_.request_timeout) {

@@ -159,7 +159,7 @@ class GrpcConnection {
   // Sums over the calls.
   std::size_t held_bytes_ = 0;
   std::size_t unanswered_bytes_ = 0;  // of the requests that the handler has
-  std::size_t unread_bytes_ = 0;      // of whole answers
+  std::size_t unread_bytes_ = 0;      // of answers that have an end
 
   // Null when the last frame is serialised.
   std::unique_ptr<nghttp2_session, SessionDeleter> session_;

@@ -7,6 +7,9 @@
 namespace anchor::etcd {
 namespace {
 
+// Maximum size of a request that is decoded for a client without credentials.
+constexpr std::size_t kAnonymousBytes = 8 << 10;
+
 Form form_of(const io::HttpRequest& request) {
   return request.grpc ? Form::kGrpc : Form::kJson;
 }
@@ -38,6 +41,9 @@ std::expected<Request, io::HttpResponse> parse_request(Method method,
     response.add_header("Allow", allowed);
     return std::unexpected(std::move(response));
   }
+  if (method == Method::kMemberList && request.body.size() > kAnonymousBytes) {
+    return refuse(request_too_large());
+  }
   if (is_stream(method) && request.version_1_0) {
     return refuse({Code::kInvalidArgument, "a stream needs HTTP/1.1, also from a proxy"});
   }
@@ -47,10 +53,9 @@ std::expected<Request, io::HttpResponse> parse_request(Method method,
 
 Result<std::optional<std::string>> authorization_of(Method method, const io::HttpRequest& request) {
   if (method == Method::kAuthenticate) {
-    constexpr std::size_t kLoginBytes = 8 << 10;
     pb::AuthenticateRequest login;
-    if (request.body.size() > kLoginBytes || decode(request.body.text(), form_of(request), login) ||
-        login.name().contains(':')) {
+    if (request.body.size() > kAnonymousBytes ||
+        decode(request.body.text(), form_of(request), login) || login.name().contains(':')) {
       return failure("the request has no valid name and password");
     }
     return "Basic " + base64(as_bytes(login.name() + ":" + login.password()));

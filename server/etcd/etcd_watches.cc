@@ -315,7 +315,7 @@ void WatchService::notice_changes() {
 }
 
 std::size_t WatchService::read(WatchId id, Watch& watch, bool to_send) {
-  constexpr std::size_t kCostPerRead = 16;
+  constexpr std::size_t kCostPerRead = 4;
   auto found =
       positions_.read(id, calls_.store(), to_send ? kEventBytes : kHeldEventBytes, to_send);
   if (auto* denied = std::get_if<kv::Denied>(&found)) {

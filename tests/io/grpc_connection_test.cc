@@ -808,5 +808,18 @@ TEST_F(GrpcConnectionTest, CountsAndCancelsUnreadAnswersUnlessTheyAreEndless) {
   EXPECT_LT(grpc().held_bytes(), kMiB);
 }
 
+TEST_F(GrpcConnectionTest, FreesAnswerBehindBlockedSocketOfWatcher) {
+  client_.open_windows();
+  answer_in_parts(call("/x"), {});
+  const std::uint32_t stream = call("/x");
+  block_socket();
+  grpc().respond(stream, {.body = std::string(8 * kMiB, '#')});
+  EXPECT_FALSE(grpc().expire(now_));
+  EXPECT_GT(grpc().held_bytes(), 8 * kMiB);
+  EXPECT_FALSE(grpc().expire(now_ + limits_.write_timeout));
+  EXPECT_FALSE(grpc().expire(now_ + 2 * limits_.write_timeout));
+  EXPECT_LT(grpc().held_bytes(), 2 * kMiB);
+}
+
 }  // namespace
 }  // namespace anchor::io::grpc_connection_test

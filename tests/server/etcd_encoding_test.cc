@@ -170,6 +170,14 @@ TEST(EtcdRoutes, GatewayNeedsSameRightsAsGrpc) {
   EXPECT_EQ(needs("/v3/kv/lease/revoke", false), server::Needs::kOwner);
 }
 
+TEST(EtcdRoutes, RefuseLargeRequestThatNeedsNoCredentials) {
+  const server::ParsedRequest parsed =
+      server::parse_request({.method = io::HttpMethod::kPost,
+                             .target = "/v3/cluster/member/list",
+                             .body = Bytes::copy_of(std::string(10'000, ' '))});
+  EXPECT_EQ(std::get<io::HttpResponse>(parsed).status, 400);
+}
+
 TEST(EtcdRoutes, GrpcDoesNotReachAnchorsOwnRoutes) {
   for (const char* target : {"/txn", "/kv/a", "/version", "/v3/kv/put", "/health (etcd)"}) {
     const server::ParsedRequest parsed =
