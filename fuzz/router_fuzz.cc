@@ -99,7 +99,8 @@ void check_name(const std::string& lock) {
 }
 
 void check_accepted(const WatchRequest& request) {
-  const auto& [key, prefix] = request.keys;
+  const std::string& key = request.keys.key;
+  const bool prefix = request.keys.prefix;
   ANCHOR_ASSERT(kv::valid_key(key) || (prefix && key.empty()));
   ANCHOR_ASSERT(request.from != kv::Revision());
 }
