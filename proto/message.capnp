@@ -50,6 +50,7 @@ struct Message {
       sentUs @56 :UInt64;
       snapshotWanted @63 :UInt64;
       shortOfDisk @64 :Bool;
+      shortOfMemory @68 :Bool;
     }
     appendRejected :group {
       previousIndex @20 :UInt64;
@@ -88,6 +89,8 @@ struct Message {
         command @35 :Data;
         admin @38 :Admin.AdminAnswer;
       }
+      # With the outcome shortOfDisk, which older servers understand: it is memory that is short.
+      shortOfMemory @69 :Bool;
     }
     timeoutNow @39 :Void;
     membershipQuery @40 :Void;

@@ -20,7 +20,7 @@ list(FILTER sources EXCLUDE REGEX "/main\\.cc$|/server/etcd/[^/]*$")
 add_library(anchor_server STATIC ${sources})
 target_link_libraries(anchor_server
   PUBLIC anchor_io nlohmann_json::nlohmann_json PkgConfig::PROMETHEUS
-  PRIVATE anchor_etcd anchor_console PkgConfig::SYSTEMD
+  PRIVATE anchor_etcd anchor_console anchor_allocator PkgConfig::SYSTEMD
     spdlog::spdlog CLI11::CLI11 PkgConfig::TOML anchor_warnings)
 anchor_compile_together(anchor_server 2)
 target_link_libraries(anchor_server PRIVATE resolv)

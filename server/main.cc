@@ -1,5 +1,7 @@
 // anchor: a server of the cluster.
 
+#include <unistd.h>
+
 #include <csignal>
 #include <iostream>
 #include <string>
@@ -9,7 +11,9 @@
 
 #include "io/controlling_terminal.h"
 #include "io/storage/file.h"
+#include "server/memory_watch.h"
 #include "server/options.h"
+#include "server/replica_sizes.h"
 #include "server/server.h"
 #include "server/server_log.h"
 #include "server/start_up.h"
@@ -85,6 +89,10 @@ int run(anchor::server::Options options, const anchor::server::RunHooks& hooks) 
   hold_back_hangups();
   start_allocator_thread();
   options.ends_with_terminal = ends_with_terminal();
+  server::MemoryWatch memory([&options](const std::string& message) {
+    ::_exit(ends({server::kExitOutOfMemory, "anchor: " + message + "\n"}, options));
+  });
+  memory.expect(server::stored_state_bytes(options.dir));
   auto begun = server::start_up(options);
   if (!begun) return ends(begun.error(), options);
   auto certificates = server::CertificateFiles::load(options, begun->id);
@@ -97,7 +105,7 @@ int run(anchor::server::Options options, const anchor::server::RunHooks& hooks) 
   for (const std::string& name : options.unknown_variables) {
     log.warn(name + " in the environment is not an option: see anchor --help");
   }
-  server::Server process(options, std::move(*begun), *std::move(certificates), log);
+  server::Server process(options, std::move(*begun), *std::move(certificates), memory, log);
   return process.run(hooks.listening);
 }
 

@@ -173,6 +173,13 @@ Result<void> set_snapshot_bytes(Options& options, std::string_view text) {
   return {};
 }
 
+Result<void> set_snapshot_rate(Options& options, std::string_view text) {
+  const auto size = parse_size(text, 1 << 20, std::uint64_t{64} << 30);
+  if (!size) return std::unexpected(size.error());
+  options.snapshot_bytes_per_second = *size;
+  return {};
+}
+
 Result<void> set_disk_reserve(Options& options, std::string_view text) {
   constexpr std::uint64_t kLeast = 1 << 20;
   constexpr std::uint64_t kMost = std::uint64_t{1} << 40;
@@ -339,9 +346,12 @@ constexpr auto kOptions = std::to_array<Option>({
      "maximum rate at which any server's clock runs fast or slow; lease reads depend on it",
      set_max_clock_drift, "1%"},
     {"snapshot-bytes", "SIZE",
-     "take a snapshot each time the log has grown by this size (default: 64MiB, or up to 192MiB if "
-     "the snapshot is large)",
+     "take a snapshot each time the log has grown by this size (default: 64MiB, or about the "
+     "size of the data if that is more)",
      set_snapshot_bytes},
+    {"snapshot-rate", "SIZE",
+     "maximum bytes per second with which a leader sends snapshots to other servers",
+     set_snapshot_rate, "128MiB"},
     {"disk-reserve", "SIZE",
      "disk space to reserve for deletes and snapshots; when too many servers have little more than "
      "that free, writes that need space are refused (0: never)",

@@ -72,6 +72,8 @@ struct Options {
   // A snapshot is saved each time the log has grown by this size.
   std::uint64_t snapshot_bytes = 64 << 20;
   bool snapshot_bytes_given = false;  // if not, a large snapshot may be deferred
+  // Maximum rate at which a leader sends snapshots.
+  std::uint64_t snapshot_bytes_per_second = 128 << 20;
   // How often members compare the digests of their states, and verify their own.
   Duration digest_interval = 10s;
   Duration scrub_interval = std::chrono::minutes(10);

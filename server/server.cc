@@ -10,10 +10,10 @@
 #include "core/base/assert.h"
 #include "core/base/text.h"
 #include "io/host_port.h"
-#include "io/storage/history_budget.h"
 #include "io/uv_support.h"
 #include "server/descriptors.h"
 #include "server/lone_server.h"
+#include "server/replica_sizes.h"
 #include "server/system.h"
 #include "server/usable_cores.h"
 #include "server/version.h"
@@ -32,8 +32,6 @@ WebOrigins web_origins_of(const Options& options) {
   const auto own = io::parse_host_port(options.http_advertise);
   return {options.cors_origins, own ? own->host : ""};
 }
-// If the disk is nearly full, a history of at least this size is dropped.
-constexpr std::uint64_t kDroppedHistoryBytes = 1 << 20;
 
 // Carries out --accept-older-copies and --forget-contradiction.
 Result<void> forget_other_histories(const Options& options, io::OpenedLogStore& opened, Log& log) {
@@ -55,7 +53,7 @@ void log_recovery(const io::OpenedLogStore& opened, Log& log) {
   Fields fields;
   fields.add("boot", recovered.boot.value());
   fields.add("term", recovered.hard_state.term.value());
-  fields.add("entries", recovered.entries.size());
+  fields.add("entries", recovered.last_index() - recovered.base.index);
   if (!recovered.snapshots.empty()) {
     fields.add("snapshot", recovered.snapshots.back().position.index.value());
   }
@@ -77,28 +75,13 @@ void log_recovery(const io::OpenedLogStore& opened, Log& log) {
   }
 }
 
-// Returns the sizes that follow from --snapshot-bytes, reduced to fit the volume and the log's
-// file.
-LogSizes fitting_log_sizes(const Options& options, Log& log) {
-  const auto volume = io::volume_of(options.dir);
-  const bool small = volume && volume->total > 0 && volume->total / 8 < options.snapshot_bytes;
-  const std::uint64_t wanted = small ? volume->total / 8 : options.snapshot_bytes;
-  const LogSizes sizes = log_sizes(wanted);
-  if (sizes.snapshot_bytes < wanted) {
-    log.warn("--snapshot-bytes is too large for the log's file: using " +
-             std::to_string(sizes.snapshot_bytes >> 20) + " MiB");
-  } else if (small) {
-    log.warn("--snapshot-bytes is too large for the volume: using " + std::to_string(wanted >> 10) +
-             " KiB");
-  }
-  return sizes;
-}
-
 }  // namespace
 
-Server::Server(const Options& options, StartUp start_up, CertificateFiles certificates, Log& log)
+Server::Server(const Options& options, StartUp start_up, CertificateFiles certificates,
+               MemoryWatch& memory, Log& log)
     : options_(options),
       id_(start_up.id),
+      memory_(memory),
       log_(log),
       cut_offs_(kCutOffLines, kCutOffPeriod),
       accept_failures_(1, kAcceptFailurePeriod),
@@ -390,28 +373,15 @@ void Server::become_member(io::OpenedLogStore opened) {
         "access control is on, but without TLS anyone who reaches the peer port can read and "
         "change everything");
   }
-  const LogSizes log = fitting_log_sizes(options_, log_);
-  const auto budget = io::HistoryBudget::measure(options_.dir, options_.first_settings);
-  const std::uint64_t deferred_bytes =
-      options_.snapshot_bytes_given ? 0 : std::min(budget.spare_log_bytes(), log.log_bytes / 4);
   const Node::Options options{
-      .replica = {.raft = {.election_timeout = options_.election_timeout,
-                           .heartbeat_interval = options_.heartbeat_interval,
-                           .max_clock_drift_ppm = options_.max_clock_drift_ppm,
-                           .trailing_bytes = log.trailing_bytes,
-                           .log_bytes = log.log_bytes,
-                           .deferred_bytes = deferred_bytes},
-                  .leader_wait = 4 * options_.election_timeout,
-                  .snapshot_bytes = log.snapshot_bytes,
-                  .dropped_history_bytes = kDroppedHistoryBytes,
-                  .digest_interval = options_.digest_interval,
-                  .first_settings = budget.first_settings(opened.recovered.features.level)},
+      .replica = fitting_replica_options(options_, opened.recovered.features.level,
+                                         memory_.budget(), log_),
       .scrub_interval = options_.scrub_interval,
       .disk_reserve_bytes = options_.disk_reserve_bytes,
       .directory = options_.dir,
       .advertise = options_.advertise};
   node_ = std::make_unique<Node>(
-      &loop_, options, std::move(opened), *transport_, clients_->http(), log_,
+      &loop_, options, std::move(opened), *transport_, clients_->http(), memory_, log_,
       Node::Handlers{
           .disk_failed = [this](const Error& error) { fail(kExitStorage, error.message); },
           .memory_damaged =

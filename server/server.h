@@ -31,7 +31,8 @@ namespace anchor::server {
 // directory it starts as a founder or a joiner. Then it runs a node, until it drains and exits.
 class Server final : public io::PeerTransportHandler {
  public:
-  Server(const Options& options, StartUp start_up, CertificateFiles certificates, Log& log);
+  Server(const Options& options, StartUp start_up, CertificateFiles certificates,
+         MemoryWatch& memory, Log& log);
   ~Server() override;
 
   // Runs the server until a signal ends it. Calls `listening` once peers and clients can connect.
@@ -107,6 +108,7 @@ class Server final : public io::PeerTransportHandler {
 
   const Options options_;
   const std::string id_;
+  MemoryWatch& memory_;
   Log& log_;
   LogLimit cut_offs_;
   LogLimit accept_failures_;

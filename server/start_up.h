@@ -21,6 +21,7 @@ inline constexpr int kExitUsage = 2;
 inline constexpr int kExitStorage = 10;
 inline constexpr int kExitIdentity = 11;
 inline constexpr int kExitMemory = 12;
+inline constexpr int kExitOutOfMemory = 13;
 
 // How a server begins (see the table in docs/architecture.md).
 struct ResumeMember {

@@ -169,6 +169,7 @@ void AccessChecks::check_state(const Replica& replica, bool restored) {
     if (!model_.rights(index).users.empty()) ++counts_.of[AccessCounts::kRestores];
     etcd_.restored(replica);
   }
+  if (replica.raft().state().state_is_dropped()) return;
   check(replica.store().digest() == digests_.at(index.value()), "digest", who);
 }
 

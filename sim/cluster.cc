@@ -153,7 +153,8 @@ void Cluster::check_rest() {
 
 // Checks that a server that distrusts its state answers no reads.
 void Cluster::check_silence(const Node& node, bool served, const Output& output) const {
-  if (states_sound(mix_)) check(node.replica->serves(), "distrusts-itself", node.id.name());
+  const bool trusts = node.replica->serves() || node.replica->raft().state().state_is_dropped();
+  if (states_sound(mix_)) check(trusts, "distrusts-itself", node.id.name());
   if (served || node.replica->serves()) return;
   for (const Reply& reply : output.replies) {
     const bool reads = std::holds_alternative<ReadDone>(reply.outcome) ||
@@ -200,6 +201,7 @@ void Cluster::carry_out(Node& node, Output output) {
   for (const raft::Event& event : output.events) {
     if (std::holds_alternative<raft::BecameLeader>(event)) ++elections_;
     if (std::holds_alternative<raft::SnapshotInstalled>(event)) ++node.snapshots_installed;
+    if (std::holds_alternative<raft::StateDropped>(event)) ++faults_.states_dropped;
     if (trace_) {
       trace(node,
             "term " + std::to_string(raft::term_of(event).value()) + ": " + raft::describe(event));
@@ -218,6 +220,10 @@ void Cluster::carry_out(Node& node, Output output) {
   if (crash_point(node, 1, crash_at)) return;
   send(node, output.messages);
   send(node, node.deferred.hold(std::move(output.messages_after_persist)));
+  for (const raft::LogRead& read : output.log_reads) {
+    queue_.schedule(now_ + disk_latency(node, Stream::kLongLog),
+                    LogReadDone{slot_of(node), node.process_number, read});
+  }
   work_on_snapshots(node, output);
   if (crash_point(node, 2, crash_at)) return;
   for (const Reply& reply : output.replies) answer(node, reply);
@@ -277,7 +283,7 @@ void Cluster::restart(std::size_t number) {
 void Cluster::start(Node& node) {
   if (node.up() || !node.disk) return;
   const codec::StableState stored = node.disk->image().stable;
-  storage::RecoveredMember recovered = node.disk->boot();
+  storage::RecoveredMember recovered = node.disk->boot(mix_.raft.tail_bytes);
   trace(node, "starts, boot " + std::to_string(recovered.raft.boot.value()));
   start_damaged(node, recovered.store);
   recovered.raft.start_number = ++starts_;
@@ -297,7 +303,8 @@ void Cluster::start(Node& node) {
         "recovers-commit-index", node.id.name());
   if (!is_copy(node)) checker_.booted(node.number, *node.replica);
   if (!is_copy(node) && access_) access_->booted(node.number, *node.replica, image.features);
-  if (node.short_of_disk) give(node, DiskRoom{true});
+  faults_.entries_replayed += node.replica->applied_index() - state.snapshot_index();
+  if (node.room != Room::kAmple) report_room(node);
   node.peers = PeerBook(Node::kFarewell);
   node.said.clear();
   node.peers.follow(node.replica->raft(), now_);
@@ -337,7 +344,7 @@ void Cluster::upgrade(std::size_t number) {
 // The damage changes either the store's revision or only the ID of the next session.
 void Cluster::start_damaged(Node& node, kv::Store& store) {
   const raft::Index index = node.disk->image().snapshot.index;
-  node.damaged = node.damaged && !checker_.is_state(index, store.digest());
+  node.damaged = node.damaged && !checker_.is_state(index, node.disk->snapshots().digest());
   if (!std::exchange(node.starts_damaged, false)) return;
   node.damaged = true;
   if (choices_.below(2, Stream::kFault) == 0) {
@@ -406,11 +413,18 @@ void Cluster::resume(std::size_t number) {
   wake(node, now_);
 }
 
-void Cluster::set_short_of_disk(std::size_t number, bool now) {
+void Cluster::set_room(std::size_t number, Room room) {
   Node& node = nodes_[number];
-  if (std::exchange(node.short_of_disk, now) == now) return;
-  trace(node, now ? "has little disk space left" : "has free disk space again");
-  if (node.up()) give(node, DiskRoom{now});
+  if (std::exchange(node.room, room) == room) return;
+  trace(node, room == Room::kAmple         ? "has free disk space and memory again"
+              : room == Room::kShortOfDisk ? "has little disk space left"
+                                           : "has little memory left");
+  if (node.up()) report_room(node);
+}
+
+void Cluster::report_room(Node& node) {
+  give(node, DiskRoom{node.room == Room::kShortOfDisk});
+  give(node, node.room == Room::kShortOfMemory ? MemoryRoom::kShort : MemoryRoom::kAmple);
 }
 
 void Cluster::jump_clock(std::size_t number, Duration forward) {

@@ -34,6 +34,8 @@ inline std::string http_address_of(const raft::ServerId& id) {
   return id.name() + ":10001";
 }
 
+enum class Room : std::uint8_t { kAmple, kShortOfDisk, kShortOfMemory };
+
 // A node: the production replica with a simulated disk, clock and network.
 struct Node {
   Node(std::size_t number, DriftingClock clock);
@@ -58,7 +60,7 @@ struct Node {
   std::map<raft::Peer, std::uint64_t> accepted{};
   bool paused = false;
   bool slow_disk = false;
-  bool short_of_disk = false;
+  Room room = Room::kAmple;
   // Whether the state differs from the one that the log produces.
   bool damaged = false;
   // Whether the state will be damaged at the next start.
@@ -190,7 +192,7 @@ class Cluster {
   void pause(std::size_t number);
   void resume(std::size_t number);
   void set_slow_disk(std::size_t number, bool slow) { nodes_[number].slow_disk = slow; }
-  void set_short_of_disk(std::size_t number, bool now);
+  void set_room(std::size_t number, Room room);
   void jump_clock(std::size_t number, Duration forward);
   // Breaks a connection. The sender notices.
   void reset_connection(std::size_t from, std::size_t to);
@@ -214,6 +216,11 @@ class Cluster {
     std::size_t node;
     std::uint64_t process_number;
   };
+  struct LogReadDone {
+    std::size_t node;
+    std::uint64_t process_number;
+    raft::LogRead read;
+  };
   // Identifies the process that an event is for: the node's number, or the number after the last
   // node for the process with a copied disk.
   using Slot = std::size_t;
@@ -226,11 +233,12 @@ class Cluster {
   struct Alarm {
     std::function<void()> action;
   };
-  using Event = std::variant<Turn, DiskDone, SnapshotWork, Arrival, Alarm>;
+  using Event = std::variant<Turn, DiskDone, SnapshotWork, LogReadDone, Arrival, Alarm>;
 
   void happen(const Turn& turn);
   void happen(const DiskDone& done);
   void happen(const SnapshotWork& work);
+  void happen(const LogReadDone& done);
   void happen(const Arrival& arrival);
   void happen(const Alarm& alarm) { alarm.action(); }
 
@@ -252,6 +260,7 @@ class Cluster {
   void wake(Node& node, Instant at);
   void wake_within_turn(Node& node);
   void give(Node& node, Input input);
+  void report_room(Node& node);
   void check_busy(Node& node, bool idle);
   void check_rest();
   void start_damaged(Node& node, kv::Store& store);

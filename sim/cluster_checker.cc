@@ -133,7 +133,11 @@ void ClusterChecker::follow_log(std::size_t node, const raft::Raft& raft) {
     check(seen->term == log.term_at(end), "log-changes-unwritten", at(node, end));
   }
   for (raft::Index index(chain.size() + 1); index <= log.last().index; ++index) {
-    const raft::Entry& entry = log.at(index);
+    // A start leaves old entries on the disk.
+    const std::optional<raft::Entry> found =
+        index > log.released_index() ? log.at(index) : disks_[node]->entry_at(index);
+    check(found && log.contains({index, found->term}), "releases-what-is-stored", at(node, index));
+    const raft::Entry& entry = *found;
     check_change(node, raft, entry);
     if (const auto* shared = std::get_if<raft::SharedConfiguration>(&entry.payload)) {
       configurations_.try_emplace({entry.index, entry.term}, *shared);
@@ -342,7 +346,7 @@ void ClusterChecker::check_digest(std::size_t node, const Replica& replica, bool
         at(node, index));
   if (index == view.applied_index) return;
   view.applied_index = index;
-  if (damaged) return;
+  if (damaged || replica.raft().state().state_is_dropped()) return;
   if (digests_.size() <= index.value()) digests_.resize(index.value() + 1);
   std::uint64_t& digest = digests_[index.value()];
   if (digest == 0) digest = replica.store().digest();

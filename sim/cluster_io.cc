@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/codec/message_codec.h"
 #include "sim/cluster.h"
+#include "sim/violation.h"
 
 // Input and output of disks and of the network. The rest of Cluster is in cluster.cc.
 namespace anchor::sim {
@@ -35,6 +36,28 @@ void Cluster::happen(const DiskDone& done) {
   });
   start_disk(node);
   wake_within_turn(node);
+}
+
+// The records are read as late as possible, so that a compaction may have removed them.
+void Cluster::happen(const LogReadDone& done) {
+  Node& node = at(done.node);
+  if (done.process_number != node.process_number) return;
+  ++events_;
+  EntriesRead result{done.read, {}};
+  for (raft::Index index = done.read.first; index <= done.read.last; ++index) {
+    const std::optional<raft::Entry> entry = node.disk->image().entry_at(index);
+    check(entry || index <= node.replica->raft().log().base().index, "reads-what-is-stored",
+          node.id.name());
+    if (!entry) break;
+    result.entries.push_back(*entry);
+  }
+  if (!result.entries.empty() && !spared(node) &&
+      choices_.chance(mix_.faults.damaged_record_ppm, Stream::kLongLog, node.number)) {
+    result.entries.resize(choices_.below(result.entries.size(), Stream::kLongLog, node.number));
+    ++faults_.damaged_records;
+  }
+  faults_.entries_read += result.entries.size();
+  give(node, std::move(result));
 }
 
 void Cluster::work_on_snapshots(Node& node, Output& output) {

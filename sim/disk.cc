@@ -13,6 +13,12 @@ std::optional<raft::Term> DiskImage::term_at(raft::Index index) const {
   return records[index - base - 1].term;
 }
 
+std::optional<raft::Entry> DiskImage::entry_at(raft::Index index) const {
+  if (!term_at(index)) return std::nullopt;
+  return codec::decode_log_record(stable.cluster_id, index, records[index - base - 1].bytes)
+      .value();
+}
+
 Disk::Disk(codec::StableState stable, const std::vector<raft::Entry>& entries)
     : snapshots_(stable.cluster_id) {
   image_.stable = std::move(stable);
@@ -65,7 +71,7 @@ void Disk::crash(Surviving surviving, bool power_lost, const VirtualFiles::Choos
   snapshots_.crash(power_lost, choose);
 }
 
-storage::RecoveredMember Disk::boot() {
+storage::RecoveredMember Disk::boot(std::uint64_t tail_bytes) {
   ANCHOR_ASSERT(!busy() && waiting_.empty());
   storage::StoredMember stored{.stable_state = image_.stable_bytes,
                                .hard_state_file = image_.hard_state_file,
@@ -75,12 +81,16 @@ storage::RecoveredMember Disk::boot() {
                                .commit_index = image_.commit_index_bytes,
                                .contradicted = image_.contradicted,
                                .features = image_.features,
-                               .records = {}};
-  stored.records.reserve(image_.records.size());
+                               .discarded_index = image_.discarded};
+  compact_to_ = image_.discarded;
+  remove_obsolete(image_.records.size());
+  std::vector<storage::StoredRecord> records;
+  records.reserve(image_.records.size());
   for (const DiskImage::Record& record : image_.records) {
-    stored.records.push_back({image_.base + (stored.records.size() + 1), record.bytes});
+    records.push_back({image_.base + (records.size() + 1), record.bytes});
   }
-  auto recovered = storage::recover(stored, snapshots_.files());
+  stored.records = storage::records_in_memory(std::move(records));
+  auto recovered = storage::recover(stored, snapshots_.files(), {.tail_bytes = tail_bytes});
   ANCHOR_ASSERT(recovered.has_value(), recovered.error().message);
   const auto file = storage::read_hard_state_file(image_.hard_state_file);
   ANCHOR_ASSERT(file.has_value());
@@ -89,7 +99,6 @@ storage::RecoveredMember Disk::boot() {
     image_.records.clear();
     image_.base = recovered->raft.base.index;
   }
-  compact_to_ = {};
   if (!recovered->raft.snapshots.empty()) {
     snapshots_.found(recovered->raft.snapshots.back().position);
     image_.snapshot = snapshots_.newest();
@@ -115,10 +124,11 @@ void Disk::write(const raft::PersistBatch& batch) {
     image_.records.push_back(
         {entry.term, codec::encode_log_record(image_.stable.cluster_id, entry)});
   }
-  compact(batch.entries.size());
+  remove_obsolete(1 + batch.entries.size());
   if (batch.member_records) image_.member_records = *batch.member_records;
   if (batch.contradicted) image_.contradicted = *batch.contradicted;
   if (batch.features) image_.features = *batch.features;
+  if (image_.features.level >= kv::kLongLogLevel) image_.discarded = compact_to_;
   if (batch.commit_index) {
     image_.commit_index = *batch.commit_index;
     image_.commit_index_bytes =
@@ -131,10 +141,9 @@ void Disk::write(const raft::PersistBatch& batch) {
 }
 
 // Removes obsolete records in steps, as the store does. The steps are small here.
-void Disk::compact(std::size_t appended) {
+void Disk::remove_obsolete(std::size_t most) {
   if (compact_to_ <= image_.base) return;
-  const std::size_t most = std::min(1 + appended, image_.records.size());
-  const auto gone = std::min<std::size_t>(compact_to_ - image_.base, most);
+  const auto gone = std::min<std::size_t>({compact_to_ - image_.base, most, image_.records.size()});
   image_.records.erase(image_.records.begin(),
                        image_.records.begin() + static_cast<std::ptrdiff_t>(gone));
   image_.base = image_.base + gone;

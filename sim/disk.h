@@ -41,6 +41,8 @@ struct DiskImage {
   // The records start after this index.
   raft::Index base;
   std::vector<Record> records;
+  // The records up to this index are obsolete. Stored only from kv::kLongLogLevel on.
+  raft::Index discarded;
   // The newest durable snapshot. It replaces all entries up to its position.
   raft::LogPosition snapshot;
 
@@ -48,8 +50,9 @@ struct DiskImage {
   raft::Index last_record() const { return base + records.size(); }
   raft::Index last() const { return std::max(last_record(), snapshot.index); }
   bool covers(raft::Index index) const { return index <= snapshot.index; }
-  // Returns the term of the record at `index`; nullopt if there is no such record.
+  // Return the term or the entry of the record at `index`; nullopt if there is no such record.
   std::optional<raft::Term> term_at(raft::Index index) const;
+  std::optional<raft::Entry> entry_at(raft::Index index) const;
   // Returns whether the records continue from the snapshot. If not, recovery discards them.
   bool continues_snapshot() const {
     return snapshot.index <= base || term_at(snapshot.index) == snapshot.term;
@@ -98,14 +101,14 @@ class Disk {
 
   // Recovers with the store's code and starts a new boot, which is durable on return. Asserts that
   // recovery succeeds, since nothing here damages the image.
-  storage::RecoveredMember boot();
+  storage::RecoveredMember boot(std::uint64_t tail_bytes);
 
  private:
   Disk(DiskImage image, SnapshotDisk snapshots)
       : image_(std::move(image)), snapshots_(std::move(snapshots)) {}
 
   void write(const raft::PersistBatch& batch);
-  void compact(std::size_t appended);
+  void remove_obsolete(std::size_t most);
   void store_stable();
   void store_second_copy();
 

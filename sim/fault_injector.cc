@@ -43,14 +43,16 @@ void FaultInjector::start() {
     end_after(faults_.slow_disks, [this, node] { cluster_.set_slow_disk(node, false); });
   });
   repeat(faults_.disk_shortages, [this] {
-    // Disks of the same size that hold the same data are full at the same time.
+    // Servers of the same size that hold the same data are full at the same time.
     const std::size_t first = any_node();
     const bool all = choices_.below(2, Stream::kFault) == 0;
-    ++counts_.disk_shortages;
+    const Room room =
+        choices_.below(2, Stream::kLongLog) == 0 ? Room::kShortOfDisk : Room::kShortOfMemory;
+    ++(room == Room::kShortOfDisk ? counts_.disk_shortages : counts_.memory_shortages);
     for (std::size_t node = 0; node < cluster_.size(); ++node) {
       if (node != first && !all) continue;
-      cluster_.set_short_of_disk(node, true);
-      end_after(faults_.disk_shortages, [this, node] { cluster_.set_short_of_disk(node, false); });
+      cluster_.set_room(node, room);
+      end_after(faults_.disk_shortages, [this, node] { cluster_.set_room(node, Room::kAmple); });
     }
   });
   repeat(faults_.damages, [this] {

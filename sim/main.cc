@@ -131,6 +131,8 @@ Json faults_json(const FaultCounts& faults) {
           {"pauses", faults.pauses},
           {"slow_disks", faults.slow_disks},
           {"disk_shortages", faults.disk_shortages},
+          {"memory_shortages", faults.memory_shortages},
+          {"damaged_records", faults.damaged_records},
           {"clock_jumps", faults.clock_jumps},
           {"damages", faults.damages},
           {"copies", faults.copies},
@@ -139,7 +141,10 @@ Json faults_json(const FaultCounts& faults) {
           {"transfers", faults.transfers},
           {"moves", faults.moves},
           {"snapshots_saved", faults.snapshots_saved},
-          {"snapshots_received", faults.snapshots_received}};
+          {"snapshots_received", faults.snapshots_received},
+          {"states_dropped", faults.states_dropped},
+          {"entries_read", faults.entries_read},
+          {"entries_replayed", faults.entries_replayed}};
 }
 
 template <typename Counts>

@@ -19,6 +19,8 @@ void FaultCounts::add(const FaultCounts& other) {
   pauses += other.pauses;
   slow_disks += other.slow_disks;
   disk_shortages += other.disk_shortages;
+  memory_shortages += other.memory_shortages;
+  damaged_records += other.damaged_records;
   clock_jumps += other.clock_jumps;
   damages += other.damages;
   copies += other.copies;
@@ -28,6 +30,9 @@ void FaultCounts::add(const FaultCounts& other) {
   moves += other.moves;
   snapshots_saved += other.snapshots_saved;
   snapshots_received += other.snapshots_received;
+  states_dropped += other.states_dropped;
+  entries_read += other.entries_read;
+  entries_replayed += other.entries_replayed;
 }
 
 Network::Network(std::size_t nodes, const Faults& faults, Choices& choices, FaultCounts& counts)

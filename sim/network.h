@@ -27,6 +27,8 @@ struct FaultCounts {
   std::uint64_t pauses = 0;
   std::uint64_t slow_disks = 0;
   std::uint64_t disk_shortages = 0;
+  std::uint64_t memory_shortages = 0;
+  std::uint64_t damaged_records = 0;
   std::uint64_t clock_jumps = 0;
   std::uint64_t damages = 0;
   std::uint64_t copies = 0;
@@ -37,6 +39,10 @@ struct FaultCounts {
   std::uint64_t moves = 0;
   std::uint64_t snapshots_saved = 0;
   std::uint64_t snapshots_received = 0;
+  std::uint64_t states_dropped = 0;
+  // Entries that leaders have read from their disks, and that starts have applied from there.
+  std::uint64_t entries_read = 0;
+  std::uint64_t entries_replayed = 0;
 
   void add(const FaultCounts& other);
 };

@@ -139,7 +139,7 @@ std::optional<std::size_t> Operator::let_newcomer_lead(Instant until) {
     if (raft.configuration().find(cluster_.node(number).id) != nullptr) continue;
     joining_[number] = true;
     cluster_.resume(number);
-    cluster_.set_short_of_disk(number, false);
+    cluster_.set_room(number, Room::kAmple);
     admit({.node = number, .token = 1 + draw(UINT32_MAX)}, until);
     return number;
   }

@@ -39,6 +39,8 @@ Mix draw_cluster(Choices& choices) {
   mix.raft.window_bytes = one_of({16 << 20, 8192}, choices);
   mix.raft.uncommitted_bytes = one_of({64 << 20, 64 << 20, 16 << 10}, choices);
   mix.apply_bytes = one_of({1 << 20, 1000, 1}, choices);
+  // So little that followers get entries from the disk in every run.
+  mix.raft.tail_bytes = one_of({0, 0, 100, 2000}, choices);
   mix.waiting_requests = one_of({100'000, 100'000, 60}, choices);
   mix.waiting_bytes = one_of({128 << 20, 128 << 20, 50'000}, choices);
   mix.digest_interval = one_of({500ms, 2000ms, 10'000ms}, choices);
@@ -60,6 +62,9 @@ void add_snapshots(Mix& mix, Choices& choices) {
   mix.raft.snapshot_window_bytes = one_of<std::uint64_t>({1, 2000, wide}, choices);
   mix.raft.snapshot_bytes_per_second = one_of({20 << 10, 1 << 20, 128 << 20}, choices);
   mix.defers_snapshots = choices.below(3, Stream::kMix) == 0;
+  mix.long_log_bytes = one_of({0, 4, 1000}, choices) * mix.snapshot_bytes;
+  mix.two_states_bytes = one_of<std::uint64_t>({UINT64_MAX, UINT64_MAX, 0, 20'000}, choices);
+  mix.faults.damaged_record_ppm = one_of({0, 0, 10'000, 200'000}, choices);
   if (!coin(choices)) return;
   // With a small limit for the log, snapshots are sent fast. Otherwise the leader would delay
   // writes for as long as it keeps the log for a follower.
@@ -168,6 +173,7 @@ Mix draw_damage(Choices& choices) {
   add_snapshots(mix, choices);
   mix.raft.trailing_bytes = 1 << 30;
   mix.raft.log_bytes = 1 << 30;
+  mix.faults.damaged_record_ppm = 0;
   mix.old_versions_until = {};
   mix.digest_interval = one_of({300ms, 1000ms}, choices);
   if (coin(choices)) add_network_faults(mix.faults, choices);
@@ -343,6 +349,8 @@ Replica::Options draw_replica_options(const Mix& mix, Choices& choices, std::siz
           // There are few leases. With this limit they are still loaded in several steps.
           .leases_per_step = 2,
           .snapshot_bytes = mix.snapshot_bytes,
+          .long_log_bytes = mix.long_log_bytes,
+          .two_states_bytes = mix.two_states_bytes,
           .dropped_history_bytes = 1000,
           .digest_interval = mix.digest_interval,
           .check_invariants = true};

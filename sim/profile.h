@@ -40,7 +40,7 @@ struct Faults {
   Episodes crashes;
   Episodes pauses;
   Episodes slow_disks;
-  Episodes disk_shortages;  // on one server, or on all
+  Episodes disk_shortages;  // of disk space or of memory; on one server, or on all
   Episodes clock_jumps;
   // Restarts with a state that differs from the one that log and snapshot produce. Clients' answers
   // are not checked then, because answers before the detection may be wrong.
@@ -62,6 +62,8 @@ struct Faults {
   Duration disk_most = 400us;
   // Maximum duration of a write on a slow disk.
   Duration slow_disk_most{};
+  // Probability that a read of old entries finds a damaged record.
+  std::uint32_t damaged_record_ppm = 0;
   // Maximum clock drift, fast or slow. If `drift_at_bound`, each clock drifts by exactly this much.
   std::uint32_t drift_ppm = 0;
   bool drift_at_bound = false;
@@ -100,13 +102,15 @@ struct Mix {
   std::uint64_t snapshot_bytes = 64 << 20;
   // Whether a snapshot that is larger than that waits for more entries.
   bool defers_snapshots = false;
+  std::uint64_t long_log_bytes = 0;
+  std::uint64_t two_states_bytes = UINT64_MAX;
   Duration digest_interval = 10s;
   // About how often users and roles change. If zero, the cluster has none.
   Duration access_changes_every{};
   // Until this time, some processes report that they know only an older feature level.
   Duration old_versions_until{};
-  // From this time on, the feature level is raised to 4. If nullopt, it stays at 1, or at 2 with
-  // access control.
+  // From this time on, the feature level is raised to the newest. If nullopt, it stays at 1, or at
+  // 2 with access control.
   std::optional<Duration> etcd_level_from{};
   Faults faults{};
 };

@@ -75,6 +75,11 @@ Bytes SnapshotDisk::read(const raft::InstallSnapshot& part, std::uint64_t max_by
   return *std::move(piece);
 }
 
+std::uint64_t SnapshotDisk::digest() {
+  const auto found = certain(storage::recover_snapshots(files_, cluster_id_));
+  return (found.newest ? found.newest->store : kv::Store()).digest();
+}
+
 void SnapshotDisk::prune(const std::vector<raft::LogPosition>& keep) {
   const Result<void> pruned = storage::prune_snapshots(files_, keep);
   ANCHOR_ASSERT(pruned.has_value());

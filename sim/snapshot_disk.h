@@ -37,6 +37,8 @@ class SnapshotDisk {
   std::vector<Done> step();
 
   Bytes read(const raft::InstallSnapshot& part, std::uint64_t max_bytes);
+  // Returns the digest of the newest snapshot's state. Requires: no snapshot is being written.
+  std::uint64_t digest();
   void prune(const std::vector<raft::LogPosition>& keep);
 
   // Call with the snapshot that recovery has found and made durable.

@@ -85,8 +85,8 @@ void Users::start() {
 }
 
 void Users::reach_etcd_level() {
-  if (stopped_ || cluster_.checker().model().settings().feature_level >= kv::kEtcdLevel) return;
-  raise_level(draw(4) == 0 ? kv::kWriteAheadLevel : kv::kEtcdLevel);
+  if (stopped_ || cluster_.checker().model().settings().feature_level == kv::kFeatureLevel) return;
+  raise_level(draw(2) == 0 ? kv::kFeatureLevel : kv::kWriteAheadLevel + draw(2));
   cluster_.after(choices_.between(0us, 300ms, Stream::kAccess), [this] { reach_etcd_level(); });
 }
 

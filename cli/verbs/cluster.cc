@@ -124,6 +124,9 @@ Cell health_cell(const NodeView& view) {
   if (view.status && view.status->value("short_of_disk", false)) {
     return {"ready, its disk is nearly full", Color::kYellow};
   }
+  if (view.status && view.status->value("short_of_memory", false)) {
+    return {"ready, its memory is nearly full", Color::kYellow};
+  }
   return {"ready", Color::kGreen};
 }
 

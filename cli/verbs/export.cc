@@ -118,7 +118,7 @@ std::expected<kv::Store, Failure> load_store(const std::string& path, const Cont
   if (data->log.last().index > data->commit_index)
     print_note("the export includes log entries that this server did not know to be committed",
                context);
-  return storage::final_state(*data);
+  return data->state;
 }
 
 // Returns whether `path` is `place`, or lies in that directory.

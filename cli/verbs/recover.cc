@@ -35,7 +35,7 @@ std::string entries_text(raft::Index after, raft::Index last) {
 }
 
 // Returns the last entry that both logs have. Entries before a base are committed, and so equal.
-raft::Index last_common_entry(const raft::Log& a, const raft::Log& b) {
+raft::Index last_common_entry(const raft::LogOutline& a, const raft::LogOutline& b) {
   raft::Index index = std::min(a.last().index, b.last().index);
   while (a.term_at(index) && b.term_at(index) && a.term_at(index) != b.term_at(index))
     index = index.previous();
@@ -266,7 +266,7 @@ std::expected<Json, Failure> RecoverVerb::keep(const std::vector<Survivor>& surv
     return std::unexpected(
         Failure{ExitCode::kUsage, "not confirmed; nothing was written", "add --yes"});
   }
-  auto written = cluster.write(storage::final_state(*kept.data), kept.data->cluster_id);
+  auto written = cluster.write(kept.data->state, kept.data->cluster_id);
   if (!written && written.error().code == ExitCode::kLocalFile)
     written.error().hint += " --into DIR writes elsewhere";
   return written;

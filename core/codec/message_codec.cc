@@ -87,6 +87,7 @@ struct Writer {
     to.setSentUs(to_us(reply.sent));
     to.setSnapshotWanted(reply.snapshot_wanted.value());
     to.setShortOfDisk(reply.short_of_disk);
+    to.setShortOfMemory(reply.short_of_memory);
   }
   void operator()(const raft::AppendRejected& reply) {
     auto to = builder.initAppendRejected();
@@ -143,6 +144,7 @@ struct Writer {
     to.setRequesterBoot(reply.requester_boot.value());
     to.setSequence(reply.sequence);
     to.setOutcome(outcome_of(reply.outcome));
+    to.setShortOfMemory(reply.outcome == raft::ForwardOutcome::kShortOfMemory);
     if (const auto* result = std::get_if<Bytes>(&reply.result)) {
       to.getResult().setCommand(wire::as_data(result->view()));
     } else {
@@ -172,6 +174,7 @@ struct Writer {
       case raft::ForwardOutcome::kDenied:
         return proto::ForwardOutcome::DENIED;
       case raft::ForwardOutcome::kShortOfDisk:
+      case raft::ForwardOutcome::kShortOfMemory:
         return proto::ForwardOutcome::SHORT_OF_DISK;
       case raft::ForwardOutcome::kUnknown:
         break;
@@ -216,7 +219,8 @@ raft::AppendAccepted read_append_accepted(Body::AppendAccepted::Reader from) {
           .promise = duration_of(from.getPromiseUs()),
           .sent = Instant(duration_of(from.getSentUs())),
           .snapshot_wanted = raft::Index(from.getSnapshotWanted()),
-          .short_of_disk = from.getShortOfDisk()};
+          .short_of_disk = from.getShortOfDisk(),
+          .short_of_memory = from.getShortOfMemory()};
 }
 
 raft::AppendRejected read_append_rejected(Body::AppendRejected::Reader from) {
@@ -228,8 +232,8 @@ raft::AppendRejected read_append_rejected(Body::AppendRejected::Reader from) {
       .sent = Instant(duration_of(from.getSentUs()))};
 }
 
-Result<raft::ForwardOutcome> read_outcome(proto::ForwardOutcome outcome) {
-  switch (outcome) {
+Result<raft::ForwardOutcome> read_outcome(Body::ForwardReply::Reader from) {
+  switch (from.getOutcome()) {
     case proto::ForwardOutcome::APPLIED:
       return raft::ForwardOutcome::kApplied;
     case proto::ForwardOutcome::NOT_APPLIED:
@@ -239,7 +243,8 @@ Result<raft::ForwardOutcome> read_outcome(proto::ForwardOutcome outcome) {
     case proto::ForwardOutcome::DENIED:
       return raft::ForwardOutcome::kDenied;
     case proto::ForwardOutcome::SHORT_OF_DISK:
-      return raft::ForwardOutcome::kShortOfDisk;
+      return from.getShortOfMemory() ? raft::ForwardOutcome::kShortOfMemory
+                                     : raft::ForwardOutcome::kShortOfDisk;
     case proto::ForwardOutcome::UNKNOWN:
       return raft::ForwardOutcome::kUnknown;
   }
@@ -270,7 +275,7 @@ Result<raft::MessageBody> read_forward_request(Body::ForwardRequest::Reader from
 }
 
 Result<raft::MessageBody> read_forward_reply(Body::ForwardReply::Reader from, const Bytes& buffer) {
-  const auto outcome = read_outcome(from.getOutcome());
+  const auto outcome = read_outcome(from);
   if (!outcome) return std::unexpected(outcome.error());
   raft::ForwardReply reply{.requester_boot = raft::Boot(from.getRequesterBoot()),
                            .sequence = from.getSequence(),

@@ -36,13 +36,15 @@ struct Setting {
 };
 
 // The newest level that this version knows.
-inline constexpr std::uint64_t kFeatureLevel = 4;
+inline constexpr std::uint64_t kFeatureLevel = 5;
 // The level that users and roles need.
 inline constexpr std::uint64_t kAccessControlLevel = 2;
 // The level from which a data directory has a write-ahead file.
 inline constexpr std::uint64_t kWriteAheadLevel = 3;
 // The level of the commands that only etcd's clients need (docs/etcd.md).
 inline constexpr std::uint64_t kEtcdLevel = 4;
+// The level from which a log may be as large as the state. Older servers load all of it.
+inline constexpr std::uint64_t kLongLogLevel = 5;
 
 // All settings, in the order in which they are shown and stored.
 inline constexpr auto kSettings = std::to_array<Setting>({

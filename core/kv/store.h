@@ -99,6 +99,9 @@ class Store {
   // Turns this state into that of a restored cluster. Drops history, sessions and logins, and skips
   // `gap` revisions, lease ids and session ids, which clients of the old cluster may have seen.
   void skip_ahead(std::uint64_t gap);
+  // Drops the keys, their history and the leases, but keeps the users and the settings. The state
+  // is then that of no other replica, and must be replaced.
+  void drop_keys();
 
   class Restorer;
 

@@ -34,6 +34,13 @@ void Store::skip_ahead(std::uint64_t gap) {
   compaction_ = {};
 }
 
+void Store::drop_keys() {
+  tree_ = {};
+  item_hashes_ = item_bytes_ = 0;
+  history_ = History(revision_);
+  leases_ = {};
+}
+
 Store::Restorer::Restorer(const Begin& begin) {
   store_.revision_ = begin.revision;
   store_.history_ = History(begin.compacted);

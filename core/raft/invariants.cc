@@ -64,15 +64,18 @@ void check_leader(const State& state, const Leader& leader) {
   }
 }
 
-// Skips long logs, for which the check would take too long.
+// Checks the outline against the newest entries. Checking all would take too long.
 void check_log(const Log& log) {
-  constexpr std::size_t kShort = 64;
-  if (log.last().index - log.base().index > kShort) return;
-  std::uint64_t bytes = 0;
-  for (Index index = log.base().index.next(); index <= log.last().index; ++index) {
-    bytes += entry_bytes(log.at(index));
+  constexpr std::size_t kNewest = 64;
+  ANCHOR_ASSERT(log.base().index <= log.released_index());
+  ANCHOR_ASSERT(log.released_index() <= log.durable_index());
+  const Index last = log.last().index;
+  for (Index index = last; index > log.released_index() && last - index < kNewest;
+       index = index.previous()) {
+    const Entry& entry = log.at(index);
+    ANCHOR_ASSERT(log.contains({entry.index, entry.term}) && entry.index == index);
+    ANCHOR_ASSERT(log.bytes_between(index.previous(), index) == entry_bytes(entry));
   }
-  ANCHOR_ASSERT(bytes == log.bytes());
 }
 
 void check_candidate(const State& state, const Candidate& candidate) {
@@ -96,7 +99,7 @@ void check_candidate(const State& state, const Candidate& candidate) {
 
 void check_invariants(const Raft& raft) {
   const State& state = raft.state();
-  ANCHOR_ASSERT(state.commit_index >= state.log.base().index);
+  ANCHOR_ASSERT(state.commit_index >= state.log.released_index());
   ANCHOR_ASSERT(state.commit_index <= state.log.last().index);
   ANCHOR_ASSERT(state.stored_commit_index <= state.commit_index);
   ANCHOR_ASSERT(state.log.durable_index() <= state.log.last().index);

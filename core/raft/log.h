@@ -2,70 +2,63 @@
 
 #include <deque>
 #include <optional>
-#include <span>
+#include <utility>
 #include <vector>
 
-#include "core/raft/configuration.h"
+#include "core/raft/log_outline.h"
 #include "core/raft/raft_types.h"
 #include "core/raft/step.h"
 
 namespace anchor::raft {
 
-// The log after its base, the last compacted entry. It holds all entries in memory, and knows which
-// of them are durable and which hold configurations.
-// Invariants: entries are contiguous from base().index + 1; their terms do not fall; base().index
-// <= durable_index() <= last().index.
-class Log {
+// The log after its base, the last compacted entry. It has the outline of all entries, and knows
+// which are durable. Only the newest entries are in memory; the others are read from the disk when
+// a follower needs them (log_reads.h).
+// Invariant: base().index <= released_index() <= durable_index() <= last().index.
+class Log : private LogOutline {
  public:
-  struct Configured {
-    Index index;
-    SharedConfiguration configuration;
-  };
+  using LogOutline::Configured;
 
-  // Requires: everything given is durable, and meets the requirements of `Recovered`.
-  Log(LogPosition base, Configured base_configuration, std::vector<Entry> entries);
+  // `entries` follow those of the outline. Requires: everything given is durable, and meets the
+  // requirements of `Recovered`.
+  Log(LogOutline released, std::vector<Entry> entries);
+  Log(LogPosition base, Configured base_configuration, std::vector<Entry> entries)
+      : Log(LogOutline(base, std::move(base_configuration)), std::move(entries)) {}
 
-  LogPosition base() const { return base_; }
-  LogPosition last() const;
+  using LogOutline::base;
+  using LogOutline::bytes;
+  using LogOutline::bytes_between;
+  using LogOutline::configuration;
+  using LogOutline::configuration_at;
+  using LogOutline::configuration_index;
+  using LogOutline::configurations_from;
+  using LogOutline::contains;
+  using LogOutline::founding_index;
+  using LogOutline::last;
+  using LogOutline::possible_agreement;
+  using LogOutline::reach_back;
+  using LogOutline::term_at;
+
   // Entries up to this index are durable with the contents that they have here.
   Index durable_index() const { return durable_index_; }
+  // Entries up to this index are not in memory.
+  Index released_index() const { return released_index_; }
 
-  // Returns nullopt before the base and after the end.
-  std::optional<Term> term_at(Index index) const;
-  bool contains(LogPosition position) const { return term_at(position.index) == position.term; }
-  // Requires: base().index < index <= last().index.
+  // Requires: released_index() < index <= last().index.
   const Entry& at(Index index) const;
-  // Returns the entries from `from` on that fit into `max_bytes`, but at least one.
+  // Returns the last of the entries from `from` on that fit into `max_bytes`, but at least `from`.
   // Requires: base().index < from <= last().index.
+  Index last_fitting(Index from, std::uint64_t max_bytes) const;
+  // Returns those entries. Requires: released_index() < from <= last().index.
   std::vector<Entry> from(Index from, std::uint64_t max_bytes) const;
-
-  // Returns the last position in this log whose index and term are both at most those of
-  // `position`. Below a mismatch at `position`, this is the last place where two logs can match.
-  // The result lets the leader skip whole terms in one round trip (dissertation 3.5). If the search
-  // passes the base, returns a position before the base, with the term of `position`.
-  LogPosition possible_agreement(LogPosition position) const;
-
-  // The newest configuration in the log, committed or not (dissertation 4.1), or else the base's.
-  // Null only on a server that was never told any configuration.
-  const SharedConfiguration& configuration() const { return configurations_.back().configuration; }
-  Index configuration_index() const { return configurations_.back().index; }
-  // On a founder, returns the index of the entry with the first configuration, which every founder
-  // stores before it sends its first message. Returns zero on other servers, and after that entry
-  // is compacted.
-  Index founding_index() const {
-    return configurations_.front().configuration == nullptr ? base_.index.next() : Index();
-  }
-  // Returns the newest configuration up to `index`. Same precondition as configurations_from().
-  const Configured& configuration_at(Index index) const;
-  // Returns the newest configuration up to `index` and all later ones in the log, ascending.
-  // Requires: `index` is not before the base, nor before the snapshot that the log was recovered
-  // with.
-  std::span<const Configured> configurations_from(Index index) const;
 
   // Requires: the entry follows last().
   void append(Entry entry);
-  // Removes the entries from `from` on. Requires: base().index < from <= last().index.
+  // Removes the entries from `from` on. Requires: released_index() < from <= last().index.
   void truncate_from(Index from);
+  // Frees the memory of the entries up to `applied` that are followed by at least `tail_bytes` of
+  // durable entries. Requires: `applied` is committed.
+  void release(Index applied, std::uint64_t tail_bytes);
 
   // Removes the entries up to `index`, which a durable snapshot covers.
   // Requires: base().index <= index <= last().index.
@@ -73,9 +66,6 @@ class Log {
   // Replaces the log by an empty one after `position`, the position of a durable snapshot. Call if
   // this log does not hold that position. Requires: position.index > base().index.
   void restart_after(LogPosition position, Configured configuration);
-
-  // The size of all entries.
-  std::uint64_t bytes() const { return bytes_; }
 
   // Adds all changes not yet handed to the disk to `batch`, whose id must already be set. Returns
   // whether there were any.
@@ -93,12 +83,11 @@ class Log {
     Index last;
   };
 
-  LogPosition base_;
+  void release_up_to(Index index);
+
+  Index released_index_;
+  // The entries after `released_index_`.
   std::deque<Entry> entries_;
-  // Invariant: the sum over the entries.
-  std::uint64_t bytes_ = 0;
-  // Ascending by index; the first is the base's.
-  std::vector<Configured> configurations_;
 
   Index durable_index_;
   // Ascending by id. A truncation lowers `last` in pending batches, so that completing one does not

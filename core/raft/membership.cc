@@ -268,7 +268,8 @@ void follow_configuration(State& state, Leader& leader) {
     leader.followers.try_emplace(member.id, Progress{.peer = member.peer(),
                                                      .next = state.log.last().index.next(),
                                                      .last_heard = state.now,
-                                                     .short_of_disk = state.short_of_disk});
+                                                     .short_of_disk = state.short_of_disk,
+                                                     .short_of_memory = state.short_of_memory});
   }
 }
 

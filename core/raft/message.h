@@ -77,8 +77,9 @@ struct AppendAccepted {
   // If not zero, the follower needs a snapshot of this entry or a later one, whatever is in its
   // log.
   Index snapshot_wanted{};
-  // The follower's disk is nearly full.
+  // The follower's disk, or its memory, is nearly full.
   bool short_of_disk = false;
+  bool short_of_memory = false;
 
   friend bool operator==(const AppendAccepted&, const AppendAccepted&) = default;
 };
@@ -196,12 +197,13 @@ struct DigestReport {
 };
 
 enum class ForwardOutcome : std::uint8_t {
-  kApplied,      // the leader has processed the request; `result` is the answer
-  kNotApplied,   // certainly never applied
-  kOverloaded,   // never applied: the leader is overloaded
-  kShortOfDisk,  // never applied: too many disks are nearly full
-  kUnknown,      // may or may not be applied
-  kDenied,       // the caller lacks a right; `result` names it
+  kApplied,        // the leader has processed the request; `result` is the answer
+  kNotApplied,     // certainly never applied
+  kOverloaded,     // never applied: the leader is overloaded
+  kShortOfDisk,    // never applied: too many disks are nearly full
+  kUnknown,        // may or may not be applied
+  kDenied,         // the caller lacks a right; `result` names it
+  kShortOfMemory,  // never applied: the memory of too many servers is nearly full
 };
 
 struct ForwardReply {

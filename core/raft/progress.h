@@ -4,6 +4,7 @@
 #include <deque>
 #include <optional>
 #include <variant>
+#include <vector>
 
 #include "core/base/time.h"
 #include "core/raft/raft_options.h"
@@ -100,12 +101,17 @@ struct Progress {
   std::uint64_t member_records_told = 0;
   std::variant<Probe, Replicate, SendSnapshot> state{};
   std::optional<KeptLog> kept_log{};
+  // The first entry of the read from the disk that is in progress for this follower, and the result
+  // of the last read until it is sent (log_reads.h).
+  std::optional<Index> reading{};
+  std::vector<Entry> read_entries{};
   // If not zero, the follower needs a snapshot of this entry or a later one, whatever its log
   // holds.
   Index snapshot_wanted{};
-  // Whether the follower's disk is nearly full. Until the follower answers, this copies the
-  // leader's own flag, since disks of equal size fill up together.
+  // Whether the follower's disk or memory is nearly full. Until the follower answers, these copy
+  // the leader's own flags, since servers of equal size fill up together.
   bool short_of_disk = false;
+  bool short_of_memory = false;
   // When a snapshot chunk was last sent to the follower. The follower that has waited longest gets
   // the next chunk. Restarting a transfer does not reset this time.
   Instant chunk_sent{};

@@ -8,6 +8,7 @@
 #include "core/raft/membership.h"
 #include "core/raft/quorum.h"
 #include "core/raft/replication.h"
+#include "core/raft/shortage.h"
 #include "core/raft/transfer.h"
 
 namespace anchor::raft {
@@ -330,10 +331,8 @@ void Raft::become_leader(std::vector<ServerId> votes) {
   state_.output.events.push_back(BecameLeader{state_.term(), std::move(votes)});
   Leader leader{.heartbeat_due = state_.now};
   follow_configuration(state_, leader);
-  notice_room_on_disks(state_, leader);
-  for (Index index = state_.commit_index.next(); index <= state_.log.last().index; ++index) {
-    leader.uncommitted_bytes += entry_bytes(state_.log.at(index));
-  }
+  notice_shortages(state_, leader);
+  leader.uncommitted_bytes = state_.log.bytes_between(state_.commit_index, state_.log.last().index);
   leader.first_index = append_as_leader(state_, leader, NoOp{}).index;
   role_ = std::move(leader);
 }
@@ -400,7 +399,7 @@ void Raft::advance() {
 
 void Raft::advance_leader(Leader& leader) {
   advance_commit_index(state_, leader);
-  notice_room_on_disks(state_, leader);
+  notice_shortages(state_, leader);
   advance_membership(state_, leader);
   // After its own removal is committed, the leader transfers leadership (dissertation 4.2.2).
   const bool leaves = configuration_committed(state_) && !state_.is_member();

@@ -9,6 +9,7 @@
 
 #include "core/base/time.h"
 #include "core/raft/admin.h"
+#include "core/raft/log_reads.h"
 #include "core/raft/snapshot.h"
 #include "core/raft/state.h"
 
@@ -101,6 +102,11 @@ class Raft {
   // Records that the state machine's state at `index` differs from the majority's. The state
   // machine can then continue only from another server's snapshot.
   void distrust_state(Index index) { state_.distrust_state(index); }
+  // Records that the state machine has freed its state, which included the entries up to `applied`.
+  void state_dropped(Index applied) {
+    state_.dropped = applied.next();
+    state_.output.events.push_back(StateDropped{term()});
+  }
   // Records whether the digest comparison found no majority. While set, no snapshots are sent.
   void set_no_majority(bool none) { state_.no_majority = none; }
   // Sets whether this server's disk is nearly full.
@@ -110,6 +116,24 @@ class Raft {
   bool quorum_short_of_disk() const {
     const auto* leader = std::get_if<Leader>(&role_);
     return leader != nullptr && leader->short_of_disk;
+  }
+  // The same for memory.
+  void set_short_of_memory(bool now) { state_.short_of_memory = now; }
+  bool quorum_short_of_memory() const {
+    const auto* leader = std::get_if<Leader>(&role_);
+    return leader != nullptr && leader->short_of_memory;
+  }
+  // Sets State::extra_log_bytes and State::keeps_one_snapshot.
+  void set_extra_log_bytes(std::uint64_t bytes) { state_.extra_log_bytes = bytes; }
+  void keep_one_snapshot(bool one) {
+    state_.compaction_due |= one && !state_.keeps_one_snapshot;
+    state_.keeps_one_snapshot = one;
+  }
+  // Frees the memory of old entries up to `applied`, which the state machine no longer needs.
+  void release_entries(Index applied) { state_.log.release(applied, state_.options.tail_bytes); }
+  // Takes the result of a read in Output::log_reads.
+  void entries_read(const LogRead& read, std::vector<Entry> entries) {
+    raft::entries_read(state_, role_, read, std::move(entries));
   }
   // Writes the commit index at the end of this step, even if nothing else is written. Call when the
   // process is about to stop.

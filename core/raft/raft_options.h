@@ -30,14 +30,18 @@ struct Options {
   std::uint64_t snapshot_bytes_per_second = 128 << 20;
   // Maximum bytes of entries retained although a snapshot covers them, for slightly slow followers.
   std::uint64_t trailing_bytes = 8 << 20;
-  // Maximum size of the leader's log. The log grows while a snapshot is not finished, or while it
-  // is kept for a follower that was sent a snapshot and has yet to catch up. The leader delays
-  // writes above half of this limit, and refuses them above the limit. While the log is within a
-  // quarter of the limit, the leader retains the entries that any responsive follower lacks.
+  // Maximum size of the leader's log, without State::extra_log_bytes. The log grows while a
+  // snapshot is not finished, or while it is kept for a follower that was sent a snapshot and has
+  // yet to catch up. The leader delays writes above half of this limit, and refuses them above the
+  // limit. While the log is within a quarter of the limit, the leader retains the entries that any
+  // responsive follower lacks.
   std::uint64_t log_bytes = 512 << 20;
   // Maximum bytes of entries by which a large snapshot is deferred; at most log_bytes / 4. They are
   // added to the quarter within which the leader retains entries.
   std::uint64_t deferred_bytes = 0;
+  // Bytes of durable entries that stay in memory although they are applied. The disk must be able
+  // to read every entry that is followed by this many durable bytes.
+  std::uint64_t tail_bytes = UINT64_MAX;
   // Maximum bytes of uncommitted entries; above it the leader refuses proposals.
   std::uint64_t uncommitted_bytes = 64 << 20;
 };

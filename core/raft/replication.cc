@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/raft/log_reads.h"
 #include "core/raft/quorum.h"
 #include "core/raft/snapshot.h"
 
@@ -22,14 +23,15 @@ Index durable_match(const State& state, const Follower& follower) {
 
 void accept(State& state, const Follower& follower, Index match, Round round, WriteId after = {}) {
   const Duration promise = record_promise(state);
-  const Index wanted = state.needs_snapshot() ? state.hard_state.distrusted : Index();
+  const Index wanted = state.needs_snapshot() ? state.needed_snapshot_index() : Index();
   state.send(*follower.leader,
              AppendAccepted{.match_index = match,
                             .round = round,
                             .promise = promise,
                             .sent = state.now,
                             .snapshot_wanted = wanted,
-                            .short_of_disk = state.short_of_disk},
+                            .short_of_disk = state.short_of_disk,
+                            .short_of_memory = state.short_of_memory},
              after);
 }
 
@@ -130,6 +132,7 @@ void handle_append_accepted(State& state, Progress& progress, const AppendAccept
   progress.next = std::max(progress.next, progress.match.next());
   progress.snapshot_wanted = reply.snapshot_wanted;
   progress.short_of_disk = reply.short_of_disk;
+  progress.short_of_memory = reply.short_of_memory;
   if (auto* replicating = std::get_if<Replicate>(&progress.state)) {
     replicating->acknowledged(progress.match);
   } else if (!std::holds_alternative<SendSnapshot>(progress.state)) {
@@ -149,35 +152,6 @@ void handle_append_rejected(const State& state, Progress& progress, const Append
   progress.probe_from(state.log.possible_agreement(reply.hint).index.next());
 }
 
-// A follower that is unreachable or is receiving a snapshot acknowledges no entries. If the others
-// can commit without it, only the free disk space of the others counts.
-void notice_room_on_disks(State& state, Leader& leader) {
-  const auto has_room = [&](const ServerId& id) {
-    const Progress* progress = leader.follower(id);
-    return !(progress == nullptr ? state.short_of_disk : progress->short_of_disk);
-  };
-  const auto acknowledges = [&](const ServerId& id) {
-    const Progress* progress = leader.follower(id);
-    return progress == nullptr ||
-           (progress->heard_within(state.options.election_timeout, state.now) &&
-            !std::holds_alternative<SendSnapshot>(progress->state));
-  };
-  const auto both = [&](const ServerId& id) { return has_room(id) && acknowledges(id); };
-  const Configuration& configuration = state.configuration();
-  const bool now = !is_quorum(configuration, has_room) ||
-                   (is_quorum(configuration, acknowledges) && !is_quorum(configuration, both));
-  if (now == std::exchange(leader.short_of_disk, now)) return;
-  DiskRoomChanged event{.term = state.term(), .enough = !now};
-  for (const Member& member : configuration.members) {
-    const Progress* progress = leader.follower(member.id);
-    const bool told = progress == nullptr || progress->boot != Boot();
-    if (told && configuration.is_voter(member.id) && !has_room(member.id)) {
-      event.short_of_disk.push_back(member.id);
-    }
-  }
-  state.output.events.push_back(std::move(event));
-}
-
 void advance_commit_index(State& state, Leader& leader) {
   const Index replicated = quorum_value(state.configuration(), [&](const ServerId& id) {
     // The leader's own entries count only once they are durable.
@@ -186,9 +160,7 @@ void advance_commit_index(State& state, Leader& leader) {
   });
   // Only entries of the leader's own term commit by counting (dissertation 3.6.2).
   if (replicated <= state.commit_index || state.log.term_at(replicated) != state.term()) return;
-  for (Index index = state.commit_index.next(); index <= replicated; ++index) {
-    leader.uncommitted_bytes -= entry_bytes(state.log.at(index));
-  }
+  leader.uncommitted_bytes -= state.log.bytes_between(state.commit_index, replicated);
   state.commit(replicated);
   if (!leader.commit_notice_due) {
     leader.commit_notice_due = state.now + state.options.heartbeat_interval / 10;
@@ -246,17 +218,20 @@ bool send_entries(State& state, Leader& leader, Progress& progress) {
   }
   if (auto* probe = std::get_if<Probe>(&progress.state)) {
     if (probe->waiting || progress.next > last) return false;
+    std::vector<Entry> entries = next_entries(state, progress);
+    if (entries.empty()) return false;
     probe->waiting = true;
     const Index next = progress.next;
-    send_append(state, leader, progress, state.log.from(next, state.options.append_bytes));
+    send_append(state, leader, progress, std::move(entries));
     progress.next = next;
     return true;
   }
   auto& replicating = std::get<Replicate>(progress.state);
   while (progress.next <= last && replicating.window_open(state.options)) {
-    std::vector<Entry> entries = state.log.from(progress.next, state.options.append_bytes);
-    std::uint64_t bytes = 0;
-    for (const Entry& entry : entries) bytes += entry_bytes(entry);
+    std::vector<Entry> entries = next_entries(state, progress);
+    if (entries.empty()) break;
+    const std::uint64_t bytes =
+        state.log.bytes_between(progress.next.previous(), entries.back().index);
     send_append(state, leader, progress, std::move(entries));
     replicating.sent(progress.next.previous(), bytes, state.now);
     sent = true;

@@ -37,9 +37,6 @@ void handle_append_rejected(const State& state, Progress& progress, const Append
 // Commits the entries that a quorum has, if the last of them is of this term (dissertation 3.6.2).
 void advance_commit_index(State& state, Leader& leader);
 
-// Updates whether the voters with free disk space are a quorum, and reports a change.
-void notice_room_on_disks(State& state, Leader& leader);
-
 // Sends each follower the entries that it lacks, within its window. A follower that gets no entries
 // gets a heartbeat if a new round has begun or a commit index update is due.
 void replicate(State& state, Leader& leader);

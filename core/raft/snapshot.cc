@@ -94,17 +94,12 @@ void add_snapshot(State& state, const SnapshotFile& file) {
   state.compaction_due = true;
 }
 
-// Returns the compaction point: up to Options::trailing_bytes before the newest snapshot's index.
+// Returns the compaction point: up to Options::trailing_bytes before the newest snapshot's index,
+// but not before an unreadable entry that the snapshot covers.
 Index compaction_point(const State& state) {
-  if (state.log.bytes() <= state.options.trailing_bytes) return state.log.base().index;
-  Index index = state.snapshots.back().position.index;
-  std::uint64_t bytes = 0;
-  while (index > state.log.base().index) {
-    bytes += entry_bytes(state.log.at(index));
-    if (bytes > state.options.trailing_bytes) break;
-    index = index.previous();
-  }
-  return index;
+  const Index snapshot = state.snapshot_index();
+  const Index point = state.log.reach_back(snapshot, state.options.trailing_bytes);
+  return state.unreadable <= snapshot ? std::max(point, state.unreadable) : point;
 }
 
 bool is_sent(const Role& role, const SnapshotFile& file) {
@@ -119,8 +114,9 @@ bool is_sent(const Role& role, const SnapshotFile& file) {
 // most a quarter full, the leader retains entries for each responsive follower that is behind the
 // newest snapshot and can still catch up from the log.
 void keep_log(const State& state, Progress& progress) {
-  const bool ample =
-      state.log.bytes() <= state.options.log_bytes / 4 + state.options.deferred_bytes;
+  const bool ample = state.log.bytes() <= state.options.log_bytes / 4 +
+                                              state.options.deferred_bytes +
+                                              state.extra_log_bytes / 2;
   if (auto& kept = progress.kept_log) {
     if (!ample && !kept->sent_snapshot) return kept.reset();
     kept->after = std::max(kept->after, progress.match);
@@ -134,10 +130,26 @@ void keep_log(const State& state, Progress& progress) {
   progress.kept_log = KeptLog{std::max(progress.match, base)};
 }
 
+// Stops retaining entries for the follower, and aborts its snapshot transfer.
+void release_log(State& state, Progress& progress) {
+  progress.kept_log.reset();
+  state.compaction_due = true;
+  if (std::holds_alternative<SendSnapshot>(progress.state)) progress.probe_from(progress.next);
+}
+
+// Tells the leader how far this server's log is committed and durable.
+void acknowledge_committed(State& state, const Peer& leader) {
+  state.send(leader,
+             AppendAccepted{.match_index = std::min(state.commit_index, state.log.durable_index()),
+                            .round = {},
+                            .short_of_disk = state.short_of_disk,
+                            .short_of_memory = state.short_of_memory});
+}
+
 // Returns whether this server needs a snapshot at `position`.
 bool is_snapshot_needed(const State& state, Index position) {
   if (position > state.commit_index) return true;
-  return state.needs_snapshot() && position >= state.hard_state.distrusted;
+  return state.needs_snapshot() && position >= state.needed_snapshot_index();
 }
 
 // Requests a new snapshot in place of one that seems to be damaged on this server's disk.
@@ -211,10 +223,7 @@ void release_acknowledged_log(State& state, Progress& progress) {
 // An aborted transfer can resume where it stopped, if no newer snapshot is taken before the
 // follower responds again.
 void release_log_if_unresponsive(State& state, const Leader& leader, Progress& progress) {
-  if (!progress.kept_log || !seems_lost(state, leader, progress)) return;
-  progress.kept_log.reset();
-  state.compaction_due = true;
-  if (std::holds_alternative<SendSnapshot>(progress.state)) progress.probe_from(progress.next);
+  if (progress.kept_log && seems_lost(state, leader, progress)) release_log(state, progress);
 }
 
 void handle_snapshot_accepted(State& state, Progress& progress, const SnapshotAccepted& reply) {
@@ -253,8 +262,12 @@ std::optional<Instant> snapshot_deadline(const State& state, const Leader& leade
 }
 
 LogRoom room_of_log(const State& state) {
-  if (state.log.bytes() <= state.options.log_bytes / 2) return LogRoom::kAmple;
-  return state.log.bytes() <= state.options.log_bytes ? LogRoom::kScarce : LogRoom::kNone;
+  if (state.log.bytes() <= state.log_limit() / 2) return LogRoom::kAmple;
+  return state.log.bytes() <= state.log_limit() ? LogRoom::kScarce : LogRoom::kNone;
+}
+
+bool log_is_nearly_scarce(const State& state) {
+  return state.log.bytes() > state.log_limit() / 16 * 7;
 }
 
 bool admit_write(State& state, Leader& leader, std::uint64_t bytes) {
@@ -273,8 +286,7 @@ bool admit_write(State& state, Leader& leader, std::uint64_t bytes) {
   constexpr Duration kRoomLasts = 10s;
   constexpr Duration kLongestWait = 1s;
   constexpr Duration kBurst = 10ms;
-  const std::uint64_t left =
-      std::max<std::uint64_t>(1, state.options.log_bytes - state.log.bytes());
+  const std::uint64_t left = std::max<std::uint64_t>(1, state.log_limit() - state.log.bytes());
   const std::uint64_t grows = bytes + entry_bytes(Entry{});
   const auto ticks = static_cast<std::uint64_t>(kRoomLasts.count()) * grows / left;
   const Duration wait = std::min(kLongestWait, Duration(static_cast<Duration::rep>(ticks)));
@@ -296,10 +308,7 @@ void handle_install_snapshot(State& state, const Follower& follower,
   if (state.contradicted || refuse_contradiction(state, follower, request.file.position)) return;
   if (!is_snapshot_needed(state, request.file.position.index)) {
     // The snapshot has nothing new for this server, and may be older than its state.
-    const Index durable = std::min(state.commit_index, state.log.durable_index());
-    return state.send(
-        *follower.leader,
-        AppendAccepted{.match_index = durable, .round = {}, .short_of_disk = state.short_of_disk});
+    return acknowledge_committed(state, *follower.leader);
   }
   state.receiving = request.file;
   state.output.snapshot_parts.push_back(request);
@@ -338,12 +347,7 @@ bool install_snapshot(State& state, Role& role, const SnapshotFile& file,
   }
   if (follower == nullptr) return true;
   follower->verified = std::max(follower->verified, position.index);
-  if (follower->leader) {
-    const Index durable = std::min(state.commit_index, state.log.durable_index());
-    state.send(
-        *follower->leader,
-        AppendAccepted{.match_index = durable, .round = {}, .short_of_disk = state.short_of_disk});
-  }
+  if (follower->leader) acknowledge_committed(state, *follower->leader);
   return true;
 }
 
@@ -374,18 +378,27 @@ Index compactable(const State& state, const Role& role) {
 }
 
 void compact(State& state, Role& role) {
-  if (!std::exchange(state.compaction_due, false) || state.snapshots.empty()) return;
-  if (auto* leader = std::get_if<Leader>(&role)) {
-    for (auto& [id, progress] : leader->followers) keep_log(state, progress);
+  if (!state.compaction_due) return;
+  const bool replaceable = state.unreadable <= state.snapshot_index();
+  state.snapshot_wanted |= !replaceable;
+  if (auto* leader = std::get_if<Leader>(&role); leader != nullptr && !state.snapshots.empty()) {
+    for (auto& [id, progress] : leader->followers) {
+      keep_log(state, progress);
+      const bool useless = progress.kept_log && progress.kept_log->after < state.unreadable;
+      if (useless && replaceable) release_log(state, progress);
+    }
   }
+  state.compaction_due = false;
+  if (state.snapshots.empty()) return;
   const Index to = compactable(state, role);
   if (to > state.log.base().index) {
     state.log.compact(to);
     state.output.events.push_back(LogCompacted{state.term(), to});
   }
 
-  // Keeps the two newest snapshots, or one on a nearly full disk, and those that are being sent.
-  const std::size_t wanted = state.short_of_disk ? 1 : 2;
+  // Keeps the two newest snapshots, or one if the disk's space is needed, and those that are being
+  // sent.
+  const std::size_t wanted = state.short_of_disk || state.keeps_one_snapshot ? 1 : 2;
   const std::size_t old = state.snapshots.size() - std::min(state.snapshots.size(), wanted);
   const Index oldest_kept = state.snapshots[old].position.index;
   std::erase_if(state.snapshots, [&](const SnapshotFile& each) {

@@ -42,7 +42,9 @@ bool install_snapshot(State& state, Role& role, const SnapshotFile& file,
 
 // Returns how close the log is to its maximum size, which decides how fast a leader accepts writes.
 LogRoom room_of_log(const State& state);
-// Returns whether a write may be appended: false if the log already exceeds Options::log_bytes.
+// Returns whether a leader would soon delay writes unless the log is cut.
+bool log_is_nearly_scarce(const State& state);
+// Returns whether a write may be appended: false if the log already exceeds its limit.
 // While room is scarce, because no snapshot is finished or the log is kept for a follower, each
 // write delays the next one.
 bool admit_write(State& state, Leader& leader, std::uint64_t bytes);

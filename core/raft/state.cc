@@ -22,12 +22,10 @@ State::State(Options given, std::uint64_t seed, Recovered recovered)
             .boot = boot,
             .number = recovered.start_number,
             .term = recovered.hard_state.term,
-            .last_index = recovered.base.index + recovered.entries.size()},
+            .last_index = recovered.last_index()},
       random(seed),
       hard_state(std::move(recovered.hard_state)),
-      log(recovered.base,
-          {recovered.base_configuration_index, std::move(recovered.base_configuration)},
-          std::move(recovered.entries)),
+      log(recovered.take_outline(), std::move(recovered.entries)),
       snapshots(std::move(recovered.snapshots)),
       // The process may have stopped before it cut the log.
       compaction_due(!snapshots.empty()),
@@ -39,11 +37,7 @@ State::State(Options given, std::uint64_t seed, Recovered recovered)
   ANCHOR_ASSERT(log.last().term <= hard_state.term);
   ANCHOR_ASSERT(log.configuration() != nullptr);
   ANCHOR_ASSERT(log.base().index == Index() || !snapshots.empty());
-  ANCHOR_ASSERT(commit_index >= log.base().index && commit_index <= log.last().index);
-}
-
-bool State::needs_snapshot() const {
-  return hard_state.distrusted > snapshot_index();
+  ANCHOR_ASSERT(commit_index >= log.released_index() && commit_index <= log.last().index);
 }
 
 void State::distrust_state(Index index) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -66,10 +67,22 @@ struct State {
   bool compaction_due = false;
   // A new snapshot is needed: the newest one seems damaged, or is too old for a follower.
   bool snapshot_wanted = false;
+  // Added to Options::log_bytes, and half of it to the size within which the leader retains entries
+  // for followers. It grows with the state, since larger snapshots are saved more seldom.
+  std::uint64_t extra_log_bytes = 0;
+  // Only the newest snapshot is kept, to make room for one that is being saved.
+  bool keeps_one_snapshot = false;
+  // The last entry that could not be read from the disk. The log is cut after it as soon as a
+  // snapshot covers it.
+  Index unreadable{};
+  // The state machine has freed its state, and continues only from a snapshot at this index or
+  // later. Unlike HardState::distrusted, a restart ends this. Zero if it never happened.
+  Index dropped{};
   // No majority of the members has the same state, so the correct state is unknown.
   bool no_majority = false;
-  // This server's disk is nearly full.
+  // This server's disk, or its memory, is nearly full.
   bool short_of_disk = false;
+  bool short_of_memory = false;
   // The disk has become nearly full in this step.
   bool shrink_due = false;
   // The snapshot that the leader is sending to this server.
@@ -112,9 +125,14 @@ struct State {
 
   Term term() const { return hard_state.term; }
   const Configuration& configuration() const { return *log.configuration(); }
-  // Returns whether the applied state is known to be wrong and must be replaced by another server's
-  // snapshot. This server still votes and replicates, because its log is right.
-  bool needs_snapshot() const;
+  // Returns whether the applied state is known to be wrong, or was dropped, and must be replaced by
+  // another server's snapshot. This server still votes and replicates, because its log is right.
+  bool needs_snapshot() const { return needed_snapshot_index() > snapshot_index(); }
+  // Returns the lowest index of such a snapshot.
+  Index needed_snapshot_index() const { return std::max(hard_state.distrusted, dropped); }
+  bool state_is_dropped() const { return dropped > snapshot_index(); }
+  // Returns the size of the log at which a leader refuses writes.
+  std::uint64_t log_limit() const { return options.log_bytes + extra_log_bytes; }
   // Returns the last entry that the newest snapshot covers; zero without a snapshot.
   Index snapshot_index() const {
     return snapshots.empty() ? Index() : snapshots.back().position.index;
@@ -231,8 +249,9 @@ struct Leader {
   // The leader has asked another server to campaign. Voters may elect that one before their
   // promises to this leader end, so the lease is void.
   bool lease_given_up = false;
-  // The voters with free disk space are not a quorum.
+  // The voters with free disk space, or with free memory, are not a quorum.
   bool short_of_disk = false;
+  bool short_of_memory = false;
   // Invariant: the sum over the entries above the commit index.
   std::uint64_t uncommitted_bytes = 0;
   Reads reads{};

@@ -62,6 +62,20 @@ struct Describe {
            "free some on " +
            names_of(event.short_of_disk);
   }
+  std::string operator()(const MemoryRoomChanged& event) const {
+    if (event.enough) return "accepting all writes: a quorum has free memory again";
+    return "refusing writes that need space: no quorum of reachable servers has free memory; "
+           "delete keys, or give more memory to " +
+           names_of(event.short_of_memory);
+  }
+  std::string operator()(const LogDamaged& event) const {
+    return "entry " + std::to_string(event.index.value()) +
+           " of the log is damaged on the disk; replacing it by a snapshot; check the disk";
+  }
+  std::string operator()(const StateDropped& /*event*/) const {
+    return "not serving until the leader's snapshot is installed: the memory cannot hold it "
+           "beside this server's older data";
+  }
   std::string operator()(const StateDistrusted& event) const {
     return "not serving: at index " + std::to_string(event.index.value()) + ", " + event.reason;
   }

@@ -4,9 +4,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
+#include "core/raft/log_outline.h"
 #include "core/raft/message.h"
 #include "core/raft/raft_types.h"
 
@@ -55,6 +57,13 @@ struct DeferredMessage {
 struct SnapshotChunk {
   Message message;  // an InstallSnapshot
   std::uint64_t max_bytes = 0;
+};
+
+// A request to read entries from the disk (log_reads.h).
+struct LogRead {
+  ServerId follower;
+  Index first;
+  Index last;
 };
 
 // Events for the operator, with their reasons.
@@ -121,6 +130,11 @@ struct LogCompacted {
   Term term;
   Index base;
 };
+// An entry could not be read from the disk.
+struct LogDamaged {
+  Term term;
+  Index index;
+};
 // Space left in the log: kScarce above half of Options::log_bytes, kNone above that limit.
 enum class LogRoom : std::uint8_t { kAmple, kScarce, kNone };
 // This leader has started or stopped delaying or refusing writes because of the size of its log.
@@ -136,6 +150,17 @@ struct DiskRoomChanged {
   Term term;
   bool enough = true;
   std::vector<ServerId> short_of_disk{};  // voters
+};
+// The same for memory.
+struct MemoryRoomChanged {
+  Term term;
+  bool enough = true;
+  std::vector<ServerId> short_of_memory{};  // voters
+};
+// This server has freed its state, because the leader's snapshot does not fit into memory beside
+// it. It serves no clients until that snapshot is installed.
+struct StateDropped {
+  Term term;
 };
 // This server's state differs from the majority's, or there is no majority. It serves no clients.
 struct StateDistrusted {
@@ -167,7 +192,8 @@ using Event =
     std::variant<CampaignStarted, BecameLeader, LostLeadership, FollowsLeader, LeaderLost,
                  ConfigurationAppended, TransferStarted, TransferFailed, Removed, SnapshotSent,
                  SnapshotDistrusted, SnapshotInstalled, SnapshotTaken, LogCompacted, LogRoomChanged,
-                 DiskRoomChanged, StateDistrusted, StateTrusted, HistoriesContradict>;
+                 LogDamaged, DiskRoomChanged, MemoryRoomChanged, StateDropped, StateDistrusted,
+                 StateTrusted, HistoriesContradict>;
 
 // Returns a description in one line, without the term.
 std::string describe(const Event& event);
@@ -179,6 +205,7 @@ struct Output {
   std::optional<PersistBatch> persist;
   std::vector<Message> messages;
   std::vector<DeferredMessage> messages_after_persist;
+  std::vector<LogRead> log_reads{};
   std::vector<SnapshotChunk> snapshot_chunks{};
   std::vector<InstallSnapshot> snapshot_parts{};
   std::optional<std::vector<LogPosition>> snapshots_kept{};
@@ -186,22 +213,22 @@ struct Output {
 };
 
 // What was on disk when the process started. Requires: entries are contiguous, the first follows
-// `base`, terms do not fall and none is above `hard_state.term`; with snapshots, the newest one is
-// not before `base`, and not after the last entry.
+// `released` or else `base`, terms do not fall and none is above `hard_state.term`; with snapshots,
+// the newest one is not before `base`, and not after the last entry.
 struct Recovered {
   ClusterId cluster_id;
   Peer self;
   // The number of this start, already durable.
   Boot boot;
   HardState hard_state;
-  // The position before the first of `entries`, which a snapshot covers; zero without a snapshot.
+  // The position before the first entry, which a snapshot covers; zero without a snapshot.
   LogPosition base;
   // The newest snapshot's configuration, and the index of its entry. Without a snapshot it is
   // null, or the members that a joining server was told.
   SharedConfiguration base_configuration;
   Index base_configuration_index{};
   std::vector<Entry> entries;
-  // The snapshots on disk, the newest last. The state machine starts from the newest.
+  // The snapshots on disk, the newest last.
   std::vector<SnapshotFile> snapshots{};
   std::vector<MemberRecord> member_records{};
   // The random number of this process (ServerStart in member_records.h). Zero: the process takes no
@@ -213,6 +240,16 @@ struct Recovered {
   // An earlier process found that a leader's log contradicts this one (HistoriesContradict).
   bool contradicted = false;
   FeatureNote features{};
+  // The part of a long log from `base` up to `entries`, which was left on the disk. Requires: its
+  // entries are committed, and the recovered state includes them.
+  std::optional<LogOutline> released{};
+
+  Index last_index() const { return (released ? released->last() : base).index + entries.size(); }
+  // Returns `released`, or an empty outline at the base.
+  LogOutline take_outline() {
+    if (released) return *std::exchange(released, std::nullopt);
+    return {base, {base_configuration_index, base_configuration}};
+  }
 };
 
 }  // namespace anchor::raft

@@ -9,11 +9,20 @@
 namespace anchor {
 namespace {
 
+raft::ForwardOutcome forwarded_as(Refusal refusal) {
+  if (refusal == Refusal::kShortOfDisk) return raft::ForwardOutcome::kShortOfDisk;
+  if (refusal == Refusal::kShortOfMemory) return raft::ForwardOutcome::kShortOfMemory;
+  return raft::ForwardOutcome::kOverloaded;
+}
+
 // Returns the outcome in the leader's reply. If the reply does not fit the request, the outcome is
 // unknown.
 Outcome outcome_in(const raft::ForwardReply& reply, const raft::Proposal& proposal) {
   if (reply.outcome == raft::ForwardOutcome::kOverloaded) return NotApplied{Refusal::kOverloaded};
   if (reply.outcome == raft::ForwardOutcome::kShortOfDisk) return NotApplied{Refusal::kShortOfDisk};
+  if (reply.outcome == raft::ForwardOutcome::kShortOfMemory) {
+    return NotApplied{Refusal::kShortOfMemory};
+  }
   if (reply.outcome == raft::ForwardOutcome::kDenied &&
       std::holds_alternative<Bytes>(reply.result)) {
     const auto result = kv::decode_result(std::get<Bytes>(reply.result));
@@ -159,8 +168,7 @@ void reply_to_forward(ReplicaState& replica, const ForwardedFrom& origin,
     reply.outcome = raft::ForwardOutcome::kDenied;
     reply.result = kv::encode_result(*denied);
   } else if (const auto* refused = std::get_if<NotApplied>(&*outcome)) {
-    const bool disk = refused->reason == Refusal::kShortOfDisk;
-    reply.outcome = disk ? raft::ForwardOutcome::kShortOfDisk : raft::ForwardOutcome::kOverloaded;
+    reply.outcome = forwarded_as(refused->reason);
   } else {
     reply.outcome = raft::ForwardOutcome::kUnknown;
   }

@@ -14,14 +14,15 @@ std::optional<Outcome> Proposals::append(ReplicaState& replica, SessionExpiry& s
     auto refused = refuse_feature_level(replica, kv::feature_level_set_by(command));
     if (refused) return WriteApplied{*std::move(refused)};
   }
-  if (replica.raft.quorum_short_of_disk()) {
+  const bool short_of_disk = replica.raft.quorum_short_of_disk();
+  if (short_of_disk || replica.raft.quorum_short_of_memory()) {
     const auto decoded = kv::decode_command(command);
     if (decoded && kv::may_grow(decoded->body)) {
       // Sessions must not expire because of refused writes.
       if (!replica.store.check_rights(*decoded)) {
         sessions.used_by(*decoded, replica.store.sessions(), replica.now);
       }
-      return NotApplied{Refusal::kShortOfDisk};
+      return NotApplied{short_of_disk ? Refusal::kShortOfDisk : Refusal::kShortOfMemory};
     }
   }
   forwards_first_ = own_client;
@@ -59,13 +60,14 @@ std::vector<Settled> Proposals::replaced(raft::Index index) {
 }
 
 // Only a founder can tell that there was no command before, because its log begins with the first
-// entry. A command directly after the first configuration is from the bootstrap, which has set the
-// feature level with it: a leader's first entry is never a command.
+// entry. A log that has outgrown the memory has commands. A command directly after the first
+// configuration is from the bootstrap, which has set the feature level with it: a leader's first
+// entry is never a command.
 void propose_first_settings(ReplicaState& replica) {
   const std::vector<kv::SettingValue>& settings = replica.options.first_settings;
   const raft::Log& log = replica.raft.log();
   const bool founder = replica.raft.state().self.incarnation == raft::Incarnation();
-  if (settings.empty() || !founder || log.base().index > raft::Index()) return;
+  if (settings.empty() || !founder || log.released_index() > raft::Index()) return;
   for (raft::Index index(1); index <= log.last().index; ++index) {
     const bool from_bootstrap =
         index == raft::Index(2) &&

@@ -37,7 +37,7 @@ Replica::Replica(Options options, raft::Recovered recovered, kv::Store store)
       leases_(state_.options),
       sessions_(state_.options.raft.max_clock_drift_ppm),
       digests_(state_.options.digest_interval, 10 * state_.options.raft.election_timeout),
-      snapshots_(state_.store) {}
+      snapshots_(state_) {}
 
 Output Replica::step(Instant now, std::span<const Input> inputs) {
   std::optional<raft::StepInvariants> invariants;
@@ -46,6 +46,7 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   state_.now = now;
   revision_before_step_ = state_.store.revision();
   state_.raft.begin_step(now);
+  state_.raft.release_entries(state_.applied_index);
   for (const Input& input : inputs) {
     std::visit([&](const auto& kind) { take(kind); }, input);
   }
@@ -62,7 +63,9 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
 
   state_.store.release_memory(kReleasedPerStep);
   features_.note_state(state_);
-  Output output{state_.raft.finish_step(), requests_.take_replies(), snapshots_.take_due(state_)};
+  snapshots_.set_limits(state_);
+  Output output{state_.raft.finish_step(), requests_.take_replies(), snapshots_.take_due(state_),
+                std::exchange(old_states_, {})};
   if (output.persist) features_.add_to(*output.persist);
   std::ranges::move(std::exchange(state_.events, {}), std::back_inserter(output.events));
   if (invariants) {
@@ -129,8 +132,28 @@ void Replica::take(const PeerMessage& input) {
     }
     const bool served = serves();
     raft.receive(message);
+    const auto* part = std::get_if<raft::InstallSnapshot>(&message.body);
+    if (part != nullptr && raft.state().receiving == part->file) make_room_for(part->file);
     update_trust(served);
   }
+}
+
+// Drops the keys if the snapshot that this server is receiving would not fit beside them.
+void Replica::make_room_for(const raft::SnapshotFile& file) {
+  const bool fits =
+      state_.store.snapshot_bytes() + file.size_bytes <= state_.options.two_states_bytes;
+  if (fits || state_.store.tree().size() == 0 || state_.raft.is_leader() ||
+      file.position.index <= state_.applied_index) {
+    return;
+  }
+  old_states_.push_back(state_.store);
+  state_.store.drop_keys();
+  state_.raft.state_dropped(state_.applied_index);
+}
+
+void Replica::take(MemoryRoom input) {
+  state_.memory_room = input;
+  state_.raft.set_short_of_memory(input == MemoryRoom::kShort);
 }
 
 void Replica::take(const ClientRequest& input) {
@@ -164,7 +187,7 @@ void Replica::take(const SnapshotReceived& input) {
   const bool served = serves();
   if (!state_.raft.install_snapshot(input.file, input.configuration)) return;
   state_.raft.set_no_majority(false);  // only a server with a majority's state sends snapshots
-  state_.store = input.store;
+  old_states_.push_back(std::exchange(state_.store, input.store));
   state_.applied_index = input.file.position.index;
   update_trust(served);
   snapshots_.installed(state_.store);

@@ -32,7 +32,7 @@ class Replica {
  public:
   using Options = ReplicaOptions;
 
-  // `store` is the state of the newest snapshot that was recovered.
+  // `store` is the state after the newest snapshot and the released entries of `recovered`.
   Replica(Options options, raft::Recovered recovered, kv::Store store = {});
 
   // Processes the inputs and returns what the caller must do. All inputs enter here. Requires:
@@ -76,12 +76,15 @@ class Replica {
   void take(const RefusedAsOutdated& /*input*/) { state_.raft.refused_as_outdated(); }
   void take(const ClusterReplaced& input);
   void take(const DiskRoom& input) { state_.raft.set_short_of_disk(input.short_of_disk); }
+  void take(MemoryRoom input);
+  void take(const EntriesRead& input) { state_.raft.entries_read(input.read, input.entries); }
   void take(const Stopping& /*input*/) { state_.raft.store_commit_index(); }
   void take(const SnapshotAsked& /*input*/) { snapshots_.request(); }
   void take(const SnapshotSaved& input);
   void take(const SnapshotWritten& input);
   void take(const SnapshotReceived& input);
 
+  void make_room_for(const raft::SnapshotFile& file);
   void advance();
   void update_leader();
   void hand_over_requests();
@@ -108,6 +111,7 @@ class Replica {
   SnapshotSchedule snapshots_;
   HistoryCompaction history_compaction_;
   kv::Revision revision_before_step_;
+  std::vector<kv::Store> old_states_;  // replaced in this step
 };
 
 }  // namespace anchor

@@ -106,6 +106,19 @@ struct DiskRoom {
   bool short_of_disk = false;
 };
 
+// How full this server's memory is. A new replica assumes that it is ample.
+enum class MemoryRoom : std::uint8_t {
+  kAmple,
+  kTight,  // a leader drops the history
+  kShort,  // writes that need space are refused, unless a quorum has more room
+};
+
+// The result of a read in `Output::log_reads`.
+struct EntriesRead {
+  raft::LogRead read;
+  std::vector<raft::Entry> entries;
+};
+
 // The process is about to stop. This step also stores data that would otherwise be stored later.
 struct Stopping {};
 
@@ -131,8 +144,8 @@ struct SnapshotReceived {
 
 using Input =
     std::variant<PeerMessage, ClientRequest, ClientGone, Persisted, PeerUnreachable, PeerConnected,
-                 PeerDisconnected, RefusedAsOutdated, DiskRoom, Stopping, SnapshotAsked,
-                 SnapshotSaved, SnapshotWritten, SnapshotReceived, ClusterReplaced>;
+                 PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom, EntriesRead, Stopping,
+                 SnapshotAsked, SnapshotSaved, SnapshotWritten, SnapshotReceived, ClusterReplaced>;
 
 // --- Output -----------------------------------------------------------------------------------
 
@@ -186,6 +199,7 @@ enum class Refusal : std::uint8_t {
   kNoLeader,
   kOverloaded,
   kShortOfDisk,      // the write may need space, and no quorum has free disk space
+  kShortOfMemory,    // the same for memory
   kStateDistrusted,  // this replica's state may be wrong (Replica::serves)
   kAgeUnknown,       // a stale read found nothing, perhaps because the data is old
 };
@@ -233,6 +247,7 @@ struct SnapshotSave {
 //    the entries.
 //  - `messages_after_persist`: send each when the batch that it names is durable.
 //  - `replies`: send to the clients. Writes are answered only after they are committed and applied.
+//  - `log_reads`: read the entries up to the first missing or damaged one, and pass in EntriesRead.
 //  - `snapshot_save`: write, then pass in SnapshotSaved.
 //  - `snapshot_chunks`: read and send.
 //  - `snapshot_parts`: write each after the part before it, then pass in SnapshotWritten; after the
@@ -240,9 +255,11 @@ struct SnapshotSave {
 //    pass in SnapshotWritten with zero bytes. A part of another file starts a new transfer.
 //  - `snapshots_kept`: delete all other snapshots.
 //  - `events`: report to the operator.
+//  - `old_states`: destroy, which may take long, on another thread.
 struct Output : raft::Output {
   std::vector<Reply> replies;
   std::optional<SnapshotSave> snapshot_save{};
+  std::vector<kv::Store> old_states{};
 };
 
 // Holds the messages of a step's `messages_after_persist` until the disk has the batches on which

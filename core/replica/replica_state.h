@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -12,6 +13,7 @@
 #include "core/kv/store.h"
 #include "core/raft/raft.h"
 #include "core/raft/raft_options.h"
+#include "core/replica/replica_io.h"
 
 namespace anchor {
 
@@ -33,9 +35,14 @@ struct ReplicaOptions {
   std::size_t leases_per_step = 1000;
   // A snapshot is taken after this many bytes of entries.
   std::uint64_t snapshot_bytes = 64 << 20;
-  // When disks are nearly full, the leader drops the keys' history if it holds at least this many
-  // bytes. The history must also be at least a quarter of the size of the live data. The default
-  // disables dropping.
+  // From kv::kLongLogLevel on, the snapshot of a larger state waits for up to this many bytes of
+  // entries (SnapshotSchedule).
+  std::uint64_t long_log_bytes = 0;
+  // Maximum size of this server's state and of a leader's snapshot together. Above it, the state is
+  // dropped before the snapshot is loaded.
+  std::uint64_t two_states_bytes = UINT64_MAX;
+  // When disks or memory are nearly full, the leader drops the keys' history if it holds at least
+  // this many bytes (HistoryCompaction). The default disables dropping.
   std::uint64_t dropped_history_bytes = UINT64_MAX;
   // How often replicas compare the digests of their states, provided that the states have
   // changed.
@@ -54,7 +61,7 @@ struct ReplicaState {
       : options(std::move(with)),
         raft(options.raft, options.seed, std::move(recovered)),
         store(std::move(recovered_store)),
-        applied_index(raft.state().snapshot_index()) {}
+        applied_index(std::max(raft.state().snapshot_index(), raft.log().released_index())) {}
 
   // Returns whether `store` is right, as far as is known (Replica::serves).
   bool serves() const { return raft.state().trusts_state(); }
@@ -79,8 +86,9 @@ struct ReplicaState {
   Instant now;  // the time of this step
   raft::Raft raft;
   kv::Store store;
-  // The newest entry that `store` includes.
+  // The newest entry that `store` includes. Invariant: all later entries are in memory.
   raft::Index applied_index;
+  MemoryRoom memory_room = MemoryRoom::kAmple;
   // The leader as of the last LeaderContact::update().
   std::optional<raft::KnownLeader> leader;
   // The context of the newest request for a read index.

@@ -18,16 +18,80 @@ bool changes_settings_soon(const ReplicaState& replica) {
   return false;
 }
 
+bool has_long_log(const ReplicaState& replica) {
+  return replica.options.long_log_bytes > replica.options.snapshot_bytes &&
+         replica.store.settings().feature_level >= kv::kLongLogLevel;
+}
+
+// Returns whether dropping the history would relieve a shortage.
+bool history_is_in_the_way(const ReplicaState& replica) {
+  const std::uint64_t data_bytes = replica.store.size_bytes();
+  const std::uint64_t history_bytes = replica.store.snapshot_bytes() - data_bytes;
+  if (history_bytes < replica.options.dropped_history_bytes) return false;
+  if (replica.raft.quorum_short_of_memory()) return true;
+  // Each drop ends the watches that lag, so it must free a share of the memory worth having.
+  if (replica.memory_room != MemoryRoom::kAmple && history_bytes >= data_bytes / 16) return true;
+  // Dropping less would not be worth a snapshot (SnapshotSchedule::frees_space).
+  return replica.raft.quorum_short_of_disk() && history_bytes >= data_bytes / 4;
+}
+
 }  // namespace
+
+SnapshotSchedule::SnapshotSchedule(const ReplicaState& replica)
+    : bytes_since_snapshot_(replica.raft.log().bytes_between(replica.raft.state().snapshot_index(),
+                                                             replica.applied_index)),
+      entries_since_snapshot_(replica.applied_index - replica.raft.state().snapshot_index()),
+      newest_bytes_(replica.store.snapshot_bytes()),
+      largest_bytes_(bytes_since_snapshot_) {
+  // The recovered state is newer than the snapshot.
+  const auto& files = replica.raft.state().snapshots;
+  if (entries_since_snapshot_ > 0) newest_bytes_ = files.empty() ? 0 : files.back().size_bytes;
+}
 
 void SnapshotSchedule::saved(Instant now) {
   saving_ = false;
+  largest_bytes_ = newest_bytes_;
   save_time_ = now - save_begun_;
 }
 
 void SnapshotSchedule::installed(const kv::Store& store) {
-  newest_bytes_ = store.snapshot_bytes();
-  bytes_since_snapshot_ = 0;
+  largest_bytes_ = newest_bytes_ = store.snapshot_bytes();
+  bytes_since_snapshot_ = entries_since_snapshot_ = 0;
+}
+
+// A leader delays writes at half of the limit. That leaves room for the entries that arrive while
+// the snapshot is saved. The older snapshot goes first, so that the disk never holds three.
+void SnapshotSchedule::set_limits(ReplicaState& replica) {
+  if (!has_long_log(replica)) return;
+  largest_bytes_ = std::max(largest_bytes_, replica.store.snapshot_bytes());
+  replica.raft.set_extra_log_bytes(std::min(largest_bytes_, replica.options.long_log_bytes) / 2 *
+                                   7);
+  replica.raft.keep_one_snapshot(saving_ && newest_bytes_ > replica.options.snapshot_bytes);
+}
+
+bool SnapshotSchedule::log_is_long_enough(const ReplicaState& replica) const {
+  const ReplicaOptions& options = replica.options;
+  if (!has_long_log(replica)) {
+    return bytes_since_snapshot_ >= options.snapshot_bytes + deferred_bytes(replica);
+  }
+  if (bytes_since_snapshot_ < options.snapshot_bytes) return false;
+  // The time that a start needs for each of these, beside their bytes, as a number of bytes.
+  constexpr std::uint64_t kEntryCost = 1024;
+  constexpr std::uint64_t kChangeCost = 1024;
+  constexpr std::uint64_t kKeyCost = 256;
+  // The log's cost as a percentage of the snapshot's. It varies, so that servers take turns.
+  constexpr std::uint64_t kLeastPercent = 110;
+  constexpr std::uint64_t kMostPercent = 130;
+  const kv::Store& store = replica.store;
+  const std::uint64_t bytes = store.snapshot_bytes();
+  if (bytes_since_snapshot_ >= std::min(options.long_log_bytes, bytes * kMostPercent / 100)) {
+    return true;
+  }
+  const std::uint64_t random = mix64(options.seed ^ replica.raft.state().snapshot_index().value());
+  const std::uint64_t percent = kLeastPercent + random % (kMostPercent - kLeastPercent);
+  const std::uint64_t loading =
+      bytes + kChangeCost * store.history().size() + kKeyCost * store.tree().size();
+  return bytes_since_snapshot_ + kEntryCost * entries_since_snapshot_ >= loading * percent / 100;
 }
 
 // Before the first entry is applied there is no state to save, and no configuration to save with
@@ -39,14 +103,13 @@ std::optional<SnapshotSave> SnapshotSchedule::take_due(ReplicaState& replica) {
   if (save_time_ && replica.now - period_.begun > *save_time_) {
     period_ = {.begun = replica.now, .previous_bytes = period_.bytes};
   }
-  const std::uint64_t due_bytes = replica.options.snapshot_bytes + deferred_bytes(replica);
-  if (!wanted && bytes_since_snapshot_ < due_bytes) return std::nullopt;
+  if (!wanted && !log_is_long_enough(replica)) return std::nullopt;
   saving_ = true;
   return state_to_save(replica);
 }
 
 SnapshotSave SnapshotSchedule::state_to_save(const ReplicaState& replica) {
-  bytes_since_snapshot_ = 0;
+  bytes_since_snapshot_ = entries_since_snapshot_ = 0;
   newest_bytes_ = replica.store.snapshot_bytes();
   save_begun_ = replica.now;
   period_ = {.begun = replica.now};
@@ -81,13 +144,9 @@ void HistoryCompaction::advance(ReplicaState& replica) {
   };
   if (!replica.raft.is_leader()) limit_to_restore_.reset();
   if (limit_to_restore_ && set_limit(*limit_to_restore_)) limit_to_restore_.reset();
-  if (limit_to_restore_ || !replica.raft.quorum_short_of_disk() || !replica.serves()) return;
+  if (limit_to_restore_ || !replica.raft.is_leader() || !replica.serves()) return;
+  if (!history_is_in_the_way(replica)) return;
   const kv::Store& store = replica.store;
-  const std::uint64_t history_bytes = store.snapshot_bytes() - store.size_bytes();
-  // Dropping less would not be worth a snapshot (SnapshotSchedule::frees_space).
-  if (history_bytes < std::max(replica.options.dropped_history_bytes, store.size_bytes() / 4)) {
-    return;
-  }
   // Wait for pending changes of the settings. They may already drop the history, or they may set an
   // operator's new limit, which restoring the old limit would undo.
   if (changes_settings_soon(replica) || !set_limit(0)) return;

@@ -13,16 +13,21 @@ namespace anchor {
 // entries, on request, and when a new snapshot would free space on a disk that is nearly full. One
 // snapshot is saved at a time.
 //
-// A snapshot that is larger than those entries is deferred until the entries are as large, by at
-// most raft::Options::deferred_bytes. The faster the log grows, the less it is deferred: it must be
-// durable before the leader would delay writes.
+// The snapshot of a state that is larger than those entries comes later:
+//  - With a long log, it is due when replaying the entries would take a little longer than loading
+//    the snapshot (dissertation 5.1.3). So the cost of snapshots for each write does not depend on
+//    the size of the state.
+//  - Otherwise it is deferred until the entries are as large, by at most
+//    raft::Options::deferred_bytes. The faster the log grows, the less it is deferred: it must be
+//    durable before the leader would delay writes.
 class SnapshotSchedule {
  public:
-  explicit SnapshotSchedule(const kv::Store& store) : newest_bytes_(store.snapshot_bytes()) {}
+  explicit SnapshotSchedule(const ReplicaState& replica);
 
   // Call when an entry of this size was applied.
   void applied(std::uint64_t entry_bytes) {
     bytes_since_snapshot_ += entry_bytes;
+    ++entries_since_snapshot_;
     period_.bytes += entry_bytes;
   }
   // Call when an operator requests a snapshot.
@@ -32,6 +37,8 @@ class SnapshotSchedule {
   // Call when another server's snapshot has replaced the state.
   void installed(const kv::Store& store);
 
+  // Sets how long the log may be, and how many snapshots are kept. Call before Raft::finish_step().
+  void set_limits(ReplicaState& replica);
   // Returns whether a snapshot is being saved.
   bool saving() const { return saving_; }
   // Returns the snapshot to save now; nullopt if none is due.
@@ -47,13 +54,18 @@ class SnapshotSchedule {
     std::uint64_t previous_bytes = 0;
   };
 
+  bool log_is_long_enough(const ReplicaState& replica) const;
   bool frees_space(const ReplicaState& replica) const;
   std::uint64_t deferred_bytes(const ReplicaState& replica) const;
 
-  // Bytes of entries applied since the newest snapshot was begun or installed, or since the start.
-  std::uint64_t bytes_since_snapshot_ = 0;
+  // The entries that were applied after the newest snapshot, which may be unfinished.
+  std::uint64_t bytes_since_snapshot_;
+  std::uint64_t entries_since_snapshot_;
   // Approximate size of the newest snapshot.
   std::uint64_t newest_bytes_;
+  // The largest size of the state since the log was last cut. Deleting keys does not shorten the
+  // log, so it must not lower the log's limit.
+  std::uint64_t largest_bytes_;
   bool saving_ = false;
   Instant save_begun_{};
   std::optional<Duration> save_time_;  // nullopt before this process has saved a snapshot
@@ -62,10 +74,10 @@ class SnapshotSchedule {
   bool requested_ = false;
 };
 
-// Drops the history of the keys when disks are nearly full.
+// Drops the history of the keys when disks or memory are nearly full.
 //
-// Deleted values stay in the history, and therefore in every snapshot. If no quorum has free disk
-// space, the leader sets the history limit (a replicated setting) to zero, and then restores it.
+// Deleted values stay in the history, and therefore in memory and in every snapshot. To drop them,
+// the leader sets the history limit (a replicated setting) to zero, and then restores it.
 class HistoryCompaction {
  public:
   // Proposes the change of the limit if it is due. Call in every step.

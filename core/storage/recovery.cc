@@ -65,116 +65,126 @@ Result<codec::StableState> newest_state(const StoredMember& stored) {
   return *database;
 }
 
-// Verifies each record, and that there is no gap between them.
-Result<std::vector<raft::Entry>> read_records(const StoredMember& stored,
-                                              const codec::StableState& state) {
-  std::vector<raft::Entry> entries;
-  entries.reserve(stored.records.size());
-  for (const StoredRecord& record : stored.records) {
-    const std::string number = std::to_string(record.index.value());
-    if (!entries.empty() && record.index != entries.back().index.next()) {
-      return refusal("entry " + std::to_string(entries.back().index.next().value()) +
-                     " of the log is missing: entry " + number + " is in its place");
-    }
-    Result<raft::Entry> entry =
-        codec::decode_log_record(state.cluster_id, record.index, record.bytes);
-    if (!entry) {
-      return refusal("entry " + number + " of the log is damaged: " + entry.error().message);
-    }
-    if (!entries.empty() && entry->term < entries.back().term) {
-      return refusal("entry " + number + " of the log has a term below its predecessor's");
-    }
-    if (entry->term > state.hard_state.term) {
-      return refusal("entry " + number + " of the log has term " +
-                     std::to_string(entry->term.value()) + ", but the node has only reached term " +
-                     std::to_string(state.hard_state.term.value()));
-    }
-    entries.push_back(*std::move(entry));
+// Verifies a record, and that it follows `previous`, if there is such an entry.
+Result<raft::Entry> verified_entry(const StoredRecord& record, const codec::StableState& state,
+                                   const std::optional<raft::LogPosition>& previous) {
+  const auto named = [&] { return "entry " + std::to_string(record.index.value()); };
+  if (previous && record.index != previous->index.next()) {
+    return refusal("entry " + std::to_string(previous->index.next().value()) +
+                   " of the log is missing: " + named() + " is in its place");
   }
-  return entries;
+  Result<raft::Entry> entry =
+      codec::decode_log_record(state.cluster_id, record.index, record.bytes);
+  if (!entry) return refusal(named() + " of the log is damaged: " + entry.error().message);
+  if (previous && entry->term < previous->term) {
+    return refusal(named() + " of the log has a term below its predecessor's");
+  }
+  if (entry->term > state.hard_state.term) {
+    return refusal(named() + " of the log has term " + std::to_string(entry->term.value()) +
+                   ", but the node has only reached term " +
+                   std::to_string(state.hard_state.term.value()));
+  }
+  return entry;
 }
 
-// Restores the log that continues the snapshot. Entries that the snapshot covers are kept for
-// followers. A leader's snapshot may end after this log or belong to a different one; then all
-// records are obsolete.
-Result<void> continue_snapshot(const Snapshot& snapshot, std::vector<raft::Entry> entries,
-                               RecoveredMember& member) {
-  const raft::LogPosition end = snapshot.meta.position;
+// Returns the error for a log that begins with `first`, although the snapshot ends earlier.
+std::unexpected<Error> gap_before(raft::Index first, raft::Index snapshot) {
+  if (snapshot == raft::Index()) {
+    return refusal("the log begins with entry " + std::to_string(first.value()) +
+                   ", and no undamaged snapshot contains the entries before it");
+  }
+  return refusal("entries " + std::to_string(snapshot.next().value()) + " to " +
+                 std::to_string(first.previous().value()) +
+                 " are missing: the log begins after them, and the newest undamaged snapshot "
+                 "ends before them");
+}
+
+// Restores the log that continues the snapshot at member.raft.base. Entries that the snapshot
+// covers are kept for followers. A leader's snapshot may end after this log or belong to a
+// different one; then all records are obsolete.
+Result<void> recover_entries(const StoredMember& stored, const codec::StableState& state,
+                             const LogReplay::Options& options, RecoveredMember& member) {
   raft::Recovered& raft = member.raft;
-  // The snapshot came in a term that was not durable yet. So this server has not voted in that
-  // term, nor told other servers of it.
-  if (end.term > raft.hard_state.term) {
-    raft.hard_state.term = end.term;
-    raft.hard_state.vote.reset();
+  const raft::LogPosition snapshot = raft.base;
+  if (stored.discarded_index > snapshot.index) {
+    return gap_before(stored.discarded_index.next(), snapshot.index);
   }
-  raft.base = end;
-  raft.base_configuration = snapshot.meta.configuration;
-  raft.base_configuration_index = snapshot.meta.configuration_index;
-  if (entries.empty()) return {};
-  if (entries.front().index > end.index.next()) {
-    return refusal("entries " + std::to_string(end.index.next().value()) + " to " +
-                   std::to_string(entries.front().index.previous().value()) +
-                   " are missing: the log begins after them, and the newest undamaged snapshot "
-                   "ends before them");
-  }
-  if (entries.front().index == end.index.next()) {
-    raft.entries = std::move(entries);
+  LogReplay replay(options, raft, member.store);
+  std::optional<raft::LogPosition> previous;
+  bool continues = true;
+  Result<void> read = stored.records([&](const StoredRecord& record) -> Result<void> {
+    Result<raft::Entry> entry = verified_entry(record, state, previous);
+    if (!entry) return std::unexpected(entry.error());
+    const bool first = !previous;
+    previous = {entry->index, entry->term};
+    if (first && entry->index > snapshot.index.next())
+      return gap_before(entry->index, snapshot.index);
+    if (entry->index <= snapshot.index) continues = previous == snapshot;
+    if (first && entry->index <= snapshot.index) {
+      raft.base = *previous;
+    } else if (continues || entry->index <= snapshot.index) {
+      replay.add(*std::move(entry));
+    }
     return {};
+  });
+  if (!read) return read;
+  member.records_obsolete = !continues;
+  if (continues) {
+    replay.finish();
+  } else {
+    raft.base = snapshot;
+    raft.released.reset();
   }
-  const bool reaches = entries.back().index >= end.index;
-  const auto at_end = entries.begin() + (reaches ? end.index - entries.front().index : 0);
-  if (!reaches || at_end->term != end.term) {
-    member.records_obsolete = true;
-    return {};
-  }
-  raft.base = {entries.front().index, entries.front().term};
-  entries.erase(entries.begin());
-  raft.entries = std::move(entries);
   return {};
 }
 
-Result<RecoveredMember> recover_log(const StoredMember& stored, SnapshotFiles& snapshots) {
-  Result<codec::StableState> state = newest_state(stored);
-  if (!state) return std::unexpected(state.error());
-  if (!stored.write_ahead_damage.empty())
-    return refusal(stored.write_ahead_damage + ", so acknowledged entries may be missing");
-  Result<std::vector<raft::Entry>> entries = read_records(stored, *state);
-  if (!entries) return std::unexpected(entries.error());
-  Result<RecoveredSnapshots> found = recover_snapshots(snapshots, state->cluster_id);
-  if (!found) return std::unexpected(found.error());
+void begin_with(Snapshot snapshot, RecoveredMember& member) {
+  raft::Recovered& raft = member.raft;
+  raft.base = snapshot.meta.position;
+  raft.base_configuration = snapshot.meta.configuration;
+  raft.base_configuration_index = snapshot.meta.configuration_index;
+  member.store = std::move(snapshot.store);
+  // The snapshot came in a term that was not durable yet. So this server has not voted in that
+  // term, nor told other servers of it.
+  if (raft.base.term > raft.hard_state.term) {
+    raft.hard_state.term = raft.base.term;
+    raft.hard_state.vote.reset();
+  }
+}
 
+// Restores everything but the log's entries.
+Result<RecoveredMember> recover_base(const StoredMember& stored, const codec::StableState& state,
+                                     SnapshotFiles& snapshots) {
+  Result<RecoveredSnapshots> found = recover_snapshots(snapshots, state.cluster_id);
+  if (!found) return std::unexpected(found.error());
   RecoveredMember member;
-  member.raft.cluster_id = state->cluster_id;
-  member.raft.self = state->self;
-  member.raft.boot = state->boot.next();
-  member.raft.hard_state = state->hard_state;
+  member.raft.cluster_id = state.cluster_id;
+  member.raft.self = state.self;
+  member.raft.boot = state.boot.next();
+  member.raft.hard_state = state.hard_state;
   member.raft.contradicted = stored.contradicted;
   member.raft.features = stored.features;
   member.raft.snapshots.assign(found->files.rbegin(), found->files.rend());
   member.damaged_snapshots = std::move(found->damaged);
   // If the records are damaged, the leader's will replace them.
   if (stored.member_records) {
-    auto records = codec::decode_member_records(state->cluster_id, *stored.member_records);
+    auto records = codec::decode_member_records(state.cluster_id, *stored.member_records);
     if (records) member.raft.member_records = *std::move(records);
   }
+  // If the index is damaged, this server learns only later which entries are committed.
+  if (stored.commit_index) {
+    member.raft.commit_index =
+        decode_commit_index(state.cluster_id, *stored.commit_index).value_or(raft::Index());
+  }
   if (found->newest) {
-    const Result<void> continued = continue_snapshot(*found->newest, *std::move(entries), member);
-    if (!continued) return std::unexpected(continued.error());
-    member.store = std::move(found->newest->store);
-    return member;
-  }
-  if (!entries->empty() && entries->front().index != raft::Index(1)) {
-    return refusal("the log begins with entry " + std::to_string(entries->front().index.value()) +
-                   ", and no undamaged snapshot contains the entries before it");
-  }
-  if (stored.membership) {
-    auto membership = codec::decode_membership(state->cluster_id, *stored.membership);
+    begin_with(*std::move(found->newest), member);
+  } else if (stored.membership) {
+    auto membership = codec::decode_membership(state.cluster_id, *stored.membership);
     if (!membership) {
       return refusal("the list of members is damaged: " + membership.error().message);
     }
     member.raft.base_configuration = *std::move(membership);
   }
-  member.raft.entries = *std::move(entries);
   return member;
 }
 
@@ -195,24 +205,27 @@ std::string cause_of(const Error& error) {
   return error.message.substr(0, error.message.find(kRefusalAdvice));
 }
 
-Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snapshots) {
-  Result<RecoveredMember> member = recover_log(stored, snapshots);
-  if (!member || !stored.commit_index) return member;
-  raft::Recovered& raft = member->raft;
-  // If the index is damaged, this server learns only later which entries are committed.
-  const auto committed = decode_commit_index(raft.cluster_id, *stored.commit_index);
-  if (!committed) return member;
-  const raft::Index last = raft.base.index + raft.entries.size();
-  if (*committed > last) {
+Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snapshots,
+                                const LogReplay::Options& replay) {
+  const Result<codec::StableState> state = newest_state(stored);
+  if (!state) return std::unexpected(state.error());
+  if (!stored.write_ahead_damage.empty())
+    return refusal(stored.write_ahead_damage + ", so acknowledged entries may be missing");
+  Result<RecoveredMember> member = recover_base(stored, *state, snapshots);
+  if (!member) return member;
+  const Result<void> read = recover_entries(stored, *state, replay, *member);
+  if (!read) return std::unexpected(read.error());
+  const raft::Index last = member->raft.last_index();
+  if (member->raft.commit_index > last) {
     return refusal("entries " + std::to_string(last.next().value()) + " to " +
-                   std::to_string(committed->value()) +
+                   std::to_string(member->raft.commit_index.value()) +
                    " are missing: they were committed, and the log ends before them");
   }
-  raft.commit_index = *committed;
   return member;
 }
 
 Result<void> check_members_known(const raft::Recovered& recovered) {
+  if (recovered.released && recovered.released->configuration() != nullptr) return {};
   const bool in_log = std::ranges::any_of(recovered.entries, [](const raft::Entry& entry) {
     return std::holds_alternative<raft::SharedConfiguration>(entry.payload);
   });

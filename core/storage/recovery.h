@@ -10,15 +10,12 @@
 #include "core/codec/record_codec.h"
 #include "core/kv/store.h"
 #include "core/raft/step.h"
+#include "core/storage/log_replay.h"
 #include "core/storage/snapshot_directory.h"
 #include "core/storage/snapshot_files.h"
+#include "core/storage/stored_records.h"
 
 namespace anchor::storage {
-
-struct StoredRecord {
-  raft::Index index;
-  Bytes bytes;
-};
 
 // The contents of a member's directory, as read from disk.
 struct StoredMember {
@@ -32,14 +29,18 @@ struct StoredMember {
   std::optional<Bytes> commit_index{};
   bool contradicted = false;  // raft::Recovered::contradicted
   raft::FeatureNote features{};
-  std::vector<StoredRecord> records;  // in the database's order, then the write-ahead file's
+  // Records up to this index were given up for a snapshot. Some may still be stored, but `records`
+  // skips them.
+  raft::Index discarded_index{};
+  // In the database's order, then the write-ahead file's.
+  ReadRecords records = records_in_memory({});
   // Says why commits of the write-ahead file may be lost; else empty.
   std::string write_ahead_damage{};
 };
 
 struct RecoveredMember {
   raft::Recovered raft{};
-  // The state of the newest snapshot.
+  // The state after the newest snapshot and the released entries.
   kv::Store store{};
   // The log does not continue the newest snapshot, which came from a leader. All records must be
   // removed durably before another is written.
@@ -49,7 +50,8 @@ struct RecoveredMember {
 
 // Restores the member for its next boot. An error says what is damaged or missing and what the
 // operator can do: a member that may have lost entries or a vote must not continue.
-Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snapshots);
+Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snapshots,
+                                const LogReplay::Options& replay = {});
 
 // Returns an error if neither the log nor a snapshot lists the members. The server cannot start
 // then.

@@ -5,7 +5,7 @@
 
 #include "core/base/result.h"
 #include "core/kv/store.h"
-#include "core/raft/log.h"
+#include "core/raft/log_outline.h"
 #include "core/storage/recovery.h"
 
 namespace anchor::storage {
@@ -14,14 +14,15 @@ namespace anchor::storage {
 struct Salvaged {
   raft::ClusterId cluster_id;
   raft::ServerId id;
-  raft::Log log;
+  raft::LogOutline log;
   // The last stored entry, which may be after a damaged one; zero if the log is intact.
   raft::Index last_record;
   // The last entry that the member knew to be committed.
   raft::Index commit_index;
-  // The newest undamaged snapshot; index zero and an empty store if there is none.
+  // The newest undamaged snapshot; zero if there is none.
   raft::Index snapshot_index;
-  kv::Store snapshot;
+  // The state after all entries of the log, including those after the commit index.
+  kv::Store state;
   // Descriptions of everything that is wrong with the directory.
   std::vector<std::string> damage;
   // Entries may be missing, so a server would refuse to start with this directory.
@@ -33,8 +34,5 @@ struct Salvaged {
 // Reads as much of a member's data as forms a log without gaps. Unlike recover(), it accepts lost
 // entries and votes, so the result is only fit for a new cluster.
 Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots);
-
-// Returns the state after all entries of the log, including those after the commit index.
-kv::Store final_state(const Salvaged& member);
 
 }  // namespace anchor::storage

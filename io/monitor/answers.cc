@@ -115,6 +115,8 @@ std::optional<Status> parse_status(std::string_view text) {
                 .store_bytes = number_if_any(json, "store_bytes"),
                 .quota_bytes = number_if_any(json, "quota_bytes"),
                 .short_of_disk = json.value("short_of_disk", Json()) == Json(true),
+                .short_of_memory = json.value("short_of_memory", Json()) == Json(true),
+                .write_trouble = text_in(json, "write_trouble"),
                 .state_trusted = json.value("state_trusted", Json()) != Json(false),
                 .history_contradicts = json.value("history_contradicts", Json()) == Json(true),
                 .slow_disk = json.value("slow_disk", Json()) == Json(true)};

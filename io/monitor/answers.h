@@ -60,6 +60,9 @@ struct Status {
   std::optional<std::uint64_t> store_bytes{};
   std::optional<std::uint64_t> quota_bytes{};
   bool short_of_disk = false;
+  bool short_of_memory = false;
+  // Why the node has been delaying or refusing writes; empty if it has not.
+  std::string write_trouble{};
   // False if the node's data differs from the majority's; it then serves no requests.
   bool state_trusted = true;
   // Whether the node has committed writes that the leader's log contradicts.

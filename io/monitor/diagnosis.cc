@@ -57,6 +57,9 @@ std::string headline(const Diagnosis& diagnosis) {
                       : std::to_string(left) + " failures are tolerated");
 }
 
+constexpr const char* kFreeQuota =
+    "delete keys, or raise the quota: 'anchorctl settings quota_bytes=...'";
+
 class Examination {
  public:
   explicit Examination(const Cluster& cluster)
@@ -85,6 +88,7 @@ class Examination {
     look_at_change();
     look_at_digests();
     look_at_disks();
+    look_at_memory();
     for (const Node& node : by_name_) look_at(node);
     const auto wrong = [](const Finding& finding) { return finding.tone != Tone::kAccent; };
     if (found_.health == Health::kHealthy && std::ranges::any_of(found_.findings, wrong)) {
@@ -243,23 +247,57 @@ class Examination {
     }
   }
 
-  // Reports disks that are nearly full. Writes need space on the disks of a majority.
-  void look_at_disks() {
-    Names full;
+  // The nodes that are short of something that writes need on a majority.
+  struct Shortage {
+    Names nodes;
+    bool refuses_writes = false;
+
+    Tone tone() const { return refuses_writes ? Tone::kBad : Tone::kWarning; }
+    const char* effect() const { return refuses_writes ? "; only deletes are accepted" : ""; }
+  };
+  Shortage shortage_of(bool Status::* reported) const {
+    Shortage shortage;
     int with_room = 0;
     for (const Node& node : by_name_) {
-      const bool nearly_full = node.answers() && node.status->short_of_disk;
-      if (nearly_full) full.push_back(node.id);
+      const bool nearly_full = node.answers() && *node.status.*reported;
+      if (nearly_full) shortage.nodes.push_back(node.id);
       if (!nearly_full && votes(cluster_, node) && takes_part(cluster_, node.id)) ++with_room;
     }
-    if (full.empty()) return;
     const int majority = found_.quorum.majority();
-    const bool refuses = found_.quorum.up >= majority && with_room < majority;
-    add(refuses ? Tone::kBad : Tone::kWarning,
-        (full.size() == 1 ? "the disk of " : "the disks of ") + listed(full) +
-            (full.size() == 1 ? " is" : " are") + " nearly full" +
-            (refuses ? "; only deletes are accepted" : ""),
+    shortage.refuses_writes = found_.quorum.up >= majority && with_room < majority;
+    return shortage;
+  }
+
+  void look_at_disks() {
+    const Shortage full = shortage_of(&Status::short_of_disk);
+    if (full.nodes.empty()) return;
+    const bool one = full.nodes.size() == 1;
+    add(full.tone(),
+        (one ? "the disk of " : "the disks of ") + listed(full.nodes) + (one ? " is" : " are") +
+            " nearly full" + full.effect(),
         "free disk space there, or delete keys; no server needs a restart");
+  }
+
+  void look_at_memory() {
+    const Shortage full = shortage_of(&Status::short_of_memory);
+    if (full.nodes.empty()) return;
+    add(full.tone(), "the memory of " + listed(full.nodes) + " is nearly full" + full.effect(),
+        "delete keys, or raise the memory limit there");
+  }
+
+  void look_at_writes(const Node& node) {
+    const std::string& cause = node.status->write_trouble;
+    if (cause.empty()) return;
+    if (cause == "log_too_long") {
+      add(Tone::kWarning, node.id + " delays or refuses writes, because its log is too long",
+          "write less until its snapshot is saved and all servers have caught up; "
+          "'anchorctl events' says which is awaited");
+    } else if (cause == "over_quota") {
+      add(Tone::kWarning, node.id + " refuses writes that exceed the quota", kFreeQuota);
+    } else {
+      add(Tone::kWarning, node.id + " refuses writes, because the cluster is overloaded",
+          "send fewer writes at a time, or give the servers faster disks or more processors");
+    }
   }
 
   void look_at(const Node& node) {
@@ -278,6 +316,7 @@ class Examination {
     look_at_disk_speed(node);
     look_at_progress(node);
     look_at_quota(node);
+    look_at_writes(node);
   }
 
   // Reports a node that does not answer. Missing voters are left to look_at_missing().
@@ -338,7 +377,7 @@ class Examination {
     const auto used = node.status->store_bytes.value_or(0);
     if (quota == 0 || used / (quota / 100 + 1) < kNearlyFullPercent) return;
     add(Tone::kWarning, node.id + " uses " + amount(used) + " of its quota of " + amount(quota),
-        "delete keys, or raise the quota: 'anchorctl settings quota_bytes=...'");
+        kFreeQuota);
   }
 
   void look_at_change() {

@@ -82,7 +82,11 @@ Result<void> SnapshotFiles::append(std::string_view name, ByteView bytes) {
 }
 
 Result<void> SnapshotFiles::sync(std::string_view name) {
-  return written(name).file.sync();
+  const File& file = written(name).file;
+  Result<void> synced = file.sync();
+  // A snapshot is seldom read. In the cache it would displace the log, and take fresh pages.
+  if (synced) file.drop_from_cache();
+  return synced;
 }
 
 Result<void> SnapshotFiles::rename(std::string_view from, std::string_view to) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "io/control_groups.h"
+#include "io/memory_budget.h"
 #include "io/storage/file.h"
 
 namespace anchor::io {
@@ -19,7 +20,7 @@ constexpr std::uint64_t kLongHistoryBytes = 1 << 30;
 // snapshots. A low quota is the only sign of a container that requests memory but has no limit.
 HistoryBudget::HistoryBudget(std::uint64_t memory_bytes, std::uint64_t free_disk_bytes,
                              std::vector<kv::SettingValue> chosen)
-    : chosen_(std::move(chosen)) {
+    : chosen_(std::move(chosen)), quota_bytes_(MemoryBudget(memory_bytes).state_bytes()) {
   kv::Settings settings;
   kv::change(settings, chosen_);
   bytes_ = std::clamp(std::min({memory_bytes / 16, free_disk_bytes / 16, settings.quota_bytes / 4}),
@@ -39,6 +40,7 @@ std::vector<kv::SettingValue> HistoryBudget::first_settings(std::uint64_t featur
     const auto found = std::ranges::find(values, name, &kv::SettingValue::name);
     return found != values.end() ? found->value : values.emplace_back(name, value).value;
   };
+  if (feature_level >= kv::kLongLogLevel) chosen_or("quota_bytes", quota_bytes_);
   const std::uint64_t bytes = chosen_or("history_bytes", bytes_);
   // Both limits grow by the same factor.
   const kv::Settings usual;

@@ -19,12 +19,14 @@ class HistoryBudget {
 
   // Returns the chosen settings, and limits of the history where none were chosen. Below
   // kv::kEtcdLevel the default limits stay: a long history makes snapshots large at those levels.
+  // From kv::kLongLogLevel on, the quota follows from the memory too.
   std::vector<kv::SettingValue> first_settings(std::uint64_t feature_level) const;
   // Returns by how many bytes the log may grow further while a large snapshot is deferred.
   std::uint64_t spare_log_bytes() const { return bytes_ - kv::Settings().history_bytes; }
 
  private:
   std::vector<kv::SettingValue> chosen_;
+  std::uint64_t quota_bytes_;
   std::uint64_t bytes_;  // at least the default of history_bytes
 };
 

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <fstream>
 #include <sstream>
@@ -74,18 +75,18 @@ void* find_map(MDB_env* environment, std::size_t map_bytes) {
   return nullptr;
 }
 
-// Enlarges the map of a file that has filled half of it. Returns the map's size.
-Result<std::size_t> fit_map(MDB_env* environment) {
+std::size_t used_bytes_of(MDB_env* environment) {
   MDB_envinfo map{};
   MDB_stat pages{};
   mdb_env_info(environment, &map);
   mdb_env_stat(environment, &pages);
-  const std::size_t used_bytes = (map.me_last_pgno + 1) * pages.ms_psize;
-  if (used_bytes <= map.me_mapsize / 2) return map.me_mapsize;
-  if (const int code = mdb_env_set_mapsize(environment, 2 * used_bytes)) {
-    return lmdb_failure("cannot enlarge the memory map", code);
-  }
-  return 2 * used_bytes;
+  return (map.me_last_pgno + 1) * pages.ms_psize;
+}
+
+std::size_t map_bytes_of(MDB_env* environment) {
+  MDB_envinfo map{};
+  mdb_env_info(environment, &map);
+  return map.me_mapsize;
 }
 
 }  // namespace
@@ -160,15 +161,15 @@ LmdbBucket LmdbTransaction::bucket(std::string_view name) const {
   assertion_failed(__FILE__, __LINE__, "the environment was opened with this bucket", name);
 }
 
-Result<Lmdb> Lmdb::open(const std::string& path, Mode mode,
-                        const std::vector<std::string>& buckets) {
+Result<Lmdb> Lmdb::open(const std::string& path, Mode mode, const std::vector<std::string>& buckets,
+                        std::size_t map_bytes) {
   MDB_env* created = nullptr;
   if (const int code = mdb_env_create(&created)) {
     return lmdb_failure("cannot create an LMDB environment", code);
   }
   Lmdb lmdb({created, {}}, path);
   mdb_env_set_maxdbs(created, kLargestBucketCount);
-  if (const int code = mdb_env_set_mapsize(created, kLmdbMapBytes)) {
+  if (const int code = mdb_env_set_mapsize(created, map_bytes)) {
     return lmdb_failure("cannot set the size of the memory map of " + path, code);
   }
   // MDB_NOTLS: a read transaction belongs to its object and not to the thread, because one thread
@@ -183,14 +184,29 @@ Result<Lmdb> Lmdb::open(const std::string& path, Mode mode,
   if (const int code = mdb_reader_check(created, &dead_reader_count)) {
     return lmdb_failure("cannot remove dead readers of " + path, code);
   }
-  const Result<std::size_t> map_bytes = fit_map(created);
-  if (!map_bytes) return failure(path + ": " + map_bytes.error().message);
-  lmdb.map_bytes_ = *map_bytes;
-  lmdb.map_ = find_map(created, *map_bytes);
+  if (const Result<void> fitted = lmdb.fit_map(); !fitted) return std::unexpected(fitted.error());
   if (const Result<void> opened = lmdb.open_buckets(mode, buckets); !opened) {
     return std::unexpected(opened.error());
   }
   return lmdb;
+}
+
+bool Lmdb::needs_larger_map() const {
+  return used_bytes_of(environment_.get()) > map_bytes_of(environment_.get()) / 2;
+}
+
+Result<void> Lmdb::fit_map() {
+  MDB_env* environment = environment_.get();
+  map_ = nullptr;
+  if (needs_larger_map()) {
+    const std::size_t bytes = 2 * std::max(used_bytes_of(environment), map_bytes_of(environment));
+    if (const int code = mdb_env_set_mapsize(environment, bytes)) {
+      return lmdb_failure("cannot enlarge the memory map of " + path_, code);
+    }
+  }
+  map_bytes_ = map_bytes_of(environment);
+  map_ = find_map(environment, map_bytes_);
+  return {};
 }
 
 Result<void> Lmdb::open_buckets(Mode mode, const std::vector<std::string>& names) {

@@ -16,7 +16,7 @@
 
 namespace anchor::io {
 
-// Address space, not disk space. A file that fills half of it gets more when it is opened.
+// Address space, not disk space. A file that fills half of it gets more.
 inline constexpr std::size_t kLmdbMapBytes = std::size_t{64} << 30;
 
 struct LmdbItem {
@@ -100,7 +100,8 @@ class Lmdb {
     kRead,    // changes nothing and uses no lock file; no process may write meanwhile
   };
   static Result<Lmdb> open(const std::string& path, Mode mode,
-                           const std::vector<std::string>& buckets);
+                           const std::vector<std::string>& buckets,
+                           std::size_t map_bytes = kLmdbMapBytes);
 
   // Runs `body` and commits its changes, unless it returns an error. Run one update at a time.
   using Body = std::function<Result<void>(const LmdbTransaction&)>;
@@ -108,12 +109,18 @@ class Lmdb {
   // Runs `body` on a snapshot. Keep it short: updates cannot reuse the pages that it holds.
   Result<void> view(const Body& body) const;
 
+  // Returns whether the file has filled half of its address space.
+  bool needs_larger_map() const;
+  // Doubles the address space in that case. Requires: no update and no view is running.
+  Result<void> fit_map();
+
   // Releases the file's pages from this process's memory, where they would stay otherwise. Every
-  // view and some updates do this too. Do not call during an update or a view.
+  // view and some updates do this too.
   void release_pages() const;
 
   // Closes the file. Afterwards this object may only be assigned to or destroyed.
   void close() { environment_.reset(); }
+  bool is_open() const { return environment_ != nullptr; }
 
  private:
   friend class LmdbTransaction;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/codec/format_versions.h"
+#include "core/storage/hard_state_file.h"
 #include "io/storage/file.h"
 
 namespace anchor::io::db {
@@ -41,18 +42,36 @@ Result<raft::FeatureNote> read_features(const LmdbTransaction& transaction) {
   return raft::FeatureNote{number, raft::Index(from_big_endian(**index))};
 }
 
-Result<void> read_records(const LmdbBucket& logs, std::vector<storage::StoredRecord>& records) {
-  Result<LmdbCursor> cursor = logs.cursor();
-  if (!cursor) return std::unexpected(cursor.error());
-  Result<std::optional<LmdbItem>> item = cursor->first();
-  for (; item && *item; item = cursor->next()) {
-    if ((*item)->key.size() != sizeof(NumberBytes)) {
-      return storage::refusal("a key of the log is not an index");
+// Reads the records after `after` in parts, so that only one part is in memory.
+storage::ReadRecords records_after(const Lmdb& database, raft::Index after) {
+  return [&database, after](const storage::TakeRecord& take) -> Result<void> {
+    constexpr std::uint64_t kPartBytes = 1 << 20;
+    constexpr raft::Index kLast(UINT64_MAX);
+    for (raft::Index done = after; done != kLast;) {
+      const auto records = read_records(database, done.next(), kLast, kPartBytes);
+      if (!records) return std::unexpected(records.error());
+      // The keys of a damaged file need not ascend.
+      if (records->empty() || records->back().index <= done) break;
+      for (const storage::StoredRecord& record : *records) {
+        if (Result<void> taken = take(record); !taken) return taken;
+      }
+      done = records->back().index;
     }
-    records.push_back({raft::Index(from_big_endian((*item)->key)), Bytes::copy_of((*item)->value)});
+    return {};
+  };
+}
+
+// Returns zero if the value is missing or damaged. Recovery then verifies all records.
+raft::Index discarded_index_in(const std::optional<Bytes>& record,
+                               const storage::StoredMember& stored) {
+  if (!record) return {};
+  auto state = codec::decode_stable_state(stored.stable_state.value_or(Bytes()));
+  if (!state) {
+    const auto file = storage::read_hard_state_file(stored.hard_state_file.value_or(Bytes()));
+    if (!file) return {};
+    state = file->state;
   }
-  if (!item) return std::unexpected(item.error());
-  return {};
+  return storage::decode_commit_index(state->cluster_id, *record).value_or(raft::Index());
 }
 
 // Appends the items of `from` to `to`, beginning at the key `first`.
@@ -126,6 +145,31 @@ bool write_smaller_copy(const fs::path& directory, const Lmdb& database, raft::I
   return copied.has_value();
 }
 
+Result<std::vector<storage::StoredRecord>> read_records(const Lmdb& database, raft::Index first,
+                                                        raft::Index last, std::uint64_t max_bytes) {
+  std::vector<storage::StoredRecord> records;
+  const Result<void> viewed = database.view([&](const LmdbTransaction& from) -> Result<void> {
+    Result<LmdbCursor> cursor = from.bucket(kLogs).cursor();
+    if (!cursor) return std::unexpected(cursor.error());
+    // From the very first key, if possible, so that a key that is too short is noticed.
+    auto item =
+        first <= raft::Index(1) ? cursor->first() : cursor->seek(to_big_endian(first.value()));
+    for (std::uint64_t bytes = 0; item && *item && bytes < max_bytes; item = cursor->next()) {
+      if ((*item)->key.size() != sizeof(NumberBytes)) {
+        return storage::refusal("a key of the log is not an index");
+      }
+      const raft::Index index(from_big_endian((*item)->key));
+      if (index > last) break;
+      records.push_back({index, Bytes::copy_of((*item)->value)});
+      bytes += (*item)->value.size();
+    }
+    if (!item) return std::unexpected(item.error());
+    return {};
+  });
+  if (!viewed) return std::unexpected(viewed.error());
+  return records;
+}
+
 Result<storage::StoredMember> read_member(const fs::path& directory, const Lmdb& database) {
   storage::StoredMember stored;
   Result<std::optional<Bytes>> file = read_file(directory / kHardStateFile);
@@ -136,19 +180,22 @@ Result<storage::StoredMember> read_member(const fs::path& directory, const Lmdb&
     if (!features) return Result<void>(std::unexpected(features.error()));
     stored.features = *features;
     std::optional<Bytes> contradicted;
+    std::optional<Bytes> discarded;
     for (const auto& [key, value] :
          {std::pair(kStateKey, &stored.stable_state), std::pair(kMembershipKey, &stored.membership),
           std::pair(kCommitIndexKey, &stored.commit_index),
-          std::pair(kContradictedKey, &contradicted),
+          std::pair(kContradictedKey, &contradicted), std::pair(kDiscardedKey, &discarded),
           std::pair(kMemberRecordsKey, &stored.member_records)}) {
       const Result<std::optional<ByteView>> found = transaction.bucket(kStable).get(as_bytes(key));
       if (!found) return Result<void>(std::unexpected(found.error()));
       if (*found) *value = Bytes::copy_of(**found);
     }
     stored.contradicted = contradicted.has_value();
-    return read_records(transaction.bucket(kLogs), stored.records);
+    stored.discarded_index = discarded_index_in(discarded, stored);
+    return Result<void>();
   });
   if (!viewed) return std::unexpected(viewed.error());
+  stored.records = records_after(database, stored.discarded_index);
   return stored;
 }
 
@@ -171,8 +218,14 @@ Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const fs::path& dir
   if (!note || note->file_bytes == 0) return std::nullopt;
 
   const wal::Changes changes = wal::changes_of(contents->items);
+  std::vector<storage::StoredRecord> newest;
   for (const wal::Item& record : changes.records)
-    stored.records.push_back({record.index, Bytes::copy_of(record.bytes)});
+    newest.push_back({record.index, Bytes::copy_of(record.bytes)});
+  stored.records = [older = std::move(stored.records),
+                    newer = storage::records_in_memory(std::move(newest))](const auto& take) {
+    const Result<void> taken = older(take);
+    return taken ? newer(take) : taken;
+  };
   if (changes.commit_index) stored.commit_index = Bytes::copy_of(*changes.commit_index);
   if (changes.member_records) stored.member_records = Bytes::copy_of(*changes.member_records);
   return WriteAheadFile::Move{std::move(contents->items), note->retired()};

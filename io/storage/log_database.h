@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <vector>
 
 #include "core/codec/record_codec.h"
 #include "core/storage/recovery.h"
@@ -40,6 +41,10 @@ inline constexpr std::string_view kAccessControlKey = "accessControl";
 // A wal::Note. Absent if the directory never had a write-ahead file.
 inline constexpr std::string_view kWriteAheadKey = "writeAhead";
 
+// From format 5 on: records up to this index are obsolete, and may have gaps. A record like that of
+// kCommitIndexKey. Absent if the log was never cut.
+inline constexpr std::string_view kDiscardedKey = "discardedIndex";
+
 // Big-endian, so that the bytes sort like the numbers.
 using NumberBytes = std::array<std::byte, 8>;
 NumberBytes to_big_endian(std::uint64_t number);
@@ -53,6 +58,11 @@ Result<void> remove_new_database(const std::filesystem::path& directory);
 bool write_smaller_copy(const std::filesystem::path& directory, const Lmdb& database,
                         raft::Index first);
 
+// Copies the records from `first` up to `last`, but stops after the one that reaches `max_bytes`.
+Result<std::vector<storage::StoredRecord>> read_records(const Lmdb& database, raft::Index first,
+                                                        raft::Index last, std::uint64_t max_bytes);
+
+// The result reads its records from `database` when they are wanted.
 Result<storage::StoredMember> read_member(const std::filesystem::path& directory,
                                           const Lmdb& database);
 // Adds the contents of the write-ahead file to `stored`. Returns the move that retires the file;

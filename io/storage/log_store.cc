@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <filesystem>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,6 +26,24 @@ raft::Index last_index_after(raft::Index last, std::span<const raft::Entry> entr
     last = entry.index;
   }
   return last;
+}
+
+ObsoleteRecords::Appended appended_by(std::span<const raft::PersistBatch> batches) {
+  ObsoleteRecords::Appended appended;
+  for (const raft::PersistBatch& batch : batches) {
+    appended.count += batch.entries.size();
+    for (const raft::Entry& entry : batch.entries) appended.bytes += raft::entry_bytes(entry);
+  }
+  return appended;
+}
+
+// Returns whether a commit to the database costs less than writing the entries twice. It needs a
+// second sync and about ten pages of the tree, and the records of small entries cost more time
+// than their bytes: they are cheaper on the write-ahead file's thread.
+bool skips_write_ahead(const ObsoleteRecords::Appended& appended) {
+  constexpr std::uint64_t kLeastBytes = 64 << 10;
+  constexpr std::uint64_t kLeastEntryBytes = 2 << 10;
+  return appended.bytes >= std::max(kLeastBytes, appended.count * kLeastEntryBytes);
 }
 
 // Writes a complete database under a temporary name. `fill` adds the member's initial state.
@@ -62,45 +81,15 @@ Result<void> make_member(const DataDirectory& directory, const codec::StableStat
 
 }  // namespace
 
-Result<HardStateCopy> HardStateCopy::open(const DataDirectory& directory,
-                                          const codec::StableState& state) {
-  const Result<std::optional<Bytes>> bytes = directory.read_file(db::kHardStateFile);
-  if (!bytes) return std::unexpected(bytes.error());
-  const Result<storage::HardStateFile> old =
-      *bytes ? storage::read_hard_state_file(**bytes) : failure("the file does not exist");
-  if (!old) {
-    const Result<void> written = directory.write_file_durably(
-        db::kHardStateFile, storage::new_hard_state_file(state).view());
-    if (!written) return std::unexpected(written.error());
-  }
-  Result<File> file = File::open(directory.path_of(db::kHardStateFile), O_RDWR);
-  if (!file) return std::unexpected(file.error());
-  HardStateCopy copy(*std::move(file), old ? old->next : storage::kSecondHardStateSlot);
-  if (old) {
-    if (const Result<void> written = copy.write(state); !written) {
-      return std::unexpected(written.error());
-    }
-  }
-  return copy;
-}
-
-Result<void> HardStateCopy::write(const codec::StableState& state) {
-  const storage::HardStateWrite slot = storage::write_hard_state_slot(next_, state);
-  if (Result<void> written = file_.write_at(slot.offset, slot.bytes.view()); !written) {
-    return written;
-  }
-  if (Result<void> synced = file_.sync(); !synced) return synced;
-  next_ = next_.next();
-  return {};
-}
-
 LogStore::LogStore(std::string directory, Lmdb database, HardStateCopy copy,
-                   const raft::Recovered& recovered)
+                   ObsoleteRecords obsolete, const raft::Recovered& recovered)
     : directory_(std::move(directory)),
+      cluster_id_(recovered.cluster_id),
       database_(std::move(database)),
       copy_(std::move(copy)),
       stable_(storage::stable_state_of(recovered)),
-      last_index_(recovered.base.index + recovered.entries.size()),
+      last_index_(recovered.last_index()),
+      obsolete_(obsolete),
       format_(recovered.features.level) {}
 
 LogStore::~LogStore() {
@@ -134,12 +123,17 @@ Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& direct
 
 Result<storage::StoredMember> LogStore::read(const std::string& directory,
                                              const std::string& database_path) {
-  const Result<Lmdb> database = db::open_database({}, database_path, Lmdb::Mode::kRead);
-  if (!database) return std::unexpected(database.error());
+  Result<Lmdb> opened = db::open_database({}, database_path, Lmdb::Mode::kRead);
+  if (!opened) return std::unexpected(opened.error());
+  const auto database = std::make_shared<const Lmdb>(*std::move(opened));
   Result<storage::StoredMember> stored = db::read_member(directory, *database);
   if (!stored) return stored;
   if (const auto added = db::read_write_ahead(directory, *database, *stored); !added)
     return std::unexpected(added.error());
+  // Keeps the database open for as long as the records can be read.
+  stored->records = [database, records = std::move(stored->records)](const auto& take) {
+    return records(take);
+  };
   return stored;
 }
 
@@ -152,7 +146,8 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
   if (!replayed) return std::unexpected(replayed.error());
   Result<SnapshotFiles> snapshots = SnapshotFiles::open(directory.path());
   if (!snapshots) return std::unexpected(snapshots.error());
-  Result<storage::RecoveredMember> member = storage::recover(*stored, *snapshots);
+  Result<storage::RecoveredMember> member =
+      storage::recover(*stored, *snapshots, {.tail_bytes = kTailBytes});
   if (!member) return std::unexpected(member.error());
 
   // The previous process may have stopped in shrink().
@@ -161,6 +156,8 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
 
   // Counts this start in both copies before other servers learn of it.
   const codec::StableState stable = storage::stable_state_of(member->raft);
+  const std::uint64_t format = stored->features.level;
+  ObsoleteRecords obsolete(stable.cluster_id, stored->discarded_index);
   const Result<void> counted =
       database->update([&](const LmdbTransaction& transaction) -> Result<void> {
         // The file's last commit may never have been synced. This makes it durable.
@@ -170,8 +167,9 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
           if (!done) return done;
         }
         if (member->records_obsolete) {
-          if (auto cut = db::truncate(transaction.bucket(db::kLogs), raft::Index()); !cut)
-            return cut;
+          Result<void> done = obsolete.add_all(transaction, member->raft.base.index, format);
+          if (done) done = obsolete.remove_some(transaction, format, {});
+          if (!done) return done;
         }
         return db::put_stable_state(transaction, stable);
       });
@@ -179,8 +177,8 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
   Result<HardStateCopy> copy = HardStateCopy::open(directory, stable);
   if (!copy) return std::unexpected(copy.error());
 
-  std::unique_ptr<LogStore> store(
-      new LogStore(directory.path(), *std::move(database), *std::move(copy), member->raft));
+  std::unique_ptr<LogStore> store(new LogStore(directory.path(), *std::move(database),
+                                               *std::move(copy), obsolete, member->raft));
   Result<void> renewed = WriteAheadFile::remove(directory.path());
   if (renewed) renewed = store->fit_write_ahead_file();
   if (!renewed) return std::unexpected(renewed.error());
@@ -234,9 +232,36 @@ Result<void> LogStore::commit(std::span<const raft::PersistBatch> batches) {
   return written;
 }
 
+std::vector<raft::Entry> LogStore::read_entries(raft::Index first, raft::Index last) const {
+  std::shared_lock lock(map_mutex_);
+  if (!database_.is_open()) return {};
+  const auto records = db::read_records(database_, first, last, UINT64_MAX);
+  lock.unlock();
+  std::vector<raft::Entry> entries;
+  if (!records) return entries;
+  for (const storage::StoredRecord& record : *records) {
+    auto entry = codec::decode_log_record(cluster_id_, first + entries.size(), record.bytes);
+    if (!entry) break;
+    entries.push_back(*std::move(entry));
+  }
+  return entries;
+}
+
+Result<void> LogStore::update(const Lmdb::Body& body) {
+  if (database_.needs_larger_map()) {
+    const std::lock_guard lock(map_mutex_);
+    if (Result<void> fitted = database_.fit_map(); !fitted) {
+      database_.close();  // LMDB may have lost its map
+      return fitted;
+    }
+  }
+  return database_.update(body);
+}
+
 Result<void> LogStore::write(std::span<const raft::PersistBatch> batches) {
   if (!write_ahead_) return write_to_database(batches, std::nullopt);
-  const Result<bool> taken = write_ahead_->commit(stable_.cluster_id, batches);
+  const Result<bool> taken =
+      skips_write_ahead(appended_by(batches)) ? false : write_ahead_->commit(cluster_id_, batches);
   if (!taken) return std::unexpected(taken.error());
   if (!*taken) {
     Result<WriteAheadFile::Move> move = write_ahead_->drain();
@@ -259,31 +284,23 @@ Result<void> LogStore::write_to_database(std::span<const raft::PersistBatch> bat
     if (batch.features) format_ = batch.features->level;
   }
   ANCHOR_ASSERT(!storage::more_recent(stable_, stable));
-  const auto compacts = [](const raft::PersistBatch& batch) {
-    return batch.compact_to.has_value();
-  };
-  const bool compacting =
-      move || compact_to_ != raft::Index() || std::ranges::any_of(batches, compacts);
-  const Result<void> committed =
-      database_.update([&](const LmdbTransaction& transaction) -> Result<void> {
-        if (move) {
-          if (Result<void> done = put_move(transaction, *move); !done) return done;
-        }
-        LmdbBucket logs = transaction.bucket(db::kLogs);
-        for (const raft::PersistBatch& batch : batches) {
-          if (Result<void> done = write_batch(logs, batch); !done) return done;
-          if (Result<void> done = db::put_contradicted(transaction, batch); !done) return done;
-          if (Result<void> done = db::put_features(transaction, batch); !done) return done;
-        }
-        if (Result<void> done = write_member_records(transaction, batches); !done) return done;
-        std::size_t appended = 0;
-        for (const raft::PersistBatch& batch : batches) appended += batch.entries.size();
-        if (Result<void> done = compact(logs, appended); !done) return done;
-        if (Result<void> done = put_commit_index(transaction, batches); !done) return done;
-        if (stable == stable_) return {};
-        return db::put_stable_state(transaction, stable);
-      });
-  if (compacting) database_.release_pages();
+  const Result<void> committed = update([&](const LmdbTransaction& transaction) -> Result<void> {
+    if (move) {
+      if (Result<void> done = put_move(transaction, *move); !done) return done;
+    }
+    for (const raft::PersistBatch& batch : batches) {
+      if (Result<void> done = write_batch(transaction, batch); !done) return done;
+      if (Result<void> done = db::put_contradicted(transaction, batch); !done) return done;
+      if (Result<void> done = db::put_features(transaction, batch); !done) return done;
+    }
+    if (Result<void> done = write_member_records(transaction, batches); !done) return done;
+    if (Result<void> done = obsolete_.remove_some(transaction, format_, appended_by(batches));
+        !done)
+      return done;
+    if (Result<void> done = put_commit_index(transaction, batches); !done) return done;
+    if (stable == stable_) return {};
+    return db::put_stable_state(transaction, stable);
+  });
   if (!committed || stable == stable_) return committed;
 
   // The copy is always written after the database, so the older of the two missed a write.
@@ -297,7 +314,7 @@ Result<void> LogStore::write_member_records(const LmdbTransaction& transaction,
                                             std::span<const raft::PersistBatch> batches) const {
   for (auto batch = batches.rbegin(); batch != batches.rend(); ++batch) {
     if (!batch->member_records) continue;
-    const Bytes record = codec::encode_member_records(stable_.cluster_id, *batch->member_records);
+    const Bytes record = codec::encode_member_records(cluster_id_, *batch->member_records);
     return transaction.bucket(db::kStable).put(as_bytes(db::kMemberRecordsKey), record.view());
   }
   return {};
@@ -312,49 +329,32 @@ Result<void> LogStore::put_commit_index(const LmdbTransaction& transaction,
   ANCHOR_ASSERT(*newest <= last_index_);
   return transaction.bucket(db::kStable)
       .put(as_bytes(db::kCommitIndexKey),
-           storage::encode_commit_index(stable_.cluster_id, *newest).view());
+           storage::encode_commit_index(cluster_id_, *newest).view());
 }
 
-Result<void> LogStore::write_batch(LmdbBucket& logs, const raft::PersistBatch& batch) {
+Result<void> LogStore::write_batch(const LmdbTransaction& transaction,
+                                   const raft::PersistBatch& batch) {
+  const LmdbBucket logs = transaction.bucket(db::kLogs);
   if (batch.truncate_from && *batch.truncate_from <= last_index_) {
     if (Result<void> cut = db::truncate(logs, *batch.truncate_from); !cut) return cut;
     last_index_ = batch.truncate_from->previous();
   }
-  if (batch.compact_to) compact_to_ = std::max(compact_to_, *batch.compact_to);
+  if (batch.compact_to) obsolete_.add(*batch.compact_to);
   if (batch.resets_log) {
-    if (Result<void> cut = db::truncate(logs, raft::Index()); !cut) return cut;
-    last_index_ = compact_to_;
+    last_index_ = obsolete_.last();
+    if (Result<void> cut = obsolete_.add_all(transaction, last_index_, format_); !cut) return cut;
   }
-  ANCHOR_ASSERT(last_index_ >= compact_to_);
+  ANCHOR_ASSERT(last_index_ >= obsolete_.last());
   last_index_ = last_index_after(last_index_, batch.entries);
-  return db::append_entries(logs, stable_.cluster_id, batch.entries);
-}
-
-// Removes a limited number of entries, because a long part of the log would delay the writes behind
-// it. It removes more than was appended; otherwise the file would grow.
-Result<void> LogStore::compact(LmdbBucket& logs, std::size_t appended) {
-  const std::size_t most = 512 + 2 * appended;
-  if (compact_to_ == raft::Index()) return {};
-  Result<LmdbCursor> cursor = logs.cursor();
-  if (!cursor) return std::unexpected(cursor.error());
-  const db::NumberBytes end = db::to_big_endian(compact_to_.value());
-  for (std::size_t count = 0; count < most; ++count) {
-    const Result<std::optional<LmdbItem>> first = count == 0 ? cursor->first() : cursor->next();
-    if (!first) return std::unexpected(first.error());
-    if (!*first || as_text((*first)->key) > as_text(end)) {
-      compact_to_ = {};
-      return {};
-    }
-    if (Result<void> erased = cursor->erase(); !erased) return erased;
-  }
-  return {};
+  return db::append_entries(logs, cluster_id_, batch.entries);
 }
 
 // Replaces the database by a copy without unused pages, because LMDB never shortens its file. Both
 // files hold all committed batches, so a crash may leave either one.
 Result<void> LogStore::shrink() {
   const fs::path directory = directory_;
-  if (db::write_smaller_copy(directory, database_, compact_to_.next())) {
+  if (db::write_smaller_copy(directory, database_, obsolete_.last().next())) {
+    const std::lock_guard lock(map_mutex_);
     database_.close();
     std::error_code error;
     fs::rename(directory / db::kNewDatabaseFile, directory / db::kDatabaseFile, error);
@@ -371,19 +371,20 @@ Result<void> LogStore::shrink() {
 
 Result<void> LogStore::put_move(const LmdbTransaction& transaction,
                                 const WriteAheadFile::Move& move) {
+  const wal::Changes changes = wal::changes_of(move.items);
+  obsolete_.add(changes.compact_to);
+  Result<void> done = db::put_changes(transaction, changes, move.note);
+  if (!done || move.items.empty()) return done;
   // Deletes as if the move were full of small records, also if it has only a few.
   constexpr std::size_t kSmallRecords = wal::kLargestFileBytes / 2 / 256;
-  const wal::Changes changes = wal::changes_of(move.items);
-  if (Result<void> done = db::put_changes(transaction, changes, move.note); !done) return done;
-  compact_to_ = std::max(compact_to_, changes.compact_to);
-  LmdbBucket logs = transaction.bucket(db::kLogs);
-  return compact(logs, std::max(changes.records.size(), kSmallRecords));
+  return obsolete_.remove_some(
+      transaction, format_, {std::max(changes.records.size(), kSmallRecords), move.items.size()});
 }
 
 Result<void> LogStore::store_move(const WriteAheadFile::Move& move) {
-  Result<void> stored = database_.update(
-      [&](const LmdbTransaction& transaction) { return put_move(transaction, move); });
-  database_.release_pages();
+  Result<void> stored =
+      update([&](const LmdbTransaction& transaction) { return put_move(transaction, move); });
+  if (stored) database_.release_pages();
   return stored;
 }
 

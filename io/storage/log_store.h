@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <shared_mutex>
 #include <span>
 #include <utility>
 #include <vector>
@@ -11,43 +12,32 @@
 #include "core/kv/store.h"
 #include "core/raft/configuration.h"
 #include "core/raft/step.h"
-#include "core/storage/hard_state_file.h"
 #include "core/storage/recovery.h"
 #include "io/storage/data_directory.h"
 #include "io/storage/disk_snapshot_files.h"
 #include "io/storage/file.h"
+#include "io/storage/hard_state_copy.h"
 #include "io/storage/lmdb.h"
+#include "io/storage/obsolete_records.h"
 #include "io/storage/write_ahead_file.h"
 
 namespace anchor::io {
 
 struct OpenedLogStore;
 
-// The open file "hardstate", which holds the second copy of the hard state.
-class HardStateCopy {
- public:
-  // Writes `state` durably, as the newest. Creates the file again if it is missing or damaged.
-  static Result<HardStateCopy> open(const DataDirectory& directory,
-                                    const codec::StableState& state);
-
-  // Writes `state` durably.
-  Result<void> write(const codec::StableState& state);
-
- private:
-  HardStateCopy(File file, storage::HardStateSlot next) : file_(std::move(file)), next_(next) {}
-
-  File file_;
-  storage::HardStateSlot next_;
-};
-
 // A member's log and hard state on disk: the database raft.db, the file "hardstate" with a
 // second copy of the hard state, and from feature level 3 on the write-ahead file raft.wal. Changes
 // are durable when `commit` has returned. Any thread may call it, but only one at a time.
 class LogStore {
  public:
+  // The newest entries, of this size, must stay in memory: read_entries() does not look into the
+  // write-ahead file.
+  static constexpr std::uint64_t kTailBytes = 2 * wal::kLargestFileBytes;
+
   // Opens a member's state and counts this start, durably. Returns nullopt if the directory holds
   // no member's state. If the state is damaged or cannot be read, returns an error and leaves the
-  // log and the hard state unchanged.
+  // log and the hard state unchanged. Committed entries before the last kTailBytes are applied to
+  // the state, and released.
   static Result<std::optional<OpenedLogStore>> open(const DataDirectory& directory);
 
   // Reads a member's files without changing them. Requires: no server runs in the directory, and
@@ -79,18 +69,22 @@ class LogStore {
   // error the contents of the disk are unknown, and the process must end.
   Result<void> commit(std::span<const raft::PersistBatch> batches);
 
+  // Returns the entries from `first` to `last`, up to the first that is missing or damaged. Another
+  // thread may commit meanwhile.
+  std::vector<raft::Entry> read_entries(raft::Index first, raft::Index last) const;
+
  private:
-  LogStore(std::string directory, Lmdb database, HardStateCopy copy,
+  LogStore(std::string directory, Lmdb database, HardStateCopy copy, ObsoleteRecords obsolete,
            const raft::Recovered& recovered);
 
   static Result<OpenedLogStore> open_member(const DataDirectory& directory);
+  Result<void> update(const Lmdb::Body& body);
   Result<void> write(std::span<const raft::PersistBatch> batches);
   Result<void> write_to_database(std::span<const raft::PersistBatch> batches,
                                  const std::optional<WriteAheadFile::Move>& move);
   Result<void> write_member_records(const LmdbTransaction& transaction,
                                     std::span<const raft::PersistBatch> batches) const;
-  Result<void> write_batch(LmdbBucket& logs, const raft::PersistBatch& batch);
-  Result<void> compact(LmdbBucket& logs, std::size_t appended);
+  Result<void> write_batch(const LmdbTransaction& transaction, const raft::PersistBatch& batch);
   Result<void> put_commit_index(const LmdbTransaction& transaction,
                                 std::span<const raft::PersistBatch> batches) const;
   Result<void> shrink();
@@ -101,15 +95,17 @@ class LogStore {
   Result<void> retire_write_ahead_file();
 
   std::string directory_;
+  const raft::ClusterId cluster_id_;
+  // Shared by read_entries(). Exclusive while `database_` is replaced or its map moves.
+  mutable std::shared_mutex map_mutex_;
   Lmdb database_;
   HardStateCopy copy_;
   codec::StableState stable_;  // as stored in both copies
   raft::Index last_index_;
-  // The log up to this entry is no longer needed. Each transaction removes a part of it.
-  raft::Index compact_to_;
+  ObsoleteRecords obsolete_;
   std::uint64_t format_;
   std::optional<Error> broken_;
-  // Null in older formats and on a nearly full disk. Its thread uses `database_` and `compact_to_`,
+  // Null in older formats and on a nearly full disk. Its thread uses `database_` and `obsolete_`,
   // so drain it before using them.
   std::unique_ptr<WriteAheadFile> write_ahead_;
 };
@@ -117,7 +113,7 @@ class LogStore {
 struct OpenedLogStore {
   std::unique_ptr<LogStore> store;
   raft::Recovered recovered;
-  // The state of the newest snapshot.
+  // The state after the newest snapshot and the released entries.
   kv::Store state;
   SnapshotFiles snapshots;
   std::vector<storage::DamagedSnapshot> damaged_snapshots;

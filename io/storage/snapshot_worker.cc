@@ -34,9 +34,14 @@ auto SnapshotWorker::carry_out(Steps& steps, int rests) -> decltype(steps.step()
     auto done = steps.step();
     if (!done || *done) return done;
     const auto took = std::chrono::steady_clock::now() - began;
-    std::this_thread::sleep_for(rests * took);
+    if (!hurries_.load(std::memory_order_relaxed)) std::this_thread::sleep_for(rests * took);
   }
   return std::nullopt;
+}
+
+// Uses the receiving lane, so that the memory is free before the next snapshot is loaded.
+void SnapshotWorker::dispose(kv::Store store) {
+  receiving_.run([old = std::make_shared<kv::Store>(std::move(store))] { *old = {}; }, [] {});
 }
 
 void SnapshotWorker::scrub(kv::Store store) {

@@ -48,6 +48,10 @@ class SnapshotWorker {
   SnapshotWorker& operator=(const SnapshotWorker&) = delete;
 
   void save(SnapshotSave request);
+  // While set, saving does not rest, because the log would soon be too long.
+  void hurry(bool now) { hurries_.store(now, std::memory_order_relaxed); }
+  // Destroys a state on another thread.
+  void dispose(kv::Store store);
   // Checks the state against its digest. Does nothing while a snapshot is being saved, which
   // includes this check, or while the previous check still runs.
   void scrub(kv::Store store);
@@ -84,6 +88,7 @@ class SnapshotWorker {
   // Used by the receiving lane's thread, and by the loop's thread while no job of that lane runs.
   std::optional<Receiving> received_;
   std::atomic<bool> stop_ = false;
+  std::atomic<bool> hurries_ = false;
 };
 
 }  // namespace anchor::io

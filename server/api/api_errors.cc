@@ -240,6 +240,14 @@ ApiError over_quota() {
               "the store has reached its quota; the write was not applied. Deletes still "
               "work, and free space"};
 }
+ApiError quorum_short_of_memory() {
+  return {.status = 507,
+          .code = "no_space",
+          .message =
+              "too few servers have free memory; the write was not applied. Deletes still work; "
+              "delete keys or give the servers more memory, and writes continue by themselves",
+          .retry_after_ms = kRetryAfterMs};
+}
 ApiError quorum_short_of_disk() {
   return {.status = 507,
           .code = "no_space",

@@ -86,6 +86,7 @@ ApiError state_distrusted();
 ApiError data_age_unknown();
 ApiError over_quota();
 ApiError quorum_short_of_disk();
+ApiError quorum_short_of_memory();
 
 // --- Outcomes of requests for keys, leases, locks and sessions ----------------------------------
 

@@ -87,6 +87,8 @@ struct OutcomeRenderer {
         return error_with_leader(state_distrusted());
       case Refusal::kShortOfDisk:
         return error_with_leader(quorum_short_of_disk());
+      case Refusal::kShortOfMemory:
+        return error_with_leader(quorum_short_of_memory());
       case Refusal::kAgeUnknown:
         return error(data_age_unknown());
       case Refusal::kOverloaded:

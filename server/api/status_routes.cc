@@ -100,6 +100,8 @@ io::HttpResponse render_status(const NodeStatus& status) {
   json["state_trusted"] = status.state_trusted;
   if (status.history_contradicts) json["history_contradicts"] = true;
   json["short_of_disk"] = status.short_of_disk;
+  if (status.short_of_memory) json["short_of_memory"] = true;
+  if (status.write_trouble) json["write_trouble"] = *status.write_trouble;
   json["slow_disk"] = status.slow_disk;
   json["fsync_p99_us"] = status.fsync_p99_us;
   json["commit_p99_us"] = status.commit_p99_us;

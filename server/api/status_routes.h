@@ -84,8 +84,11 @@ struct NodeStatus {
   bool state_trusted = true;
   // Whether the leader's log contradicts what this server committed (raft::HistoriesContradict).
   bool history_contradicts = false;
-  // Whether the disk is nearly full.
+  // Whether the disk, or the memory, is nearly full.
   bool short_of_disk = false;
+  bool short_of_memory = false;
+  // Why writes have been delayed or refused for more than a moment (WriteTrouble).
+  std::optional<std::string_view> write_trouble{};
   bool slow_disk = false;
   std::uint64_t fsync_p99_us = 0;
   // From an entry's append to its commit. Only on the leader.

@@ -23,7 +23,9 @@ io::HttpResponse plain_json(int status, const nlohmann::ordered_json& body) {
 bool out_of_space(const Calls& calls) {
   const std::uint64_t quota = calls.store().settings().quota_bytes;
   const std::uint64_t margin = std::min<std::uint64_t>(quota / 100, kv::kLargeValueBytes);
-  return calls.store().size_bytes() + margin >= quota || calls.node().raft().quorum_short_of_disk();
+  const raft::Raft& raft = calls.node().raft();
+  return calls.store().size_bytes() + margin >= quota || raft.quorum_short_of_disk() ||
+         raft.quorum_short_of_memory();
 }
 
 void answer_members(Calls& calls, const Call& call, const std::string& scheme) {

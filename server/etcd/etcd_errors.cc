@@ -141,6 +141,7 @@ Status status_of(const Outcome& outcome) {
     case Refusal::kOverloaded:
       return too_many_requests();
     case Refusal::kShortOfDisk:
+    case Refusal::kShortOfMemory:
       return no_space();
     case Refusal::kStateDistrusted:
       return status_of(server::state_distrusted(), false);

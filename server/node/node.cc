@@ -44,11 +44,13 @@ Replica::Options seeded(Replica::Options options) {
 }  // namespace
 
 Node::Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
-           io::PeerTransport& transport, ClientPort& http, Log& log, const Handlers& handlers)
+           io::PeerTransport& transport, ClientPort& http, MemoryWatch& memory, Log& log,
+           const Handlers& handlers)
     : options_(options),
       handlers_(handlers),
       transport_(transport),
       http_(http),
+      memory_(memory),
       log_(log),
       leader_known_at_(boottime_now()),
       store_(std::move(opened.store)),
@@ -58,6 +60,8 @@ Node::Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
       disk_(loop, {.commit = [this](auto batches) { return store_->commit(batches); },
                    .on_durable = [this](raft::WriteId id) { durable(id); },
                    .on_failure = handlers.disk_failed}),
+      log_reader_(loop, *store_,
+                  [this](EntriesRead read) { inputs_.emplace_back(std::move(read)); }),
       snapshots_(
           loop, opened.snapshots,
           io::fitting_reserve(options.directory, options.disk_reserve_bytes), replica_, http, log,
@@ -289,10 +293,14 @@ void Node::turn() {
 void Node::step(Instant now) {
   due_ = false;
   request_deadline_.reset();
-  stepping_.clear();
+  follow_memory();
   stepping_.swap(inputs_);
   const bool had_leader = raft().leader().has_value();
   Output output = replica_.step(now, stepping_);
+  stepping_.clear();
+  if (raft().is_leader() && raft::room_of_log(raft().state()) != raft::LogRoom::kAmple) {
+    write_trouble_.note(WriteTrouble::kLogTooLong, now);
+  }
   if (had_leader || raft().leader()) leader_known_at_ = now;
   meters_.stepped(replica_, output, now, boottime_now());
   // Update the peers first, since the output may have messages for a new member.
@@ -304,6 +312,32 @@ void Node::step(Instant now) {
     watches_.send_changes(now);
   } else {
     watches_.end();
+  }
+}
+
+void Node::follow_memory() {
+  const auto& receiving = raft().state().receiving;
+  memory_.expect(std::max(store().snapshot_bytes(), receiving ? receiving->size_bytes : 0),
+                 settings().quota_bytes);
+  const MemoryRoom room = memory_.room();
+  const MemoryRoom before = std::exchange(memory_room_, room);
+  if (room == before) return;
+  inputs_.emplace(inputs_.begin(), room);
+  if (room == MemoryRoom::kShort || before == MemoryRoom::kShort) {
+    node_log_.report(room, memory_.resident_bytes(), memory_.budget().limit_bytes());
+  }
+}
+
+// Shortages of disk and memory are reported as such.
+void Node::note_write(const Outcome& outcome) {
+  const Instant now = raft().state().now;
+  const auto* refused = std::get_if<NotApplied>(&outcome);
+  if (refused != nullptr && refused->reason == Refusal::kOverloaded) {
+    write_trouble_.note(WriteTrouble::kOverloaded, now);
+  }
+  const auto* applied = std::get_if<WriteApplied>(&outcome);
+  if (applied != nullptr && std::holds_alternative<kv::OverQuota>(applied->result)) {
+    write_trouble_.note(WriteTrouble::kOverQuota, now);
   }
 }
 
@@ -327,6 +361,7 @@ void Node::carry_out(Output output) {
     const auto ready = deferred_.hold(std::move(output.messages_after_persist));
     for (const raft::Message& message : ready) send(message);
   }
+  for (raft::LogRead& read : output.log_reads) log_reader_.read(std::move(read));
   snapshots_.carry_out(output);
   for (const raft::Event& event : output.events) node_log_.report(event, raft());
   if (output.replies.empty()) return;
@@ -348,6 +383,7 @@ void Node::answer(Reply& reply) {
   submitted_.erase(reply.id.value());
   if (submitted.writes) {
     --pending_writes_;
+    note_write(reply.outcome);
     gatherer_.answered();
     const auto& outcome = reply.outcome;
     failed_writes_ += std::holds_alternative<NotApplied>(outcome) ||
@@ -357,7 +393,10 @@ void Node::answer(Reply& reply) {
 }
 
 void Node::answer(Waiting& waiting, Outcome&& outcome) {
-  if (waiting.writes()) --pending_writes_;
+  if (waiting.writes()) {
+    --pending_writes_;
+    note_write(outcome);
+  }
   if (waiting.gathered) gatherer_.answered();
   if (waiting.locks) locking_.erase(waiting.ticket);
   if (const kv::Denied* denied = denial_in(outcome)) {
@@ -432,6 +471,7 @@ void Node::close(std::function<void()> closed) {
   closed_ = std::move(closed);
   const auto count = [this] { part_closed(); };
   disk_.close(count);
+  log_reader_.close(count);
   disk_watch_->close(count);
   snapshots_.close(count);
   for (uv_timer_t* timer : {&timer_, &scrub_timer_, &tick_timer_}) {

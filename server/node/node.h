@@ -18,6 +18,7 @@
 #include "io/peer/peer_transport.h"
 #include "io/storage/disk_reserve.h"
 #include "io/storage/disk_writer.h"
+#include "io/storage/log_reader.h"
 #include "io/storage/log_store.h"
 #include "server/api/member_routes.h"
 #include "server/api/metrics.h"
@@ -26,10 +27,12 @@
 #include "server/api/status_routes.h"
 #include "server/api/watch_routes.h"
 #include "server/clients/client_port.h"
+#include "server/memory_watch.h"
 #include "server/node/node_log.h"
 #include "server/node/node_snapshots.h"
 #include "server/node/step_meters.h"
 #include "server/node/write_gatherer.h"
+#include "server/node/write_trouble.h"
 #include "server/server_log.h"
 
 namespace anchor::server {
@@ -64,7 +67,8 @@ class Node {
 
   // Joins the transport to the member's cluster. All references must outlive the node.
   Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
-       io::PeerTransport& transport, ClientPort& http, Log& log, const Handlers& handlers);
+       io::PeerTransport& transport, ClientPort& http, MemoryWatch& memory, Log& log,
+       const Handlers& handlers);
   // Requires: close() has called `closed`.
   ~Node();
   Node(const Node&) = delete;
@@ -174,6 +178,8 @@ class Node {
   // Returns the deadline of a request that arrives now. Reads the clock once for each step.
   Instant request_deadline();
 
+  void follow_memory();
+  void note_write(const Outcome& outcome);
   void follow_configuration(Instant now);
   bool was_removed(const io::PeerHello& hello) const;
   void durable(raft::WriteId id);
@@ -194,6 +200,8 @@ class Node {
   const Handlers handlers_;
   io::PeerTransport& transport_;
   ClientPort& http_;
+  MemoryWatch& memory_;
+  MemoryRoom memory_room_ = MemoryRoom::kAmple;  // as the replica knows it
   Log& log_;
   NodeLog node_log_{log_};
   Instant leader_known_at_;  // when a leader was last known; at first, the start of this server
@@ -203,6 +211,7 @@ class Node {
   StepMeters meters_;
   WatchStreams watches_;
   io::DiskWriter disk_;
+  io::LogReader log_reader_;
   NodeSnapshots snapshots_;
   std::optional<io::DiskWatch> disk_watch_;
   DeferredMessages deferred_;
@@ -216,8 +225,8 @@ class Node {
   bool due_ = true;
   bool waits_ended_ = false;
   bool closing_ = false;
-  // Parts that are still open: three timers, disk_, disk_watch_ and snapshots_.
-  int open_parts_ = 6;
+  // Parts that are still open: three timers, disk_, log_reader_, disk_watch_ and snapshots_.
+  int open_parts_ = 7;
   std::function<void()> closed_;
 
   PeerBook peers_;
@@ -230,6 +239,7 @@ class Node {
   std::optional<Instant> request_deadline_;  // of the requests for the next step
   std::uint64_t pending_writes_ = 0;         // the writes in waiting_
   std::uint64_t failed_writes_ = 0;          // rejected, or with an unknown outcome
+  WriteTrouble write_trouble_;
   // Requests that may wait for a lock, by ticket.
   std::map<io::HttpTicket, RequestId> locking_;
   struct Submitted {

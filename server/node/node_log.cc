@@ -17,6 +17,10 @@ std::string_view log_event_of(const raft::Event& event) {
   if (const auto* disk = std::get_if<raft::DiskRoomChanged>(&event)) {
     if (!disk->enough) return log_event::kQuorumShortOfDisk;
   }
+  if (const auto* memory = std::get_if<raft::MemoryRoomChanged>(&event)) {
+    if (!memory->enough) return log_event::kQuorumShortOfMemory;
+  }
+  if (std::holds_alternative<raft::LogDamaged>(event)) return log_event::kLogDamaged;
   if (std::holds_alternative<raft::StateDistrusted>(event)) return log_event::kStateDiffers;
   if (std::holds_alternative<raft::HistoriesContradict>(event)) {
     return log_event::kHistoryContradicts;
@@ -31,7 +35,9 @@ bool worth_a_warning(const raft::Event& event) {
     return log->room != raft::LogRoom::kAmple;
   }
   if (const auto* disk = std::get_if<raft::DiskRoomChanged>(&event)) return !disk->enough;
+  if (const auto* memory = std::get_if<raft::MemoryRoomChanged>(&event)) return !memory->enough;
   return std::holds_alternative<raft::LostLeadership>(event) ||
+         std::holds_alternative<raft::LogDamaged>(event) ||
          std::holds_alternative<raft::TransferFailed>(event) ||
          std::holds_alternative<raft::Removed>(event) ||
          std::holds_alternative<raft::SnapshotDistrusted>(event);
@@ -114,6 +120,15 @@ void NodeLog::report(const io::DiskRoomFound& found, const std::string& director
                                     : "the disk has enough free space, but none can be reserved",
               fields);
   }
+}
+
+void NodeLog::report(MemoryRoom room, std::uint64_t used_bytes, std::uint64_t limit_bytes) {
+  Fields fields;
+  fields.add("used_bytes", used_bytes);
+  fields.add("limit_bytes", limit_bytes);
+  if (room != MemoryRoom::kShort) return log_.info("there is enough free memory", fields);
+  fields.add("event", log_event::kMemoryNearlyFull);
+  log_.warn("the memory is nearly full: delete keys, or give this server more memory", fields);
 }
 
 }  // namespace anchor::server

@@ -8,6 +8,7 @@
 #include "core/raft/no_leader.h"
 #include "core/raft/raft.h"
 #include "core/raft/step.h"
+#include "core/replica/replica_io.h"
 #include "io/storage/disk_reserve.h"
 #include "server/server_log.h"
 
@@ -20,6 +21,9 @@ inline constexpr std::string_view kStateDiffers = "state_differs";
 inline constexpr std::string_view kHistoryContradicts = "history_contradicts";
 inline constexpr std::string_view kDiskNearlyFull = "disk_nearly_full";
 inline constexpr std::string_view kQuorumShortOfDisk = "quorum_short_of_disk";
+inline constexpr std::string_view kMemoryNearlyFull = "memory_nearly_full";
+inline constexpr std::string_view kQuorumShortOfMemory = "quorum_short_of_memory";
+inline constexpr std::string_view kLogDamaged = "log_damaged";
 inline constexpr std::string_view kWritesDelayed = "writes_delayed";
 inline constexpr std::string_view kWritesRefused = "writes_refused";
 inline constexpr std::string_view kLeadershipLost = "leadership_lost";
@@ -46,6 +50,8 @@ class NodeLog {
   void report_no_leader(const std::optional<raft::NoLeader>& why, const raft::Raft& raft);
   // Logs that the disk of the data directory is nearly full, or no longer.
   void report(const io::DiskRoomFound& found, const std::string& directory);
+  // Call when a shortage of memory begins or ends.
+  void report(MemoryRoom room, std::uint64_t used_bytes, std::uint64_t limit_bytes);
 
  private:
   static LogLimit campaign_limit();

@@ -107,9 +107,11 @@ NodeStatus Node::status() const {
                     .applied_index = replica_.applied_index().value(),
                     .revision = replica_.store().revision().value(),
                     .digest = replica_.store().digest(),
-                    .state_trusted = replica_.serves(),
+                    .state_trusted = replica_.serves() || state.state_is_dropped(),
                     .history_contradicts = state.contradicted,
                     .short_of_disk = disk_watch_->latest().short_of_disk,
+                    .short_of_memory = memory_room_ == MemoryRoom::kShort,
+                    .write_trouble = write_trouble_.lasting(boottime_now()),
                     .slow_disk = disk_.slow(io::DiskWriter::Clock::now()),
                     .fsync_p99_us = microseconds(disk_.commits().p99()),
                     .commit_p99_us = microseconds(meters_.commits().p99()),
@@ -219,6 +221,8 @@ std::vector<HealthCheck> Node::health() const {
   if (raft().state().contradicted) {
     checks[4].failure = "a leader's log contradicts writes that this server has committed. " +
                         std::string(raft::kContradictionAdvice);
+  } else if (raft().state().state_is_dropped()) {
+    checks[4].failure = "catching up with the leader's snapshot";
   } else if (!replica_.serves() && !raft().state().replaced) {
     checks[4].failure =
         "this server's data differs from the majority's, or no majority has the same data";
@@ -230,6 +234,10 @@ std::vector<HealthCheck> Node::health() const {
   } else if (const io::DiskRoomFound& room = disk_watch_->latest(); room.short_of_disk) {
     // Reads and deletes still work. If clients were sent elsewhere, they could not free space here.
     checks[2].failure = "short of disk: " + readable_size(room.free_bytes) + " left";
+    checks[2].bearable = true;
+  } else if (memory_room_ == MemoryRoom::kShort) {
+    checks[2].failure = "short of memory: " + readable_size(memory_.resident_bytes()) + " of " +
+                        readable_size(memory_.budget().limit_bytes()) + " used";
     checks[2].bearable = true;
   }
   return checks;
@@ -269,6 +277,12 @@ void Node::collect(Metrics& metrics, std::size_t etcd_watches) const {
   }
   metrics.gauge("short_of_disk", "1 while the disk is nearly full")
       .add(room.short_of_disk ? 1U : 0U);
+  metrics.gauge("memory_used_bytes", "anonymous memory of this process")
+      .add(memory_.resident_bytes());
+  metrics.gauge("memory_limit_bytes", "memory that this process may use")
+      .add(memory_.budget().limit_bytes());
+  metrics.gauge("short_of_memory", "1 while the memory is nearly full")
+      .add(memory_room_ == MemoryRoom::kShort ? 1U : 0U);
   metrics.histogram("disk_commit_duration_seconds", "time to write log entries durably to the disk")
       .add(disk_.all_commits());
   metrics
@@ -344,6 +358,8 @@ void Node::collect_store(Metrics& metrics) const {
   metrics.gauge("leases", "leases in the store").add(store.leases().size());
   metrics.gauge("sessions", "sessions in the store").add(store.sessions().size());
   metrics.gauge("db_bytes", "size of the store, as counted for the quota").add(store.size_bytes());
+  metrics.gauge("history_bytes", "size that the history adds to the store, as in a snapshot")
+      .add(store.snapshot_bytes() - store.size_bytes());
   metrics.gauge("quota_bytes", "maximum size of the store").add(settings().quota_bytes);
 }
 

@@ -38,7 +38,7 @@ StoredRecord record_of(std::uint64_t index, std::uint64_t term) {
 StoredMember member_of(const codec::StableState& state, std::vector<StoredRecord> records = {}) {
   return {.stable_state = codec::encode_stable_state(state),
           .hard_state_file = new_hard_state_file(state),
-          .records = std::move(records)};
+          .records = records_in_memory(std::move(records))};
 }
 
 // Recovers from a directory without snapshots.

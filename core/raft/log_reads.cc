@@ -1,0 +1,44 @@
+#include "core/raft/log_reads.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace anchor::raft {
+
+std::vector<Entry> next_entries(State& state, Progress& progress) {
+  const Log& log = state.log;
+  std::vector<Entry> read = std::exchange(progress.read_entries, {});
+  if (progress.next > log.released_index()) {
+    return log.from(progress.next, state.options.append_bytes);
+  }
+  // While the entries were read, a rejection or an acknowledgement may have moved `next`.
+  if (!read.empty() && read.front().index == progress.next) return read;
+  const bool answers = progress.heard_within(state.options.election_timeout, state.now);
+  if (progress.reading || !answers || progress.next <= state.unreadable) return {};
+  progress.reading = progress.next;
+  const Index fitting = log.last_fitting(progress.next, state.options.append_bytes);
+  state.output.log_reads.push_back({.follower = progress.peer.id,
+                                    .first = progress.next,
+                                    .last = std::min(fitting, log.released_index())});
+  return {};
+}
+
+void entries_read(State& state, Role& role, const LogRead& read, std::vector<Entry> entries) {
+  const auto foreign = std::ranges::find_if(
+      entries, [&](const Entry& entry) { return !state.log.contains({entry.index, entry.term}); });
+  entries.erase(foreign, entries.end());
+  // The disk may have removed entries that were compacted after the request.
+  const Index missing = read.first + entries.size();
+  if (missing <= read.last && missing > std::max(state.log.base().index, state.unreadable)) {
+    state.unreadable = missing;
+    state.compaction_due = true;
+    state.output.events.push_back(LogDamaged{state.term(), missing});
+  }
+  auto* leader = std::get_if<Leader>(&role);
+  Progress* progress = leader == nullptr ? nullptr : leader->follower(read.follower);
+  if (progress == nullptr || progress->reading != read.first) return;
+  progress->reading.reset();
+  progress->read_entries = std::move(entries);
+}
+
+}  // namespace anchor::raft

@@ -1,0 +1,61 @@
+#include "core/storage/log_replay.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace anchor::storage {
+namespace {
+
+// Applies an entry. Returns false, and has changed nothing, if it is a verdict against the state.
+bool replay_entry(const raft::Entry& entry, kv::Store& store) {
+  const auto* logged = std::get_if<raft::Command>(&entry.payload);
+  if (logged == nullptr) return true;
+  const auto command = kv::command_to_apply(logged->payload, entry.term.value());
+  if (!command) return true;
+  const kv::CommandResult result = store.apply(*command);
+  const auto* judged = std::get_if<kv::DigestJudged>(&result);
+  return judged == nullptr || judged->verdict == kv::DigestVerdict::kAgrees ||
+         judged->verdict == kv::DigestVerdict::kObsolete;
+}
+
+}  // namespace
+
+LogReplay::LogReplay(const Options& options, raft::Recovered& recovered, kv::Store& store)
+    : options_(options), recovered_(recovered), store_(store) {
+  if (!recovered.snapshots.empty()) snapshot_index_ = recovered.snapshots.back().position.index;
+  last_to_apply_ = std::max(snapshot_index_, recovered.commit_index);
+  // The snapshot that will replace a wrong state may be as old as this entry.
+  const raft::Index distrusted = recovered.hard_state.distrusted;
+  if (distrusted > snapshot_index_)
+    last_to_apply_ = std::min(last_to_apply_, distrusted.previous());
+  if (options.applies_all) last_to_apply_ = raft::Index(UINT64_MAX);
+}
+
+void LogReplay::add(raft::Entry entry) {
+  tail_bytes_ += raft::entry_bytes(entry);
+  tail_.push_back(std::move(entry));
+  while (tail_bytes_ > options_.tail_bytes && release_oldest()) {
+  }
+}
+
+bool LogReplay::release_oldest() {
+  const raft::Entry& entry = tail_.front();
+  if (entry.index > last_to_apply_) return false;
+  if (entry.index > snapshot_index_ && !replay_entry(entry, store_) && !options_.applies_all) {
+    // The replica must apply this entry itself, to act on the verdict.
+    last_to_apply_ = entry.index.previous();
+    return false;
+  }
+  if (!recovered_.released) recovered_.released = recovered_.take_outline();
+  recovered_.released->extend(entry);
+  tail_bytes_ -= raft::entry_bytes(entry);
+  tail_.pop_front();
+  return true;
+}
+
+void LogReplay::finish() {
+  recovered_.entries.assign(std::move_iterator(tail_.begin()), std::move_iterator(tail_.end()));
+}
+
+}  // namespace anchor::storage

@@ -1,0 +1,47 @@
+#include "io/storage/obsolete_records.h"
+
+#include "core/kv/settings.h"
+#include "core/storage/recovery.h"
+#include "io/storage/log_database.h"
+
+namespace anchor::io {
+
+Result<void> ObsoleteRecords::add_all(const LmdbTransaction& transaction, raft::Index index,
+                                      std::uint64_t format) {
+  add(index);
+  // Records after the snapshot were not committed, so they are few.
+  return db::truncate(transaction.bucket(db::kLogs),
+                      format >= kv::kLongLogLevel ? index.next() : raft::Index());
+}
+
+Result<void> ObsoleteRecords::remove_some(const LmdbTransaction& transaction, std::uint64_t format,
+                                          Appended appended) {
+  if (format >= kv::kLongLogLevel && stored_ < last_) {
+    const Bytes record = storage::encode_commit_index(cluster_id_, last_);
+    Result<void> done =
+        transaction.bucket(db::kStable).put(as_bytes(db::kDiscardedKey), record.view());
+    if (!done) return done;
+    stored_ = last_;
+  }
+  if (removed_ == last_) return {};
+  Result<LmdbCursor> cursor = transaction.bucket(db::kLogs).cursor();
+  if (!cursor) return std::unexpected(cursor.error());
+  const db::NumberBytes end = db::to_big_endian(last_.value());
+  // LMDB reads the first page of each large record that it removes, so bytes count too.
+  const std::size_t most_records = 512 + 2 * appended.count;
+  const std::uint64_t most_bytes = (1 << 20) + 2 * appended.bytes;
+  std::uint64_t bytes = 0;
+  for (std::size_t count = 0; count < most_records && bytes < most_bytes; ++count) {
+    const Result<std::optional<LmdbItem>> first = count == 0 ? cursor->first() : cursor->next();
+    if (!first) return std::unexpected(first.error());
+    if (!*first || as_text((*first)->key) > as_text(end)) {
+      removed_ = last_;
+      return {};
+    }
+    bytes += (*first)->value.size();
+    if (Result<void> erased = cursor->erase(); !erased) return erased;
+  }
+  return {};
+}
+
+}  // namespace anchor::io
