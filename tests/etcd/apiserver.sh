@@ -50,7 +50,7 @@ kill_leader() {
   killed=
   # Hides the shell's message about the killed server, but not the client's errors.
   {
-    step kill-leader "${servers[@]}" 2>&3 || status=$?
+    (step kill-leader "${servers[@]}" 2>&3) || status=$?
     for n in 1 2 3; do
       kill -0 "${server_pids[n]}" || { killed+=$n && wait "${server_pids[n]}"; } || true
     done

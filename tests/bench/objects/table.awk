@@ -57,7 +57,7 @@ function speed_rows() {
           at_most(ratio_of("update.p99_ms"), 0.25))
   compare("slowest update", "update.max_ms", "%.0f ms")
   error_row("refusals + other errors", "update", "none")
-  error_row("the same while the cluster was filled", "create")
+  error_row("refusals + other errors while the cluster was filled", "create")
   row("CPU time of the three servers for an update", cpu_text("anchor"), cpu_text("etcd"),
       ratio_of("update.servers_us"))
   compare("CPU time of the generator for an update", "update.generator_us", "%.0f µs")
