@@ -36,6 +36,14 @@ bool History::Stretch::is_full(std::uint64_t size_bytes) const {
   return changes >= kMostChanges || bytes >= std::min(kMostBytes, size_bytes / 8);
 }
 
+History::Chunk::Chunk(std::vector<Kept> all) : changes(std::move(all)) {
+  for (const Kept& each : changes) {
+    hash += each.hash;
+    size_bytes += each.size_bytes;
+    undo_bytes += each.undo_bytes;
+  }
+}
+
 Undo Undo::of(const Change& change) {
   return {change.revision, change.before ? change.before : Item::create(change.key(), {}, {})};
 }
@@ -64,6 +72,7 @@ std::uint64_t Change::size_bytes() const {
 void History::append(Change change) {
   ANCHOR_ASSERT(change.before || change.after);
   ANCHOR_ASSERT(change.revision == newest_.next() || (size_ > 0 && change.revision == newest_));
+  if (!change.after) note_delete(change);
   newest_ = change.revision;
   Kept kept{.change = std::move(change)};
   kept.prefix = prefix_of(kept.change.key());
@@ -89,41 +98,67 @@ void History::append(Change change) {
 
 void History::compact(std::uint64_t revisions, std::uint64_t size_bytes, bool keeps_newest) {
   while (size_ > 0 && (newest_ - compacted_ > revisions || size_bytes_ > size_bytes)) {
-    const Revision oldest = kept(0).change.revision;
-    if (keeps_newest && oldest == newest_) break;
-    while (size_ > 0 && kept(0).change.revision == oldest) drop_first();
-    compacted_ = oldest;
+    Revision last = kept(0).change.revision;
+    if (keeps_newest && last == newest_) break;
+    // The limit on revisions may drop many together.
+    const std::uint64_t staying = std::max<std::uint64_t>(revisions, 1);
+    if (newest_ - last > staying) last = Revision(newest_.value() - staying);
+    drop_through(last);
+    compacted_ = last;
   }
+  while (!runs_.empty() && runs_.front().end <= serial_of(0)) runs_.pop_front();
   for (; trees_.size() > 1 && trees_[1].revision <= compacted_; trees_.pop_front()) {
     unused_trees_.add(std::move(trees_.front().tree));
   }
 }
 
-void History::drop_first() {
-  const Kept& first = kept(0);
-  size_bytes_ -= first.size_bytes;
-  undo_bytes_ -= first.undo_bytes;
-  digest_ -= first.hash;
-  --size_;
-  ++dropped_;
+template <typename Changes>
+void History::drop(const Changes& changes, std::size_t count) {
+  size_bytes_ -= changes.size_bytes;
+  undo_bytes_ -= changes.undo_bytes;
+  digest_ -= changes.hash;
+  size_ -= count;
+  dropped_ += count;
+}
+
+void History::drop_through(Revision revision) {
+  while (size_ > 0 && kept(0).change.revision <= revision) {
+    const bool begins_chunk = dropped_ % kChunkSize == 0 && size_ >= kChunkSize;
+    if (begins_chunk && kept(kChunkSize - 1).change.revision <= revision) {
+      drop(*full_[dropped_ / kChunkSize], kChunkSize);
+    } else {
+      drop(kept(0), 1);
+    }
+  }
+}
+
+void History::discard() {
+  compact(0, 0);
+  for (PastTree& past : trees_) unused_trees_.add(std::move(past.tree));
+  trees_.assign(1, {newest_, Tree()});
 }
 
 bool History::first_chunk_is_unused() const {
-  return !full_.empty() && full_.front()->back().change.revision <= trees_.front().revision;
+  return !full_.empty() && full_.front()->changes.back().change.revision <= trees_.front().revision;
 }
 
 void History::release(std::size_t effort) {
   constexpr std::size_t kChunkEffort = 32;
   std::size_t spent = 0;
   for (; spent < effort && !unused_trees_.empty(); ++spent) unused_trees_.release_next();
-  for (; spent < effort && first_chunk_is_unused(); spent += kChunkEffort) {
-    // Otherwise releasing the items would wait for one cache miss after another.
-    for (const Kept& each : *full_.front()) {
-      each.change.before.prefetch();
-      each.change.after.prefetch();
+  while (spent < effort && first_chunk_is_unused()) {
+    // A chunk that a copy of this history shares is not freed here.
+    if (full_.front().use_count() == 1) {
+      spent += kChunkEffort;
+      // Otherwise releasing the items would wait for one cache miss after another.
+      for (const Kept& each : full_.front()->changes) {
+        each.change.before.prefetch();
+        each.change.after.prefetch();
+      }
     }
     full_.pop_front();
     dropped_ -= kChunkSize;
+    released_ += kChunkSize;
   }
 }
 
@@ -146,6 +181,72 @@ std::size_t History::first_after(Revision revision) const {
   return std::max(place_after(revision), dropped_) - dropped_;
 }
 
+// --- Large revisions ----------------------------------------------------------------------------
+
+// Call before the change is appended.
+void History::note_delete(const Change& change) {
+  constexpr std::size_t kLeastRun = 3;
+  const Change* last = change.revision == newest_ ? &kept(size_ - 1).change : nullptr;
+  const bool continues = last != nullptr && !last->after && last->key() < change.key();
+  run_size_ = continues ? run_size_ + 1 : 1;
+  const std::size_t end = serial_of(size_) + 1;
+  if (run_size_ == kLeastRun) runs_.push_back({end - run_size_, end});
+  if (run_size_ > kLeastRun) runs_.back().end = end;
+}
+
+History::Span History::rest_of_run(std::size_t at) const {
+  if (kept(at).change.after) return {at, at + 1};
+  const std::size_t serial = serial_of(at);
+  const auto run = std::ranges::upper_bound(runs_, serial, {}, &Span::end);
+  const bool within = run != runs_.end() && run->begin <= serial;
+  return {at, at + (within ? run->end - serial : 1)};
+}
+
+History::Span History::part_in(Span run, const KeyRange& range) const {
+  const auto first_from = [&](std::string_view key) {
+    std::size_t low = run.begin;
+    for (std::size_t high = run.end; low < high;) {
+      const std::size_t middle = low + (high - low) / 2;
+      if (kept(middle).change.key() < key) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
+  };
+  run.begin = first_from(range.start);
+  if (range.end) run.end = first_from(*range.end);
+  return run;
+}
+
+void History::add_to(Excerpt& excerpt, Span changes) const {
+  const std::size_t end = dropped_ + changes.end;
+  for (std::size_t place = dropped_ + changes.begin; place < end;) {
+    const std::size_t chunk = place / kChunkSize;
+    const std::size_t first = place % kChunkSize;
+    const std::size_t count = std::min(kChunkSize - first, end - place);
+    if (chunk < full_.size()) {
+      excerpt.pieces_.push_back({full_[chunk], first, first + count});
+    } else {
+      std::vector<Kept> copy(growing_.data() + first, growing_.data() + first + count);
+      excerpt.pieces_.push_back({std::make_shared<const Chunk>(std::move(copy)), 0, count});
+    }
+    place += count;
+  }
+}
+
+void History::Excerpt::pop_front() {
+  constexpr std::size_t kAhead = 4;
+  Piece& piece = pieces_[next_];
+  if (piece.begin + kAhead < piece.end) {
+    piece.chunk->changes[piece.begin + kAhead].change.before.prefetch();
+  }
+  if (++piece.begin < piece.end) return;
+  piece.chunk.reset();
+  ++next_;
+}
+
 // --- Past trees ---------------------------------------------------------------------------------
 
 // The size of a single revision does not matter: earlier states can be read from the previous tree,
@@ -164,6 +265,12 @@ PastTree History::nearest_tree(Revision revision, const Tree& present) const {
   const std::size_t place = place_after(revision);
   return place - place_after(earlier.revision) <= place_after(later.revision) - place ? earlier
                                                                                       : later;
+}
+
+std::size_t History::distance_to_tree(Revision revision) const {
+  const auto [low, high] =
+      std::minmax({place_after(revision), place_after(nearest_tree(revision, Tree()).revision)});
+  return high - low;
 }
 
 bool History::find_trees(Tree tree, std::uint64_t size_bytes) {

@@ -88,6 +88,9 @@ class History {
   // Frees some of that memory, with about the effort of freeing this number of tree nodes. Each
   // append() also frees more than it uses.
   void release(std::size_t effort);
+  // Drops all changes and trees, so that release() frees them. Past states cannot be read
+  // afterwards.
+  void discard();
   // Rebuilds the past trees of a history that was restored from its changes, starting from the
   // current keys. Returns false if the changes do not lead to these keys.
   bool find_trees(Tree tree, std::uint64_t size_bytes);
@@ -105,6 +108,24 @@ class History {
   // Returns the index of the first change after `revision`; size() if there is none.
   std::size_t first_after(Revision revision) const;
 
+  // The indexes from `begin` (inclusive) to `end` (exclusive).
+  struct Span {
+    std::size_t begin = 0;
+    std::size_t end = 0;
+  };
+  // A run is a sequence of deletes in one revision whose keys ascend. Ranges and leases are deleted
+  // in this order, so a large revision consists of few runs, and each can be searched by key.
+  // Returns the changes from `at` to the end of its run; only this change if it is in none.
+  Span rest_of_run(std::size_t at) const;
+  // Returns the changes whose keys are in the range. Requires: `run` is from rest_of_run().
+  Span part_in(Span run, const KeyRange& range) const;
+
+  class Excerpt;
+  // Appends the changes to the excerpt. Takes constant time for every few hundred changes.
+  void add_to(Excerpt& excerpt, Span changes) const;
+
+  // Returns the number of changes between `revision` and its nearest_tree().
+  std::size_t distance_to_tree(Revision revision) const;
   // Returns the tree with the fewest changes between its revision and `revision`: a kept one, or
   // `present`, which is that of newest(). Requires: compacted() <= revision <= newest().
   PastTree nearest_tree(Revision revision, const Tree& present) const;
@@ -135,35 +156,75 @@ class History {
     // Returns whether the next tree is due, in a history of at most `size_bytes`.
     bool is_full(std::uint64_t size_bytes) const;
   };
-  using Chunk = std::vector<Kept>;
+  // Consecutive changes, with their sums.
+  struct Chunk {
+    explicit Chunk(std::vector<Kept> all);
+
+    std::vector<Kept> changes;
+    std::uint64_t hash = 0;
+    std::uint64_t size_bytes = 0;
+    std::uint64_t undo_bytes = 0;
+  };
   static constexpr std::size_t kChunkSize = 256;
 
   // A place counts from the first change in memory, an index from the first that is not compacted.
   // Compacted changes stay in memory while past states are read from an older tree.
   const Kept& at_place(std::size_t place) const {
     const std::size_t chunk = place / kChunkSize;
-    return (chunk < full_.size() ? *full_[chunk] : growing_)[place % kChunkSize];
+    return (chunk < full_.size() ? full_[chunk]->changes : growing_)[place % kChunkSize];
   }
   const Kept& kept(std::size_t at) const { return at_place(dropped_ + at); }
   std::size_t place_after(Revision revision) const;
-  void drop_first();
+  // A serial counts from the first change that was ever appended.
+  std::size_t serial_of(std::size_t at) const { return released_ + dropped_ + at; }
+  void note_delete(const Change& change);
+  void drop_through(Revision revision);
+  // `changes` is a Kept or a Chunk.
+  template <typename Changes>
+  void drop(const Changes& changes, std::size_t count);
   bool first_chunk_is_unused() const;
 
   Revision compacted_;
   Revision newest_;
   // Full chunks of kChunkSize changes, shared between copies, and the chunk that is being filled.
   std::deque<std::shared_ptr<const Chunk>> full_;
-  Chunk growing_;
-  std::size_t dropped_ = 0;  // compacted changes in memory
+  std::vector<Kept> growing_;
+  std::size_t released_ = 0;  // changes that are no longer in memory
+  std::size_t dropped_ = 0;   // compacted changes in memory
   std::size_t size_ = 0;
   std::uint64_t size_bytes_ = 0;
   std::uint64_t undo_bytes_ = 0;
   std::uint64_t digest_ = 0;
 
+  // The serials of all runs except very short ones, ascending; and the size of the newest run.
+  std::deque<Span> runs_;
+  std::size_t run_size_ = 0;
+
   // Ascending. The first is of compacted() or an earlier revision, all others are of later ones.
   std::deque<PastTree> trees_;
   Stretch stretch_;
   Tree::Disposal unused_trees_;
+};
+
+// Changes that share their memory with the history, and stay valid when it is compacted. Any thread
+// may read an excerpt. Reading it releases that memory piece by piece.
+class History::Excerpt {
+ public:
+  bool empty() const { return next_ == pieces_.size(); }
+  // Both require: !empty().
+  const Change& front() const { return pieces_[next_].chunk->changes[pieces_[next_].begin].change; }
+  void pop_front();
+
+ private:
+  friend class History;
+  struct Piece {
+    std::shared_ptr<const Chunk> chunk;
+    std::size_t begin = 0;
+    std::size_t end = 0;
+  };
+
+  std::vector<Piece> pieces_;
+  std::size_t next_ = 0;
 };
 
 template <typename Visit>

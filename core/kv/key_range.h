@@ -42,6 +42,10 @@ struct KeyRange {
   bool contains(std::string_view key) const { return key >= start && (!end || key < *end); }
   // Returns whether the range can contain no key.
   bool empty() const { return end && *end <= start; }
+  // Returns whether the range equals of_key(start).
+  bool is_one_key() const {
+    return end && end->size() == start.size() + 1 && end->back() == '\0' && end->starts_with(start);
+  }
   // Returns whether the range consists of all keys that begin with `start`.
   bool is_prefix() const { return *this == of_prefix(start); }
   bool overlaps(const KeyRange& other) const;

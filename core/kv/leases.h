@@ -31,6 +31,7 @@ struct Lease {
 class Leases {
  public:
   const NumberedTable& table() const { return table_; }
+  const Tree& key_index() const { return keys_; }
   std::size_t size() const { return table_.size(); }
   // Counts the leases and the index of their keys.
   std::uint64_t size_bytes() const { return table_.size_bytes() + key_bytes_; }

@@ -2,10 +2,14 @@
 
 namespace anchor::kv {
 
+std::size_t count_keys(const Tree& tree, const KeyRange& range) {
+  if (range.empty()) return 0;
+  return (range.end ? tree.rank(*range.end) : tree.size()) - tree.rank(range.start);
+}
+
 std::size_t RangeView::count() const {
   if (range_.empty()) return 0;
-  const std::size_t end = range_.end ? tree_.rank(*range_.end) : tree_.size();
-  std::size_t count = end - tree_.rank(range_.start);
+  std::size_t count = count_keys(tree_, range_);
   for (const Change& change : changes_) {
     if (!change.before) ++count;
     if (!change.after) --count;

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -12,6 +14,9 @@
 
 namespace anchor::kv {
 
+// Returns the number of the tree's keys that are in the range, in O(log n).
+std::size_t count_keys(const Tree& tree, const KeyRange& range);
+
 // The keys of a range at one revision. The view shares the store's tree. It does not change when
 // the store does, and any thread may read it.
 class RangeView {
@@ -19,10 +24,11 @@ class RangeView {
   // `changes` lead from the tree to the revision. They are ascending, one for each key, and all in
   // the range.
   RangeView(Tree tree, KeyRange range, Revision revision, std::vector<Change> changes = {})
-      : tree_(std::move(tree)),
-        range_(std::move(range)),
-        revision_(revision),
-        changes_(std::move(changes)) {}
+      : tree_(std::move(tree)), range_(std::move(range)), revision_(revision) {
+    if (changes.empty()) return;
+    shared_changes_ = std::make_shared<const std::vector<Change>>(std::move(changes));
+    changes_ = *shared_changes_;
+  }
 
   Revision revision() const { return revision_; }
   const KeyRange& range() const { return range_; }
@@ -36,7 +42,9 @@ class RangeView {
   Tree tree_;
   KeyRange range_;
   Revision revision_;
-  std::vector<Change> changes_;
+  // Shared, so that copying a view does not copy thousands of changes.
+  std::shared_ptr<const std::vector<Change>> shared_changes_;
+  std::span<const Change> changes_;
 };
 
 class RangeView::Reader {

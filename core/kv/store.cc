@@ -85,12 +85,23 @@ CommandResult Store::apply(const Bytes& command) {
 }
 
 CommandResult Store::apply(const Command& command) {
+  if (auto refusal = refuse(command)) return *std::move(refusal);
+  if (!command.session) return run(command.body, caller_of(command));
+  return run_in_session(*command.session, command.body, caller_of(command));
+}
+
+std::optional<CommandResult> Store::refuse(const Command& command) const {
   // Servers that know only a lower level give the same answer.
   if (!has_etcd_level() && needs_etcd_level(command.body)) return InvalidCommand{};
   if (auto denied = check_rights(command)) return *std::move(denied);
-  const Caller caller = settings_.feature_level >= kAccessControlLevel ? command.caller : Caller();
-  if (!command.session) return run(command.body, caller);
-  return run_in_session(*command.session, command.body, caller);
+  return std::nullopt;
+}
+
+template <typename Body>
+CommandResult Store::run_whole(const Body& command) {
+  Writing writing(*this);
+  Work work = Work::unlimited();
+  return *run_slice(command, writing, work);
 }
 
 CommandResult Store::run(const CommandBody& body, const Caller& caller) {
@@ -100,11 +111,11 @@ CommandResult Store::run(const CommandBody& body, const Caller& caller) {
     UserId user;
     CommandResult operator()(const Put& command) { return store.put(command, user); }
     CommandResult operator()(const Delete& command) { return store.erase(command); }
-    CommandResult operator()(const DeleteRange& command) { return store.erase_range(command); }
+    CommandResult operator()(const DeleteRange& command) { return store.run_whole(command); }
     CommandResult operator()(const Transaction& command) { return store.transact(command); }
     CommandResult operator()(const GrantLease& command) { return store.grant_lease(command, user); }
-    CommandResult operator()(const RevokeLease& command) { return store.revoke_lease(command); }
-    CommandResult operator()(const ExpireLeases& command) { return store.expire_leases(command); }
+    CommandResult operator()(const RevokeLease& command) { return store.run_whole(command); }
+    CommandResult operator()(const ExpireLeases& command) { return store.run_whole(command); }
     CommandResult operator()(const OpenSession&) { return store.open_session(user); }
     CommandResult operator()(const CloseSession& command) { return store.close_session(command); }
     CommandResult operator()(const ExpireSessions& command) {
@@ -164,10 +175,10 @@ CommandResult Store::erase(const Delete& command) {
                     .previous = command.want_previous ? std::move(previous) : ItemRef()};
 }
 
-CommandResult Store::erase_range(const DeleteRange& command) {
-  Writing writing(*this);
-  const std::uint64_t deleted = writing.erase_range(command.range, [](const ItemRef&) {});
-  return RangeDeleted{writing.finish(), deleted};
+std::optional<CommandResult> Store::run_slice(const DeleteRange& command, Writing& writing,
+                                              Work& work) {
+  if (!writing.erase_range(command.range, work)) return std::nullopt;
+  return RangeDeleted{writing.finish(), writing.erased_keys()};
 }
 
 CommandResult Store::change_settings(const ChangeSettings& command) {
@@ -234,39 +245,43 @@ bool Store::takes_keys(LeaseId id) const {
   return lease && !lease->of_key;
 }
 
-CommandResult Store::revoke_lease(const RevokeLease& command) {
+std::optional<CommandResult> Store::run_slice(const RevokeLease& command, Writing& writing,
+                                              Work& work) {
   if (!leases_.find(command.id)) return LeaseUnknown{};
-  Writing writing(*this);
-  const std::uint64_t deleted = end_lease(writing, command.id);
-  return LeaseRevoked{writing.finish(), deleted};
+  if (!writing.end_lease(command.id, work)) return std::nullopt;
+  return LeaseRevoked{writing.finish(), writing.erased_keys()};
 }
 
-// All leases end in one revision, regardless of their keys.
-CommandResult Store::expire_leases(const ExpireLeases& command) {
-  LeasesExpired expired;
-  Writing writing(*this);
+// All leases end in one revision, regardless of their keys. A later slice no longer finds those
+// that have ended.
+std::optional<CommandResult> Store::run_slice(const ExpireLeases& command, Writing& writing,
+                                              Work& work) {
   const bool checks_serials = has_etcd_level() && command.granted_before != LeaseId();
   for (const LeaseId id : command.leases) {
     const auto lease = leases_.find(id);
     if (!lease || (checks_serials && lease->serial >= command.granted_before)) continue;
-    expired.deleted += end_lease(writing, id);
-    ++expired.count;
+    if (!writing.end_lease(id, work)) return std::nullopt;
   }
-  expired.revision = writing.finish();
-  return expired;
-}
-
-std::uint64_t Store::end_lease(Writing& writing, LeaseId id) {
-  const std::vector<std::string> keys = leases_.keys(id);
-  for (const std::string& key : keys) writing.erase(key);
-  leases_.erase(id);  // a lease of one key has already ended with that key
-  return keys.size();
+  return LeasesExpired{writing.finish(), writing.ended_leases(), writing.erased_keys()};
 }
 
 // --- Sessions -----------------------------------------------------------------------------------
 
 CommandResult Store::run_in_session(const SessionWrite& write, const CommandBody& body,
                                     const Caller& caller) {
+  if (auto answer = answer_from_session(write, body)) return *std::move(answer);
+  // The growth of a transaction is known only after its comparisons.
+  const auto* transaction = std::get_if<Transaction>(&body);
+  if (transaction == nullptr && !has_room_in_session(write, growth_in_session(body))) {
+    return OverQuota{revision_};
+  }
+  CommandResult result = transaction != nullptr ? transact(*transaction, write) : run(body, caller);
+  record_in_session(write, result, caller);
+  return result;
+}
+
+std::optional<CommandResult> Store::answer_from_session(const SessionWrite& write,
+                                                        const CommandBody& body) const {
   if (!allowed_in_session(body)) return InvalidCommand{};
   if (write.session == SessionId() || write.session >= sessions_.next_id()) {
     return SessionUnknown{};
@@ -281,27 +296,30 @@ CommandResult Store::run_in_session(const SessionWrite& write, const CommandBody
   if (write.sequence != session->last_sequence + 1) {
     return SessionOutOfOrder{session->last_sequence};
   }
+  return std::nullopt;
+}
+
+bool Store::has_room_in_session(const SessionWrite& write, Growth growth) const {
   // Small answers are allowed even above the quota. The number of sessions limits their total size.
   constexpr std::uint64_t kSmall = 4096;
-  Growth growth = growth_in_session(body);
-  growth.before += session->answer.size() + kSmall;
-  if (!has_room(growth)) return OverQuota{revision_};
-  CommandResult result = run(body, caller);
+  growth.before += sessions_.find(write.session)->answer.size() + kSmall;
+  return has_room(growth);
+}
+
+void Store::record_in_session(const SessionWrite& write, const CommandResult& result,
+                              const Caller& caller) {
   // A refused write is not recorded, so that the client can try it again.
   const bool refused =
       std::holds_alternative<OverQuota>(result) || std::holds_alternative<ResultTooLarge>(result) ||
       std::holds_alternative<LeaseUnknown>(result) || std::holds_alternative<LeasesFull>(result) ||
       std::holds_alternative<InvalidCommand>(result) || std::holds_alternative<Unmet>(result);
-  if (refused) return result;
+  if (refused) return;
   sessions_.record(write.session, write.sequence, encode_result(result).view(), caller.user);
-  return result;
 }
 
-// Returns zero for DeleteRange, whose answer is always small.
+// Returns zero for DeleteRange, whose answer is always small. Requires: the body is not a
+// transaction.
 Store::Growth Store::growth_in_session(const CommandBody& body) const {
-  if (const auto* transaction = std::get_if<Transaction>(&body)) {
-    return growth_in_session(*transaction);
-  }
   const auto returned = [&](const auto& command) {
     const ItemRef item = command.want_previous ? find(command.key) : ItemRef();
     return item ? item_bytes(*item) : 0;

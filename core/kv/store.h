@@ -22,8 +22,11 @@
 #include "core/kv/sessions.h"
 #include "core/kv/settings.h"
 #include "core/kv/tree.h"
+#include "core/kv/work.h"
 
 namespace anchor::kv {
+
+class TransactionPlan;
 
 // The requested state is too old to be read.
 struct Compacted {
@@ -51,9 +54,20 @@ class Store {
   std::optional<Denied> check_rights(const Command& command) const;
   // Runs a transaction without a log entry, at any feature level. Requires: only_reads().
   CommandResult evaluate(const Transaction& transaction, const Caller& caller) const;
+  // Returns why evaluate() would refuse the transaction; nullopt if it would run it.
+  std::optional<CommandResult> refuse_to_evaluate(const Transaction& transaction,
+                                                  const Caller& caller) const;
+
+  // Return an upper bound for the Work of apply() or evaluate(), beyond what the size of the
+  // command limits. These classes do the same as those functions, in slices (core/kv/store_jobs.h).
+  std::uint64_t work_of(const CommandBody& body) const;
+  std::uint64_t work_of(const Transaction& transaction) const;
+  class ApplyJob;
+  class EvaluateJob;
 
   // Returns null if the key does not exist.
   ItemRef find(std::string_view key) const;
+  std::size_t count(const KeyRange& range) const { return count_keys(tree_, range); }
   // The key, or the range, at a past revision. Requires: at <= revision().
   std::expected<ItemRef, Compacted> find(std::string_view key, Revision at) const;
   std::expected<RangeView, Compacted> view(KeyRange range, Revision at) const;
@@ -101,15 +115,39 @@ class Store {
   void skip_ahead(std::uint64_t gap);
 
   class Restorer;
+  // Frees stores in steps (core/kv/store_disposal.h).
+  class Disposal;
 
  private:
   // A group of changes that take place at one revision.
   class Writing;
+  class TransactionRun;
 
   bool has_etcd_level() const { return settings_.feature_level >= kEtcdLevel; }
   std::optional<Denied> check_rights(const Transaction& transaction, const Caller& caller) const;
   // Applies the settings' limits to the history.
   void limit_history();
+
+  // Return the answer to a command that must not run, because it is refused or because its session
+  // has run it already; nullopt if it is to run.
+  std::optional<CommandResult> refuse(const Command& command) const;
+  std::optional<CommandResult> answer_from_session(const SessionWrite& write,
+                                                   const CommandBody& body) const;
+  Caller caller_of(const Command& command) const {
+    return settings_.feature_level >= kAccessControlLevel ? command.caller : Caller();
+  }
+  void record_in_session(const SessionWrite& write, const CommandResult& result,
+                         const Caller& caller);
+
+  // These run one slice of a command. They return nullopt if the work is exhausted first; a call
+  // with the same arguments continues.
+  static std::optional<CommandResult> run_slice(const DeleteRange& command, Writing& writing,
+                                                Work& work);
+  std::optional<CommandResult> run_slice(const RevokeLease& command, Writing& writing, Work& work);
+  std::optional<CommandResult> run_slice(const ExpireLeases& command, Writing& writing, Work& work);
+  std::optional<CommandResult> evaluate_slice(TransactionPlan& plan, Work& work) const;
+  template <typename Body>
+  CommandResult run_whole(const Body& command);
 
   // While access control is on, the caller becomes the owner of new sessions and leases.
   CommandResult run(const CommandBody& body, const Caller& caller);
@@ -117,13 +155,9 @@ class Store {
                                const Caller& caller);
   CommandResult put(const Put& command, UserId user);
   CommandResult erase(const Delete& command);
-  CommandResult erase_range(const DeleteRange& command);
-  CommandResult transact(const Transaction& transaction);
+  CommandResult transact(const Transaction& transaction,
+                         const std::optional<SessionWrite>& session = {});
   CommandResult grant_lease(const GrantLease& command, UserId user);
-  CommandResult revoke_lease(const RevokeLease& command);
-  CommandResult expire_leases(const ExpireLeases& command);
-  // Deletes the lease and its keys. Returns the number of keys.
-  std::uint64_t end_lease(Writing& writing, LeaseId id);
   // Returns whether the lease exists and accepts keys.
   bool takes_keys(LeaseId id) const;
   CommandResult open_session(UserId user);
@@ -143,6 +177,7 @@ class Store {
   };
   // Returns whether the quota allows this growth.
   bool has_room(const Growth& growth) const;
+  bool has_room_in_session(const SessionWrite& write, Growth growth) const;
   // Returns the bytes stored for a key, including its attachment to a lease, and the lease itself
   // if that was granted for this key alone.
   std::uint64_t stored_bytes_of(std::string_view key) const;
@@ -153,7 +188,8 @@ class Store {
   Growth growth_of(const std::vector<Operation>& puts) const;
   // Include the answer, which the session keeps, unless it takes only a few bytes.
   Growth growth_in_session(const CommandBody& body) const;
-  Growth growth_in_session(const Transaction& transaction) const;
+  Growth growth_in_session(const std::vector<Operation>& operations,
+                           std::uint64_t previous_bytes) const;
 
   Revision revision_{1};
   Tree tree_;

@@ -4,6 +4,7 @@
 
 #include "core/kv/item_codec.h"
 #include "core/kv/store.h"
+#include "core/kv/transaction_run.h"
 #include "core/kv/writing.h"
 
 // The part of Store that changes keys and runs transactions. The other commands are in store.cc.
@@ -29,8 +30,36 @@ ItemRef Store::Writing::put(std::string_view key, ByteView value, LeaseId lease)
 
 ItemRef Store::Writing::erase(std::string_view key) {
   ItemRef previous = store_.tree_.erase(key);
-  if (previous) record(previous, {});
+  if (!previous) return previous;
+  record(previous, {});
+  ++erased_keys_;
   return previous;
+}
+
+// A later slice finds only the keys that are left, so it starts at the beginning again.
+bool Store::Writing::erase_range(const KeyRange& range, Work& work,
+                                 std::vector<ItemRef>* previous) {
+  // The view keeps the erased items, and is not changed by erasing them.
+  const RangeView view = store_.view(range);
+  RangeView::Reader reader(view);
+  while (reader.peek() && !work.exhausted()) {
+    work.spend(Work::kPerErasedKey);
+    ItemRef erased = erase(reader.next()->key());
+    if (previous != nullptr) previous->push_back(std::move(erased));
+  }
+  return !reader.peek();
+}
+
+bool Store::Writing::end_lease(LeaseId id, Work& work) {
+  if (work.exhausted()) return false;
+  Leases& leases = store_.leases_;
+  const std::vector<std::string> keys = leases.keys(id, {}, work.left() / Work::kPerKeyOfLease + 1);
+  for (const std::string& key : keys) erase(key);
+  work.spend(Work::kPerKeyOfLease * keys.size());
+  if (leases.key_count(id) > 0) return false;
+  leases.erase(id);  // a lease of one key has already ended with that key
+  ++ended_leases_;
+  return true;
 }
 
 void Store::Writing::record(ItemRef before, ItemRef after) {
@@ -55,62 +84,11 @@ Revision Store::Writing::finish() {
 
 namespace {
 
-template <typename T>
-bool compares(const T& a, CompareOperator how, const T& b) {
-  switch (how) {
-    case CompareOperator::kEqual:
-      return a == b;
-    case CompareOperator::kNotEqual:
-      return a != b;
-    case CompareOperator::kLess:
-      return a < b;
-    case CompareOperator::kGreater:
-      return a > b;
-  }
-  return false;
-}
-
-std::uint64_t number_of(const ItemRef* item, CompareTarget target) {
-  if (item == nullptr) return 0;
-  switch (target) {
-    case CompareTarget::kVersion:
-      return (*item)->version();
-    case CompareTarget::kCreateRevision:
-      return (*item)->create_revision().value();
-    case CompareTarget::kModRevision:
-      return (*item)->mod_revision().value();
-    case CompareTarget::kLease:
-    case CompareTarget::kEtcdLease:
-      return (*item)->lease().value();
-    case CompareTarget::kExists:
-      return 1;
-    case CompareTarget::kValue:
-      break;
-  }
-  return 0;
-}
-
-// The space that is left for a transaction's results.
-class Room {
- public:
-  // Returns false if the item does not fit. Then no later item fits either.
-  bool take(const Item& item, bool key_only = false) {
-    const std::uint64_t bytes =
-        written_bytes(item.key().size(), key_only ? 0 : item.value().size());
-    left_ = bytes > left_ ? 0 : left_ - bytes;
-    return left_ > 0;
-  }
-  std::uint64_t taken() const { return kTransactionResultBytes - left_; }
-
- private:
-  std::uint64_t left_ = kTransactionResultBytes;
-};
-
 // Returns the space that is left beside the wanted previous values; nullopt if these do not fit.
 // They are known before the transaction runs. Keys of overlapping deletes count more than once.
-std::optional<Room> room_beside_previous(const Store& store,
-                                         const std::vector<Operation>& operations) {
-  Room room;
+std::optional<ResultRoom> room_beside_previous(const Store& store,
+                                               const std::vector<Operation>& operations) {
+  ResultRoom room;
   for (const Operation& operation : operations) {
     if (const auto* put = std::get_if<PutOperation>(&operation)) {
       const ItemRef item = put->want_previous ? store.find(put->key) : ItemRef();
@@ -126,20 +104,6 @@ std::optional<Room> room_beside_previous(const Store& store,
   return room;
 }
 
-GetResult get(const RangeView& view, const GetOperation& wanted, Room& room) {
-  GetResult result{.count = view.count(), .keys_only = wanted.keys_only};
-  RangeView::Reader reader(view, wanted.reverse);
-  while (reader.peek()) {
-    ItemRef item = reader.next();
-    result.more = (wanted.limit > 0 && result.items.size() == wanted.limit) ||
-                  !room.take(*item, wanted.keys_only);
-    if (result.more) break;
-    if (wanted.keys_only) item = Item::create(item->key(), {}, item->fields());
-    result.items.push_back(std::move(item));
-  }
-  return result;
-}
-
 // Returns the maximum size of a get's result: the items in the store and those that the operations
 // put. Ignores the get's limit if the operations delete items, because the get may then reach
 // further.
@@ -149,7 +113,7 @@ std::uint64_t most_of_get(const Store& store, const std::vector<Operation>& oper
       wanted.limit > 0 && std::ranges::none_of(operations, [](const Operation& operation) {
         return std::holds_alternative<DeleteOperation>(operation);
       });
-  Room room;
+  ResultRoom room;
   const RangeView all = store.view(wanted.range);
   std::uint64_t items = 0;
   for (RangeView::Reader reader(all, wanted.reverse); reader.peek(); ++items) {
@@ -164,96 +128,6 @@ std::uint64_t most_of_get(const Store& store, const std::vector<Operation>& oper
   }
   return bytes;
 }
-
-bool holds_for(const ItemRef* item, const Compare& compare) {
-  if (const auto* bytes = std::get_if<Bytes>(&compare.with)) {
-    return item != nullptr && compares(as_text((*item)->value()), compare.compare, bytes->text());
-  }
-  const std::uint64_t number = number_of(item, compare.target);
-  const std::uint64_t with = std::get<std::uint64_t>(compare.with);
-  if (compare.target != CompareTarget::kEtcdLease) return compares(number, compare.compare, with);
-  return compares(etcd_id_of(LeaseId(number)), compare.compare, static_cast<std::int64_t>(with));
-}
-
-bool holds(const Store& store, const Compare& compare) {
-  if (!compare.range) return holds_for(store.tree().find(compare.key), compare);
-  const RangeView all = store.view(*compare.range);
-  RangeView::Reader reader(all);
-  if (!reader.peek()) return holds_for(nullptr, compare);
-  while (reader.peek()) {
-    if (!holds_for(&reader.next(), compare)) return false;
-  }
-  return true;
-}
-
-// What a transaction will do, decided before it changes anything.
-class Plan {
- public:
-  Plan(const Store& store, const Transaction& transaction) : store_(store) {
-    done.succeeded = add(transaction);
-  }
-
-  // The operations to run, in order. Puts have the value and the lease that they keep, and a nested
-  // transaction is an empty one that is followed by its operations.
-  std::vector<Operation> operations;
-  // Has one result for each operation. Those of nested transactions and of past views are final.
-  TransactionDone done;
-  std::optional<Unmet> unmet;
-
-  // Fills in the result of an operation that only reads. Call when those before it have run.
-  void read(std::size_t at, Room& room) {
-    if (const auto* wanted = std::get_if<GetOperation>(&operations[at])) {
-      done.results[at] = get(store_.view(wanted->range), *wanted, room);
-    }
-    const auto* view = std::get_if<ViewOperation>(&operations[at]);
-    if (view != nullptr && view->revision == Revision()) {
-      done.results[at] = ViewResult{store_.view(view->range)};
-    }
-  }
-
- private:
-  // Returns whether the comparisons hold.
-  bool add(const Transaction& transaction) {
-    const bool succeeded = std::ranges::all_of(
-        transaction.compare, [&](const Compare& compare) { return holds(store_, compare); });
-    for (const Operation& operation : succeeded ? transaction.success : transaction.failure) {
-      const std::size_t at = operations.size();
-      const auto* nested = std::get_if<Transaction>(&operation);
-      operations.push_back(nested != nullptr ? Operation(Transaction()) : operation);
-      done.results.emplace_back();
-      if (nested != nullptr) {
-        const bool nested_succeeded = add(*nested);
-        done.results[at] = NestedResult{nested_succeeded};
-      } else if (auto* put = std::get_if<PutOperation>(&operations[at])) {
-        complete(*put);
-      } else if (const auto* view = std::get_if<ViewOperation>(&operation)) {
-        if (view->revision != Revision()) view_past(*view, done.results[at]);
-      }
-    }
-    return succeeded;
-  }
-
-  void complete(PutOperation& put) {
-    if (!put.keeps_value && !put.keeps_lease) return;
-    const ItemRef item = store_.find(put.key);
-    if (!item) return fail(Unmet::Reason::kKeyMissing);
-    if (put.keeps_value) put.value = Bytes::copy_of(item->value());
-    if (put.keeps_lease) put.lease = item->lease();
-  }
-
-  void view_past(const ViewOperation& wanted, OperationResult& result) {
-    if (wanted.revision > store_.revision()) return fail(Unmet::Reason::kFutureRevision);
-    auto view = store_.view(wanted.range, wanted.revision);
-    if (!view) return fail(Unmet::Reason::kCompacted);
-    result = ViewResult{*std::move(view)};
-  }
-
-  void fail(Unmet::Reason reason) {
-    if (!unmet) unmet = Unmet{reason};
-  }
-
-  const Store& store_;
-};
 
 // Returns the bytes stored for a key and for its attachment to a lease.
 std::uint64_t stored_bytes(std::size_t key, std::size_t value, bool leased) {
@@ -309,14 +183,10 @@ Store::Growth Store::growth_of(const std::vector<Operation>& operations) const {
   return sum;
 }
 
-Store::Growth Store::growth_in_session(const Transaction& transaction) const {
-  if (!fault_in(transaction, has_etcd_level()).empty()) return {};  // it will be refused
-  const Plan plan(*this, transaction);
-  const std::vector<Operation>& operations = plan.operations;
-  const std::optional<Room> beside = room_beside_previous(*this, operations);
-  if (plan.unmet || !beside) return {};  // it will be refused
+Store::Growth Store::growth_in_session(const std::vector<Operation>& operations,
+                                       std::uint64_t previous_bytes) const {
   Growth sum = growth_of(operations);
-  std::uint64_t returned = beside->taken();
+  std::uint64_t returned = previous_bytes;
   for (const Operation& operation : operations) {
     const auto* wanted = std::get_if<GetOperation>(&operation);
     if (wanted != nullptr && returned < kTransactionResultBytes) {
@@ -332,48 +202,90 @@ Store::Growth Store::growth_in_session(const Transaction& transaction) const {
   return sum;
 }
 
-CommandResult Store::transact(const Transaction& transaction) {
-  if (!fault_in(transaction, has_etcd_level()).empty()) return InvalidCommand{};
-  Plan plan(*this, transaction);
-  if (plan.unmet) return *plan.unmet;
-  std::optional<Room> room = room_beside_previous(*this, plan.operations);
-  if (!room) return ResultTooLarge{};
+// --- Running a transaction ---------------------------------------------------------------------
+
+std::optional<CommandResult> Store::TransactionRun::advance(Work& work) {
+  if (!std::exchange(begun_, true) && !fault_in(transaction_, store_.has_etcd_level()).empty()) {
+    return InvalidCommand{};
+  }
+  if (!room_) {
+    if (!plan_.decide(work)) return std::nullopt;
+    if (auto refusal = admit()) return refusal;
+  }
+  for (; next_ < plan_.operations.size(); ++next_) {
+    if (work.exhausted() || !run_next(work)) return std::nullopt;
+  }
+  plan_.done.revision = writing_.finish();
+  return std::move(plan_.done);
+}
+
+std::optional<CommandResult> Store::TransactionRun::admit() {
+  const std::vector<Operation>& operations = plan_.operations;
+  if (plan_.unmet) return *plan_.unmet;
+  room_ = room_beside_previous(store_, operations);
+  if (!room_) return ResultTooLarge{};
+  if (session_ && !store_.has_room_in_session(
+                      *session_, store_.growth_in_session(operations, room_->taken()))) {
+    return OverQuota{store_.revision_};
+  }
   const auto without_lease = [&](const Operation& operation) {
     const auto* put = std::get_if<PutOperation>(&operation);
     return put != nullptr && put->lease != LeaseId() && !put->keeps_lease &&
-           !takes_keys(put->lease);
+           !store_.takes_keys(put->lease);
   };
-  if (std::ranges::any_of(plan.operations, without_lease)) return LeaseUnknown{};
-  if (!has_room(growth_of(plan.operations))) return OverQuota{revision_};
+  if (std::ranges::any_of(operations, without_lease)) return LeaseUnknown{};
+  if (!store_.has_room(store_.growth_of(operations))) return OverQuota{store_.revision_};
+  return std::nullopt;
+}
 
-  Writing writing(*this);
-  for (std::size_t at = 0; at < plan.operations.size(); ++at) {
-    if (const auto* put = std::get_if<PutOperation>(&plan.operations[at])) {
-      ItemRef previous = writing.put(put->key, put->value.view(), put->lease);
-      plan.done.results[at] = PutResult{put->want_previous ? std::move(previous) : ItemRef()};
-    } else if (const auto* erase = std::get_if<DeleteOperation>(&plan.operations[at])) {
-      DeleteResult result;
-      result.deleted = writing.erase_range(erase->range, [&](ItemRef previous) {
-        if (erase->want_previous) result.previous.push_back(std::move(previous));
-      });
-      plan.done.results[at] = std::move(result);
-    } else {
-      plan.read(at, *room);
-    }
+bool Store::TransactionRun::run_next(Work& work) {
+  const Operation& operation = plan_.operations[next_];
+  OperationResult& result = plan_.done.results[next_];
+  if (const auto* put = std::get_if<PutOperation>(&operation)) {
+    ItemRef previous = writing_.put(put->key, put->value.view(), put->lease);
+    result = PutResult{put->want_previous ? std::move(previous) : ItemRef()};
+  } else if (const auto* erase = std::get_if<DeleteOperation>(&operation)) {
+    if (!std::holds_alternative<DeleteResult>(result)) result = DeleteResult();
+    auto& [deleted, previous] = std::get<DeleteResult>(result);
+    const std::uint64_t before = writing_.erased_keys();
+    const bool complete =
+        writing_.erase_range(erase->range, work, erase->want_previous ? &previous : nullptr);
+    deleted += writing_.erased_keys() - before;
+    return complete;
+  } else {
+    plan_.read(next_, *room_, work);
   }
-  plan.done.revision = writing.finish();
+  return true;
+}
+
+CommandResult Store::transact(const Transaction& transaction,
+                              const std::optional<SessionWrite>& session) {
+  Work work = Work::unlimited();
+  return *TransactionRun(*this, transaction, session).advance(work);
+}
+
+std::optional<CommandResult> Store::refuse_to_evaluate(const Transaction& transaction,
+                                                       const Caller& caller) const {
+  if (!fault_in(transaction, true).empty()) return InvalidCommand{};
+  if (auto denied = check_rights(transaction, caller)) return *std::move(denied);
+  return std::nullopt;
+}
+
+// The size of the result limits the work of the gets, so they run in one slice.
+std::optional<CommandResult> Store::evaluate_slice(TransactionPlan& plan, Work& work) const {
+  if (!plan.decide(work)) return std::nullopt;
+  if (plan.unmet) return *plan.unmet;
+  ResultRoom room;
+  for (std::size_t at = 0; at < plan.operations.size(); ++at) plan.read(at, room, work);
+  plan.done.revision = revision_;
   return std::move(plan.done);
 }
 
 CommandResult Store::evaluate(const Transaction& transaction, const Caller& caller) const {
-  if (!fault_in(transaction, true).empty()) return InvalidCommand{};
-  if (auto denied = check_rights(transaction, caller)) return *std::move(denied);
-  Plan plan(*this, transaction);
-  if (plan.unmet) return *plan.unmet;
-  Room room;
-  for (std::size_t at = 0; at < plan.operations.size(); ++at) plan.read(at, room);
-  plan.done.revision = revision_;
-  return std::move(plan.done);
+  if (auto refusal = refuse_to_evaluate(transaction, caller)) return *std::move(refusal);
+  TransactionPlan plan(*this, transaction);
+  Work work = Work::unlimited();
+  return *evaluate_slice(plan, work);
 }
 
 }  // namespace anchor::kv

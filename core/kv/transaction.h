@@ -107,7 +107,7 @@ inline constexpr std::size_t kExtendedOperations = 256;
 inline constexpr std::size_t kExtendedElements = 4096;
 inline constexpr std::size_t kTransactionDepth = 16;
 // Maximum number of comparisons of ranges and views of past ranges together, and of all past views.
-// Each examines many keys or changes, and a transaction is applied in one step.
+// Each examines many keys or changes, and later commands wait meanwhile.
 inline constexpr std::size_t kTransactionScans = 16;
 inline constexpr std::size_t kTransactionPastViews = 256;
 // Maximum encoded size of a transaction's results. A transaction is refused if the previous values

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/kv/store.h"
+#include "core/kv/work.h"
 
 // How the store changes its keys. Include this file only in core/kv/store*.cc.
 namespace anchor::kv {
@@ -16,10 +17,14 @@ class Store::Writing {
   // Both return the previous item, or null. put() requires that the lease exists or is zero.
   ItemRef put(std::string_view key, ByteView value, LeaseId lease);
   ItemRef erase(std::string_view key);
-  // Erases the keys of the range, passes each erased item to `show`, and returns their number.
-  template <typename Show>
-  std::uint64_t erase_range(const KeyRange& range, Show show);
+  // These return false if the work is exhausted first; a call with the same arguments continues.
+  // erase_range() appends the erased items to `previous`, unless that is null. end_lease() deletes
+  // the lease and its keys.
+  bool erase_range(const KeyRange& range, Work& work, std::vector<ItemRef>* previous = nullptr);
+  bool end_lease(LeaseId id, Work& work);
 
+  std::uint64_t erased_keys() const { return erased_keys_; }
+  std::uint64_t ended_leases() const { return ended_leases_; }
   // Returns the store's revision, which is new if anything was changed.
   Revision finish();
 
@@ -29,19 +34,8 @@ class Store::Writing {
   Store& store_;
   Revision revision_;
   bool changed_ = false;
+  std::uint64_t erased_keys_ = 0;
+  std::uint64_t ended_leases_ = 0;
 };
-
-template <typename Show>
-std::uint64_t Store::Writing::erase_range(const KeyRange& range, Show show) {
-  // The view keeps the erased items, and is not changed by erasing them.
-  const RangeView view = store_.view(range);
-  RangeView::Reader reader(view);
-  std::uint64_t count = 0;
-  for (; reader.peek(); ++count) {
-    const ItemRef& item = reader.next();
-    show(erase(item->key()));
-  }
-  return count;
-}
 
 }  // namespace anchor::kv

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+namespace anchor::kv {
+
+// The work that may still be done in one slice of a large command. Work is counted, not timed, so
+// that the core stays deterministic. The unit is the work of comparing one key in a scan.
+class Work {
+ public:
+  static constexpr std::uint64_t kPerErasedKey = 16;
+  // The key also leaves the index of its lease's keys.
+  static constexpr std::uint64_t kPerKeyOfLease = 32;
+  // For each item that a get returns, and each change that a read of the past examines.
+  static constexpr std::uint64_t kPerReadItem = 4;
+
+  static Work unlimited() { return Work(UINT64_MAX); }
+  explicit Work(std::uint64_t units) : left_(units) {}
+
+  std::uint64_t left() const { return left_; }
+  bool exhausted() const { return left_ == 0; }
+  // The last piece of work in a slice may cost more than is left.
+  void spend(std::uint64_t units) { left_ -= std::min(left_, units); }
+
+ private:
+  std::uint64_t left_;
+};
+
+}  // namespace anchor::kv
