@@ -125,7 +125,7 @@ bool Watchers::read(Watcher& watcher, std::size_t number) {
     watcher.next = std::max(watcher.next, resync->compacted.next());
     return false;
   }
-  const auto& [events, revision, more] = std::get<Watches::Events>(read);
+  const auto& [events, revision, more, rest] = std::get<Watches::Events>(read);
   for (const Watches::Event& event : events) check_event(watcher, event, who);
   if (!more) check_all_shown(watcher, revision, who);
   return more;

@@ -6,6 +6,18 @@
 #include "core/base/assert.h"
 
 namespace anchor {
+namespace {
+
+// Returns the changes that a watch shows. If there are none, both indexes are the end of the run.
+kv::History::Span shown_part(const WatchedKeys& keys, const kv::History& history,
+                             kv::History::Span run) {
+  const kv::History::Span none{run.end, run.end};
+  if (run.end - run.begin == 1) return keys.shows(history[run.begin]) ? run : none;
+  const kv::History::Span part = keys.shows_deletes ? history.part_in(run, keys.range()) : none;
+  return part.begin < part.end ? part : none;
+}
+
+}  // namespace
 
 WatchedKeys WatchedKeys::of_range(const kv::KeyRange& range) {
   if (range == kv::KeyRange::of_key(range.start)) return {.key = range.start};
@@ -77,10 +89,12 @@ std::vector<WatchId> Watches::notice_changes(const kv::Store& store) {
   } else {
     Place place;
     const std::size_t first = watches_.empty() ? history.size() : history.first_after(seen_);
-    for (std::size_t at = first; at < history.size(); ++at) {
-      const kv::Change& change = history[at];
-      place = {change.revision, change.revision == place.revision ? place.at + 1 : 0};
-      note(change, place, due);
+    for (std::size_t at = first; at < history.size();) {
+      const kv::History::Span run = history.rest_of_run(at);
+      if (history[at].revision != place.revision) place = {history[at].revision, 0};
+      note_run(history, run, place, due);
+      place.at += run.end - at;
+      at = run.end;
     }
     std::ranges::sort(due);
   }
@@ -88,31 +102,56 @@ std::vector<WatchId> Watches::notice_changes(const kv::Store& store) {
   return due;
 }
 
+// Looks up the watches of each change, or the changes of each watch, whichever are fewer.
+void Watches::note_run(const kv::History& history, kv::History::Span run, const Place& place,
+                       std::vector<WatchId>& due) {
+  const auto place_of = [&](std::size_t at) {
+    return Place{place.revision, place.at + at - run.begin};
+  };
+  if (run.end - run.begin <= of_key_.size() + of_prefix_.size()) {
+    for (std::size_t at = run.begin; at < run.end; ++at) note(history[at], place_of(at), due);
+    return;
+  }
+  const std::string_view first = history[run.begin].key();
+  const std::string_view last = history[run.end - 1].key();
+  for (const auto* watched : {&of_key_, &of_prefix_}) {
+    for (const auto& [key, ids] : *watched) {
+      if (key > last) break;
+      if (key < first && !first.starts_with(key)) continue;
+      for (const WatchId id : ids) {
+        const auto [begin, end] = shown_part(watches_.at(id).keys, history, run);
+        if (begin == end) continue;
+        note(id, history[begin], place_of(begin), due);
+        note(id, history[end - 1], place_of(end - 1), due);
+      }
+    }
+  }
+}
+
 void Watches::note(const kv::Change& change, const Place& place, std::vector<WatchId>& due) {
   const std::string_view key = change.key();
   if (const auto found = of_key_.find(key); found != of_key_.end()) {
-    note(found->second, change, place, due);
+    for (const WatchId id : found->second) note(id, change, place, due);
   }
   for (const auto& [length, count] : prefix_lengths_) {
     if (length > key.size()) break;
     const auto found = of_prefix_.find(key.substr(0, length));
-    if (found != of_prefix_.end()) note(found->second, change, place, due);
+    if (found == of_prefix_.end()) continue;
+    for (const WatchId id : found->second) note(id, change, place, due);
   }
 }
 
-void Watches::note(const Ids& ids, const kv::Change& change, const Place& place,
+void Watches::note(WatchId id, const kv::Change& change, const Place& place,
                    std::vector<WatchId>& due) {
-  for (const WatchId id : ids) {
-    Watch& watch = watches_.at(id);
-    // The watch may begin at a later revision.
-    if (watch.next > place.revision || !watch.keys.shows(change)) continue;
-    watch.newest = place;
-    if (watch.due) continue;
-    watch.next = place.revision;
-    watch.skipped = place.at;
-    watch.due = true;
-    due.push_back(id);
-  }
+  Watch& watch = watches_.at(id);
+  // The watch may begin at a later revision.
+  if (watch.next > place.revision || !watch.keys.shows(change)) return;
+  watch.newest = place;
+  if (watch.due) return;
+  watch.next = place.revision;
+  watch.skipped = place.at;
+  watch.due = true;
+  due.push_back(id);
 }
 
 std::variant<Watches::Events, Watches::Resync, kv::Denied> Watches::read(WatchId id,
@@ -164,6 +203,11 @@ void Watches::read_on(Watch& watch, const kv::History& history, std::size_t byte
     const bool enough = bytes >= bytes_most || (at < end && looked_at++ >= changes_per_read_);
     read.more = enough && !whole_revisions;
     if (read.more) return;
+    const std::size_t far = at + changes_per_read_;
+    if (enough && far < end && history[far].revision == watch.next) {
+      if (watch.held) show(false);
+      return take_rest(watch, history, {at, end}, read);
+    }
     const bool revision_ends = at == end || history[at].revision != watch.next;
     if (revision_ends && watch.held) show(true);
     if (at == end) return;
@@ -174,10 +218,27 @@ void Watches::read_on(Watch& watch, const kv::History& history, std::size_t byte
       read.more = enough;
       if (read.more) return;
     }
-    if (!watch.keys.shows(history[at])) continue;
+    if (!watch.keys.shows(history[at])) {
+      at = std::min(shown_part(watch.keys, history, history.rest_of_run(at)).begin, end) - 1;
+      continue;
+    }
     if (watch.held) show(false);
     watch.held = at - begin;
   }
+}
+
+// Moves the watch past its current revision, in a time that depends on the number of runs.
+void Watches::take_rest(Watch& watch, const kv::History& history, kv::History::Span unread,
+                        Events& read) {
+  const std::size_t end = std::min(unread.end, history.first_after(watch.next));
+  for (std::size_t at = unread.begin; at < end;) {
+    const kv::History::Span run = history.rest_of_run(at);
+    history.add_to(read.rest, shown_part(watch.keys, history, run));
+    at = run.end;
+  }
+  ++watch.next;
+  watch.skipped = 0;
+  read.more = end < unread.end;
 }
 
 }  // namespace anchor

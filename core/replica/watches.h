@@ -63,6 +63,9 @@ class Watches {
     kv::Revision revision{};
     // The next read may return more events.
     bool more = false;
+    // Only if whole revisions are read: the remaining watched changes of a large revision. They
+    // follow `events`, in which no change of that revision is marked as the last.
+    kv::History::Excerpt rest{};
   };
   // Changes that the watch has not read were compacted. The watch is closed.
   struct Resync {
@@ -119,9 +122,13 @@ class Watches {
   static std::optional<kv::Denied> check_rights(Watch& watch, const kv::Access& access);
   void read_on(Watch& watch, const kv::History& history, std::size_t bytes_most,
                bool whole_revisions, Events& read) const;
+  static void take_rest(Watch& watch, const kv::History& history, kv::History::Span unread,
+                        Events& read);
+  // `place` is that of the run's first change.
+  void note_run(const kv::History& history, kv::History::Span run, const Place& place,
+                std::vector<WatchId>& due);
   void note(const kv::Change& change, const Place& place, std::vector<WatchId>& due);
-  void note(const Ids& ids, const kv::Change& change, const Place& place,
-            std::vector<WatchId>& due);
+  void note(WatchId id, const kv::Change& change, const Place& place, std::vector<WatchId>& due);
 
   std::size_t changes_per_read_;
   WatchId last_id_;

@@ -149,7 +149,7 @@ class WatchStreams::Body {
     }
     // A client that is cut off before the first event reconnects with this id, and misses nothing.
     if (!std::exchange(stream.begun, true)) append_position(part, stream.position);
-    auto& [events, revision, more] = std::get<Watches::Events>(read);
+    auto& [events, revision, more, rest] = std::get<Watches::Events>(read);
     if (!events.empty()) part += text_of(std::move(events), stream.previous);
     if (!part.empty()) return part;
     // A long history is searched in pieces, so that other clients are served in between.

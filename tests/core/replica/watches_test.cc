@@ -384,5 +384,92 @@ RC_GTEST_PROP(WatchesProperty, ShowAllChangesOnceInOrder, ()) {
   }
 }
 
+// Reads until the watch has no more. Returns each event as "a@2".
+Lines drain(Watches& watches, WatchId id, const kv::Store& store, bool whole_revisions) {
+  Lines lines;
+  const auto add = [&](const kv::Change& change) {
+    lines.push_back(std::string(change.key()) + "@" + std::to_string(change.revision.value()));
+  };
+  for (bool more = true; more;) {
+    auto read = std::get<Watches::Events>(watches.read(id, store, 100, whole_revisions));
+    for (const Watches::Event& event : read.events) add(event.change);
+    for (; !read.rest.empty(); read.rest.pop_front()) add(read.rest.front());
+    more = read.more;
+  }
+  return lines;
+}
+
+RC_GTEST_PROP(Watches, FindTheirKeysInLargeRevisions, ()) {
+  const auto below = [](int bound) { return *rc::gen::resize(100, rc::gen::inRange(0, bound)); };
+  const auto key = [&] { return std::to_string(below(600)); };
+  kv::Store store;
+  store.apply(kv::ChangeSettings{{{"feature_level", kv::kEtcdLevel}}});
+  for (int i = 0; i < 600; ++i) put(store, std::to_string(i));
+  const kv::Revision from = store.revision().next();
+  Watches watches(1 + below(5));
+  std::vector<std::pair<WatchId, WatchedKeys>> open;
+  const auto watch = [&] {
+    WatchedKeys keys{key(), below(2) == 0};
+    if (below(3) == 0) keys = WatchedKeys::of_range({key(), "7"});
+    if (keys.bounds && keys.bounds->empty()) keys = {"", true};
+    keys.shows_deletes = below(8) != 0;
+    open.emplace_back(watches.open(keys, from), keys);
+  };
+  watches.notice(store);
+  for (int i = 0; i < 4; ++i) {
+    watch();
+    RC_ASSERT(drain(watches, open.back().first, store, false).empty());
+  }
+  for (int i = 0; i < 3; ++i) {
+    store.apply(kv::Transaction{{},
+                                {kv::DeleteOperation{{key(), key()}}, kv::PutOperation{"!", {}},
+                                 kv::DeleteOperation{{key(), key()}}},
+                                {}});
+  }
+  watches.notice(store);
+  for (int i = 0; i < 4; ++i) watch();
+  for (const auto& [id, keys] : open) {
+    Lines wanted;
+    const kv::History& history = store.history();
+    for (std::size_t at = history.first_after(from.previous()); at < history.size(); ++at) {
+      if (!keys.shows(history[at])) continue;
+      wanted.push_back(std::string(history[at].key()) + "@" +
+                       std::to_string(history[at].revision.value()));
+    }
+    RC_ASSERT(drain(watches, id, store, below(2) == 0) == wanted);
+  }
+}
+
+TEST(Watches, RestOfLargeRevisionOutlivesCompaction) {
+  kv::Store store;
+  for (int i = 1000; i < 2000; ++i) put(store, std::to_string(i));
+  store.apply(kv::DeleteRange{});
+  Watches watches(10);
+  const WatchId id = watches.open({"", true}, store.revision());
+  watches.notice(store);
+  auto read = std::get<Watches::Events>(watches.read(id, store, kMuch, true));
+  EXPECT_EQ(read.events.size(), 10U);
+  store.apply(kv::ChangeSettings{{{"history_revisions", 1}}});
+  put(store, "a");
+  store.release_memory(kMuch);
+  int next = 1010;
+  for (; !read.rest.empty(); read.rest.pop_front()) {
+    ASSERT_EQ(read.rest.front().key(), std::to_string(next++));
+  }
+  EXPECT_EQ(next, 2000);
+  watches.notice(store);
+  EXPECT_EQ(shown(watches.read(id, store, kMuch, true)), Lines{"a@1003."});
+}
+
+TEST(Watches, SkipLargeRevisionInOneRead) {
+  kv::Store store;
+  for (int i = 1000; i < 2000; ++i) put(store, std::to_string(i));
+  store.apply(kv::DeleteRange{});
+  Watches watches(10);
+  const WatchId id = watches.open({"1500"}, store.revision());
+  watches.notice(store);
+  EXPECT_EQ(shown(watches.read(id, store, kMuch)), Lines{"1500@1002."});
+}
+
 }  // namespace
 }  // namespace anchor::watches_test
