@@ -33,6 +33,7 @@ enum class Stream : std::uint8_t {
   kWatcher,
   kAccess,
   kEtcd,
+  kSlices,
   kCount,
 };
 

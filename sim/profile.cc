@@ -39,6 +39,7 @@ Mix draw_cluster(Choices& choices) {
   mix.raft.window_bytes = one_of({16 << 20, 8192}, choices);
   mix.raft.uncommitted_bytes = one_of({64 << 20, 64 << 20, 16 << 10}, choices);
   mix.apply_bytes = one_of({1 << 20, 1000, 1}, choices);
+  mix.work_per_step = std::array{1U, 1U, 40U, 64U << 10}[choices.below(4, Stream::kSlices)];
   mix.waiting_requests = one_of({100'000, 100'000, 60}, choices);
   mix.waiting_bytes = one_of({128 << 20, 128 << 20, 50'000}, choices);
   mix.digest_interval = one_of({500ms, 2000ms, 10'000ms}, choices);
@@ -340,6 +341,7 @@ Replica::Options draw_replica_options(const Mix& mix, Choices& choices, std::siz
           .waiting_requests = mix.waiting_requests,
           .waiting_bytes = mix.waiting_bytes,
           .apply_bytes = mix.apply_bytes,
+          .work_per_step = mix.work_per_step,
           // There are few leases. With this limit they are still loaded in several steps.
           .leases_per_step = 2,
           .snapshot_bytes = mix.snapshot_bytes,

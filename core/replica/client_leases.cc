@@ -200,6 +200,8 @@ Outcome ClientLeases::answer_to(const kv::LeaseQuery& query, const Caller& calle
 
 // Only one expiry entry is in flight at a time, so that clients' writes can run in between.
 std::optional<Instant> ClientLeases::expiry_due(const ReplicaState& replica) const {
+  // Renewals wait for a large command, so expiries do too.
+  if (replica.applies_slices) return std::nullopt;
   if (!replica.accepts_writes() || expiry_.any_expiring()) return std::nullopt;
   return expiry_.next_expiry();
 }

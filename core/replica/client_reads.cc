@@ -21,8 +21,6 @@ kv::Revision newest_wanted(const Read& read) {
 bool finds_nothing(const Outcome& outcome) {
   const auto* range = std::get_if<RangeRead>(&outcome);
   if (range != nullptr) return range->view.count() == 0;
-  // Any part of a transaction's result may depend on a missing key.
-  if (std::holds_alternative<WriteApplied>(outcome)) return true;
   const auto* done = std::get_if<ReadDone>(&outcome);
   return done != nullptr && !done->item;
 }
@@ -135,6 +133,7 @@ void ClientReads::serve_confirmed(const ReplicaState& replica, ClientRequests& r
       const ClientRequests::Request* request = requests.find(id);
       if (request == nullptr) continue;
       const Read& read = std::get<Read>(request->body);
+      if (defer(replica, requests, id, read)) continue;
       requests.answer(id, result_of(replica, read, request->caller), replica.now);
     }
   }
@@ -151,19 +150,40 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
       linearizable_.add(id);
       continue;
     }
-    Outcome outcome = result_of(replica, read, request->caller);
     // Until a leader has reported its commit index, the state may lack writes that this server
     // acknowledged before it restarted. So "not found" is unreliable, unless the read names a
     // revision, which was checked above.
-    if (!age && newest_wanted(read) == kv::Revision() && finds_nothing(outcome)) {
-      if (replica.leader) {
-        linearizable_.add(id);
+    const bool may_lack_keys = !age && newest_wanted(read) == kv::Revision();
+    // Any part of a transaction's result may depend on a missing key.
+    const bool unreliable = may_lack_keys && std::holds_alternative<ReadTransaction>(read.of) &&
+                            !check_read(replica.store.access(), read, request->caller);
+    if (!unreliable) {
+      if (defer(replica, requests, id, read)) continue;
+      Outcome outcome = result_of(replica, read, request->caller);
+      if (!may_lack_keys || !finds_nothing(outcome)) {
+        requests.answer(id, std::move(outcome), replica.now);
         continue;
       }
-      outcome = NotApplied{Refusal::kAgeUnknown};
     }
-    requests.answer(id, std::move(outcome), replica.now);
+    if (replica.leader) {
+      linearizable_.add(id);
+    } else {
+      requests.answer(id, NotApplied{Refusal::kAgeUnknown}, replica.now);
+    }
   }
+}
+
+bool ClientReads::defer(const ReplicaState& replica, ClientRequests& requests, RequestId id,
+                        const Read& read) {
+  const auto* transaction = std::get_if<ReadTransaction>(&read.of);
+  if (transaction == nullptr || replica.store.revision() < newest_wanted(read) ||
+      check_read(replica.store.access(), read, requests.find(id)->caller) ||
+      sliced_.take_work_for(replica, **transaction)) {
+    return false;
+  }
+  requests.expire_at_deadline(id);
+  sliced_.add(id);
+  return true;
 }
 
 Outcome ClientReads::result_of(const ReplicaState& replica, const Read& read,

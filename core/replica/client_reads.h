@@ -12,6 +12,7 @@
 #include "core/replica/client_requests.h"
 #include "core/replica/replica_io.h"
 #include "core/replica/replica_state.h"
+#include "core/replica/sliced_reads.h"
 
 namespace anchor {
 
@@ -112,22 +113,29 @@ class ClientReads {
                        const std::vector<raft::ConfirmedRead>& answers);
   // Serves stale reads. Those that need a newer state are then served as linearizable ones.
   void serve_stale(const ReplicaState& replica, ClientRequests& requests);
+  // The transactions that are too large for the step in which they are served.
+  SlicedReads& sliced() { return sliced_; }
 
   // Returns the maximum age of the replica's data; nullopt if it is unknown.
   std::optional<Duration> data_age(Instant now) const { return age_.at(now); }
-  // Returns when to call ask_leader() even if no input arrives.
+  // Returns when the next step is due even if no input arrives.
   std::optional<Instant> deadline(const ReplicaState& replica) const {
+    if (sliced_.busy()) return replica.now;
     return earlier(linearizable_.deadline(replica), by_lease_.deadline(replica));
   }
   // Call at the end of a step.
   void forget_answered(const ClientRequests& requests);
 
  private:
+  // Queues the read if it is a transaction for which this step has too little work left. Returns
+  // whether it did.
+  bool defer(const ReplicaState& replica, ClientRequests& requests, RequestId id, const Read& read);
   Outcome result_of(const ReplicaState& replica, const Read& read, const Caller& caller) const;
 
   PendingReads linearizable_;
   PendingReads by_lease_;
   std::vector<RequestId> stale_;  // received in this step
+  SlicedReads sliced_;
   DataAge age_;
 };
 

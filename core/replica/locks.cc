@@ -242,7 +242,10 @@ void Locks::notice(const kv::Store& store) {
   if (seen_ == store.revision()) return;
   if (store.revision() < seen_) seen_ = {};  // a wrong state has been replaced
   const kv::History& history = store.history();
-  if (seen_ < history.compacted()) {
+  // After a large revision, looking at all queues is cheaper than looking at all changes.
+  constexpr std::size_t kManyChanges = 16 << 10;
+  if (seen_ < history.compacted() ||
+      (!lines_.empty() && history.size() - history.first_after(seen_) > kManyChanges)) {
     for (const auto& [name, line] : lines_) moved_.insert(name);
   } else if (!lines_.empty()) {
     for (std::size_t at = history.first_after(seen_); at < history.size(); ++at) {

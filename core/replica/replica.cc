@@ -46,6 +46,8 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   state_.now = now;
   revision_before_step_ = state_.store.revision();
   state_.raft.begin_step(now);
+  commands_.begin_step(state_);
+  reads_.sliced().begin_step(state_);
   for (const Input& input : inputs) {
     std::visit([&](const auto& kind) { take(kind); }, input);
   }
@@ -55,12 +57,14 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   if (reads_.ready_to_ask() || leases_.ready_to_confirm() || requests_.has_lock_requests()) {
     advance();
   }
+  reads_.sliced().advance(state_, requests_);
   answer(administration_.step_ended(state_.raft));
   requests_.expire(state_);
   leader_contact_.forget_answered(requests_);
   reads_.forget_answered(requests_);
 
   state_.store.release_memory(kReleasedPerStep);
+  state_.unused_stores.release(kReleasedPerStep);
   features_.note_state(state_);
   Output output{state_.raft.finish_step(), requests_.take_replies(), snapshots_.take_due(state_)};
   if (output.persist) features_.add_to(*output.persist);
@@ -101,6 +105,7 @@ std::optional<Instant> Replica::deadline() const {
   const bool applies = state_.applied_index < raft.commit_index() && !raft.state().needs_snapshot();
   std::optional<Instant> due = raft.deadline();
   if (applies || state_.store.history().has_unused()) due = earlier(due, state_.now);
+  if (!state_.unused_stores.empty()) due = earlier(due, state_.now);
   due = earlier(due, requests_.deadline(state_));
   due = earlier(due, received_forwards_.deadline(state_));
   due = earlier(due, reads_.deadline(state_));
@@ -164,7 +169,8 @@ void Replica::take(const SnapshotReceived& input) {
   const bool served = serves();
   if (!state_.raft.install_snapshot(input.file, input.configuration)) return;
   state_.raft.set_no_majority(false);  // only a server with a majority's state sends snapshots
-  state_.store = input.store;
+  commands_.cancel(state_);
+  state_.replace_store(input.store);
   state_.applied_index = input.file.position.index;
   update_trust(served);
   snapshots_.installed(state_.store);
@@ -234,6 +240,7 @@ void Replica::apply_committed() {
   std::uint64_t bytes = 0;
   while (state_.applied_index < state_.raft.commit_index() && bytes < state_.options.apply_bytes &&
          !state_.raft.state().needs_snapshot()) {
+    if (!commands_.has_work_left()) break;
     const raft::Entry& entry = state_.raft.log().at(state_.applied_index.next());
     const auto* encoded = std::get_if<raft::Command>(&entry.payload);
     const auto command = encoded != nullptr
@@ -242,13 +249,16 @@ void Replica::apply_committed() {
     // Watches look at the history between steps, and must see this step's changes before they go.
     const bool compacts = command && std::holds_alternative<kv::Compact>(command->body);
     if (compacts && state_.store.revision() != revision_before_step_) break;
+    auto result = command ? commands_.apply(state_, *command) : std::nullopt;
+    if (command && !result) break;
     ++state_.applied_index;
     bytes += raft::entry_bytes(entry);
     snapshots_.applied(raft::entry_bytes(entry));
-    std::optional<kv::CommandResult> result;
-    if (encoded != nullptr) {
-      result = command ? apply(*command) : kv::InvalidCommand{};
+    if (command) {
+      applied(*command, *result);
       bytes += cost_of(*result);
+    } else if (encoded != nullptr) {
+      result = kv::InvalidCommand{};
     }
     while (auto settled = proposals_.applied(state_, entry, result)) {
       answer(settled->proposer, std::move(settled->outcome));
@@ -258,8 +268,7 @@ void Replica::apply_committed() {
   digests_.send_report(state_);
 }
 
-kv::CommandResult Replica::apply(const kv::Command& command) {
-  kv::CommandResult result = state_.store.apply(command);
+void Replica::applied(const kv::Command& command, const kv::CommandResult& result) {
   leases_.applied(state_, command, result);
   sessions_.applied(state_, command, result);
   if (command.origin.process == state_.process() && serves() && !kv::fits_reply(result)) {
@@ -273,7 +282,6 @@ kv::CommandResult Replica::apply(const kv::Command& command) {
   } else {
     digests_.applied(result);
   }
-  return result;
 }
 
 // Call after a change that may affect serves(). `served` is its value before the change.

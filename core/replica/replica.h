@@ -19,6 +19,7 @@
 #include "core/replica/replica_io.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/session_expiry.h"
+#include "core/replica/sliced_commands.h"
 #include "core/replica/snapshot_schedule.h"
 
 namespace anchor {
@@ -88,7 +89,7 @@ class Replica {
   void propose_held_forwards();
   void propose(const Proposer& proposer, const raft::Proposal& proposal, const Caller& caller);
   void apply_committed();
-  kv::CommandResult apply(const kv::Command& command);
+  void applied(const kv::Command& command, const kv::CommandResult& result);
   void update_trust(bool served);
   void serve_reads();
   void answer(const Proposer& proposer, std::optional<Outcome>&& outcome);
@@ -101,6 +102,7 @@ class Replica {
   ReceivedForwards received_forwards_;
   Proposals proposals_;
   Administration administration_;
+  SlicedCommands commands_;
   ClientReads reads_;
   ClientLeases leases_;
   SessionExpiry sessions_;

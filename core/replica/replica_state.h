@@ -10,6 +10,7 @@
 #include "core/base/time.h"
 #include "core/kv/command.h"
 #include "core/kv/store.h"
+#include "core/kv/store_disposal.h"
 #include "core/raft/raft.h"
 #include "core/raft/raft_options.h"
 
@@ -29,6 +30,9 @@ struct ReplicaOptions {
   // runs once or twice per step. The next step continues, so that a long log does not delay
   // heartbeats.
   std::uint64_t apply_bytes = 1 << 20;
+  // Approximate maximum kv::Work of one step for commands, and the same for transactions that only
+  // read; not zero. Larger ones are sliced. The default takes a few milliseconds.
+  std::uint64_t work_per_step = 64 << 10;
   // Maximum leases that a new leader loads per Replica::advance(), and that one log entry expires.
   std::size_t leases_per_step = 1000;
   // A snapshot is taken after this many bytes of entries.
@@ -66,6 +70,9 @@ struct ReplicaState {
     return raft.propose(kv::encode_command(command, Caller::server())).has_value();
   }
 
+  // Replaces the store. Later steps free the old one.
+  void replace_store(kv::Store next) { unused_stores.add(std::exchange(store, std::move(next))); }
+
   // Identifies this process in kv::Origin.
   std::uint64_t process() const { return mix64(options.seed) | 1; }
 
@@ -81,6 +88,9 @@ struct ReplicaState {
   kv::Store store;
   // The newest entry that `store` includes.
   raft::Index applied_index;
+  // Whether the entry after that one is being applied in slices (SlicedCommands).
+  bool applies_slices = false;
+  kv::Store::Disposal unused_stores;
   // The leader as of the last LeaderContact::update().
   std::optional<raft::KnownLeader> leader;
   // The context of the newest request for a read index.

@@ -1,0 +1,32 @@
+#include "core/replica/sliced_commands.h"
+
+namespace anchor {
+
+std::optional<kv::CommandResult> SlicedCommands::apply(ReplicaState& replica,
+                                                       const kv::Command& command) {
+  if (!job_) {
+    const std::uint64_t needed = replica.store.work_of(command.body);
+    if (needed <= replica.options.work_per_step) {
+      work_.spend(needed);
+      return replica.store.apply(command);
+    }
+    job_ = std::make_unique<kv::Store::ApplyJob>(replica.store, command);
+    replica.applies_slices = true;
+  }
+  std::optional<kv::CommandResult> result = job_->advance(work_);
+  if (!result) return std::nullopt;
+  replica.replace_store(job_->take_store());
+  job_.reset();
+  replica.applies_slices = false;
+  // The next write may compact a large revision, so watches get their turn first.
+  work_.spend(work_.left());
+  return result;
+}
+
+void SlicedCommands::cancel(ReplicaState& replica) {
+  if (job_) replica.unused_stores.add(job_->take_store());
+  job_.reset();
+  replica.applies_slices = false;
+}
+
+}  // namespace anchor

@@ -1,0 +1,129 @@
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+
+#include "tests/core/replica/replicas.h"
+
+namespace anchor::slices_test {
+namespace {
+
+constexpr std::size_t kKeys = 100;
+
+// n1 leads, and a step has the work for one key.
+class Slices : public testing::Test {
+ protected:
+  Slices() : servers_(with_leader({.work_per_step = 1})), leader_(servers_[1]) {
+    commit(kv::ChangeSettings{{{"history_revisions", 1000}}});
+    for (std::size_t i = 0; i < kKeys; ++i)
+      commit(kv::Put{"k" + std::to_string(i), {}, kv::Always{}});
+    servers_.heartbeat(1);
+  }
+
+  RequestId commit(kv::Command command) {
+    const RequestId id = leader_.ask(std::move(command), 1000s);
+    servers_.settle();
+    return id;
+  }
+  void step_until_answered(RequestId id) {
+    while (!leader_.answered(id)) {
+      ASSERT_EQ(leader_.replica().deadline(), leader_.now());
+      leader_.step();
+    }
+  }
+  template <typename Result>
+  const Result& result(RequestId id) {
+    return std::get<Result>(std::get<WriteApplied>(leader_.outcome(id)).result);
+  }
+  // Asks whether no key has been written twice.
+  RequestId scan(Duration patience = 10s) {
+    const kv::Compare once{.with = std::uint64_t{1}, .range = kv::KeyRange()};
+    const auto transaction =
+        std::make_shared<const kv::Transaction>(kv::Transaction{{once}, {}, {}});
+    return leader_.ask(Read{.of = transaction, .consistency = Consistency::kStale}, patience);
+  }
+
+  Servers servers_;
+  Server& leader_;
+};
+
+TEST_F(Slices, HalfOfCommandIsNeverVisible) {
+  const std::uint64_t digest = leader_.store().digest();
+  const RequestId erase = commit(kv::DeleteRange{});
+  const RequestId later = commit(kv::Put{"later", {}, kv::Always{}});
+  std::size_t steps = 0;
+  for (; !leader_.answered(erase); ++steps) {
+    ASSERT_EQ(leader_.store().recomputed_digest(), digest);
+    ASSERT_FALSE(leader_.answered(later));
+    leader_.step({SnapshotAsked{}});
+  }
+  EXPECT_GT(steps, kKeys / 2);
+  EXPECT_EQ(leader_.take_snapshot_save()->store.digest(), digest);
+  EXPECT_EQ(result<kv::RangeDeleted>(erase).deleted, kKeys);
+  // Watches see the large revision before another write can compact it.
+  EXPECT_FALSE(leader_.answered(later));
+  step_until_answered(later);
+  EXPECT_EQ(result<kv::PutDone>(later).revision, result<kv::RangeDeleted>(erase).revision.next());
+}
+
+TEST_F(Slices, HeartbeatsGoOnDuringCommand) {
+  const RequestId erase = commit(kv::DeleteRange{});
+  leader_.wait(raft::Options().heartbeat_interval);
+  EXPECT_EQ(leader_.sent<raft::AppendEntries>().size(), 2U);
+  EXPECT_FALSE(leader_.answered(erase));
+}
+
+TEST_F(Slices, LeaseDoesNotExpireWhileItsRenewalWaitsForCommand) {
+  const kv::LeaseId lease = result<kv::LeaseGranted>(commit(kv::GrantLease{1s})).id;
+  const RequestId erase = commit(kv::DeleteRange{});
+  const RequestId renewal = leader_.ask(kv::LeaseQuery{lease, true}, 1000s);
+  for (const Instant end = leader_.now() + 1100ms; leader_.now() < end;) {
+    leader_.wait(100ms);
+    servers_.settle();
+  }
+  ASSERT_FALSE(leader_.answered(erase));
+  step_until_answered(erase);
+  servers_.heartbeat(1);
+  ASSERT_TRUE(leader_.answer<LeaseQueryDone>(renewal));
+  EXPECT_TRUE(leader_.answer<LeaseQueryDone>(renewal)->answer);
+}
+
+TEST_F(Slices, SnapshotCancelsCommand) {
+  const RequestId erase = commit(kv::DeleteRange{});
+  servers_.heartbeat(1);
+  servers_.cut_off(3);
+  step_until_answered(erase);
+  commit(kv::Put{"later", {}, kv::Always{}});
+  leader_.step({SnapshotAsked{}});
+  const SnapshotSave save = *leader_.take_snapshot_save();
+  ASSERT_EQ(servers_[3].store().tree().size(), kKeys);
+  servers_[3].step({SnapshotReceived{{save.position, 1, 1}, save.configuration, save.store}});
+  servers_.reconnect(3);
+  commit(kv::Put{"last", {}, kv::Always{}});
+  for (int i = 0; i < 5; ++i) servers_.heartbeat(1);
+  EXPECT_EQ(servers_[3].store().tree().size(), 2U);
+  EXPECT_EQ(servers_[3].store().digest(), leader_.store().digest());
+}
+
+TEST_F(Slices, ReadSeesOneStateWhileWritesGoOn) {
+  const kv::Revision revision = leader_.store().revision();
+  const RequestId first = scan();
+  const RequestId second = scan();
+  EXPECT_TRUE(leader_.answered(commit(kv::Put{"k99", {}, kv::Always{}})));
+  EXPECT_FALSE(leader_.answered(first));
+  step_until_answered(second);
+  EXPECT_TRUE(result<kv::TransactionDone>(first).succeeded);
+  EXPECT_EQ(result<kv::TransactionDone>(first).revision, revision);
+  EXPECT_FALSE(result<kv::TransactionDone>(second).succeeded);
+}
+
+TEST_F(Slices, ReadEndsAtItsDeadline) {
+  const RequestId impatient = scan(1ms);
+  leader_.wait(1ms);
+  EXPECT_TRUE(leader_.answer<NotApplied>(impatient));
+  for (int i = 0; i < 3; ++i) leader_.step();
+  EXPECT_GT(leader_.replica().deadline(), leader_.now());
+}
+
+}  // namespace
+}  // namespace anchor::slices_test
