@@ -182,7 +182,7 @@ class Scenario : public HttpHandler {
     ANCHOR_ASSERT(unanswered <= kLimits.grpc_calls + 1, "too many calls");
     if (decisions_.coin()) answer(ticket.sequence);
   }
-  void message(HttpTicket ticket, Bytes message) override {
+  void message(HttpTicket ticket, std::size_t /*kind*/, Bytes message) override {
     Call& call = calls_.at(ticket.sequence);
     ANCHOR_ASSERT(call.streams && !call.messages_ended && !call.abandoned);
     std::size_t untaken_bytes = 0;

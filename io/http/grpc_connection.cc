@@ -555,7 +555,7 @@ void GrpcConnection::deliver_messages(Call& call) {
     Bytes message = call.input.take();
     call.untaken.push_back(message.size());
     call.untaken_bytes += message.size();
-    handler_.message(ticket, std::move(message));
+    handler_.message(ticket, call.asked.kind, std::move(message));
   }
   if (!call.takes_input || !call.input_ended || call.input.size_bytes() > 0) return;
   call.takes_input = false;

@@ -54,7 +54,7 @@ void HttpConnection::end_of_input() {
   ANCHOR_ASSERT(!next_ && unparsed_.empty());
   abandon();
   if (!slots_.empty() && slots_.front().begun && !slots_.front().response->idle_part.empty()) {
-    append_chunk(slots_.front().response->idle_part, output_);
+    append_chunk(std::string(slots_.front().response->idle_part), output_);
   }
   if (!accepts_) return;
   if (codec_.in_request()) {
@@ -270,7 +270,7 @@ void HttpConnection::make_part() {
   ANCHOR_ASSERT(part_due_ && slots_.front().begun);
   part_due_ = false;
   HttpResponse& response = *slots_.front().response;
-  const auto part = std::get<HttpParts>(response.body)();
+  auto part = std::get<HttpParts>(response.body)();
   if (response.parts_bytes) {
     broken_ = !part;
     if (!part) return;
@@ -279,7 +279,7 @@ void HttpConnection::make_part() {
     *response.parts_bytes -= part->size();
     if (*response.parts_bytes > 0) return;
   } else if (part) {
-    if (!part->empty()) append_chunk(*part, output_);
+    if (!part->empty()) append_chunk(*std::move(part), output_);
     return;
   } else {
     append_last_chunk(output_);

@@ -67,9 +67,9 @@ class HttpHandler {
   // before a call's message arrives, and must not call the server.
   virtual bool streams_input(const HttpRequest& /*request*/) { return false; }
   // Takes the next message of such a call, after handle(). The number of further messages is
-  // limited until HttpServer::messages_taken() is called.
+  // limited until HttpServer::messages_taken() is called. `kind` is kind_of() the call.
   // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep the message
-  virtual void message(HttpTicket /*ticket*/, Bytes /*message*/) {}
+  virtual void message(HttpTicket /*ticket*/, std::size_t /*kind*/, Bytes /*message*/) {}
   // The client has sent its last message. The answer goes on.
   virtual void messages_ended(HttpTicket /*ticket*/) {}
 

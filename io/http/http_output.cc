@@ -76,6 +76,13 @@ void HttpOutput::append_value(kv::ItemRef item) {
   values_.push_back({text_.size(), std::move(item)});
 }
 
+void HttpOutput::append_owned(std::string text) {
+  constexpr std::size_t kCopiedTextBytes = 256 << 10;
+  if (text.size() <= kCopiedTextBytes) return append(text);
+  size_bytes_without_text_ += text.size();
+  values_.push_back({.text_offset = text_.size(), .owned = std::move(text)});
+}
+
 void HttpOutput::collect(std::size_t skip_bytes, std::vector<ByteView>& pieces) const {
   pieces.clear();
   const auto add = [&](ByteView piece) {
@@ -87,7 +94,7 @@ void HttpOutput::collect(std::size_t skip_bytes, std::vector<ByteView>& pieces) 
   std::size_t text_done = 0;
   for (const Value& value : values_) {
     add(text.subspan(text_done, value.text_offset - text_done));
-    add(value.item->value());
+    add(value.item ? value.item->value() : as_bytes(value.owned));
     text_done = value.text_offset;
   }
   add(text.subspan(text_done));
@@ -126,10 +133,12 @@ void append_response(const HttpResponse& response, const HttpFraming& framing,
   output.append_value(std::get<kv::ItemRef>(response.body));
 }
 
-void append_chunk(std::string_view part, HttpOutput& output) {
+void append_chunk(std::string part, HttpOutput& output) {
   std::array<char, 16> size{};
   const auto end = std::to_chars(size.data(), size.data() + size.size(), part.size(), 16).ptr;
-  output.append(std::string_view(size.data(), end), "\r\n", part, "\r\n");
+  output.append(std::string_view(size.data(), end), "\r\n");
+  output.append_owned(std::move(part));
+  output.append("\r\n");
 }
 
 void append_last_chunk(HttpOutput& output) {

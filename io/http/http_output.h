@@ -22,6 +22,8 @@ class HttpOutput {
     append_text(text_, pieces...);
   }
   void append_value(kv::ItemRef item);
+  // Keeps the text without copying it, if it is very large.
+  void append_owned(std::string text);
   // Exchanges the text for another one. Requires: this object holds no values.
   void swap_text(std::string& text) { text_.swap(text); }
 
@@ -35,7 +37,8 @@ class HttpOutput {
  private:
   struct Value {
     std::size_t text_offset;  // the value comes before this position of the text
-    kv::ItemRef item;
+    kv::ItemRef item{};
+    std::string owned{};  // if there is no item
   };
 
   std::string text_;
@@ -59,7 +62,7 @@ struct HttpFraming {
 void append_response(const HttpResponse& response, const HttpFraming& framing,
                      std::string_view common_lines, HttpOutput& output);
 // Append one part of a body, which must not be empty, and the end of the body.
-void append_chunk(std::string_view part, HttpOutput& output);
+void append_chunk(std::string part, HttpOutput& output);
 void append_last_chunk(HttpOutput& output);
 void append_continue(HttpOutput& output);
 

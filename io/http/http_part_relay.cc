@@ -4,14 +4,32 @@
 #include <memory>
 #include <utility>
 
+#include "io/ring_queue.h"
+
 namespace anchor::io {
+namespace {
+
+// Returns a section for each part, which is made when its section is taken.
+HttpSections sections_of(HttpParts parts) {
+  return [parts = std::move(parts)]() mutable -> std::optional<HttpSection> {
+    std::optional<std::string> part = parts();
+    if (!part) return std::nullopt;
+    return section_of(*std::move(part));
+  };
+}
+
+}  // namespace
 
 // --- On the main loop ---------------------------------------------------------------------------
 
 void HttpPartRelay::respond(HttpTicket ticket, HttpResponse&& response) {
-  sources_.emplace(ticket, Source{std::exchange(std::get<HttpParts>(response.body), nullptr),
-                                  !response.parts_bytes && !response.keeps_parts_apart});
-  side_.from_main().call(&HttpPartRelay::begin, this, ticket, std::move(response));
+  HttpSections body = sections_of(std::exchange(std::get<HttpParts>(response.body), nullptr));
+  respond(ticket, std::move(response), std::move(body));
+}
+
+void HttpPartRelay::respond(HttpTicket ticket, HttpResponse&& head, HttpSections&& body) {
+  sources_.emplace(ticket, Source{std::move(body), !head.parts_bytes && !head.keeps_parts_apart});
+  side_.from_main().call(&HttpPartRelay::begin, this, ticket, std::move(head));
 }
 
 void HttpPartRelay::resume(HttpTicket ticket) {
@@ -49,19 +67,19 @@ void HttpPartRelay::make_parts(std::size_t bytes) {
       source.state = Source::State::kAwaitsClient;
       continue;
     }
-    std::optional<std::string> part = source.parts();
-    made += std::max(kPartCost, part ? part->size() : 0);
-    if (!part) {
+    std::optional<HttpSection> section = source.sections();
+    made += std::max(kPartCost, section ? section->size_bytes : 0);
+    if (!section) {
       source.state = Source::State::kEnded;
-    } else if (part->empty()) {
+    } else if (!section->parts) {
       source.state = Source::State::kPaused;
       continue;
     } else {
-      source.unsent_bytes += part->size();
-      unsent_bytes_ += part->size();
+      source.unsent_bytes += section->size_bytes;
+      unsent_bytes_ += section->size_bytes;
       due_.push_back(ticket);
     }
-    side_.from_main().call(&HttpPartRelay::deliver, this, ticket, std::move(part));
+    side_.from_main().call(&HttpPartRelay::deliver, this, ticket, std::move(section));
   }
 }
 
@@ -81,23 +99,36 @@ class HttpPartRelay::Body {
 
   // Is called when the answer begins, and when the socket has taken the previous part.
   std::optional<std::string> next() {
-    if (!std::exchange(begun_, true) || previous_bytes_ > 0) {
-      relay_.side_.to_main().call(&HttpPartRelay::sent, &relay_, ticket_, previous_bytes_);
+    if (!std::exchange(begun_, true) || finished_bytes_ > 0) report_sent();
+    // Small parts are joined. Those that must stay apart never arrive together.
+    std::string text;
+    while (!sections_.empty() && text.size() < kPartBytes) {
+      if (std::optional<std::string> part = sections_.front().parts()) {
+        text = text.empty() ? *std::move(part) : std::move(text) + *part;
+      } else {
+        finished_bytes_ += sections_.front().size_bytes;
+        sections_.pop_front();
+      }
     }
-    previous_bytes_ = text_.size();
-    if (ended_ && text_.empty()) return std::nullopt;
-    return std::exchange(text_, std::string());
+    if (!text.empty()) return text;
+    if (finished_bytes_ > 0) report_sent();
+    return ended_ ? std::nullopt : std::optional(std::string());
   }
-  void take(std::optional<std::string>&& part) {
-    ended_ = !part;
-    if (part) text_ = text_.empty() ? *std::move(part) : std::move(text_) + *part;
+  void take(std::optional<HttpSection>&& section) {
+    ended_ = !section;
+    if (section) sections_.push_back(*std::move(section));
   }
 
  private:
+  void report_sent() {
+    relay_.side_.to_main().call(&HttpPartRelay::sent, &relay_, ticket_,
+                                std::exchange(finished_bytes_, 0));
+  }
+
   HttpPartRelay& relay_;
   const HttpTicket ticket_;
-  std::string text_;  // the parts that have arrived since the last next()
-  std::size_t previous_bytes_ = 0;
+  RingQueue<HttpSection> sections_;
+  std::size_t finished_bytes_ = 0;  // of sections that have ended since the last report
   bool begun_ = false;
   bool ended_ = false;
 };
@@ -107,10 +138,10 @@ void HttpPartRelay::begin(HttpTicket ticket, HttpResponse&& head) {
   http_.respond(ticket, std::move(head));
 }
 
-void HttpPartRelay::deliver(HttpTicket ticket, std::optional<std::string>&& part) {
+void HttpPartRelay::deliver(HttpTicket ticket, std::optional<HttpSection>&& section) {
   const auto found = bodies_.find(ticket);
   if (found == bodies_.end()) return;
-  found->second->take(std::move(part));
+  found->second->take(std::move(section));
   http_.resume(ticket);
 }
 

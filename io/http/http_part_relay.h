@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "io/http/http_sections.h"
 #include "io/http/http_server.h"
 #include "io/side_loop.h"
 
@@ -22,6 +23,8 @@ class HttpPartRelay {
 
   // As in HttpServer. Requires: the body is in parts.
   void respond(HttpTicket ticket, HttpResponse&& response);
+  // Only the sections are taken on the main loop. The HTTP server's thread makes their parts.
+  void respond(HttpTicket ticket, HttpResponse&& head, HttpSections&& body);
   void resume(HttpTicket ticket);
   // Makes about this many bytes of the parts for which there is room.
   void make_parts(std::size_t bytes);
@@ -29,7 +32,7 @@ class HttpPartRelay {
 
  private:
   struct Source {
-    HttpParts parts;
+    HttpSections sections;
     // An answer of known size is not asked for a part after its last one, so it cannot run ahead.
     bool runs_ahead = false;
     enum class State : std::uint8_t { kAwaitsClient, kDue, kPaused, kEnded } state{};
@@ -44,7 +47,7 @@ class HttpPartRelay {
   void forget(HttpTicket ticket);
   // Run on the side loop.
   void begin(HttpTicket ticket, HttpResponse&& head);
-  void deliver(HttpTicket ticket, std::optional<std::string>&& part);
+  void deliver(HttpTicket ticket, std::optional<HttpSection>&& section);
 
   SideLoop& side_;
   // Used only on the main loop.

@@ -53,7 +53,7 @@ class GrpcConnectionTest : public testing::Test, public HttpHandler {
     if (request.target != "/echo") return;
     grpc().respond(ticket.sequence, {.body = framed(request.body.text())});
   }
-  void message(HttpTicket ticket, Bytes message) override {
+  void message(HttpTicket ticket, std::size_t /*kind*/, Bytes message) override {
     handled_.at(ticket.sequence).messages.emplace_back(message.text());
     if (takes_messages_) grpc().messages_taken(ticket.sequence, 1);
   }

@@ -37,5 +37,19 @@ TEST(AppendResponse, NotModifiedHasNeitherBodyNorContentLength) {
   EXPECT_EQ(written({.status = 304, .body = "value"}), "HTTP/1.1 304 Not Modified\r\n\r\n");
 }
 
+TEST(HttpOutput, SendsLargeChunkWithoutCopy) {
+  std::string part(1 << 20, 'p');
+  const void* const bytes = part.data();
+  HttpOutput output;
+  append_chunk(std::move(part), output);
+  std::vector<ByteView> pieces;
+  output.collect(0, pieces);
+  ASSERT_EQ(pieces.size(), 3U);
+  EXPECT_EQ(as_text(pieces[0]), "100000\r\n");
+  EXPECT_EQ(pieces[1].data(), bytes);
+  EXPECT_EQ(as_text(pieces[2]), "\r\n");
+  EXPECT_EQ(output.size_bytes(), (1U << 20) + 10);
+}
+
 }  // namespace
 }  // namespace anchor::io::http_output_test

@@ -239,7 +239,7 @@ class RelayedEcho : public HttpHandler {
       relay_.respond(ticket, {.body = [this, ticket] { return next_part(ticket); }});
     });
   }
-  void message(HttpTicket ticket, Bytes message) override {
+  void message(HttpTicket ticket, std::size_t /*kind*/, Bytes message) override {
     side_.to_main().call([this, ticket, message = std::move(message)] {
       streams_[ticket].unsent += framed(message.text());
       ++streams_[ticket].untaken;
