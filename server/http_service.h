@@ -69,7 +69,7 @@ class HttpService final : public ClientHandler {
   void audit(std::uint64_t connection, const Caller& by, const std::string& what,
              bool changes_access) override;
   void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by) override;
-  void stream_message(io::HttpTicket ticket, Bytes&& message) override {
+  void stream_message(io::HttpTicket ticket, etcd::Decoded&& message) override {
     etcd_->take_message(ticket, std::move(message));
   }
   void stream_ended(io::HttpTicket ticket) override { etcd_->end_messages(ticket); }

@@ -367,6 +367,10 @@ std::size_t kind_of(const io::HttpRequest& request) {
   return place * kMethods.size() + static_cast<std::size_t>(request.method);
 }
 
+etcd::Method etcd_method_of_kind(std::size_t kind) {
+  return kEtcdRoutes[kind - kFirstEtcdKind].method;
+}
+
 std::vector<RequestKind> request_kinds() {
   std::vector<RequestKind> kinds;
   for (std::size_t i = 0; i <= kRoutes.size(); ++i) {

@@ -50,6 +50,8 @@ kv::Right right_for(Needs needs);
 
 // Returns the method of etcd's API that the request is for; nullopt if it is for anchor's own API.
 std::optional<etcd::Method> etcd_method_of(const io::HttpRequest& request);
+// Does the same for the kind_of() a request. Requires: the request is for etcd's API.
+etcd::Method etcd_method_of_kind(std::size_t kind);
 
 // Finds the route of a request, and parses the request with it. Has no side effects.
 ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& origins = {});

@@ -35,7 +35,7 @@ class ClientHandler {
   virtual void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& caller) = 0;
 
   // After handle() for a gRPC stream: its next message, and the end of its messages.
-  virtual void stream_message(io::HttpTicket ticket, Bytes&& message) = 0;
+  virtual void stream_message(io::HttpTicket ticket, etcd::Decoded&& message) = 0;
   virtual void stream_ended(io::HttpTicket ticket) = 0;
 
   // A client that waits for a lock has disconnected.

@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "io/http/http_part_release.h"
 #include "io/secrets.h"
 #include "server/access/audit_log.h"
 #include "server/access/credentials.h"
@@ -166,6 +167,14 @@ void ClientLoop::answer(io::HttpTicket ticket, const Outcome& outcome,
   io::HttpResponse response = render(outcome, options, leader_);
   if (options.writes && (response.status == 429 || response.status >= 500)) {
     side_.to_main().call(&ClientHandler::write_failed, &context_.handler);
+  }
+  respond(ticket, std::move(response));
+}
+
+void ClientLoop::respond(io::HttpTicket ticket, io::HttpResponse&& response) {
+  auto* parts = std::get_if<io::HttpParts>(&response.body);
+  if (parts != nullptr && !context_.threaded) {
+    *parts = io::released_on_worker(side_.loop(), std::move(*parts));
   }
   http_.respond(ticket, std::move(response));
 }

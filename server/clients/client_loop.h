@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <span>
@@ -47,6 +48,8 @@ class ClientLoop final : public io::HttpHandler {
   // Continues with the request that waits for this admission.
   void take_admission(std::uint64_t connection, Admission&& admission);
   void answer(io::HttpTicket ticket, const Outcome& outcome, const AnswerOptions& options);
+  using Render = std::move_only_function<io::HttpResponse()>;
+  void respond_with(io::HttpTicket ticket, Render&& render) { respond(ticket, render()); }
   void set_leader(const std::optional<LeaderInfo>& leader) { leader_ = leader; }
 
  private:
@@ -74,9 +77,10 @@ class ClientLoop final : public io::HttpHandler {
   bool streams_input(const io::HttpRequest& request) override {
     return etcd::is_stream(*etcd_method_of(request));
   }
-  void message(io::HttpTicket ticket, Bytes message) override {
-    side_.to_main().call(&ClientHandler::stream_message, &context_.handler, ticket,
-                         std::move(message));
+  void message(io::HttpTicket ticket, std::size_t kind, Bytes message) override {
+    side_.to_main().call(
+        &ClientHandler::stream_message, &context_.handler, ticket,
+        etcd::decode_request(etcd_method_of_kind(kind), etcd::Form::kGrpc, message));
   }
   void messages_ended(io::HttpTicket ticket) override {
     side_.to_main().call(&ClientHandler::stream_ended, &context_.handler, ticket);
@@ -95,6 +99,8 @@ class ClientLoop final : public io::HttpHandler {
   void answered(std::span<const io::HttpAnswered> answers, Instant now) override;
   void flushed() override { side_.to_main().flush(); }
 
+  // Sends a response that was rendered here, and that any thread may destroy.
+  void respond(io::HttpTicket ticket, io::HttpResponse&& response);
   void request_admission(const io::HttpRequest& request, std::uint64_t connection);
   // Counts a request against the window. Returns false if the window is full.
   bool enter_window(const io::HttpRequest& request);

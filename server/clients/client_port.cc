@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "io/http/http_part_relay.h"
+#include "io/http/http_part_release.h"
 
 namespace anchor::server {
 
@@ -110,6 +111,23 @@ void ClientPort::respond(io::HttpTicket ticket, io::HttpResponse&& response) {
     return lane.parts.respond(ticket, std::move(response));
   }
   lane.call_http(&io::HttpServer::respond, ticket, std::move(response));
+}
+
+void ClientPort::respond_with(io::HttpTicket ticket, ClientLoop::Render&& render) {
+  lane_of(ticket.connection).call(&ClientLoop::respond_with, ticket, std::move(render));
+}
+
+void ClientPort::respond(io::HttpTicket ticket, io::HttpResponse&& head, io::HttpSections&& body) {
+  Lane& lane = lane_of(ticket.connection);
+  if (context_.threaded) return lane.parts.respond(ticket, std::move(head), std::move(body));
+  head.body = io::parts_of([loop = loop_, body = std::move(body)]() mutable {
+    std::optional<io::HttpSection> section = body();
+    if (section && section->holds_much) {
+      section->parts = io::released_on_worker(loop, std::move(section->parts));
+    }
+    return section;
+  });
+  lane.clients.http().respond(ticket, std::move(head));
 }
 
 void ClientPort::resume(io::HttpTicket ticket) {

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "io/http/http_sections.h"
 #include "io/http/http_server.h"
 #include "io/tcp_listener.h"
 #include "server/clients/client_loop.h"
@@ -19,7 +20,7 @@ namespace anchor::server {
 
 // The HTTP port as the main loop sees it. Accepts connections, assigns each to a ClientLoop, and
 // passes answers to that loop (docs/decisions/0029-io-threads-serve-the-clients.md). Call every
-// function on the main loop.
+// function but crowded() on the main loop.
 class ClientPort final : public io::HttpResponder {
  public:
   struct Options {
@@ -57,6 +58,10 @@ class ClientPort final : public io::HttpResponder {
 
   // The parts of such a response are made on the main loop.
   void respond(io::HttpTicket ticket, io::HttpResponse&& response) override;
+  // The response is rendered on the connection's thread, and so are its parts.
+  void respond_with(io::HttpTicket ticket, ClientLoop::Render&& render);
+  // The main loop chooses the sections of the body, and the connection's thread makes their parts.
+  void respond(io::HttpTicket ticket, io::HttpResponse&& head, io::HttpSections&& body);
   void resume(io::HttpTicket ticket) override;
   // For gRPC streams, as in io::HttpServer.
   void message_taken(io::HttpTicket ticket);

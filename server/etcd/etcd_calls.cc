@@ -25,25 +25,19 @@ pb::ResponseHeader Calls::header(kv::Revision revision) {
   return header;
 }
 
-bool Calls::decode(const Call& call, const Request& request, Message& message) {
-  const std::optional<Status> fault = etcd::decode(request.body.text(), request.form, message);
-  if (fault) fail(call, *fault);
-  return !fault;
-}
-
-void Calls::answer(const Call& call, const Message& response) {
-  respond(call, encode(response, call.form));
-}
-
 void Calls::answer(const Call& call, kv::Revision revision) {
   pb::Response response;
   *response.mutable_header() = header(revision);
-  answer(call, response);
+  answer(call, std::move(response));
 }
 
 void Calls::answer(const Call& call, bool large, Encode encode) {
   constexpr std::size_t kMostWaiting = 1024;
-  if (!large) return respond(call, encode(sorted_));
+  if (!large) {
+    return http_.respond_with(call.ticket, [this, form = call.form, encode = std::move(encode)] {
+      return render(form, encode(sorted_));
+    });
+  }
   if (stopped_) return fail(call, server_stopped());
   if (waiting_for_lane_ == kMostWaiting) return fail(call, answer_dropped());
   ++waiting_for_lane_;
@@ -51,22 +45,25 @@ void Calls::answer(const Call& call, bool large, Encode encode) {
   lane_.run([this, response, encode = std::move(encode)] { *response = encode(sorted_); },
             [this, response, call] {
               --waiting_for_lane_;
-              if (!stopped_) respond(call, std::move(*response));
+              if (stopped_) return;
+              http_.respond_with(call.ticket, [this, form = call.form, response] {
+                return render(form, std::move(*response));
+              });
             });
 }
 
-void Calls::respond(const Call& call, std::expected<Encoded, Status> response) {
-  if (!response) return fail(call, response.error());
+io::HttpResponse Calls::render(Form form, std::expected<Encoded, Status> response) {
+  if (!response) return render_status(response.error(), form);
   io::HttpResponse answer = std::move(*response).as_answer();
   const auto* whole = std::get_if<std::string>(&answer.body);
   const std::size_t bytes = whole != nullptr ? whole->size() : answer.parts_hold_bytes;
   // Many small requests may each ask for a large value before any answer is counted.
   constexpr std::size_t kBytesPerTurn = 256 << 20;
   if (bytes > io::kPartBytes && (http_.crowded() || bytes_in_turn_ > kBytesPerTurn)) {
-    return fail(call, answer_dropped());
+    return render_status(answer_dropped(), form);
   }
-  bytes_in_turn_ += bytes;
-  http_.respond(call.ticket, std::move(answer));
+  bytes_in_turn_.fetch_add(bytes, std::memory_order_relaxed);
+  return answer;
 }
 
 void Calls::fail(const Call& call, const Status& status) {
@@ -82,6 +79,7 @@ Status Calls::status_of(const Call& call, const Outcome& failure) {
 void Calls::stop() {
   stopped_ = true;
   lane_.stop([] {});
+  events_lane_.stop([] {});
 }
 
 }  // namespace anchor::etcd

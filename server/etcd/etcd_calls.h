@@ -1,7 +1,10 @@
 #pragma once
 
-// What all of etcd's methods need from the server. Everything here runs on the main loop.
+// What all of etcd's methods need from the server. Call every function on the main loop.
+// Responses are encoded on the threads of their connections.
 
+#include <atomic>
+#include <concepts>
 #include <cstdint>
 #include <expected>
 #include <functional>
@@ -31,7 +34,7 @@ class Calls {
  public:
   // `http` must outlive all calls of this object's functions.
   Calls(uv_loop_t* loop, server::ClientPort& http, Deny deny)
-      : http_(http), deny_(std::move(deny)), lane_(loop) {}
+      : http_(http), deny_(std::move(deny)), lane_(loop), events_lane_(loop) {}
 
   void set_node(server::Node& node);
   bool has_node() const { return node_ != nullptr; }
@@ -49,29 +52,45 @@ class Calls {
   pb::ResponseHeader header(kv::Revision revision);
   pb::ResponseHeader header() { return header(known_revision()); }
 
-  // Fills the message from the request's body. Otherwise answers the call, and returns false.
-  bool decode(const Call& call, const Request& request, Message& message);
+  // Moves the request's message into `message`, which must have its type. If the message is
+  // malformed, answers the call and returns false.
+  template <typename Asked>
+  bool take_message(const Call& call, const Request& request, Asked& message) {
+    if (request.body.fault) fail(call, *request.body.fault);
+    if (!request.body.fault) message.Swap(&dynamic_cast<Asked&>(*request.body.message));
+    return !request.body.fault;
+  }
   // Sends a request to the replica. Calls `succeeded` with the outcome or the command's result if
   // that is a `Wanted`, and otherwise answers the call with the error.
   template <typename Wanted, typename Succeeded>
   void submit(const Call& call, RequestBody body, Succeeded succeeded);
 
-  void answer(const Call& call, const Message& response);
+  template <std::derived_from<Message> Response>
+  void answer(const Call& call, Response response) {
+    http_.respond_with(call.ticket, [this, form = call.form, response = std::move(response)] {
+      return render(form, encode(response, form));
+    });
+  }
   // Answers with a response that has only a header.
   void answer(const Call& call, kv::Revision revision);
-  // Answers with a response that may be large. If so, `encode` runs on another thread.
+  // Answers with a response that may be large. If so, `encode` runs on a worker thread, and
+  // otherwise on that of the connection.
   using Encode = std::function<std::expected<Encoded, Status>(SortedCount&)>;
   void answer(const Call& call, bool large, Encode encode);
   void fail(const Call& call, const Status& status);
   Status status_of(const Call& call, const Outcome& failure);
 
+  // For the large revisions of watches, so that other answers do not wait for them.
+  io::WorkLane& events_lane() { return events_lane_; }
+
   // Call in each turn of the loop.
-  void turn() { bytes_in_turn_ = 0; }
-  // Drops the responses that wait for the other thread. The loop must then run until it is idle.
+  void turn() { bytes_in_turn_.store(0, std::memory_order_relaxed); }
+  // Drops the responses that wait for a worker thread. The loop must then run until it is idle.
   void stop();
 
  private:
-  void respond(const Call& call, std::expected<Encoded, Status> response);
+  // Runs on the thread of the connection.
+  io::HttpResponse render(Form form, std::expected<Encoded, Status> response);
 
   server::ClientPort& http_;
   const Deny deny_;
@@ -79,8 +98,10 @@ class Calls {
   std::uint64_t member_id_ = 0;
   kv::Revision told_;
   SortedCount sorted_ = 0;
-  std::size_t bytes_in_turn_ = 0;  // of answers, which I/O threads may not have counted yet
+  // Of answers, which the HTTP servers may not have counted yet.
+  std::atomic<std::size_t> bytes_in_turn_ = 0;
   io::WorkLane lane_;
+  io::WorkLane events_lane_;
   std::size_t waiting_for_lane_ = 0;
   bool stopped_ = false;
 };

@@ -39,14 +39,14 @@ void answer_members(Calls& calls, const Call& call, const std::string& scheme) {
     to.add_clienturls(scheme + member.http_address);
     to.set_islearner(member.learner);
   }
-  calls.answer(call, response);
+  calls.answer(call, std::move(response));
 }
 
 }  // namespace
 
 void member_list(Calls& calls, const Call& call, const Request& request) {
   pb::MemberListRequest asked;
-  if (!calls.decode(call, request, asked)) return;
+  if (!calls.take_message(call, request, asked)) return;
   const io::HttpPeer* client = calls.http().peer_of(call.ticket.connection);
   const std::string scheme = client != nullptr && client->uses_tls ? "https://" : "http://";
   if (!asked.linearizable()) return answer_members(calls, call, scheme);
@@ -76,13 +76,13 @@ void status(Calls& calls, const Call& call) {
     response.add_errors("memberID:" + std::to_string(response.header().member_id()) +
                         " alarm:NOSPACE ");
   }
-  calls.answer(call, response);
+  calls.answer(call, std::move(response));
 }
 
 // The alarm follows the state, so there is nothing to deactivate.
 void alarm(Calls& calls, const Call& call, const Request& request) {
   pb::AlarmRequest asked;
-  if (!calls.decode(call, request, asked)) return;
+  if (!calls.take_message(call, request, asked)) return;
   if (asked.action() == pb::AlarmRequest::ACTIVATE) {
     return calls.fail(call, {Code::kUnimplemented, "anchor raises its alarms by itself"});
   }
@@ -94,7 +94,7 @@ void alarm(Calls& calls, const Call& call, const Request& request) {
     raised.set_memberid(response.header().member_id());
     raised.set_alarm(pb::NOSPACE);
   }
-  calls.answer(call, response);
+  calls.answer(call, std::move(response));
 }
 
 void authenticate(Calls& calls, const Call& call) {
@@ -110,7 +110,7 @@ void authenticate(Calls& calls, const Call& call) {
                                pb::AuthenticateResponse response;
                                *response.mutable_header() = calls.header();
                                response.set_token(server::LoginToken{secret, login.number}.text());
-                               calls.answer(call, response);
+                               calls.answer(call, std::move(response));
                              });
 }
 
@@ -119,7 +119,7 @@ void auth_status(Calls& calls, const Call& call) {
   *response.mutable_header() = calls.header();
   response.set_enabled(calls.store().access().enabled());
   response.set_authrevision(calls.store().access().version() + 1);
-  calls.answer(call, response);
+  calls.answer(call, std::move(response));
 }
 
 io::HttpResponse render_version() {

@@ -202,6 +202,12 @@ void Encoded::take(std::string& part, std::size_t size_bytes) {
   }
 }
 
+void Encoded::encode_ahead(std::size_t size_bytes) {
+  Segment ahead;
+  take(ahead.text, size_bytes);
+  segments_.insert(segments_.begin() + static_cast<std::ptrdiff_t>(next_), std::move(ahead));
+}
+
 io::HttpResponse Encoded::as_answer() && {
   io::HttpResponse response;
   if (form_ == Form::kJson) response.add_header("Content-Type", "application/json");

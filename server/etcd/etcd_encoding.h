@@ -44,6 +44,8 @@ class Encoded {
   bool empty() const { return next_ == segments_.size(); }
   // Appends the next bytes to `part`, until that has about `size_bytes` or this object is empty.
   void take(std::string& part, std::size_t size_bytes);
+  // Encodes about this many of the next bytes now. The next take() appends them all.
+  void encode_ahead(std::size_t size_bytes);
   // Returns the answer to a call that has this one response.
   io::HttpResponse as_answer() &&;
 

@@ -72,7 +72,7 @@ std::shared_ptr<FinishedTransaction> single_operation() {
 
 void range(Calls& calls, const Call& call, const Request& request) {
   const auto asked = std::make_shared<pb::RangeRequest>();
-  if (!calls.decode(call, request, *asked)) return;
+  if (!calls.take_message(call, request, *asked)) return;
   if (const auto fault = check_range(*asked)) return calls.fail(call, *fault);
   if (calls.http().crowded() && returns_many(*asked)) {
     return calls.fail(call, too_many_requests());
@@ -98,7 +98,7 @@ void range(Calls& calls, const Call& call, const Request& request) {
 
 void put(Calls& calls, const Call& call, const Request& request) {
   pb::PutRequest asked;
-  if (!calls.decode(call, request, asked)) return;
+  if (!calls.take_message(call, request, asked)) return;
   if (const auto fault = check_put(asked)) return calls.fail(call, *fault);
   if (asked.ignore_value() || asked.ignore_lease() || asked.value().size() > kv::kValueBytes) {
     const auto finished = single_operation();
@@ -116,27 +116,27 @@ void put(Calls& calls, const Call& call, const Request& request) {
                               *response.mutable_header() = calls.header(done.revision);
                               if (done.previous)
                                 set_key_value(*response.mutable_prev_kv(), *done.previous);
-                              calls.answer(call, response);
+                              calls.answer(call, std::move(response));
                             });
 }
 
 void delete_range(Calls& calls, const Call& call, const Request& request) {
   const auto finished = single_operation();
   pb::RequestOp& operation = *finished->request.mutable_success(0);
-  if (calls.decode(call, request, *operation.mutable_request_delete_range())) {
+  if (calls.take_message(call, request, *operation.mutable_request_delete_range())) {
     run_transaction(calls, call, finished);
   }
 }
 
 void txn(Calls& calls, const Call& call, const Request& request) {
   const auto finished = std::make_shared<FinishedTransaction>();
-  if (calls.decode(call, request, finished->request)) run_transaction(calls, call, finished);
+  if (calls.take_message(call, request, finished->request)) run_transaction(calls, call, finished);
 }
 
 // The history is in memory, so every compaction is physical.
 void compact(Calls& calls, const Call& call, const Request& request) {
   pb::CompactionRequest asked;
-  if (!calls.decode(call, request, asked)) return;
+  if (!calls.take_message(call, request, asked)) return;
   if (asked.revision() < 0) return calls.fail(call, revision_compacted());
   calls.submit<kv::CompactionDone>(
       call, kv::Command(kv::Compact{kv::Revision(asked.revision())}),

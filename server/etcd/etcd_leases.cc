@@ -35,10 +35,10 @@ class KeepAliveStream final : public Stream {
     std::optional<std::int64_t> ttl{};  // zero if there is no such lease; nullopt until it is known
   };
 
-  void take(Bytes message) override {
-    pb::LeaseId request;
-    if (!decode(message, request)) return;
-    Renewal& renewal = renewals_.emplace_back(kv::lease_of_etcd_id(request.id()));
+  void take(Decoded message) override {
+    const auto* request = message_of<pb::LeaseId>(message);
+    if (request == nullptr) return;
+    Renewal& renewal = renewals_.emplace_back(kv::lease_of_etcd_id(request->id()));
     // The deque keeps the renewal in its place until it has a TTL.
     calls_.node().submit(kv::LeaseQuery{renewal.id, true}, call_.caller,
                          [this, &renewal, alive = weak_from_this()](const Outcome& outcome) {
@@ -58,12 +58,12 @@ class KeepAliveStream final : public Stream {
     wake();
   }
 
-  std::optional<Encoded> next_response() override {
+  std::optional<StreamResponse> next_response() override {
     if (renewals_.empty() || !renewals_.front().ttl) return std::nullopt;
     const Renewal renewal = renewals_.front();
     renewals_.pop_front();
     taken();
-    return encode(lease_response(calls_, renewal.id, *renewal.ttl), call_.form, true);
+    return response_of(lease_response(calls_, renewal.id, *renewal.ttl));
   }
 
   bool done() const override { return renewals_.empty(); }
@@ -112,7 +112,7 @@ void lease_grant(Calls& calls, const Call& call, const Request& request) {
   constexpr std::int64_t kLeastTtl = 2;
   constexpr std::int64_t kRefusedAbove = 9'000'000'000;
   pb::LeaseGrantRequest asked;
-  if (!calls.decode(call, request, asked)) return;
+  if (!calls.take_message(call, request, asked)) return;
   if (asked.ttl() > kRefusedAbove) {
     return calls.fail(call, etcd_error(Code::kOutOfRange, "too large lease TTL"));
   }
@@ -127,20 +127,19 @@ void lease_grant(Calls& calls, const Call& call, const Request& request) {
 
 void lease_revoke(Calls& calls, const Call& call, const Request& request) {
   pb::LeaseId asked;
-  if (!calls.decode(call, request, asked)) return;
+  if (!calls.take_message(call, request, asked)) return;
   calls.submit<kv::LeaseRevoked>(
       call, kv::Command(kv::RevokeLease{kv::lease_of_etcd_id(asked.id())}),
       [&calls, call](const kv::LeaseRevoked& revoked) { calls.answer(call, revoked.revision); });
 }
 
 void lease_keep_alive(Streams& streams, const Call& call, const Request& request) {
-  streams.open(std::make_shared<KeepAliveStream>(streams, call, request.needs_leader),
-               request.body);
+  streams.open(std::make_shared<KeepAliveStream>(streams, call, request.needs_leader), request);
 }
 
 void lease_time_to_live(Calls& calls, const Call& call, const Request& request) {
   pb::LeaseTimeToLiveRequest asked;
-  if (!calls.decode(call, request, asked)) return;
+  if (!calls.take_message(call, request, asked)) return;
   const kv::LeaseId id = kv::lease_of_etcd_id(asked.id());
   calls.submit<LeaseQueryDone>(
       call, kv::LeaseQuery{id},
@@ -152,7 +151,7 @@ void lease_time_to_live(Calls& calls, const Call& call, const Request& request) 
         if (keys && lease.more_keys)
           return answer_with_all_keys(calls, call, id, std::move(response));
         if (keys) response.mutable_keys()->Add(lease.keys.begin(), lease.keys.end());
-        calls.answer(call, response);
+        calls.answer(call, std::move(response));
       });
 }
 

@@ -19,7 +19,60 @@ std::string_view token_of(const io::HttpRequest& request) {
   return token ? *token : request.header("Authorization").value_or("");
 }
 
+// Returns null if the method's requests have no fields to read, or only credentials.
+std::shared_ptr<Message> new_request_of(Method method) {
+  switch (method) {
+    case Method::kRange:
+      return std::make_shared<pb::RangeRequest>();
+    case Method::kPut:
+      return std::make_shared<pb::PutRequest>();
+    case Method::kDeleteRange:
+      return std::make_shared<pb::DeleteRangeRequest>();
+    case Method::kTxn:
+      return std::make_shared<pb::TxnRequest>();
+    case Method::kCompact:
+      return std::make_shared<pb::CompactionRequest>();
+    case Method::kWatch:
+      return std::make_shared<pb::WatchRequest>();
+    case Method::kLeaseGrant:
+      return std::make_shared<pb::LeaseGrantRequest>();
+    case Method::kLeaseRevoke:
+    case Method::kLeaseKeepAlive:
+      return std::make_shared<pb::LeaseId>();
+    case Method::kLeaseTimeToLive:
+      return std::make_shared<pb::LeaseTimeToLiveRequest>();
+    case Method::kMemberList:
+      return std::make_shared<pb::MemberListRequest>();
+    case Method::kAlarm:
+      return std::make_shared<pb::AlarmRequest>();
+    default:
+      return nullptr;
+  }
+}
+
+void decode_json_stream(const Bytes& body, Request& request) {
+  // As many as a gRPC client may send ahead.
+  constexpr std::size_t kJsonMessages = 256;
+  std::vector<Bytes> messages = split_json_objects(body);
+  if (messages.size() > kJsonMessages) {
+    request.body.fault = std::make_shared<const Status>(
+        Status{Code::kInvalidArgument, "a body has at most 256 requests"});
+    return;
+  }
+  if (messages.empty()) messages.emplace_back();
+  for (const Bytes& message : messages) {
+    request.messages.push_back(decode_request(request.method, Form::kJson, message));
+  }
+}
+
 }  // namespace
+
+Decoded decode_request(Method method, Form form, const Bytes& bytes) {
+  std::shared_ptr<Message> message = new_request_of(method);
+  auto fault = message ? decode(bytes.text(), form, *message) : std::nullopt;
+  if (fault) return {.fault = std::make_shared<const Status>(*std::move(fault))};
+  return {.message = std::move(message)};
+}
 
 std::expected<Request, io::HttpResponse> parse_request(Method method,
                                                        const io::HttpRequest& request) {
@@ -48,7 +101,13 @@ std::expected<Request, io::HttpResponse> parse_request(Method method,
     return refuse({Code::kInvalidArgument, "a stream needs HTTP/1.1, also from a proxy"});
   }
   const auto leader = request.header(request.grpc ? "hasleader" : "Grpc-Metadata-hasleader");
-  return Request{method, form, leader == "true", request.body};
+  Request parsed{method, form, leader == "true"};
+  if (!is_stream(method)) {
+    parsed.body = decode_request(method, form, request.body);
+  } else if (form == Form::kJson) {
+    decode_json_stream(request.body, parsed);
+  }
+  return parsed;
 }
 
 Result<std::optional<std::string>> authorization_of(Method method, const io::HttpRequest& request) {

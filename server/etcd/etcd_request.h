@@ -4,15 +4,23 @@
 // errors. Nothing here needs the server's state.
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "io/http/http_message.h"
 #include "server/api/api_errors.h"
 
+namespace google::protobuf {
+class Message;
+}  // namespace google::protobuf
+
 namespace anchor::etcd {
+
+struct Status;
 
 enum class Method : std::uint8_t {
   kRange,
@@ -44,13 +52,23 @@ inline bool is_stream(Method method) {
 
 enum class Form : std::uint8_t { kGrpc, kJson };
 
+// A client's message, in the type that its method takes; or what is wrong with it.
+struct Decoded {
+  std::shared_ptr<google::protobuf::Message> message{};
+  std::shared_ptr<const Status> fault{};
+};
+// Accepts untrusted bytes. Both fields are null if the method's requests have no fields to read.
+Decoded decode_request(Method method, Form form, const Bytes& bytes);
+
 struct Request {
   Method method{};
   Form form{};
   // The client prefers an error to waiting for a leader.
   bool needs_leader = false;
-  // Not decoded yet. Empty for a gRPC stream; has all messages of a JSON stream.
-  Bytes body{};
+  // Of a stream, only the fault can be set.
+  Decoded body{};
+  // All messages of a JSON stream. Those of a gRPC stream arrive later.
+  std::vector<Decoded> messages{};
 };
 
 // The gateway's requests have this prefix. With base64, 1.5 MiB need a larger body than usual.

@@ -100,7 +100,7 @@ void Service::Parts::dispatch(const Call& call, const Request& request) {
   ANCHOR_ASSERT(false, "the other methods were answered before");
 }
 
-void Service::take_message(io::HttpTicket ticket, Bytes message) {
+void Service::take_message(io::HttpTicket ticket, Decoded message) {
   parts_->streams.take(ticket, std::move(message));
 }
 

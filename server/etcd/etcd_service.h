@@ -30,7 +30,7 @@ class Service {
   // Answers a call, now or later.
   void handle(const Request& request, io::HttpTicket ticket, const Caller& caller);
   // Take the next message of a gRPC stream, and the end of its messages.
-  void take_message(io::HttpTicket ticket, Bytes message);
+  void take_message(io::HttpTicket ticket, Decoded message);
   void end_messages(io::HttpTicket ticket);
 
   // Call in each turn of the loop, after the replica's step.

@@ -1,8 +1,30 @@
 #include "server/etcd/etcd_streams.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace anchor::etcd {
+namespace {
+
+// Encodes the responses as the client reads them. Requires: for JSON there is only one.
+io::HttpParts encode_in_parts(std::vector<StreamResponse> responses, Form form) {
+  const bool as_one_chunk = form == Form::kJson && !responses.front().prepared;
+  const std::size_t part_bytes = as_one_chunk ? kJsonChunkBytes : io::kPartBytes;
+  return [responses = std::move(responses), part_bytes, next = std::size_t{0},
+          sending = std::optional<Encoded>()]() mutable -> std::optional<std::string> {
+    std::string part;
+    while (part.size() < part_bytes && (sending || next < responses.size())) {
+      if (!sending) sending = std::exchange(responses[next++].encode, nullptr)();
+      sending->take(part, part_bytes);
+      if (sending->empty()) sending.reset();
+    }
+    if (part.empty()) return std::nullopt;
+    return part;
+  };
+}
+
+}  // namespace
 
 Stream::Stream(Streams& streams, const Call& call, bool needs_leader)
     : calls_(streams.calls_), call_(call), streams_(streams), needs_leader_(needs_leader) {
@@ -28,54 +50,45 @@ void Stream::taken() {
   if (call_.form == Form::kGrpc) calls_.http().message_taken(call_.ticket);
 }
 
-bool Stream::decode(const Bytes& message, Message& request) {
-  const std::optional<Status> fault = etcd::decode(message.text(), call_.form, request);
-  if (fault) fail(*fault);
-  return !fault;
-}
-
-// Some clients of the gateway parse each chunk of the body as one response.
-std::optional<std::string> Stream::next_part() {
+std::optional<io::HttpSection> Stream::next_section() {
   if (ended_) return std::nullopt;
   paused_ = false;
-  constexpr std::size_t kChunkBytes = 64 << 20;
   const bool json = call_.form == Form::kJson;
-  std::string part;
-  while (json ? part.empty() : part.size() < io::kPartBytes) {
-    if (!sending_ && !failure_) sending_ = next_response();
-    if (!sending_) break;
-    sending_->take(part, json ? kChunkBytes : io::kPartBytes);
-    if (sending_->empty()) sending_.reset();
+  std::vector<StreamResponse> responses;
+  std::size_t bytes = 0;
+  while (!failure_ && (json ? responses.empty() : bytes < io::kPartBytes)) {
+    std::optional<StreamResponse> response = next_response();
+    if (!response) break;
+    bytes += response->size_bytes;
+    responses.push_back(*std::move(response));
   }
-  if (!part.empty()) return part;
+  if (!responses.empty()) {
+    const bool large = std::ranges::any_of(responses, &StreamResponse::prepared);
+    return io::HttpSection{encode_in_parts(std::move(responses), call_.form), bytes, large};
+  }
   ended_ = failure_ || (input_ended_ && done());
   paused_ = !ended_;
-  if (paused_) return part;
-  return failure_ && json ? std::optional(json_stream_error(*failure_)) : std::nullopt;
+  if (paused_) return io::HttpSection();
+  if (failure_ && json) return io::section_of(json_stream_error(*failure_));
+  return std::nullopt;
 }
 
-void Streams::open(std::shared_ptr<Stream> stream, const Bytes& body) {
-  // As many as a gRPC client may send ahead.
-  constexpr std::size_t kJsonMessages = 256;
+void Streams::open(std::shared_ptr<Stream> stream, const Request& request) {
   const Call call = stream->call_;
-  io::HttpResponse response;
+  if (request.body.fault) return calls_.fail(call, *request.body.fault);
+  io::HttpResponse head;
   if (call.form == Form::kJson) {
-    std::vector<Bytes> messages = split_json_objects(body);
-    if (messages.size() > kJsonMessages) {
-      return calls_.fail(call, {Code::kInvalidArgument, "a body has at most 256 requests"});
-    }
-    if (messages.empty()) messages.emplace_back();
-    for (Bytes& message : messages) take(call.ticket, std::move(message));
+    for (const Decoded& message : request.messages) take(call.ticket, message);
     end_input(call.ticket);
-    response.add_header("Content-Type", "application/json");
-    response.idle_part = "\n";
-    response.keeps_parts_apart = true;
+    head.add_header("Content-Type", "application/json");
+    head.idle_part = "\n";
+    head.keeps_parts_apart = true;
   }
-  response.body = [stream = std::move(stream)] { return stream->next_part(); };
-  calls_.http().respond(call.ticket, std::move(response));
+  calls_.http().respond(call.ticket, std::move(head),
+                        [stream = std::move(stream)] { return stream->next_section(); });
 }
 
-void Streams::take(io::HttpTicket ticket, Bytes message) {
+void Streams::take(io::HttpTicket ticket, Decoded message) {
   const auto found = open_.find(ticket);
   if (found != open_.end() && !found->second->failed()) found->second->take(std::move(message));
 }

@@ -3,6 +3,7 @@
 // Calls in which both sides send any number of messages: Watch and LeaseKeepAlive.
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -13,6 +14,18 @@
 namespace anchor::etcd {
 
 class Streams;
+
+// Some clients of the gateway parse each chunk of the body as one response. A larger response is
+// split.
+inline constexpr std::size_t kJsonChunkBytes = 64 << 20;
+
+// A response of a stream whose content is decided. The thread of its connection encodes it.
+struct StreamResponse {
+  std::move_only_function<Encoded()> encode;
+  std::size_t size_bytes = 64;  // an estimate
+  // The response is very large, and its first chunk is encoded already if it is JSON.
+  bool prepared = false;
+};
 
 // One such call. The answer's body owns it, so it is destroyed when the client has gone. Responses
 // are made only when the client has room for them.
@@ -30,16 +43,26 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
  protected:
   // Takes the client's next message. Must lead to one call of taken(), unless the stream fails.
-  virtual void take(Bytes message) = 0;
+  virtual void take(Decoded message) = 0;
   // Returns nullopt if there is none now.
-  virtual std::optional<Encoded> next_response() = 0;
+  virtual std::optional<StreamResponse> next_response() = 0;
   // Returns whether no response will follow. Requires: the client has sent its last message.
   virtual bool done() const = 0;
 
   // Lets the client send another message.
   void taken();
-  // Fills the request. Otherwise fails the stream, and returns false.
-  bool decode(const Bytes& message, Message& request);
+  // Returns the message, which must have this type. If it is malformed, fails the stream and
+  // returns null.
+  template <typename Asked>
+  const Asked* message_of(const Decoded& decoded) {
+    if (decoded.fault) fail(*decoded.fault);
+    return dynamic_cast<const Asked*>(decoded.message.get());
+  }
+  template <typename Response>
+  StreamResponse response_of(Response message) const {
+    return {
+        [message = std::move(message), form = call_.form] { return encode(message, form, true); }};
+  }
   bool failed() const { return failure_.has_value(); }
 
   Calls& calls_;
@@ -47,14 +70,13 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
  private:
   friend class Streams;
-  std::optional<std::string> next_part();
+  std::optional<io::HttpSection> next_section();
 
   Streams& streams_;
   const bool needs_leader_;
-  std::optional<Encoded> sending_;
   std::optional<Status> failure_;
   bool input_ended_ = false;
-  bool paused_ = false;  // the last part was empty
+  bool paused_ = false;  // the last section was empty
   bool ended_ = false;
 };
 
@@ -63,10 +85,10 @@ class Streams {
  public:
   explicit Streams(Calls& calls) : calls_(calls) {}
 
-  // Answers the call with the stream. `body` is that of its request.
-  void open(std::shared_ptr<Stream> stream, const Bytes& body);
+  // Answers the call with the stream.
+  void open(std::shared_ptr<Stream> stream, const Request& request);
   // Both have no effect if the stream has ended.
-  void take(io::HttpTicket ticket, Bytes message);
+  void take(io::HttpTicket ticket, Decoded message);
   void end_input(io::HttpTicket ticket);
 
   // Fails the streams whose callers have lost their credentials. Call in each turn of the loop.

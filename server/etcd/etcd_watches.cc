@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "server/etcd/etcd_events.h"
+
 namespace anchor::etcd {
 namespace {
 
@@ -15,32 +17,8 @@ constexpr std::size_t kEventBytes = 1 << 20;
 constexpr std::size_t kHeldEventBytes = 4 << 10;
 constexpr std::size_t kMostWatches = 1'000'000;
 
-constexpr Field kEvents{pb::WatchResponse::kEventsFieldNumber, "events", true};
-
-using SharedEvents = std::shared_ptr<const std::vector<Watches::Event>>;
-
-Elements events_between(SharedEvents events, std::size_t begin, std::size_t end, bool previous) {
-  return [events = std::move(events), at = begin, end, previous,
-          event = pb::Event()]() mutable -> const Message* {
-    if (at == end) return nullptr;
-    const kv::Change& change = (*events)[at++].change;
-    event.set_type(change.after ? pb::Event::PUT : pb::Event::DELETE);
-    pb::KeyValue& current = *event.mutable_kv();
-    if (change.after) {
-      set_key_value(current, *change.after);
-    } else {
-      current.Clear();
-      current.mutable_key()->assign(change.key());
-      current.set_mod_revision(static_cast<std::int64_t>(change.revision.value()));
-    }
-    if (previous && change.before) {
-      set_key_value(*event.mutable_prev_kv(), *change.before);
-    } else {
-      event.clear_prev_kv();
-    }
-    return &event;
-  };
-}
+// Larger responses are prepared on a worker thread.
+constexpr std::size_t kLargeResponseBytes = 4 << 20;
 
 }  // namespace
 
@@ -62,7 +40,20 @@ class WatchService::WatchStream final : public Stream {
   }
 
  private:
-  void take(Bytes message) override {
+  // Whole revisions of one watch. No other response may come between their fragments.
+  struct Batch {
+    pb::WatchResponse head;
+    EventQueue events;
+    bool previous = false;
+    bool fragments = false;
+
+    // Call once.
+    std::expected<Encoded, Status> encode(Form form) {
+      return encode_events(head, std::move(events), previous, form);
+    }
+  };
+
+  void take(Decoded message) override {
     inbox_.push_back(std::move(message));
     wake();
   }
@@ -70,9 +61,9 @@ class WatchService::WatchStream final : public Stream {
   // Clients of the gateway notice that their watch was cancelled only if the response ends.
   bool done() const override { return call_.form == Form::kJson && ids_.empty() && inbox_.empty(); }
 
-  std::optional<Encoded> next_response() override {
+  std::optional<StreamResponse> next_response() override {
     service_.notice_changes();
-    while (!response_ && !failed()) {
+    while (!response_ && !preparing_ && !failed()) {
       if (batch_) {
         send_next_events();
       } else if (!inbox_.empty() && rights_ != Rights::kAwaited) {
@@ -105,13 +96,14 @@ class WatchService::WatchStream final : public Stream {
     response.set_watch_id(name);
     return response;
   }
-  void send(const pb::WatchResponse& response) { response_ = encode(response, call_.form, true); }
+  void send(pb::WatchResponse response) { response_ = response_of(std::move(response)); }
 
   // --- Requests ---
 
   void serve_request() {
-    pb::WatchRequest request;
-    if (!decode(inbox_.front(), request)) return;
+    const auto* asked = message_of<pb::WatchRequest>(inbox_.front());
+    if (asked == nullptr) return;
+    const pb::WatchRequest& request = *asked;
     if (request.has_create_request()) create(request.create_request());
     if (rights_ == Rights::kAwaited) return;
     if (request.has_cancel_request() && ids_.contains(request.cancel_request().watch_id())) {
@@ -163,7 +155,7 @@ class WatchService::WatchStream final : public Stream {
     response.set_canceled(!refusal.empty());
     response.set_cancel_reason(refusal);
     response.set_watch_id(refusal.empty() ? open(request, range) : kNoWatch);
-    send(response);
+    send(std::move(response));
   }
 
   // Returns the watch's name.
@@ -203,7 +195,7 @@ class WatchService::WatchStream final : public Stream {
   void cancel(pb::WatchResponse response) {
     close(response.watch_id());
     response.set_canceled(true);
-    send(response);
+    send(std::move(response));
   }
 
   void close(std::int64_t name) {
@@ -225,52 +217,60 @@ class WatchService::WatchStream final : public Stream {
         response.set_cancel_reason(cancel_reason(calls_.status_of(call_, *watch.denied)));
       return cancel(std::move(response));
     }
-    if (!watch.events.empty()) {
+    if (!watch.events.empty() || !watch.rest.empty()) {
       watch.was_quiet = false;
-      auto events =
-          std::make_shared<const std::vector<Watches::Event>>(std::exchange(watch.events, {}));
-      batch_.emplace(std::move(response), std::move(events), watch.previous, watch.fragments);
+      batch_.emplace(std::move(response),
+                     EventQueue(std::exchange(watch.events, {}), std::exchange(watch.rest, {})),
+                     watch.previous, watch.fragments);
     } else if (!watch.more) {
-      send(response);  // the watch was ready only to report its progress
+      send(std::move(response));  // the watch was ready only to report its progress
     }
     service_.settle(id, watch);
   }
 
   // Sends the batch, or its next fragment.
   void send_next_events() {
-    const std::vector<Watches::Event>& events = *batch_->events;
-    const std::size_t begin = batch_->sent;
-    std::size_t end = batch_->fragments ? begin + 1 : events.size();
-    for (std::size_t bytes = events[begin].change.size_bytes(); end < events.size(); ++end) {
-      bytes += events[end].change.size_bytes();
-      if (bytes > kEventBytes) break;
+    Batch batch = *std::exchange(batch_, std::nullopt);
+    if (batch.fragments) {
+      EventQueue fragment = batch.events.take_front(kEventBytes);
+      EventQueue later = std::exchange(batch.events, std::move(fragment));
+      batch.head.set_fragment(!later.empty());
+      if (!later.empty()) batch_.emplace(batch.head, std::move(later), batch.previous, true);
     }
-    batch_->head.set_fragment(end < events.size());
-    Encoder encoder(call_.form, true);
-    encoder.add(batch_->head);
-    encoder.add_list(kEvents, events_between(batch_->events, begin, end, batch_->previous));
-    batch_->sent = end;
-    if (end == events.size()) batch_.reset();
-    auto encoded = encoder.finish();
-    if (!encoded) return fail(encoded.error());
-    response_ = *std::move(encoded);
+    const std::size_t bytes = batch.events.size_bytes();
+    if (bytes > kLargeResponseBytes) return prepare(std::move(batch));
+    // A response of this size is never refused.
+    response_.emplace(
+        [batch = std::move(batch), form = call_.form]() mutable { return *batch.encode(form); },
+        bytes);
   }
 
-  // Whole revisions of one watch. No other response may come between their fragments.
-  struct Batch {
-    pb::WatchResponse head;
-    SharedEvents events;
-    bool previous = false;
-    bool fragments = false;
-    std::size_t sent = 0;
-  };
+  // Does the work that takes time for each event on a worker thread: finding the size for gRPC, and
+  // the first chunk for JSON. The stream sends nothing meanwhile.
+  void prepare(Batch batch) {
+    preparing_ = true;
+    const auto encoded = std::make_shared<std::expected<Encoded, Status>>();
+    calls_.events_lane().run(
+        [encoded, batch = std::move(batch), form = call_.form]() mutable {
+          *encoded = batch.encode(form);
+          if (*encoded && form == Form::kJson) (*encoded)->encode_ahead(kJsonChunkBytes);
+        },
+        [this, encoded, alive = weak_from_this()] {
+          if (alive.expired()) return;
+          preparing_ = false;
+          if (!*encoded) return fail(encoded->error());
+          response_.emplace([encoded] { return std::move(**encoded); }, io::kPartBytes, true);
+          wake();
+        });
+  }
 
   WatchService& service_;
-  std::deque<Bytes> inbox_;
+  std::deque<Decoded> inbox_;
   // For the first request in the inbox.
   enum class Rights : std::uint8_t { kMayBeOld, kAwaited, kCurrent } rights_{};
   std::optional<Batch> batch_;
-  std::optional<Encoded> response_;
+  bool preparing_ = false;
+  std::optional<StreamResponse> response_;
   std::map<std::int64_t, WatchId> ids_;  // by name
   std::int64_t next_name_ = 0;
   std::deque<WatchId> ready_;
@@ -281,7 +281,7 @@ class WatchService::WatchStream final : public Stream {
 // --- All watches --------------------------------------------------------------------------------
 
 void WatchService::open(const Call& call, const Request& request) {
-  streams_.open(std::make_shared<WatchStream>(*this, call, request.needs_leader), request.body);
+  streams_.open(std::make_shared<WatchStream>(*this, call, request.needs_leader), request);
 }
 
 WatchService::Watch* WatchService::find(WatchId id) {
@@ -326,10 +326,11 @@ std::size_t WatchService::read(WatchId id, Watch& watch, bool to_send) {
     watch.compacted_before = resync->compacted.next();
     return kCostPerRead;
   }
-  auto& [events, revision, more] = std::get<Watches::Events>(found);
+  auto& [events, revision, more, rest] = std::get<Watches::Events>(found);
   const std::size_t cost =
       kCostPerRead + (more && events.empty() ? kChangesPerRead : events.size());
   watch.more = more;
+  watch.rest = std::move(rest);
   if (watch.events.empty()) {
     watch.events = std::move(events);
   } else {

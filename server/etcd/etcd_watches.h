@@ -48,7 +48,9 @@ class WatchService {
 
     State state = State::kIdle;
     std::vector<Watches::Event> events{};
-    // Further events may follow `events`.
+    // The rest of a large revision, which follows `events`. Set only while they are being sent.
+    kv::History::Excerpt rest{};
+    // Further events may follow.
     bool more = false;
     // Why the watch ends: without a right, or with the first revision that can be watched.
     std::optional<kv::Denied> denied{};
