@@ -38,7 +38,7 @@ Store large_store() {
 }
 
 Transaction scan() {
-  return {{Compare{.compare = CompareOperator::kGreater, .range = KeyRange()}}, {}, {}};
+  return {{Compare{.key = "", .compare = CompareOperator::kGreater, .range = KeyRange()}}, {}, {}};
 }
 
 RC_GTEST_PROP(StoreJobs, SlicedCommandsEqualUnslicedOnes, ()) {

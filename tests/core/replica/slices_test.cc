@@ -37,7 +37,7 @@ class Slices : public testing::Test {
   }
   // Asks whether no key has been written twice.
   RequestId scan(Duration patience = 10s) {
-    const kv::Compare once{.with = std::uint64_t{1}, .range = kv::KeyRange()};
+    const kv::Compare once{.key = "", .with = std::uint64_t{1}, .range = kv::KeyRange()};
     const auto transaction =
         std::make_shared<const kv::Transaction>(kv::Transaction{{once}, {}, {}});
     return leader_.ask(Read{.of = transaction, .consistency = Consistency::kStale}, patience);
