@@ -91,8 +91,12 @@ TEST(LongHistory, RestoreRefusesUndosThatDoNotFitKeys) {
 
 TEST(LongHistory, CompactionFreesMemoryInSteps) {
   kv::Store store = store_at_level_4(1 << 20);
-  for (int i = 0; i < 20'000; ++i) put(store, std::to_string(i * 7919 % 5000), "v");
-  const kv::Store copy = store;
+  // Memory that the copy shares is not freed, so the copy has only the first changes.
+  kv::Store copy;
+  for (int i = 0; i < 20'000; ++i) {
+    if (i == 2000) copy = store;
+    put(store, std::to_string(i * 7919 % 5000), "v");
+  }
   store.apply(kv::Compact{store.revision()});
   EXPECT_EQ(store.history().held(), 20'000U);
   int steps = 0;
