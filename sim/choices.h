@@ -34,6 +34,7 @@ enum class Stream : std::uint8_t {
   kAccess,
   kEtcd,
   kLongLog,
+  kSlices,
   kCount,
 };
 

@@ -255,11 +255,9 @@ struct SnapshotSave {
 //    pass in SnapshotWritten with zero bytes. A part of another file starts a new transfer.
 //  - `snapshots_kept`: delete all other snapshots.
 //  - `events`: report to the operator.
-//  - `old_states`: destroy, which may take long, on another thread.
 struct Output : raft::Output {
   std::vector<Reply> replies;
   std::optional<SnapshotSave> snapshot_save{};
-  std::vector<kv::Store> old_states{};
 };
 
 // Holds the messages of a step's `messages_after_persist` until the disk has the batches on which

@@ -39,11 +39,6 @@ auto SnapshotWorker::carry_out(Steps& steps, int rests) -> decltype(steps.step()
   return std::nullopt;
 }
 
-// Uses the receiving lane, so that the memory is free before the next snapshot is loaded.
-void SnapshotWorker::dispose(kv::Store store) {
-  receiving_.run([old = std::make_shared<kv::Store>(std::move(store))] { *old = {}; }, [] {});
-}
-
 void SnapshotWorker::scrub(kv::Store store) {
   if (saving_.idle()) check_digest(std::move(store));
 }

@@ -50,8 +50,6 @@ class SnapshotWorker {
   void save(SnapshotSave request);
   // While set, saving does not rest, because the log would soon be too long.
   void hurry(bool now) { hurries_.store(now, std::memory_order_relaxed); }
-  // Destroys a state on another thread.
-  void dispose(kv::Store store);
   // Checks the state against its digest. Does nothing while a snapshot is being saved, which
   // includes this check, or while the previous check still runs.
   void scrub(kv::Store store);

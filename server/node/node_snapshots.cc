@@ -28,7 +28,6 @@ NodeSnapshots::NodeSnapshots(uv_loop_t* loop, const io::SnapshotFiles& files,
 
 void NodeSnapshots::carry_out(Output& output) {
   worker_.hurry(raft::log_is_nearly_scarce(replica_.raft().state()));
-  for (kv::Store& old : output.old_states) worker_.dispose(std::move(old));
   if (output.snapshot_save) {
     if (has_room()) {
       worker_.save(std::move(*output.snapshot_save));
