@@ -24,11 +24,13 @@ extern char** environ;
 #ifdef ANCHOR_JEMALLOC
 #include <jemalloc/jemalloc.h>
 
-// Unused memory returns to the system within two seconds. Threads cache a few large blocks, since
-// calloc() would otherwise fetch new pages for each RPC message. MALLOC_CONF overrides these
-// options.
+// Unused memory returns to the system within ten seconds: a history that is compacted every few
+// seconds would otherwise be faulted in again each time. Huge pages save most of the other page
+// faults. Threads cache a few large blocks, since calloc() would otherwise fetch new pages for each
+// RPC message. MALLOC_CONF overrides these options.
 const char* malloc_conf =
-    "max_background_threads:1,dirty_decay_ms:2000,tcache_max:262144,tcache_nslots_large:4";
+    "max_background_threads:1,dirty_decay_ms:10000,thp:always,tcache_max:262144,"
+    "tcache_nslots_large:4";
 #endif
 
 namespace {
