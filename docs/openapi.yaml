@@ -2999,8 +2999,8 @@ components:
     FeatureLevel:
       description: >-
         Which commands can be used. All members must know them. Level 2 adds users and roles, level 3
-        a data format with faster writes, and level 4 the commands that clients of etcd need. The
-        level can never be lowered.
+        a data format with faster writes, level 4 the commands that clients of etcd need, and
+        level 5 a log that may be as large as the data. The level can never be lowered.
       type: integer
       minimum: 1
       maximum: 4
@@ -3387,6 +3387,15 @@ components:
             contradicts. The server must be replaced.
           type: boolean
         short_of_disk: {type: boolean, description: The server's disk is nearly full.}
+        short_of_memory:
+          description: "Present only if true: the server's memory is nearly full."
+          type: boolean
+        write_trouble:
+          description: >-
+            Present only while the server has been delaying or refusing writes for more than two
+            seconds. Says why.
+          type: string
+          enum: [log_too_long, overloaded, over_quota]
         slow_disk: {type: boolean, description: Commits to the disk often take 100 ms or more.}
         diagnosis: {$ref: '#/components/schemas/Diagnosis'}
         fsync_p99_us:

@@ -375,7 +375,7 @@ constexpr auto kOptions = std::to_array<Option>({
      [](Options& o, std::string_view text) { return set_duration(o.scrub_interval, text); }, "10m"},
     {"feature-level", "N",
      "new clusters only: the highest feature level to start at; 1 lets every older version join",
-     set_feature_level, "4"},
+     set_feature_level, "5"},
     {"history-revisions", "N",
      "new clusters only: maximum number of past revisions to keep (default: 100000 to 600000, in "
      "proportion to --history-bytes); this and the next four are initial values, which PUT "
@@ -387,9 +387,10 @@ constexpr auto kOptions = std::to_array<Option>({
      "new clusters only: maximum size of the past revisions (default: 64MiB to 1GiB, as memory, "
      "disk and quota allow)",
      [](Options& o, std::string_view text) { return set_first_size(o, "history_bytes", text); }},
-    {"quota-bytes", "SIZE", "new clusters only: maximum size of the store",
-     [](Options& o, std::string_view text) { return set_first_size(o, "quota_bytes", text); },
-     "8GiB"},
+    {"quota-bytes", "SIZE",
+     "new clusters only: maximum size of the store (default: half of the memory that the server "
+     "may use)",
+     [](Options& o, std::string_view text) { return set_first_size(o, "quota_bytes", text); }},
     {"session-ttl", "DURATION", "new clusters only: time after which an unused session expires",
      set_session_ttl, "10m"},
     {"session-count", "N", "new clusters only: maximum number of open sessions",

@@ -307,6 +307,20 @@ tests:
           - {labels: '{alertname="AnchorDiskNearlyFull", cluster="a", instance="a1"}', value: 1}
       - *cleared
 
+  - name: the memory is nearly full
+    interval: 1m
+    input_series:
+      - *a1_up
+      - *a1_has_leader
+      - series: anchor_short_of_memory{cluster="a", instance="a1"}
+        values: 1x19 0x79
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="AnchorMemoryNearlyFull", cluster="a", instance="a1"}', value: 1}
+      - *cleared
+
   - name: the store is nearly full
     interval: 1m
     input_series:

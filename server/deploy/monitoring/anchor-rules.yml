@@ -164,6 +164,15 @@ groups:
           description: Make room on the disk, or enlarge it.
           runbook: docs/runbooks.md#anchordisknearlyfull
 
+      - alert: AnchorMemoryNearlyFull
+        expr: anchor_short_of_memory == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The memory of {{ $labels.instance }} of {{ $labels.cluster }} is nearly full.
+          description: Delete keys, or give the server more memory.
+          runbook: docs/runbooks.md#anchormemorynearlyfull
+
       - alert: AnchorQuotaNearlyReached
         expr: max by (cluster) (anchor_db_bytes / anchor_quota_bytes) > 0.8
         for: 5m
