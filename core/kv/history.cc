@@ -110,6 +110,12 @@ void History::compact(std::uint64_t revisions, std::uint64_t size_bytes, bool ke
   for (; trees_.size() > 1 && trees_[1].revision <= compacted_; trees_.pop_front()) {
     unused_trees_.add(std::move(trees_.front().tree));
   }
+  // Otherwise up to a chunk of large values would stay in memory until more changes fill it.
+  if (trees_.front().revision != newest_) return;
+  for (Kept& each : std::views::reverse(growing_)) {
+    if (!each.change.before && !each.change.after) break;
+    each.change = {each.change.revision, {}, {}};
+  }
 }
 
 template <typename Changes>

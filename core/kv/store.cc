@@ -183,6 +183,8 @@ std::optional<CommandResult> Store::run_slice(const DeleteRange& command, Writin
 
 CommandResult Store::change_settings(const ChangeSettings& command) {
   if (!change(settings_, command.values)) return InvalidCommand{};
+  // An older tree would keep the deleted values in memory.
+  if (settings_.history_bytes == 0) history_.end_revision(tree_, 0);
   limit_history();
   return SettingsChanged{settings_};
 }
