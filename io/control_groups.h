@@ -13,5 +13,7 @@ std::vector<std::string> control_groups(const std::string& root = "");
 
 // Returns the machine's memory, or the lowest memory limit of these groups if that is less.
 std::uint64_t usable_memory_bytes(const std::string& root = "");
+// Returns the same without memory.high, above which the kernel only slows a process down.
+std::uint64_t fatal_memory_bytes(const std::string& root = "");
 
 }  // namespace anchor::io

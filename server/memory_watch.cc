@@ -78,34 +78,41 @@ void MemoryWatch::run() {
   while (true) {
     const Duration pause = look();
     if (wake_.wait_for(lock, pause, [this] { return stops_; })) return;
-    if ((since_limit += pause) < kLimitPeriod) continue;
+    since_limit += pause;
+    if (since_limit < kLimitPeriod) continue;
     since_limit = {};
     limit_bytes_ = io::usable_memory_bytes();
   }
 }
 
 Duration MemoryWatch::look() {
+  // Deletes are never refused, and each adds a change and a part of a tree node before it frees
+  // anything.
+  constexpr std::uint64_t kDeleteBytes = 72;
+  const std::uint64_t kept_free = kDeleteBytes * keys_;
+  const io::MemoryBudget now = budget();
   std::uint64_t resident = resident_bytes();
   // The allocator returns unused memory only after a while.
-  const bool ample = resident < budget().ample_bytes();
-  if (!ample && budget().room({resident, 0}, room_) == MemoryRoom::kShort) {
+  if (now.room({resident + kept_free, 0}, room_) == MemoryRoom::kShort) {
     return_unused_memory();
     resident = resident_bytes();
   }
-  if (resident > budget().fatal_bytes()) limit_bytes_ = io::usable_memory_bytes();
-  const io::MemoryBudget now = budget();
-  if (resident > now.fatal_bytes()) exhausted_(message());
-  room_ = ample ? MemoryRoom::kAmple : now.room({resident, allocated_part_of(resident)}, room_);
+  if (resident > now.fatal_bytes()) {
+    const io::MemoryBudget fatal(io::fatal_memory_bytes());
+    if (resident > fatal.fatal_bytes()) exhausted_(message(fatal.limit_bytes()));
+  }
+  const std::uint64_t allocated =
+      resident < now.ample_bytes() ? resident : allocated_part_of(resident);
+  room_ = now.room({resident + kept_free, allocated}, room_);
   // Looks again before 2 GB a second could have used up 2 % of the memory, or the ample part.
   constexpr std::uint64_t kBytesPerMicrosecond = 2000;
-  const std::uint64_t left = now.ample_bytes() - std::min(now.ample_bytes(), resident);
+  const std::uint64_t left = now.ample_bytes() - std::min(now.ample_bytes(), resident + kept_free);
   const auto microseconds = std::max(left, now.limit_bytes() / 50) / kBytesPerMicrosecond;
   return std::clamp<Duration>(Duration(static_cast<Duration::rep>(microseconds)), 5ms, 1s);
 }
 
-std::string MemoryWatch::message() const {
+std::string MemoryWatch::message(std::uint64_t limit) const {
   using monitor::amount;
-  const std::uint64_t limit = limit_bytes_;
   const std::uint64_t needed = std::max(io::MemoryBudget::needed_for(state_bytes_), limit / 2 * 3);
   const std::uint64_t for_quota = io::MemoryBudget::needed_for(quota_bytes_);
   return "out of memory: this server may use " + amount(limit) + ", but needs at least " +

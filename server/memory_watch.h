@@ -32,8 +32,9 @@ class MemoryWatch {
   std::uint64_t resident_bytes() const;
 
   // Sets the sizes from which that message derives the memory needed: of the state that this server
-  // has or is loading, and of the quota, if known.
-  void expect(std::uint64_t state_bytes, std::uint64_t quota_bytes = 0) {
+  // has or is loading, and of the quota, if known. Room is kept for deleting all keys at once.
+  void expect(std::uint64_t state_bytes, std::uint64_t quota_bytes = 0, std::uint64_t keys = 0) {
+    keys_.store(keys, std::memory_order_relaxed);
     state_bytes_.store(state_bytes, std::memory_order_relaxed);
     quota_bytes_.store(quota_bytes, std::memory_order_relaxed);
   }
@@ -42,7 +43,7 @@ class MemoryWatch {
   void run();
   // Returns the time until the next look.
   Duration look();
-  std::string message() const;
+  std::string message(std::uint64_t limit) const;
 
   const std::function<void(const std::string&)> exhausted_;
   const Result<io::File> statm_;  // stays open, since descriptors may run out
@@ -50,6 +51,7 @@ class MemoryWatch {
   std::atomic<MemoryRoom> room_ = MemoryRoom::kAmple;
   std::atomic<std::uint64_t> state_bytes_ = 0;
   std::atomic<std::uint64_t> quota_bytes_ = 0;
+  std::atomic<std::uint64_t> keys_ = 0;
   std::mutex mutex_;
   std::condition_variable wake_;
   bool stops_ = false;

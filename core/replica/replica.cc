@@ -1,5 +1,6 @@
 #include "core/replica/replica.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 #include <variant>
@@ -146,15 +147,16 @@ void Replica::take(const PeerMessage& input) {
 void Replica::make_room_for(const raft::SnapshotFile& file) {
   const bool fits =
       state_.store.snapshot_bytes() + file.size_bytes <= state_.options.two_states_bytes;
-  if (fits || state_.store.tree().size() == 0 || state_.raft.is_leader() ||
-      file.position.index <= state_.applied_index) {
-    return;
-  }
+  // A wrong state may be replaced by a snapshot at its own index.
+  const bool replaces = file.position.index > state_.applied_index ||
+                        (state_.raft.state().needs_snapshot() &&
+                         file.position.index >= state_.raft.state().needed_snapshot_index());
+  if (fits || !replaces || state_.store.tree().empty() || state_.raft.is_leader()) return;
   kv::Store rest = state_.store;
   rest.drop_keys();
   commands_.cancel(state_);
   state_.replace_store(std::move(rest));
-  state_.raft.state_dropped(state_.applied_index);
+  state_.raft.state_dropped(std::min(state_.applied_index, file.position.index.previous()));
 }
 
 void Replica::take(MemoryRoom input) {

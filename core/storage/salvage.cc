@@ -30,12 +30,15 @@ std::vector<IntactRun> intact_runs(const ReadRecords& records, raft::ClusterId c
 ReadRecords records_of_run(const ReadRecords& records, raft::ClusterId cluster_id, IntactRun run) {
   return [records, cluster_id, run](const TakeRecord& take) {
     raft::Index next = run.first;
-    return records([&](const StoredRecord& record) -> Result<void> {
+    const Result<void> read = records([&](const StoredRecord& record) -> Result<void> {
       if (record.index != next || next > run.last) return {};
       if (!codec::decode_log_record(cluster_id, record.index, record.bytes)) return {};
-      ++next;
-      return take(record);
+      Result<void> taken = take(record);
+      if (taken) ++next;
+      return taken;
     });
+    // What follows the run need not be readable.
+    return next > run.last ? Result<void>() : read;
   };
 }
 

@@ -238,6 +238,7 @@ class Examination {
     std::map<std::uint64_t, const Node*> by_index;
     for (const Node& node : by_name_) {
       if (!node.answers() || node.status->digest.empty() || !node.status->state_trusted) continue;
+      if (node.status->applied_index == 0) continue;
       const auto [same, first] = by_index.emplace(node.status->applied_index, &node);
       if (first || same->second->status->digest == node.status->digest) continue;
       add(Tone::kBad,

@@ -50,11 +50,11 @@ storage::ReadRecords records_after(const Lmdb& database, raft::Index after) {
     for (raft::Index done = after; done != kLast;) {
       const auto records = read_records(database, done.next(), kLast, kPartBytes);
       if (!records) return std::unexpected(records.error());
-      // The keys of a damaged file need not ascend.
-      if (records->empty() || records->back().index <= done) break;
+      if (records->empty()) break;
       for (const storage::StoredRecord& record : *records) {
         if (Result<void> taken = take(record); !taken) return taken;
       }
+      if (records->back().index <= done) return storage::refusal("the log's keys are out of order");
       done = records->back().index;
     }
     return {};

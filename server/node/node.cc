@@ -318,7 +318,7 @@ void Node::step(Instant now) {
 void Node::follow_memory() {
   const auto& receiving = raft().state().receiving;
   memory_.expect(std::max(store().snapshot_bytes(), receiving ? receiving->size_bytes : 0),
-                 settings().quota_bytes);
+                 settings().quota_bytes, store().tree().size());
   const MemoryRoom room = memory_.room();
   const MemoryRoom before = std::exchange(memory_room_, room);
   if (room == before) return;
@@ -362,6 +362,9 @@ void Node::carry_out(Output output) {
     for (const raft::Message& message : ready) send(message);
   }
   for (raft::LogRead& read : output.log_reads) log_reader_.read(std::move(read));
+  // Until a snapshot is saved, the log grows and the values that are overwritten stay in memory.
+  snapshots_.hurry(memory_room_ != MemoryRoom::kAmple ||
+                   raft::log_is_nearly_scarce(raft().state()));
   snapshots_.carry_out(output);
   for (const raft::Event& event : output.events) node_log_.report(event, raft());
   if (output.replies.empty()) return;

@@ -27,7 +27,6 @@ NodeSnapshots::NodeSnapshots(uv_loop_t* loop, const io::SnapshotFiles& files,
                  .fails = [this] { return postponed_ && postponed_->failed; }}) {}
 
 void NodeSnapshots::carry_out(Output& output) {
-  worker_.hurry(raft::log_is_nearly_scarce(replica_.raft().state()));
   if (output.snapshot_save) {
     if (has_room()) {
       worker_.save(std::move(*output.snapshot_save));

@@ -100,27 +100,29 @@ NodeStatus::PeerStatus Node::peer_status(const raft::Member& member, Instant now
 
 NodeStatus Node::status() const {
   const raft::State& state = raft().state();
-  NodeStatus status{.node_id = state.self.id.name(),
-                    .role = role(),
-                    .term = raft().term().value(),
-                    .commit_index = raft().commit_index().value(),
-                    .applied_index = replica_.applied_index().value(),
-                    .revision = replica_.store().revision().value(),
-                    .digest = replica_.store().digest(),
-                    .state_trusted = replica_.serves() || state.state_is_dropped(),
-                    .history_contradicts = state.contradicted,
-                    .short_of_disk = disk_watch_->latest().short_of_disk,
-                    .short_of_memory = memory_room_ == MemoryRoom::kShort,
-                    .write_trouble = write_trouble_.lasting(boottime_now()),
-                    .slow_disk = disk_.slow(io::DiskWriter::Clock::now()),
-                    .fsync_p99_us = microseconds(disk_.commits().p99()),
-                    .commit_p99_us = microseconds(meters_.commits().p99()),
-                    .keys = replica_.store().tree().size(),
-                    .store_bytes = replica_.store().size_bytes(),
-                    .quota_bytes = settings().quota_bytes,
-                    .version = version(),
-                    .cluster_id = state.cluster_id.value(),
-                    .boot = state.boot.value()};
+  NodeStatus status{
+      .node_id = state.self.id.name(),
+      .role = role(),
+      .term = raft().term().value(),
+      .commit_index = raft().commit_index().value(),
+      // A dropped state includes no entry, so its digest is compared with no other.
+      .applied_index = state.state_is_dropped() ? 0 : replica_.applied_index().value(),
+      .revision = replica_.store().revision().value(),
+      .digest = replica_.store().digest(),
+      .state_trusted = replica_.serves() || state.state_is_dropped(),
+      .history_contradicts = state.contradicted,
+      .short_of_disk = disk_watch_->latest().short_of_disk,
+      .short_of_memory = memory_room_ == MemoryRoom::kShort,
+      .write_trouble = write_trouble_.lasting(boottime_now()),
+      .slow_disk = disk_.slow(io::DiskWriter::Clock::now()),
+      .fsync_p99_us = microseconds(disk_.commits().p99()),
+      .commit_p99_us = microseconds(meters_.commits().p99()),
+      .keys = replica_.store().tree().size(),
+      .store_bytes = replica_.store().size_bytes(),
+      .quota_bytes = settings().quota_bytes,
+      .version = version(),
+      .cluster_id = state.cluster_id.value(),
+      .boot = state.boot.value()};
   if (const auto known = leader()) {
     status.leader_id = known->id;
     status.leader_http_address = known->http_address;
