@@ -3003,7 +3003,7 @@ components:
         level 5 a log that may be as large as the data. The level can never be lowered.
       type: integer
       minimum: 1
-      maximum: 4
+      maximum: 5
     Settings:
       type: object
       additionalProperties: false

@@ -24,7 +24,9 @@ while (($# > 0)); do
     --keys) keys=${2:-} ;;
     --io-threads) io_threads=${2:-} ;;
     --port) port=${2:-} ;;
-    scans | delete | session | revoke | expiry | watched | reader) cases+=("$1") && shift && continue ;;
+    scans | delete | session | revoke | expiry | watched | reader)
+      cases+=("$1") && shift && continue
+      ;;
     *) echo "usage: stalls.sh [--keys N] [--io-threads N] [--port N] [CASE]..." >&2 && exit 2 ;;
   esac
   [[ ${2:-} =~ ^[0-9]+$ ]] || { echo "bench: $1 takes a number" >&2 && exit 2; }
@@ -235,7 +237,8 @@ case_reader() {
 }
 
 require_anchor
-printf '%-52s %10s %10s %10s %9s\n' "$keys keys, $io_threads I/O threads" request loop write elections
+printf '%-52s %10s %10s %10s %9s\n' "$keys keys, $io_threads I/O threads" \
+  request loop write elections
 for name in "${cases[@]}"; do
   start_cluster
   "case_$name"

@@ -40,7 +40,7 @@ TEST(DataFormat, ServerReadsAllDataOfEveryReleasedFormat) {
     EXPECT_EQ(without_new_fields(now, before), before);
     expect_lock_is_held(node.client(), sample.at("written"));
   }
-  EXPECT_GE(formats, 4);
+  EXPECT_GE(formats, 5);
 }
 
 }  // namespace

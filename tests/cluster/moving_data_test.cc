@@ -336,7 +336,7 @@ TEST_F(MovingData, ExportAndImportKeepWhatOnlyClientsOfEtcdWrite) {
   output(third, into, keys);
   third.start();
   ASSERT_TRUE(becomes_ready(third));
-  EXPECT_EQ(json(third, {"settings"}).at("feature_level"), 4);
+  EXPECT_EQ(json(third, {"settings"}).at("feature_level"), 5);
   EXPECT_TRUE(third.get("/kv/b")->body == large);
 }
 

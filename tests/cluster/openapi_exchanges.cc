@@ -277,7 +277,7 @@ const Exchanges kBelowFeatureLevel{
     {{kPost}, "/txn", 409, "", R"({"success": [{"op": "put", "key": "a", "keep_value": true}]})"},
     {{kPut, kPost}, "/kv/a?large=true", 409, "", std::string((1 << 20) + 1, 'v')},
     {{kPost}, "/remove", 200, "", R"({"id": "n4"})"},
-    {{kPut}, "/settings", 200, "", R"({"feature_level": 4, "quota_bytes": 10000000})"},
+    {{kPut}, "/settings", 200, "", R"({"feature_level": 5, "quota_bytes": 10000000})"},
 };
 
 const Exchanges kAtLevel4{

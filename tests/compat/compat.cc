@@ -66,7 +66,7 @@ TEST_F(Compatibility, RollingUpgradeAndDowngradeFailNoRequest) {
   EXPECT_EQ(post_json(leader.client(), "/transfer", to_released)->status, 200);
   ASSERT_TRUE(clients.wait_for_acknowledged(500));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
-  raise_feature_level(leader, 4);
+  raise_feature_level(leader, 5);
   ASSERT_TRUE(clients.wait_for_acknowledged(500));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
 
@@ -147,7 +147,7 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
   EXPECT_EQ(cluster::without_new_fields(read_newest_sample(node, written), found), found);
 
-  raise_feature_level(node, 4);
+  raise_feature_level(node, 5);
   const nlohmann::json raised = read_newest_sample(node, written);
   node.kill();
   node.start();
@@ -239,7 +239,7 @@ TEST_P(FeatureLevel, ReleasedServerCannotJoinAfterRaise) {
   EXPECT_EQ(expect_ok(built_.client(), "GET /members").at("members").size(), 1U);
 }
 
-INSTANTIATE_TEST_SUITE_P(Each, FeatureLevel, testing::Values(2, 3, 4),
+INSTANTIATE_TEST_SUITE_P(Each, FeatureLevel, testing::Values(2, 3, 4, 5),
                          testing::PrintToStringParamName());
 
 }  // namespace

@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-readonly last_release=b692051
+readonly last_release=1642853
 
 fail() {
   echo "compat: $1" >&2

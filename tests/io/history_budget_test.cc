@@ -38,6 +38,15 @@ TEST(HistoryBudget, ShrinksWithMemoryDiskAndQuota) {
   EXPECT_EQ(tiny.spare_log_bytes(), 0U);
 }
 
+TEST(HistoryBudget, QuotaFollowsFromMemoryUnlessChosen) {
+  const auto quota = [](std::vector<kv::SettingValue> chosen, std::uint64_t level) {
+    return settings_of(HistoryBudget(65'536 * kMiB, kPlenty, std::move(chosen)), level).quota_bytes;
+  };
+  EXPECT_EQ(quota({}, kv::kLongLogLevel), 32'768 * kMiB);
+  EXPECT_EQ(quota({{"quota_bytes", kMiB}}, kv::kLongLogLevel), kMiB);
+  EXPECT_EQ(quota({}, kv::kLongLogLevel - 1), kv::Settings().quota_bytes);
+}
+
 TEST(HistoryBudget, ChosenLimitsWin) {
   EXPECT_EQ(settings_of({0, 0, {{"history_bytes", 2048 * kMiB}}}),
             (kv::Settings{600'000, 2048 * kMiB}));

@@ -68,6 +68,9 @@ class Member {
                             std::filesystem::copy_options::overwrite_existing);
     }
   }
+  std::vector<raft::Entry> read(std::uint64_t first, std::uint64_t last) const {
+    return opened_->store->read_entries(raft::Index(first), raft::Index(last));
+  }
   bool raise_to_level_3() { return commit({.id = {}, .features = raft::FeatureNote{3}}); }
   // Saves a snapshot as the snapshot worker does. Afterwards the log may be compacted up to it.
   void save_snapshot(raft::LogPosition position) {
@@ -119,6 +122,52 @@ TEST(LogStoreCompaction, RemovesWholeOldLogWhenSnapshotReplacesIt) {
   member.restart();
   EXPECT_EQ(member.recovered().base, position(2000, 6));
   EXPECT_EQ(member.recovered().entries, entries_of(2001, 2010, 6));
+}
+
+TEST(LogStoreCompaction, LongLogIsRemovedInStepsWhenSnapshotReplacesIt) {
+  Member member;
+  ASSERT_TRUE(member.commit({.id = {},
+                             .hard_state = term_of(5),
+                             .entries = entries_of(1, 3000, 5),
+                             .features = raft::FeatureNote{kv::kLongLogLevel}}));
+  member.save_snapshot(position(4000, 6));
+  ASSERT_TRUE(member.commit({.id = {},
+                             .hard_state = term_of(6),
+                             .truncate_from = raft::Index(4001),
+                             .compact_to = raft::Index(4000),
+                             .resets_log = true,
+                             .entries = entries_of(4001, 4010, 6)}));
+  EXPECT_TRUE(member.read(1, 10).empty());
+  EXPECT_EQ(member.read(2999, 4010), entries_of(2999, 3000, 5));
+  member.kill();
+  member.restart();
+  EXPECT_EQ(member.recovered().base, position(4000, 6));
+  EXPECT_EQ(member.recovered().entries, entries_of(4001, 4010, 6));
+  ASSERT_TRUE(
+      member.commit({.id = {}, .hard_state = term_of(7), .entries = entries_of(4011, 6000, 7)}));
+  EXPECT_TRUE(member.read(3000, 3000).empty());
+}
+
+// Batches of every size, so that some go to the write-ahead file and some past it.
+TEST(LogStoreCompaction, ReadsEveryEntryBeforeTail) {
+  Member member;
+  ASSERT_TRUE(member.commit({.id = {}, .features = raft::FeatureNote{kv::kLongLogLevel}}));
+  const raft::Command large{Bytes::copy_of(std::string(20'000, 'v'))};
+  const std::uint64_t tail = (LogStore::kTailBytes / large.payload.size()) + 1;
+  std::vector<raft::Entry> all;
+  for (std::uint64_t batch = 0; all.size() < 2 * tail; ++batch) {
+    auto entries = entries_of(all.size() + 1, all.size() + 1 + (batch % 6), 1);
+    for (raft::Entry& entry : entries) entry.payload = large;
+    all.insert(all.end(), entries.begin(), entries.end());
+    ASSERT_TRUE(member.commit({.id = {}, .commit_index = all.back().index, .entries = entries}));
+    if (all.size() <= tail) continue;
+    const std::uint64_t index = all.size() - tail;
+    ASSERT_EQ(member.read(index, index), std::vector{all[index - 1]});
+  }
+  member.restart();
+  EXPECT_EQ(member.recovered().last_index(), all.back().index);
+  EXPECT_LE(member.recovered().entries.size(), tail);
+  EXPECT_TRUE(member.read(1, all.size()) == all);
 }
 
 // Otherwise the file would grow without limit.

@@ -47,9 +47,9 @@ TEST(Simulation, TraceDoesNotChangeRun) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x3698526d45871ecf, 0x37c72926a3bf7a38,
-                                                    0x111cd9aef7d13486, 0x46f3eb8fbe0471fe,
-                                                    0x81a97617dc909ff6};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0x99de6c6b0fc9050f, 0xd89301c9366a5138,
+                                                    0xda25fe89929239c8, 0x079448a1686ce8c8,
+                                                    0xa85db5a18edb2604};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

@@ -57,9 +57,13 @@ class Server {
 
   void step(const std::vector<Input>& inputs = {}) {
     Output output = replica_->step(now_, inputs);
-    if (output.persist) write_ = output.persist->id;
+    if (output.persist) {
+      write_ = output.persist->id;
+      for (const raft::Entry& entry : output.persist->entries) written_[entry.index] = entry;
+    }
     if (output.persist && output.persist->features) features_ = *output.persist->features;
     if (output.snapshot_save) snapshot_save_ = std::move(output.snapshot_save);
+    std::ranges::move(output.log_reads, std::back_inserter(log_reads_));
     std::ranges::move(output.messages, std::back_inserter(sent_));
     std::ranges::move(held_.hold(std::move(output.messages_after_persist)),
                       std::back_inserter(sent_));
@@ -165,6 +169,9 @@ class Server {
 
   // --- Outputs ----------------------------------------------------------------------------------
 
+  std::vector<raft::LogRead> take_log_reads() { return std::exchange(log_reads_, {}); }
+  // Returns an entry that was handed to the disk.
+  const raft::Entry& written(raft::Index index) const { return written_.at(index); }
   std::vector<raft::Message> take_sent() { return std::exchange(sent_, {}); }
   // Returns the messages of one kind that were sent since the last take_sent().
   template <typename Body>
@@ -202,6 +209,8 @@ class Server {
   raft::FeatureNote features_;
   DeferredMessages held_;
   std::vector<raft::Message> sent_;
+  std::vector<raft::LogRead> log_reads_;
+  std::map<raft::Index, raft::Entry> written_;
   std::uint64_t last_request_ = 0;
   std::map<RequestId, Outcome> answers_;
 };

@@ -156,6 +156,50 @@ TEST_F(RecoveryWithASnapshot, KeepsEntriesThatSnapshotCoversForFollowers) {
   EXPECT_EQ(member->raft.entries.size(), 3u);
 }
 
+// Returns a member whose entries from 11 on hold these commands.
+StoredMember member_with(const std::vector<kv::Command>& commands, std::uint64_t committed) {
+  std::vector<StoredRecord> records;
+  for (const kv::Command& command : commands) {
+    const raft::Entry entry{raft::Index(11 + records.size()), raft::Term(3),
+                            raft::Command{kv::encode_command(command, Caller::server())}};
+    records.push_back({entry.index, codec::encode_log_record(kCluster, entry)});
+  }
+  StoredMember stored = member_of(state_of(4), std::move(records));
+  stored.commit_index = encode_commit_index(kCluster, raft::Index(committed));
+  return stored;
+}
+
+kv::Command put_of(const char* key) {
+  return kv::Put{key, {}, kv::Always{}};
+}
+
+TEST_F(RecoveryWithASnapshot, AppliesAndReleasesOnlyCommittedEntries) {
+  const StoredMember stored = member_with({put_of("b"), put_of("c"), put_of("d")}, 12);
+  const auto member = storage::recover(stored, files_, {.tail_bytes = 0});
+  ASSERT_TRUE(member) << member.error().message;
+  EXPECT_EQ(member->raft.released.value().last().index, raft::Index(12));
+  EXPECT_EQ(member->raft.last_index(), raft::Index(13));
+  EXPECT_TRUE(member->store.find("c"));
+  EXPECT_FALSE(member->store.find("d"));
+}
+
+TEST_F(RecoveryWithASnapshot, LeavesVerdictAgainstStateToReplica) {
+  const StoredMember stored =
+      member_with({kv::CheckDigest{11}, kv::JudgeDigest{11, 1234}, put_of("b")}, 13);
+  const auto member = storage::recover(stored, files_, {.tail_bytes = 0});
+  ASSERT_TRUE(member) << member.error().message;
+  EXPECT_EQ(member->raft.entries.size(), 2U);
+  EXPECT_FALSE(member->store.find("b"));
+}
+
+TEST_F(RecoveryWithASnapshot, RefusesIfLogWasGivenUpForNewerSnapshot) {
+  StoredMember stored = member_of(state_of(4));
+  stored.discarded_index = raft::Index(20);
+  const auto member = storage::recover(stored, files_);
+  ASSERT_FALSE(member);
+  EXPECT_TRUE(mentions(member.error().message, "entries 11 to 20 are missing"));
+}
+
 TEST_F(RecoveryWithASnapshot, DropsLogThatEndsBeforeSnapshot) {
   const auto member = recover({record_of(8, 3), record_of(9, 3)});
   ASSERT_TRUE(member) << member.error().message;

@@ -1,0 +1,152 @@
+#include <gtest/gtest.h>
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/replica/replica.h"
+#include "tests/core/replica/replicas.h"
+
+// A log that is mostly on the disk: how followers get its entries, and when it is cut.
+namespace anchor::long_log_test {
+namespace {
+
+const std::string kValue(10'000, 'v');
+
+void write(Servers& servers, const std::string& key) {
+  const RequestId id = servers[1].write(key, kValue);
+  servers.settle();
+  ASSERT_TRUE(servers[1].answer<WriteApplied>(id));
+}
+
+SnapshotSaved saved(const SnapshotSave& save) {
+  return {{.position = save.position, .size_bytes = 1, .checksum = 1}};
+}
+
+// n1 leads and has released its entries. n3 lacks ten of them, and answers again.
+class ReleasedEntries : public testing::Test {
+ protected:
+  ReleasedEntries() {
+    servers_.cut_off(3);
+    for (int i = 0; i < 10; ++i) write(servers_, std::to_string(i));
+    servers_.reconnect(3);
+    servers_.heartbeat(1);
+  }
+
+  static Replica::Options options() {
+    Replica::Options options;
+    options.raft.tail_bytes = 0;
+    options.raft.append_bytes = 4 * kValue.size();
+    return options;
+  }
+  raft::LogRead only_read() {
+    const std::vector<raft::LogRead> reads = leader_.take_log_reads();
+    EXPECT_EQ(reads.size(), 1U);
+    return reads.at(0);
+  }
+  EntriesRead result_of(const raft::LogRead& read) {
+    EntriesRead result{read, {}};
+    for (raft::Index index = read.first; index <= read.last; ++index) {
+      result.entries.push_back(leader_.written(index));
+    }
+    return result;
+  }
+
+  Servers servers_ = with_leader(options());
+  Server& leader_ = servers_[1];
+};
+
+TEST_F(ReleasedEntries, ReachFollowerOneMessageAtATime) {
+  EXPECT_EQ(leader_.replica().raft().log().released_index(), leader_.replica().applied_index());
+  int reads = 0;
+  for (; reads < 10 && servers_[3].store().tree().size() < 10; ++reads) {
+    leader_.step({result_of(only_read())});
+    servers_.heartbeat(1);
+  }
+  // A message holds three entries.
+  EXPECT_GE(reads, 4);
+  EXPECT_TRUE(leader_.take_log_reads().empty());
+  EXPECT_EQ(servers_[3].store().digest(), leader_.store().digest());
+}
+
+TEST_F(ReleasedEntries, AreNotSentByFormerLeader) {
+  const raft::LogRead read = only_read();
+  leader_.wait(1s);
+  ASSERT_FALSE(leader_.leads());
+  leader_.take_sent();
+  leader_.step({result_of(read)});
+  EXPECT_TRUE(leader_.sent<raft::AppendEntries>().empty());
+}
+
+TEST_F(ReleasedEntries, AreReplacedBySnapshotIfOneIsDamaged) {
+  leader_.step({result_of(only_read())});
+  servers_.heartbeat(1);
+  EntriesRead result = result_of(only_read());
+  result.entries.clear();
+  leader_.step({result});
+  const std::optional<SnapshotSave> save = leader_.take_snapshot_save();
+  ASSERT_TRUE(save);
+  servers_.heartbeat(1);
+  EXPECT_TRUE(leader_.take_log_reads().empty());
+  leader_.step({saved(*save)});
+  EXPECT_EQ(leader_.replica().raft().log().base().index, result.read.first);
+  servers_.heartbeat(1);
+  const auto& role = std::get<raft::Leader>(leader_.replica().raft().role());
+  EXPECT_TRUE(std::holds_alternative<raft::SendSnapshot>(role.follower(id_of(3))->state));
+}
+
+// One server with 100 keys and without a history.
+Servers filled(std::uint64_t level, std::uint64_t long_log_bytes) {
+  Replica::Options options;
+  options.raft.trailing_bytes = 0;
+  options.raft.log_bytes = 40 * kValue.size();
+  options.snapshot_bytes = 5 * kValue.size();
+  options.long_log_bytes = long_log_bytes;
+  Servers servers(1, options);
+  servers.elect(1);
+  servers[1].ask(kv::ChangeSettings{{{"feature_level", level}, {"history_bytes", 0}}}, 10s);
+  for (int i = 0; i < 100; ++i) {
+    write(servers, std::to_string(i));
+    if (const auto save = servers[1].take_snapshot_save()) servers[1].step({saved(*save)});
+  }
+  return servers;
+}
+
+int writes_between_snapshots(Servers servers) {
+  int writes = 0;
+  for (int snapshots = 0; snapshots < 2 && writes < 1000;) {
+    write(servers, "0");
+    writes += snapshots;
+    const auto save = servers[1].take_snapshot_save();
+    if (!save) continue;
+    ++snapshots;
+    servers[1].step({saved(*save)});
+  }
+  return writes;
+}
+
+TEST(LongLog, IsCutWhenItIsAboutAsLargeAsState) {
+  const int writes = writes_between_snapshots(filled(kv::kLongLogLevel, 1 << 30));
+  EXPECT_GE(writes, 100);
+  EXPECT_LE(writes, 130);
+}
+
+TEST(LongLog, IsCutEarlierOnSmallVolume) {
+  EXPECT_EQ(writes_between_snapshots(filled(kv::kLongLogLevel, 20 * kValue.size())), 20);
+}
+
+TEST(LongLog, NeedsItsFeatureLevel) {
+  EXPECT_EQ(writes_between_snapshots(filled(kv::kLongLogLevel - 1, 1 << 30)), 5);
+}
+
+TEST(LongLog, DeletingAllKeysDoesNotStopWrites) {
+  Servers servers = filled(kv::kLongLogLevel, 1 << 30);
+  ASSERT_GT(servers[1].replica().raft().log().bytes(), 40 * kValue.size());
+  servers[1].ask(kv::DeleteRange{{.start = "", .end = {}}}, 10s);
+  servers.settle();
+  ASSERT_TRUE(servers[1].take_snapshot_save());
+  write(servers, "a");
+}
+
+}  // namespace
+}  // namespace anchor::long_log_test
