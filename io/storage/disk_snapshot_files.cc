@@ -1,5 +1,6 @@
 #include "io/storage/disk_snapshot_files.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -60,6 +61,13 @@ Result<Bytes> SnapshotFiles::read(std::string_view name, std::uint64_t offset,
                                   std::size_t max_bytes) {
   const Result<File> file = File::open(path_of(name), O_RDONLY);
   if (!file) return std::unexpected(file.error());
+  // Snapshots are read in order, but the kernel does not read ahead in a file that was just opened.
+  // This is only advice, so errors do not matter.
+  constexpr off_t kAheadBytes = 8 << 20;
+  const auto at = static_cast<off_t>(offset);
+  static_cast<void>(::posix_fadvise(file->descriptor(), at == 0 ? 0 : at + kAheadBytes,
+                                    static_cast<off_t>(max_bytes) + (at == 0 ? kAheadBytes : 0),
+                                    POSIX_FADV_WILLNEED));
   Buffer buffer(max_bytes);
   const Result<std::size_t> size = file->read_at(offset, buffer.span());
   if (!size) return std::unexpected(size.error());
