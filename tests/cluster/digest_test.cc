@@ -98,6 +98,12 @@ TEST_F(Digests, SnapshotsOfSameStateAreIdentical) {
       start(2);
       ASSERT_TRUE(cluster_.wait_until_ready());
     }
+    // By themselves, servers that apply entries in different batches save at different entries.
+    ASSERT_TRUE(cluster_.wait_until_equal());
+    for (const auto& node : cluster_.nodes()) {
+      ASSERT_TRUE(eventually(
+          [&] { return node->request(io::HttpMethod::kPost, "/snapshot")->status == 200; }));
+    }
     const auto first = snapshots_of(cluster_[0]);
     const auto second = snapshots_of(cluster_[1]);
     const auto third = snapshots_of(cluster_[2]);
