@@ -19,15 +19,51 @@ constexpr std::array<std::uint32_t, 256> kTable = [] {
 }();
 
 #if defined(__x86_64__)
+// The instruction takes three cycles, but a new one can start in each. So three adjacent stripes
+// are computed together, and then combined.
+constexpr std::size_t kStripeBytes = 256;
+
+// For each byte of a state and each of its values: the state after a stripe of zeros.
+constexpr auto kAfterStripe = [] {
+  std::array<std::array<std::uint32_t, 256>, 4> tables{};
+  for (std::size_t bit = 0; bit < 32; ++bit) {
+    std::uint32_t state = 1U << bit;
+    for (std::size_t i = 0; i < kStripeBytes; ++i) state = (state >> 8) ^ kTable[state & 0xff];
+    // The function is linear.
+    for (std::size_t byte = 0; byte < 256; ++byte) {
+      if ((byte >> bit % 8 & 1) != 0) tables[bit / 8][byte] ^= state;
+    }
+  }
+  return tables;
+}();
+
+std::uint64_t after_stripe(std::uint64_t state) {
+  return kAfterStripe[0][state & 0xff] ^ kAfterStripe[1][state >> 8 & 0xff] ^
+         kAfterStripe[2][state >> 16 & 0xff] ^ kAfterStripe[3][state >> 24 & 0xff];
+}
+
+__attribute__((target("sse4.2"))) std::uint64_t with_word(std::uint64_t state,
+                                                          const std::byte* at) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, at, sizeof(word));
+  return __builtin_ia32_crc32di(state, word);
+}
+
 __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteView bytes, std::uint32_t crc) {
   std::uint64_t state = ~crc;
   const std::byte* at = bytes.data();
   std::size_t left = bytes.size();
-  for (; left >= 8; at += 8, left -= 8) {
-    std::uint64_t word = 0;
-    std::memcpy(&word, at, 8);
-    state = __builtin_ia32_crc32di(state, word);
+  for (; left >= 3 * kStripeBytes; at += 3 * kStripeBytes, left -= 3 * kStripeBytes) {
+    std::uint64_t second = 0;
+    std::uint64_t third = 0;
+    for (std::size_t i = 0; i < kStripeBytes; i += 8) {
+      state = with_word(state, at + i);
+      second = with_word(second, at + kStripeBytes + i);
+      third = with_word(third, at + 2 * kStripeBytes + i);
+    }
+    state = after_stripe(after_stripe(state) ^ second) ^ third;
   }
+  for (; left >= 8; at += 8, left -= 8) state = with_word(state, at);
   auto low = static_cast<std::uint32_t>(state);
   for (; left > 0; ++at, --left) low = __builtin_ia32_crc32qi(low, static_cast<unsigned char>(*at));
   return ~low;

@@ -303,13 +303,20 @@ bool History::find_trees(Tree tree, std::uint64_t size_bytes) {
 
 std::uint64_t History::recomputed_digest() const {
   std::uint64_t digest = 0;
-  for (std::size_t at = 0; at < size_; ++at) {
-    const Change& change = kept(at).change;
-    prefetch_after(at);
+  for (std::size_t first = 0; first < size_; first += kHashLanes) {
+    const std::size_t count = std::min(kHashLanes, size_ - first);
     // The item after a change is also the item before the next one, or it is in the store's tree.
     // It is hashed again there.
-    digest += hash_of_change(change.revision, change.before ? hash_item(*change.before) : 0,
-                             hash_or_zero(change.after));
+    ItemGroup before{};
+    for (std::size_t i = 0; i < count; ++i) {
+      prefetch_after(first + i);
+      before[i] = kept(first + i).change.before.get();
+    }
+    const Hashes hashes = hash_items(before);
+    for (std::size_t i = 0; i < count; ++i) {
+      const Change& change = kept(first + i).change;
+      digest += hash_of_change(change.revision, hashes[i], hash_or_zero(change.after));
+    }
   }
   return digest;
 }

@@ -5,10 +5,19 @@
 #include <cstring>
 #include <new>
 
-#include "core/base/hash.h"
 #include "core/base/random.h"
 
 namespace anchor::kv {
+namespace {
+
+std::uint64_t hash_fields(const Item& item, std::uint64_t hash) {
+  hash = mix64(hash ^ item.create_revision().value());
+  hash = mix64(hash ^ item.mod_revision().value());
+  hash = mix64(hash ^ item.version());
+  return mix64(hash ^ item.lease().value());
+}
+
+}  // namespace
 
 ItemRef Item::create(std::string_view key, ByteView value, const Fields& fields) {
   const std::array numbers = {fields.create_revision.value(), fields.mod_revision.value(),
@@ -49,12 +58,22 @@ bool equal(const ItemRef& a, const ItemRef& b) {
 }
 
 std::uint64_t hash_item(const Item& item) {
-  std::uint64_t hash = hash_bytes(as_bytes(item.key()), 0);
-  hash = hash_bytes(item.value(), hash);
-  hash = mix64(hash ^ item.create_revision().value());
-  hash = mix64(hash ^ item.mod_revision().value());
-  hash = mix64(hash ^ item.version());
-  return mix64(hash ^ item.lease().value());
+  return hash_fields(item, hash_bytes(item.value(), hash_bytes(as_bytes(item.key()))));
+}
+
+Hashes hash_items(const ItemGroup& items) {
+  std::array<ByteView, kHashLanes> keys;
+  std::array<ByteView, kHashLanes> values;
+  for (std::size_t i = 0; i < kHashLanes; ++i) {
+    if (items[i] == nullptr) continue;
+    keys[i] = as_bytes(items[i]->key());
+    values[i] = items[i]->value();
+  }
+  Hashes hashes = hash_together(values, hash_together(keys, {}));
+  for (std::size_t i = 0; i < kHashLanes; ++i) {
+    hashes[i] = items[i] == nullptr ? 0 : hash_fields(*items[i], hashes[i]);
+  }
+  return hashes;
 }
 
 }  // namespace anchor::kv

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/hash.h"
 #include "core/kv/kv_types.h"
 #include "core/kv/limits.h"
 
@@ -115,5 +116,8 @@ inline std::uint64_t item_bytes(const Item& item) {
 }
 // Computes a hash of key, value and fields. Unlike Item::hash(), it changes if memory is damaged.
 std::uint64_t hash_item(const Item& item);
+// Does the same for several items, in less time. The hash of null is zero.
+using ItemGroup = std::array<const Item*, kHashLanes>;
+Hashes hash_items(const ItemGroup& items);
 
 }  // namespace anchor::kv

@@ -457,8 +457,12 @@ std::uint64_t Store::digest() const {
 
 std::uint64_t Store::recomputed_digest() const {
   std::uint64_t item_hashes = 0;
-  for (Tree::Cursor at = tree_.begin(); at.valid(); at.next()) {
-    item_hashes += hash_item(*at.item());
+  for (Tree::Cursor at = tree_.begin(); at.valid();) {
+    ItemGroup items{};
+    for (std::size_t i = 0; i < items.size() && at.valid(); ++i, at.next()) {
+      items[i] = at.item().get();
+    }
+    for (const std::uint64_t hash : hash_items(items)) item_hashes += hash;
   }
   return digest_of({.revision = revision_,
                     .compacted = history_.compacted(),

@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/random.h"
+
 namespace anchor::crc32c_test {
 namespace {
 
@@ -42,6 +44,13 @@ TEST(Crc32c, MatchesVectorsOfRfc3720) {
 TEST(Crc32c, MatchesCheckValueOfCrcCatalogue) {
   EXPECT_EQ(checksum("123456789"), 0xe3069283U);
   EXPECT_EQ(checksum(""), 0U);
+}
+
+TEST(Crc32c, ImplementationsAgreeOnLongInput) {
+  Random random(1);
+  for (std::string text; text.size() < 2500; text.push_back(static_cast<char>(random.below(256)))) {
+    ASSERT_EQ(crc32c(as_bytes(text), 7), crc32c_portable(as_bytes(text), 7)) << text.size();
+  }
 }
 
 RC_GTEST_PROP(Crc32cProperty, HardwareAndPortableImplementationsAgree,
