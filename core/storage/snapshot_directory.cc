@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kSuffix = ".snap";
 constexpr std::string_view kUnfinishedSuffix = ".new";
-constexpr std::size_t kPieceBytes = 256 << 10;
+constexpr std::size_t kPieceBytes = 1 << 20;
 
 using Positions = std::vector<raft::LogPosition>;
 

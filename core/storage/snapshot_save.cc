@@ -10,7 +10,7 @@ namespace {
 
 // The file is synced in small parts, since a large sync would delay the log's commits to the same
 // disk.
-constexpr std::uint64_t kSyncBytes = 2 << 20;
+constexpr std::uint64_t kSyncBytes = 8 << 20;
 
 }  // namespace
 

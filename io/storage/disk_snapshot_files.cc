@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/storage/snapshot_directory.h"
 
 namespace anchor::io {
 
@@ -37,6 +38,20 @@ Result<std::optional<File>> SnapshotFiles::find(std::string_view name) const {
   return File::open_if_exists(path_of(name), O_RDONLY);
 }
 
+Result<std::vector<RemovedFile>> SnapshotFiles::prune(std::span<const raft::LogPosition> keep) {
+  const auto names = list();
+  if (!names) return std::unexpected(names.error());
+  std::vector<RemovedFile> removed;
+  for (const std::string& name : *names) {
+    const auto position = storage::parse_snapshot_name(name);
+    if (!position || std::ranges::find(keep, *position) != keep.end()) continue;
+    if (auto held = RemovedFile::hold(path_of(name))) removed.push_back(*std::move(held));
+  }
+  const Result<void> pruned = storage::prune_snapshots(*this, keep);
+  if (!pruned) return std::unexpected(pruned.error());
+  return removed;
+}
+
 Result<std::vector<std::string>> SnapshotFiles::list() {
   std::vector<std::string> names;
   std::error_code error;
@@ -52,52 +67,36 @@ Result<std::vector<std::string>> SnapshotFiles::list() {
 }
 
 Result<std::uint64_t> SnapshotFiles::size_bytes(std::string_view name) {
-  const Result<File> file = File::open(path_of(name), O_RDONLY);
+  const Result<File> file = open_to_read(name);
   if (!file) return std::unexpected(file.error());
   return file->size_bytes();
 }
 
 Result<Bytes> SnapshotFiles::read(std::string_view name, std::uint64_t offset,
                                   std::size_t max_bytes) {
-  const Result<File> file = File::open(path_of(name), O_RDONLY);
+  const Result<File> file = open_to_read(name);
   if (!file) return std::unexpected(file.error());
-  // Snapshots are read in order, but the kernel does not read ahead in a file that was just opened.
-  // This is only advice, so errors do not matter.
-  constexpr off_t kAheadBytes = 8 << 20;
-  const auto at = static_cast<off_t>(offset);
-  static_cast<void>(::posix_fadvise(file->descriptor(), at == 0 ? 0 : at + kAheadBytes,
-                                    static_cast<off_t>(max_bytes) + (at == 0 ? kAheadBytes : 0),
-                                    POSIX_FADV_WILLNEED));
-  Buffer buffer(max_bytes);
-  const Result<std::size_t> size = file->read_at(offset, buffer.span());
-  if (!size) return std::unexpected(size.error());
-  return std::move(buffer).freeze(*size);
+  return read_uncached(*file, offset, max_bytes);
 }
 
 Result<void> SnapshotFiles::create(std::string_view name) {
   close(name);
   Result<File> file = File::open(path_of(name), O_WRONLY | O_CREAT | O_TRUNC);
   if (!file) return std::unexpected(file.error());
-  written_.emplace(name, Written{.file = *std::move(file)});
+  written_.emplace(name, UncachedWriter(*std::move(file)));
   return {};
 }
 
 Result<void> SnapshotFiles::append(std::string_view name, ByteView bytes) {
-  Written& to = written(name);
-  if (Result<void> done = to.file.write_at(to.size_bytes, bytes); !done) return done;
-  to.size_bytes += bytes.size();
-  return {};
+  return written(name).append(bytes);
 }
 
 Result<void> SnapshotFiles::sync(std::string_view name) {
-  const File& file = written(name).file;
-  Result<void> synced = file.sync();
-  // A snapshot is seldom read. In the cache it would displace the log, and take fresh pages.
-  if (synced) file.drop_from_cache();
-  return synced;
+  return written(name).sync();
 }
 
 Result<void> SnapshotFiles::rename(std::string_view from, std::string_view to) {
+  if (Result<void> flushed = flush(from); !flushed) return flushed;
   if (std::rename(path_of(from).c_str(), path_of(to).c_str()) != 0) {
     return std::unexpected(system_error("cannot rename " + path_of(from), errno));
   }
@@ -123,10 +122,20 @@ std::string SnapshotFiles::path_of(std::string_view name) const {
   return path_ + "/" + std::string(name);
 }
 
-SnapshotFiles::Written& SnapshotFiles::written(std::string_view name) {
+UncachedWriter& SnapshotFiles::written(std::string_view name) {
   const auto found = written_.find(name);
   ANCHOR_ASSERT(found != written_.end(), name);
   return found->second;
+}
+
+Result<void> SnapshotFiles::flush(std::string_view name) {
+  const auto found = written_.find(name);
+  return found == written_.end() ? Result<void>() : found->second.flush();
+}
+
+Result<File> SnapshotFiles::open_to_read(std::string_view name) {
+  if (const Result<void> flushed = flush(name); !flushed) return std::unexpected(flushed.error());
+  return File::open(path_of(name), O_RDONLY);
 }
 
 void SnapshotFiles::close(std::string_view name) {

@@ -5,14 +5,18 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "core/raft/raft_types.h"
 #include "core/storage/snapshot_files.h"
 #include "io/storage/file.h"
+#include "io/storage/removed_file.h"
+#include "io/storage/uncached_file.h"
 
 namespace anchor::io {
 
@@ -33,6 +37,10 @@ class SnapshotFiles final : public storage::SnapshotFiles {
   // Opens a file, which stays readable if it is removed. Returns nullopt if it does not exist.
   Result<std::optional<File>> find(std::string_view name) const;
 
+  // Removes snapshots as storage::prune_snapshots() does. Returns the large ones, whose space is
+  // not free yet.
+  Result<std::vector<RemovedFile>> prune(std::span<const raft::LogPosition> keep);
+
   Result<std::vector<std::string>> list() override;
   Result<std::uint64_t> size_bytes(std::string_view name) override;
   Result<Bytes> read(std::string_view name, std::uint64_t offset, std::size_t max_bytes) override;
@@ -44,22 +52,18 @@ class SnapshotFiles final : public storage::SnapshotFiles {
   Result<void> sync_directory() override;
 
  private:
-  // A file that is being written. It stays open, because a sync reports only the errors of its
-  // pages since the file was opened.
-  struct Written {
-    File file;
-    std::uint64_t size_bytes = 0;
-  };
-
   explicit SnapshotFiles(std::string path) : path_(std::move(path)) {}
 
   std::string path_of(std::string_view name) const;
-  Written& written(std::string_view name);
+  UncachedWriter& written(std::string_view name);
+  Result<void> flush(std::string_view name);
+  Result<File> open_to_read(std::string_view name);
   void close(std::string_view name);
 
   std::string path_;
   bool read_only_ = false;
-  std::map<std::string, Written, std::less<>> written_;
+  // These files stay open, because a sync reports only the errors since a file was opened.
+  std::map<std::string, UncachedWriter, std::less<>> written_;
 };
 
 }  // namespace anchor::io

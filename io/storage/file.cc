@@ -96,11 +96,6 @@ Result<void> File::lock_for_reading() const {
   return failure(path_ + " is in use: stop the server that has it open");
 }
 
-void File::drop_from_cache() const {
-  // This is only advice, so errors do not matter.
-  static_cast<void>(::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED));
-}
-
 Result<void> File::sync() const {
   if (::fdatasync(descriptor_) == 0) return {};
   return std::unexpected(system_error("cannot sync " + path_, errno));

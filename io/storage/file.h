@@ -47,8 +47,6 @@ class File {
   // Makes contents and size durable. Do not retry after an error: the kernel may have marked the
   // pages clean, so that a second call would succeed without writing them.
   Result<void> sync() const;
-  // Lets the kernel reuse the memory in which it caches the synced parts of the file.
-  void drop_from_cache() const;
 
  private:
   File(int descriptor, std::string path) : descriptor_(descriptor), path_(std::move(path)) {}

@@ -10,9 +10,9 @@
 namespace anchor::io {
 namespace {
 
-// After each step of a save the thread rests this many times as long as the step took: the log and
-// the clients need the disk and the processors.
-constexpr int kRestsOfASave = 3;
+// After each step of long work the thread rests this many times as long as the step took: the log
+// and the clients need the disk and the processors.
+constexpr int kRestsOfLongWork = 3;
 
 }  // namespace
 
@@ -27,16 +27,28 @@ SnapshotWorker::SnapshotWorker(uv_loop_t* loop, const SnapshotFiles& files,
       sending_(loop),
       receiving_(loop) {}
 
+void SnapshotWorker::rest_after(std::chrono::steady_clock::time_point began) const {
+  if (hurries_.load(std::memory_order_relaxed)) return;
+  std::this_thread::sleep_for(kRestsOfLongWork * (std::chrono::steady_clock::now() - began));
+}
+
 template <typename Steps>
-auto SnapshotWorker::carry_out(Steps& steps, int rests) -> decltype(steps.step()) {
+auto SnapshotWorker::carry_out(Steps& steps, bool rests) -> decltype(steps.step()) {
   while (!stop_) {
     const auto began = std::chrono::steady_clock::now();
     auto done = steps.step();
     if (!done || *done) return done;
-    const auto took = std::chrono::steady_clock::now() - began;
-    if (!hurries_.load(std::memory_order_relaxed)) std::this_thread::sleep_for(rests * took);
+    if (rests) rest_after(began);
   }
   return std::nullopt;
+}
+
+void SnapshotWorker::free(RemovedFile file) {
+  while (!stop_) {
+    const auto began = std::chrono::steady_clock::now();
+    if (!file.step()) return;
+    rest_after(began);
+  }
 }
 
 void SnapshotWorker::scrub(kv::Store store) {
@@ -73,7 +85,7 @@ void SnapshotWorker::save(SnapshotSave request) {
   // The job destroys the copy of the state on its thread, because that may take a while.
   saving_.run(
       [this, save, file, position]() mutable {
-        *file = carry_out(*std::exchange(save, nullptr), kRestsOfASave);
+        *file = carry_out(*std::exchange(save, nullptr), true);
         // The unfinished file may be what fills the disk.
         if (!*file) {
           static_cast<void>(saving_files_.remove(storage::unfinished_snapshot_name(position)));
@@ -126,7 +138,8 @@ void SnapshotWorker::verify() {
   // By then the leader may have begun to send another snapshot.
   receiving_.run(
       [this, checked] {
-        if (received_ && received_->receive.complete()) *checked = carry_out(received_->receive, 0);
+        if (received_ && received_->receive.complete())
+          *checked = carry_out(received_->receive, false);
       },
       [this, checked] {
         if (!*checked) return handlers_.failed(checked->error());
@@ -150,11 +163,18 @@ void SnapshotWorker::received(storage::CheckedSnapshot checked) {
 
 void SnapshotWorker::keep(std::vector<raft::LogPosition> positions) {
   auto pruned = std::make_shared<Result<void>>();
-  receiving_.run([this, positions = std::move(positions),
-                  pruned] { *pruned = storage::prune_snapshots(receiving_files_, positions); },
-                 [this, pruned] {
-                   if (!*pruned) handlers_.failed(pruned->error());
-                 });
+  receiving_.run(
+      [this, positions = std::move(positions), pruned] {
+        Result<std::vector<RemovedFile>> removed = receiving_files_.prune(positions);
+        if (!removed) {
+          *pruned = std::unexpected(removed.error());
+          return;
+        }
+        for (RemovedFile& file : *removed) free(std::move(file));
+      },
+      [this, pruned] {
+        if (!*pruned) handlers_.failed(pruned->error());
+      });
 }
 
 void SnapshotWorker::close(std::function<void()> closed) {

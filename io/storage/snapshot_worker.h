@@ -3,6 +3,7 @@
 #include <uv.h>
 
 #include <atomic>
+#include <chrono>
 #include <functional>
 #include <optional>
 #include <vector>
@@ -67,10 +68,13 @@ class SnapshotWorker {
   };
 
   void check_digest(kv::Store store);
-  // Carries out all steps of a save or a verification, on a thread. After each step it rests
-  // `rests` times as long as the step took. Returns nullopt if it was cancelled.
+  // These run on a thread.
+  void rest_after(std::chrono::steady_clock::time_point began) const;
+  // Carries out all steps of a save or a verification. Returns nullopt if it was cancelled.
   template <typename Steps>
-  auto carry_out(Steps& steps, int rests) -> decltype(steps.step());
+  auto carry_out(Steps& steps, bool rests) -> decltype(steps.step());
+  void free(RemovedFile file);
+
   void verify();
   void received(storage::CheckedSnapshot checked);
 

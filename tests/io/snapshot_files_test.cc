@@ -2,11 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <string>
 #include <vector>
 
+#include "core/base/random.h"
 #include "core/storage/snapshot_directory.h"
 #include "core/storage/snapshot_receive.h"
 #include "tests/core/storage/snapshots.h"
@@ -58,6 +60,70 @@ TEST_F(SnapshotFilesTest, ReadsAppendedData) {
   EXPECT_EQ(files.read("b", 5, 2)->text(), "te");
   EXPECT_EQ(files.read("b", 9, 100)->text(), "");
   EXPECT_EQ(files.read("a", 0, 100)->text(), "other");
+}
+
+// Not in memory, where the kernel may refuse O_DIRECT or ignore the alignment.
+TEST(SnapshotFilesOnDisk, ReadsAnyPartOfLargeFile) {
+  const TemporaryDirectory temporary(std::filesystem::temp_directory_path());
+  SnapshotFiles files = SnapshotFiles::open(temporary.path()).value();
+  ASSERT_TRUE(files.create("a"));
+  Random random(1);
+  std::string whole;
+  while (whole.size() < 4 << 20) {
+    std::string part(random.below(random.one_in(8) ? 1'500'000 : 100'000), '\0');
+    for (char& each : part) each = static_cast<char>(random.below(256));
+    ASSERT_TRUE(files.append("a", as_bytes(part)));
+    whole += part;
+    if (random.one_in(2)) continue;
+    const std::size_t offset = random.below(whole.size() + 1);
+    const std::size_t size = random.below(1 << 20);
+    ASSERT_TRUE(files.read("a", offset, size)->text() == whole.substr(offset, size));
+  }
+  ASSERT_TRUE(files.sync("a"));
+  EXPECT_TRUE(read_file(temporary.path_of("snapshots/a")).value().value().text() == whole);
+}
+
+// The snapshots at the entries 1 and 3 are large, and the one at entry 2 is to be kept.
+class PrunedSnapshots : public SnapshotFilesTest {
+ protected:
+  static constexpr std::uint64_t kBytes = 20 << 20;
+
+  PrunedSnapshots() {
+    for (const char* name : {"1-1.snap", "2-1.snap", "3-1.snap"}) {
+      const std::ofstream created(path_of(name));
+      std::filesystem::resize_file(path_of(name), kBytes);
+    }
+  }
+  // Returns the number of steps in which space was freed.
+  int prune() {
+    const std::array keep{raft::LogPosition{raft::Index(2), raft::Term(1)}};
+    std::vector<RemovedFile> removed = files_.prune(keep).value();
+    int steps = 0;
+    for (RemovedFile& file : removed) {
+      while (file.step()) ++steps;
+    }
+    EXPECT_EQ(files_.list(), (Names{"2-1.snap", "3-1.snap"}));
+    EXPECT_EQ(files_.size_bytes("3-1.snap"), kBytes);
+    return steps;
+  }
+
+  SnapshotFiles files_ = open();
+};
+
+TEST_F(PrunedSnapshots, AreFreedInSteps) {
+  EXPECT_EQ(prune(), 2);
+}
+
+TEST_F(PrunedSnapshots, StayWholeForReader) {
+  const File reader = File::open(path_of("1-1.snap"), O_RDONLY).value();
+  EXPECT_EQ(prune(), 0);
+  EXPECT_EQ(reader.size_bytes(), kBytes);
+}
+
+TEST_F(PrunedSnapshots, StayWholeUnderAnotherName) {
+  std::filesystem::create_hard_link(path_of("1-1.snap"), temporary_.path_of("backup"));
+  EXPECT_EQ(prune(), 0);
+  EXPECT_EQ(std::filesystem::file_size(temporary_.path_of("backup")), kBytes);
 }
 
 TEST_F(SnapshotFilesTest, CreateReplacesExistingFile) {

@@ -11,11 +11,8 @@ namespace anchor::io {
 // disk takes milliseconds.
 class TemporaryDirectory {
  public:
-  TemporaryDirectory() {
-    const std::filesystem::path memory = "/dev/shm";
-    std::error_code ignored;
-    const bool has_memory = std::filesystem::is_directory(memory, ignored);
-    const auto place = has_memory ? memory : std::filesystem::temp_directory_path();
+  TemporaryDirectory() : TemporaryDirectory(usual_place()) {}
+  explicit TemporaryDirectory(const std::filesystem::path& place) {
     std::string pattern = (place / "anchor-XXXXXX").string();
     path_ = ::mkdtemp(pattern.data());
   }
@@ -30,6 +27,13 @@ class TemporaryDirectory {
   std::string path_of(const std::string& name) const { return path_ + "/" + name; }
 
  private:
+  static std::filesystem::path usual_place() {
+    const std::filesystem::path memory = "/dev/shm";
+    std::error_code ignored;
+    return std::filesystem::is_directory(memory, ignored) ? memory
+                                                          : std::filesystem::temp_directory_path();
+  }
+
   std::string path_;
 };
 
