@@ -13,6 +13,7 @@
 
 #include "core/base/assert.h"
 #include "io/storage/file.h"
+#include "io/storage/lmdb_overflow.h"
 
 namespace anchor::io {
 namespace {
@@ -101,6 +102,8 @@ Result<std::optional<LmdbItem>> LmdbCursor::move(MDB_cursor_op operation, ByteVi
 }
 
 Result<void> LmdbCursor::erase() {
+  if (Result<void> mended = lmdb_format::mend_overflow_header(cursor_.get()); !mended)
+    return mended;
   const int code = mdb_cursor_del(cursor_.get(), 0);
   if (code != 0) return lmdb_failure("cannot erase with a cursor", code);
   return {};

@@ -35,7 +35,8 @@ enum class LmdbMetaPages : std::uint8_t {
 //
 // Verifies both meta pages and, in the trees of both, the position, kind and size of every page and
 // node and the order of the keys. Also verifies that no page has two uses, free pages included.
-// Does not verify the values, which have checksums of their own.
+// Does not verify the values, which have checksums of their own, nor the headers of the log's large
+// values (lmdb_overflow.h).
 std::expected<LmdbFileFound, LmdbCheckFailure> check_lmdb_file(
     const std::string& path, LmdbMetaPages metas = LmdbMetaPages::kRewrite);
 

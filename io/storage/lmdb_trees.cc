@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "io/storage/lmdb_overflow.h"
+
 namespace anchor::io::lmdb_format {
 namespace {
 
@@ -99,7 +101,7 @@ class TreeCheck {
   }
 
  private:
-  enum class Kind { kFreeList, kBuckets, kBucket };
+  enum class Kind { kFreeList, kBuckets, kLog, kOtherBucket };
 
   // The state of the walk through one tree.
   struct Walk {
@@ -173,12 +175,15 @@ class TreeCheck {
       if (bucket.flags != 0 || bucket.page_size != 0) {
         return damaged_page(number, "a bucket is of an unknown kind");
       }
-      return check_tree(bucket, Kind::kBucket);
+      return check_tree(bucket, as_text(node.key) == kLogBucket ? Kind::kLog : Kind::kOtherBucket);
     }
     std::vector<std::byte> overflow;
     ByteView value = node.value;
     if ((node.flags & kOverflowNode) != 0) {
       const PageNumber first = load<PageNumber>(node.value, 0);
+      if (walk.kind == Kind::kLog) {
+        return take_pages(first, overflow_page_count(node.value_bytes, page_size_));
+      }
       // LMDB interprets only the values of the free list, so the others are not read.
       const bool wanted = walk.kind == Kind::kFreeList;
       Checked<std::vector<std::byte>> read = take_overflow(first, node.value_bytes, wanted);
@@ -219,6 +224,16 @@ class TreeCheck {
     return {};
   }
 
+  Checked<void> take_pages(PageNumber first, std::uint64_t count) {
+    if (first >= file_page_count_ || count > file_page_count_ - first) {
+      return damaged_page(first, "a value that begins there ends beyond the end of the file");
+    }
+    for (PageNumber page = first; page < first + count; ++page) {
+      if (Checked<void> taken = take(page); !taken) return taken;
+    }
+    return {};
+  }
+
   Checked<std::vector<std::byte>> take_page(PageNumber number) {
     if (Checked<void> taken = take(number); !taken) return std::unexpected(taken.error());
     return read_page(number, page_size_);
@@ -241,13 +256,10 @@ class TreeCheck {
     if (!header) return std::unexpected(header.error());
     const std::uint64_t page_count = load<std::uint32_t>(*header, 12);
     if (kind_of(*header) != kOverflowPage || page_count == 0 ||
-        page_count > file_page_count_ - first ||
         kPageHeaderBytes + value_bytes > page_count * page_size_) {
       return damaged_page(first, "a node refers to it, but it is not a valid overflow page");
     }
-    for (PageNumber page = first; page < first + page_count; ++page) {
-      if (Checked<void> taken = take(page); !taken) return std::unexpected(taken.error());
-    }
+    if (auto taken = take_pages(first, page_count); !taken) return std::unexpected(taken.error());
     if (!wanted) return {};
     Checked<std::vector<std::byte>> read = read_page(first, kPageHeaderBytes + value_bytes);
     if (read) read->erase(read->begin(), read->begin() + kPageHeaderBytes);

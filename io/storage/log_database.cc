@@ -1,7 +1,10 @@
 #include "io/storage/log_database.h"
 
 #include <algorithm>
+#include <functional>
+#include <future>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/codec/format_versions.h"
@@ -42,20 +45,26 @@ Result<raft::FeatureNote> read_features(const LmdbTransaction& transaction) {
   return raft::FeatureNote{number, raft::Index(from_big_endian(**index))};
 }
 
-// Reads the records after `after` in parts, so that only one part is in memory.
+// Reads the records after `after` in parts, so that only two parts are in memory. Another thread
+// reads the next part meanwhile: from the disk, that takes longer than applying it.
 storage::ReadRecords records_after(const Lmdb& database, raft::Index after) {
   return [&database, after](const storage::TakeRecord& take) -> Result<void> {
-    constexpr std::uint64_t kPartBytes = 1 << 20;
+    constexpr std::uint64_t kPartBytes = 4 << 20;
     constexpr raft::Index kLast(UINT64_MAX);
-    for (raft::Index done = after; done != kLast;) {
-      const auto records = read_records(database, done.next(), kLast, kPartBytes);
+    const auto read_after = [&](raft::Index done) {
+      return std::async(read_records, std::cref(database), done.next(), kLast, kPartBytes);
+    };
+    raft::Index done = after;
+    for (auto next = read_after(done); next.valid();) {
+      const auto records = next.get();
       if (!records) return std::unexpected(records.error());
       if (records->empty()) break;
+      const bool ascends = std::exchange(done, records->back().index) < records->back().index;
+      if (ascends && done != kLast) next = read_after(done);
       for (const storage::StoredRecord& record : *records) {
         if (Result<void> taken = take(record); !taken) return taken;
       }
-      if (records->back().index <= done) return storage::refusal("the log's keys are out of order");
-      done = records->back().index;
+      if (!ascends) return storage::refusal("the log's keys are out of order");
     }
     return {};
   };

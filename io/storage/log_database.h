@@ -13,6 +13,7 @@
 #include "core/codec/record_codec.h"
 #include "core/storage/recovery.h"
 #include "io/storage/lmdb.h"
+#include "io/storage/lmdb_overflow.h"
 #include "io/storage/write_ahead_file.h"
 
 namespace anchor::io::db {
@@ -22,7 +23,7 @@ inline constexpr std::string_view kNewDatabaseFile = "raft.db.new";
 inline constexpr std::string_view kNewDatabaseLockFile = "raft.db.new-lock";
 inline constexpr std::string_view kHardStateFile = "hardstate";
 
-inline constexpr std::string_view kLogs = "logs";
+inline constexpr std::string_view kLogs = lmdb_format::kLogBucket;
 inline constexpr std::string_view kStable = "stable";
 
 inline constexpr std::string_view kFormatVersionKey = "formatVersion";

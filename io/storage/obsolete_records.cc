@@ -27,9 +27,11 @@ Result<void> ObsoleteRecords::remove_some(const LmdbTransaction& transaction, st
   Result<LmdbCursor> cursor = transaction.bucket(db::kLogs).cursor();
   if (!cursor) return std::unexpected(cursor.error());
   const db::NumberBytes end = db::to_big_endian(last_.value());
-  // LMDB reads the first page of each large record that it removes, so bytes count too.
   const std::size_t most_records = 512 + 2 * appended.count;
-  const std::uint64_t most_bytes = (1 << 20) + 2 * appended.bytes;
+  // LMDB reads the first page of each large record that it removes, often from the disk. So their
+  // removal is spread over most of the time until the next snapshot.
+  constexpr std::size_t kLargeBytes = 2 << 10;
+  const std::uint64_t most_bytes = (16 << 10) + appended.bytes / 4 * 5;
   std::uint64_t bytes = 0;
   for (std::size_t count = 0; count < most_records && bytes < most_bytes; ++count) {
     const Result<std::optional<LmdbItem>> first = count == 0 ? cursor->first() : cursor->next();
@@ -38,7 +40,7 @@ Result<void> ObsoleteRecords::remove_some(const LmdbTransaction& transaction, st
       removed_ = last_;
       return {};
     }
-    bytes += (*first)->value.size();
+    if ((*first)->value.size() >= kLargeBytes) bytes += (*first)->value.size();
     if (Result<void> erased = cursor->erase(); !erased) return erased;
   }
   return {};

@@ -321,6 +321,43 @@ TEST(LmdbCheck, FlippedBitIsRefusedOrHarmless) {
   EXPECT_FALSE(deadly) << "bit " << flipped_bits[*deadly];
 }
 
+// With a wrong header, LMDB would free the pages of other values, and then overwrite them.
+TEST(LmdbCheck, DamagedHeaderOfLargeRecordHarmsNoOtherRecord) {
+  const std::string value(10'000, 'v');
+  const auto append = [&](const LmdbTransaction& transaction, std::uint64_t number) {
+    return transaction.bucket("logs").append(as_bytes(number_key(number)), as_bytes(value));
+  };
+  // Erases the first of three records, appends more, and returns the items.
+  const auto items_after = [&](std::size_t damaged_byte, char bits) {
+    const TemporaryDirectory temporary;
+    const std::string path = temporary.path_of("raft.db");
+    EXPECT_TRUE(open_file(path, Lmdb::Mode::kCreate)->update([&](const LmdbTransaction& to) {
+      return append(to, 1) && append(to, 2) ? append(to, 3) : failure("cannot append");
+    }));
+    std::string contents = contents_of(path);
+    char& damaged = contents[contents.find(value) - 16 + damaged_byte];
+    damaged = static_cast<char>(damaged ^ bits);
+    replace_contents(path, contents);
+    EXPECT_TRUE(check_lmdb_file(path));
+    {
+      Lmdb lmdb = open_file(path, Lmdb::Mode::kOpen).value();
+      EXPECT_TRUE(lmdb.update([](const LmdbTransaction& from) {
+        LmdbCursor cursor = from.bucket("logs").cursor().value();
+        return cursor.first() ? cursor.erase() : failure("no record");
+      }));
+      for (std::uint64_t number = 4; number < 10; ++number) {
+        EXPECT_TRUE(lmdb.update([&](const LmdbTransaction& to) { return append(to, number); }));
+      }
+    }
+    EXPECT_TRUE(check_lmdb_file(path));
+    return items_of(path);
+  };
+  const std::string sound = items_after(0, 0);
+  for (std::size_t byte = 0; byte < 16; ++byte) {
+    for (const char bits : {'\x04', '\x10'}) EXPECT_TRUE(items_after(byte, bits) == sound) << byte;
+  }
+}
+
 TEST(LmdbCheck, MisplacedPageIsRefusedOrHarmless) {
   const TemporaryDirectory temporary;
   const std::string path = temporary.path_of("raft.db");
