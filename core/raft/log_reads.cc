@@ -4,6 +4,22 @@
 #include <utility>
 
 namespace anchor::raft {
+namespace {
+
+// No write waits for a learner, so it should not take the disk and the processors from the clients.
+// While they write, it gets entries at a quarter of the rate of snapshots, whose bytes cost less.
+// It still catches up, because it gets at least three times as much as they write.
+bool read_must_wait(const State& state, const Progress& progress) {
+  if (!state.configuration().is_learner(progress.peer.id)) return false;
+  const Log& log = state.log;
+  const PastRead& read = progress.last_read;
+  const std::uint64_t written =
+      log.bytes_between(std::max(read.log_end, log.base().index), log.last().index);
+  return written > 0 && 3 * written < read.bytes &&
+         state.now - read.requested < state.options.time_to_send(4 * read.bytes);
+}
+
+}  // namespace
 
 std::vector<Entry> next_entries(State& state, Progress& progress) {
   const Log& log = state.log;
@@ -15,11 +31,15 @@ std::vector<Entry> next_entries(State& state, Progress& progress) {
   if (!read.empty() && read.front().index == progress.next) return read;
   const bool answers = progress.heard_within(state.options.election_timeout, state.now);
   if (progress.reading || !answers || progress.next <= state.unreadable) return {};
+  if (read_must_wait(state, progress)) return {};
+  const Index last =
+      std::min(log.last_fitting(progress.next, state.options.append_bytes), log.released_index());
   progress.reading = progress.next;
-  const Index fitting = log.last_fitting(progress.next, state.options.append_bytes);
-  state.output.log_reads.push_back({.follower = progress.peer.id,
-                                    .first = progress.next,
-                                    .last = std::min(fitting, log.released_index())});
+  progress.last_read = {.requested = state.now,
+                        .bytes = log.bytes_between(progress.next.previous(), last),
+                        .log_end = log.last().index};
+  state.output.log_reads.push_back(
+      {.follower = progress.peer.id, .first = progress.next, .last = last});
   return {};
 }
 

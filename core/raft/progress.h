@@ -74,6 +74,13 @@ struct CatchUp {
   Instant began;
 };
 
+// A read of entries from the leader's disk (log_reads.h).
+struct PastRead {
+  Instant requested{};
+  std::uint64_t bytes = 0;
+  Index log_end{};  // at the time of the request
+};
+
 // What a leader knows of one follower.
 // Invariant: match < next <= the leader's last index + 1.
 struct Progress {
@@ -105,6 +112,7 @@ struct Progress {
   // of the last read until it is sent (log_reads.h).
   std::optional<Index> reading{};
   std::vector<Entry> read_entries{};
+  PastRead last_read{};
   // If not zero, the follower needs a snapshot of this entry or a later one, whatever its log
   // holds.
   Index snapshot_wanted{};

@@ -44,6 +44,11 @@ struct Options {
   std::uint64_t tail_bytes = UINT64_MAX;
   // Maximum bytes of uncommitted entries; above it the leader refuses proposals.
   std::uint64_t uncommitted_bytes = 64 << 20;
+
+  // Returns how long these bytes take at the maximum rate of snapshots.
+  Duration time_to_send(std::uint64_t bytes) const {
+    return Duration(static_cast<Duration::rep>(bytes * 1'000'000 / snapshot_bytes_per_second));
+  }
 };
 
 }  // namespace anchor::raft

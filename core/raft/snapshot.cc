@@ -14,19 +14,14 @@ Duration silence_before_resending(const State& state) {
   return 4 * state.options.heartbeat_interval;
 }
 
-Duration time_to_send(const State& state, std::uint64_t bytes) {
-  const auto microseconds = bytes * 1'000'000 / state.options.snapshot_bytes_per_second;
-  return Duration(static_cast<Duration::rep>(microseconds));
-}
-
 // Returns the time needed, at the maximum rate, to send one chunk of every snapshot in transfer.
 Duration round_of_chunks(const State& state, const Leader& leader) {
   Duration round{};
   for (const auto& [id, progress] : leader.followers) {
     const auto* sending = std::get_if<SendSnapshot>(&progress.state);
     if (sending == nullptr) continue;
-    round +=
-        time_to_send(state, std::min(sending->file.size_bytes, state.options.snapshot_chunk_bytes));
+    round += state.options.time_to_send(
+        std::min(sending->file.size_bytes, state.options.snapshot_chunk_bytes));
   }
   return round;
 }
@@ -81,7 +76,7 @@ void send_chunk(State& state, Leader& leader, Progress& progress, SendSnapshot& 
   state.output.snapshot_chunks.push_back({std::move(message), bytes});
   sending.sent_bytes += bytes;
   progress.chunk_sent = state.now;
-  leader.chunk_due = std::max(leader.chunk_due, state.now) + time_to_send(state, bytes);
+  leader.chunk_due = std::max(leader.chunk_due, state.now) + state.options.time_to_send(bytes);
 }
 
 void add_snapshot(State& state, const SnapshotFile& file) {

@@ -95,6 +95,49 @@ TEST_F(ReleasedEntries, AreReplacedBySnapshotIfOneIsDamaged) {
   EXPECT_TRUE(std::holds_alternative<raft::SendSnapshot>(role.follower(id_of(3))->state));
 }
 
+// The learner n4 has got one message from the disk, and the leader reads the next one.
+class LearnerBehindLongLog : public ReleasedEntries {
+ protected:
+  LearnerBehindLongLog() {
+    servers_.cut_off(3);
+    leader_.take_log_reads();
+    leader_.administer(raft::AddServer{.id = id_of(4),
+                                       .address = "n4:9001",
+                                       .http_address = "n4:8001",
+                                       .join_token = 1,
+                                       .learner = true});
+    servers_.settle();
+    servers_.join(1);
+    servers_.heartbeat(1);
+    leader_.step({result_of(only_read())});
+    servers_.settle();
+  }
+
+  // Completes the pending read after a write, and returns whether the leader reads on.
+  bool reads_on_after(const std::string& value) {
+    const raft::LogRead read = only_read();
+    leader_.write("other", value);
+    leader_.step({result_of(read)});
+    servers_.settle();
+    return !leader_.take_log_reads().empty();
+  }
+};
+
+TEST_F(LearnerBehindLongLog, IsNotDelayedInIdleCluster) {
+  leader_.step({result_of(only_read())});
+  EXPECT_EQ(only_read().follower, id_of(4));
+}
+
+TEST_F(LearnerBehindLongLog, IsDelayedWhileClientsWrite) {
+  EXPECT_FALSE(reads_on_after("small"));
+  leader_.wait(options().raft.time_to_send(4 * options().raft.append_bytes));
+  EXPECT_EQ(only_read().follower, id_of(4));
+}
+
+TEST_F(LearnerBehindLongLog, GetsMoreThanClientsWrite) {
+  EXPECT_TRUE(reads_on_after(kValue + kValue));
+}
+
 // One server with 100 keys and without a history.
 Servers filled(std::uint64_t level, std::uint64_t long_log_bytes) {
   Replica::Options options;

@@ -189,6 +189,7 @@ class Server {
     options.seed = std::stoull(self_.id.name().substr(1));
     options.check_invariants = true;
     options_ = options;
+    for (const raft::Entry& entry : entries) written_[entry.index] = entry;
     replica_.emplace(options, raft::Recovered{.cluster_id = raft::ClusterId(1),
                                               .self = self_,
                                               .boot = raft::Boot(1),
