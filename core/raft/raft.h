@@ -102,9 +102,9 @@ class Raft {
   // Records that the state machine's state at `index` differs from the majority's. The state
   // machine can then continue only from another server's snapshot.
   void distrust_state(Index index) { state_.distrust_state(index); }
-  // Records that the state machine has freed its state, which included the entries up to `applied`.
-  void state_dropped(Index applied) {
-    state_.dropped = applied.next();
+  // Records that the state machine has freed its state, and needs a snapshot at `lowest` or later.
+  void state_dropped(Index lowest) {
+    state_.dropped = lowest;
     state_.output.events.push_back(StateDropped{term()});
   }
   // Records whether the digest comparison found no majority. While set, no snapshots are sent.

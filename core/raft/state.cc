@@ -29,6 +29,7 @@ State::State(Options given, std::uint64_t seed, Recovered recovered)
       snapshots(std::move(recovered.snapshots)),
       // The process may have stopped before it cut the log.
       compaction_due(!snapshots.empty()),
+      no_majority(recovered.no_majority),
       member_records(std::move(recovered.member_records)),
       contradicted(recovered.contradicted) {
   commit_index = stored_commit_index = std::max(snapshot_index(), recovered.commit_index);

@@ -243,6 +243,8 @@ struct Recovered {
   // The part of a long log from `base` up to `entries`, which was left on the disk. Requires: its
   // entries are committed, and the recovered state includes them.
   std::optional<LogOutline> released{};
+  // The last verdict on the digests among those entries (State::no_majority).
+  bool no_majority = false;
 
   Index last_index() const { return (released ? released->last() : base).index + entries.size(); }
   // Returns `released`, or an empty outline at the base.

@@ -5,6 +5,14 @@
 #include "core/raft/quorum.h"
 
 namespace anchor {
+namespace {
+
+void report_distrust(ReplicaState& replica, const char* reason) {
+  replica.events.push_back(
+      raft::StateDistrusted{replica.raft.term(), replica.applied_index, reason});
+}
+
+}  // namespace
 
 void DigestAgreement::begin(Instant now) {
   leading_ = Leading{.next_check = now + interval_};
@@ -125,23 +133,24 @@ std::optional<Instant> DigestAgreement::deadline(const ReplicaState& replica) co
   return due();
 }
 
+void report_no_majority(ReplicaState& replica) {
+  report_distrust(replica,
+                  "no majority of the members has the same data; remove members known to be wrong");
+}
+
 void apply_verdict(ReplicaState& replica, const kv::DigestJudged& judged) {
-  const auto distrusted = [&](const char* reason) {
-    replica.events.push_back(
-        raft::StateDistrusted{replica.raft.term(), replica.applied_index, reason});
-  };
   switch (judged.verdict) {
     case kv::DigestVerdict::kAgrees:
       return replica.raft.set_no_majority(false);
     case kv::DigestVerdict::kDiffers:
       replica.raft.set_no_majority(false);
       replica.raft.distrust_state(replica.applied_index);
-      return distrusted("the data differs from the majority's; waiting for a snapshot");
+      return report_distrust(replica,
+                             "the data differs from the majority's; waiting for a snapshot");
     case kv::DigestVerdict::kNoMajority:
       if (!replica.serves()) return;
       replica.raft.set_no_majority(true);
-      return distrusted(
-          "no majority of the members has the same data; remove members known to be wrong");
+      return report_no_majority(replica);
     case kv::DigestVerdict::kObsolete:
       return;
   }

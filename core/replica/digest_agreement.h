@@ -83,5 +83,7 @@ class DigestAgreement {
 
 // Applies a verdict: records in `replica` whether its state can be trusted.
 void apply_verdict(ReplicaState& replica, const kv::DigestJudged& judged);
+// Tells the operator of the verdict that no majority has the same state.
+void report_no_majority(ReplicaState& replica);
 
 }  // namespace anchor

@@ -38,7 +38,9 @@ Replica::Replica(Options options, raft::Recovered recovered, kv::Store store)
       leases_(state_.options),
       sessions_(state_.options.raft.max_clock_drift_ppm),
       digests_(state_.options.digest_interval, 10 * state_.options.raft.election_timeout),
-      snapshots_(state_) {}
+      snapshots_(state_) {
+  if (state_.raft.state().no_majority) report_no_majority(state_);
+}
 
 Output Replica::step(Instant now, std::span<const Input> inputs) {
   std::optional<raft::StepInvariants> invariants;
@@ -156,7 +158,7 @@ void Replica::make_room_for(const raft::SnapshotFile& file) {
   rest.drop_keys();
   commands_.cancel(state_);
   state_.replace_store(std::move(rest));
-  state_.raft.state_dropped(std::min(state_.applied_index, file.position.index.previous()));
+  state_.raft.state_dropped(std::min(state_.applied_index.next(), file.position.index));
 }
 
 void Replica::take(MemoryRoom input) {

@@ -7,16 +7,21 @@
 namespace anchor::storage {
 namespace {
 
-// Applies an entry. Returns false, and has changed nothing, if it is a verdict against the state.
-bool replay_entry(const raft::Entry& entry, kv::Store& store) {
+// Applies an entry, and notes its verdict. Returns false, and has changed nothing, if the verdict
+// is that the state differs from the majority's.
+bool replay_entry(const raft::Entry& entry, kv::Store& store, raft::Recovered& recovered) {
   const auto* logged = std::get_if<raft::Command>(&entry.payload);
   if (logged == nullptr) return true;
   const auto command = kv::command_to_apply(logged->payload, entry.term.value());
   if (!command) return true;
   const kv::CommandResult result = store.apply(*command);
+  // A replica frees the compacted history in its steps, and there are none yet.
+  store.release_memory(SIZE_MAX);
   const auto* judged = std::get_if<kv::DigestJudged>(&result);
-  return judged == nullptr || judged->verdict == kv::DigestVerdict::kAgrees ||
-         judged->verdict == kv::DigestVerdict::kObsolete;
+  if (judged == nullptr || judged->verdict == kv::DigestVerdict::kObsolete) return true;
+  if (judged->verdict == kv::DigestVerdict::kDiffers) return false;
+  recovered.no_majority = judged->verdict == kv::DigestVerdict::kNoMajority;
+  return true;
 }
 
 }  // namespace
@@ -42,7 +47,8 @@ void LogReplay::add(raft::Entry entry) {
 bool LogReplay::release_oldest() {
   const raft::Entry& entry = tail_.front();
   if (entry.index > last_to_apply_) return false;
-  if (entry.index > snapshot_index_ && !replay_entry(entry, store_) && !options_.applies_all) {
+  if (entry.index > snapshot_index_ && !replay_entry(entry, store_, recovered_) &&
+      !options_.applies_all) {
     // The replica must apply this entry itself, to act on the verdict.
     last_to_apply_ = entry.index.previous();
     return false;

@@ -192,6 +192,28 @@ TEST_F(RecoveryWithASnapshot, LeavesVerdictAgainstStateToReplica) {
   EXPECT_FALSE(member->store.find("b"));
 }
 
+TEST_F(RecoveryWithASnapshot, AppliesEntriesAfterVerdictOfNoMajority) {
+  const StoredMember stored =
+      member_with({kv::CheckDigest{11}, kv::JudgeDigest{11, std::nullopt}, put_of("b")}, 13);
+  const auto member = storage::recover(stored, files_, {.tail_bytes = 0});
+  ASSERT_TRUE(member) << member.error().message;
+  EXPECT_TRUE(member->raft.entries.empty());
+  EXPECT_TRUE(member->raft.no_majority);
+}
+
+TEST_F(RecoveryWithASnapshot, ForgetsVerdictOfNoMajorityAfterAgreement) {
+  kv::Store store = storage::recover(member_with({}, 10), files_).value().store;
+  store.apply(kv::CheckDigest{11});
+  const std::uint64_t digest = std::get<kv::DigestNoted>(store.apply(kv::CheckDigest{13})).digest;
+  const StoredMember stored = member_with({kv::CheckDigest{11}, kv::JudgeDigest{11, std::nullopt},
+                                           kv::CheckDigest{13}, kv::JudgeDigest{13, digest}},
+                                          14);
+  const auto member = storage::recover(stored, files_, {.tail_bytes = 0});
+  ASSERT_TRUE(member) << member.error().message;
+  EXPECT_TRUE(member->raft.entries.empty());
+  EXPECT_FALSE(member->raft.no_majority);
+}
+
 TEST_F(RecoveryWithASnapshot, RefusesIfLogWasGivenUpForNewerSnapshot) {
   StoredMember stored = member_of(state_of(4));
   stored.discarded_index = raft::Index(20);
