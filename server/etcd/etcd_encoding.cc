@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <nlohmann/json.hpp>
+#include <span>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -196,7 +197,8 @@ void Encoded::take(std::string& part, std::size_t size_bytes) {
       append_element(part, *element, segment.field, form_,
                      std::exchange(segment.after_element, true));
     } else {
-      segment.rest = nullptr;
+      // `rest` stays until this object is destroyed on another thread: it may be the last holder of
+      // many deleted keys.
       ++next_;
     }
   }
@@ -211,7 +213,8 @@ void Encoded::encode_ahead(std::size_t size_bytes) {
 io::HttpResponse Encoded::as_answer() && {
   io::HttpResponse response;
   if (form_ == Form::kJson) response.add_header("Content-Type", "application/json");
-  if (std::ranges::none_of(segments_, [](const Segment& each) { return bool(each.rest); })) {
+  if (std::ranges::none_of(std::span(segments_).subspan(next_),
+                           [](const Segment& each) { return bool(each.rest); })) {
     take(std::get<std::string>(response.body), SIZE_MAX);
     return response;
   }
