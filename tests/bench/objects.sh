@@ -222,8 +222,9 @@ measure_join() {
   rate=$(figure update rate)
   run_step settle settle '1 2 3'
   begin_step join '1 2 3' --rate $((${rate%.*} / 2 + 1))
-  # The generator's warm-up, and the time in which it measures the latency before the join.
-  sleep $((2 + (${seconds:-15} < 15 ? ${seconds:-15} : 15)))
+  # The generator's warm-up, and the time in which it measures the latency before the join. Like the
+  # join, that time is long enough to include snapshots.
+  sleep $((5 + ${seconds:-120}))
   sent_before=$(snapshots_sent)
   start_other_node 4 --peers 127.0.0.1:19101,127.0.0.1:19102,127.0.0.1:19103
   kill -USR1 "$generator_pid"

@@ -22,6 +22,9 @@ import (
 // Time from the start of the updates to the start of a measurement.
 const warmup = 2 * time.Second
 
+// The same before a join. At a fixed rate, a slow start leaves a backlog.
+const joinWarmup = 5 * time.Second
+
 type options struct {
 	servers       []server
 	anchor        bool
@@ -166,14 +169,19 @@ func crash(o options) {
 	report("victim", float64(victim+1))
 }
 
-// Waits until the servers serve reads and use little CPU time, so that they do not slow down the
-// next step. Reports their revision.
+// Waits until the servers serve reads, save no snapshot and use little CPU time, so that they do not
+// slow down the next step. Reports their revision.
 func settle(o options) {
 	used := cpuTimeOf(o.servers...)
 	time.Sleep(time.Second)
-	poll(time.Second, 30*time.Second, func() bool {
+	poll(time.Second, time.Minute, func() bool {
 		before := used
 		used = cpuTimeOf(o.servers...)
+		for _, s := range o.servers {
+			if s.unfinishedSnapshotBytes() > 0 {
+				return false
+			}
+		}
 		return used.minus(before).total() < 0.1
 	})
 	var revision int64
@@ -226,7 +234,7 @@ func join(o options) {
 		report("seconds", (end - begin).Seconds())
 	}
 	report("rate", o.rate)
-	l.reportLatencies("before_", warmup, begin)
+	l.reportLatencies("before_", joinWarmup, begin)
 	l.reportLatencies("during_", begin, end)
 	l.reportErrors()
 }
