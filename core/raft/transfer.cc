@@ -32,13 +32,15 @@ const Progress* best_prepared(const State& state, const Leader& leader) {
   return best;
 }
 
+bool disk_stalls(const State& state) {
+  return !state.writes_under_way.empty() &&
+         state.now - state.writes_under_way.front().second >= state.options.election_timeout;
+}
+
 // Returns why another member should lead; nullopt if this leader is fit to.
 std::optional<std::string> unfit(const State& state, const Leader& leader) {
   if (state.needs_snapshot()) return "this server's data differs from the majority's";
-  const bool stalls =
-      !state.writes_under_way.empty() &&
-      state.now - state.writes_under_way.front().second >= state.options.election_timeout;
-  if (stalls) return "this server's disk is stalled";
+  if (disk_stalls(state)) return "this server's disk is stalled";
   if (leader.refused_as_outdated) return "a member refuses this server's process as outdated";
   return std::nullopt;
 }
@@ -91,8 +93,10 @@ void advance_transfer(State& state, Leader& leader) {
   }
   if (transfer.asked || target->match < state.log.last().index) return;
   // After the transfer a removed leader would not learn whether its last entries are committed, and
-  // could not answer the clients. So it waits for that first.
-  if (!state.is_member() && state.commit_index < state.log.last().index) return;
+  // could not answer the clients. Neither could one whose disk stalls, since it sends nothing until
+  // the new term is durable. So they wait for the commit first.
+  const bool falls_silent = !state.is_member() || disk_stalls(state);
+  if (falls_silent && state.commit_index < state.log.last().index) return;
   transfer.asked = true;
   leader.lease_given_up = true;
   state.send(target->peer, TimeoutNow{});

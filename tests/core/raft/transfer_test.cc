@@ -290,6 +290,19 @@ TEST(StalledDisk, MakesLeaderHandOverAfterElectionTimeout) {
   EXPECT_EQ(leader.take<TimeoutNow>().size(), 1U);
 }
 
+// Afterwards the old leader could not answer the client until its disk has stored the new term.
+TEST(StalledDisk, DelaysHandOverUntilLastEntryIsCommitted) {
+  Server leader(Start{});
+  make_established_leader(leader);
+  ASSERT_TRUE(leader.propose());
+  acknowledge(leader, 2);
+  pass(leader, kTimeout + kHeartbeat, {2, 3});
+  ASSERT_EQ(leader.count_events<TransferStarted>(), 1U);
+  EXPECT_TRUE(leader.take<TimeoutNow>().empty());
+  acknowledge(leader, 3);
+  EXPECT_EQ(leader.take<TimeoutNow>().size(), 1U);
+}
+
 TEST(StalledDisk, DoesNotCauseTransfersInQuickSuccession) {
   Server leader(Start{});
   make_leader_with_stalled_disk(leader);
