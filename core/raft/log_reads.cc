@@ -3,20 +3,26 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/raft/snapshot.h"
+
 namespace anchor::raft {
 namespace {
 
-// No write waits for a learner, so it should not take the disk and the processors from the clients.
+// No quorum needs a learner, so it should not take the disk and the processors from the clients.
 // While they write, it gets entries at a quarter of the rate of snapshots, whose bytes cost less.
-// It still catches up, because it gets at least three times as much as they write.
+// It still catches up, because it gets at least twice as much as they write. It is not paced
+// while writes are delayed, perhaps by the log that is kept for it, and never so much that it seems
+// lost.
 bool read_must_wait(const State& state, const Progress& progress) {
   if (!state.configuration().is_learner(progress.peer.id)) return false;
+  if (room_of_log(state) != LogRoom::kAmple) return false;
   const Log& log = state.log;
   const PastRead& read = progress.last_read;
   const std::uint64_t written =
       log.bytes_between(std::max(read.log_end, log.base().index), log.last().index);
-  return written > 0 && 3 * written < read.bytes &&
-         state.now - read.requested < state.options.time_to_send(4 * read.bytes);
+  const Duration pause =
+      std::min(state.options.time_to_send(4 * read.bytes), state.options.election_timeout);
+  return written > 0 && 2 * written < read.bytes && state.now - read.requested < pause;
 }
 
 }  // namespace
