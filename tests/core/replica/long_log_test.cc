@@ -13,8 +13,8 @@ namespace {
 
 const std::string kValue(10'000, 'v');
 
-void write(Servers& servers, const std::string& key) {
-  const RequestId id = servers[1].write(key, kValue);
+void write(Servers& servers, const std::string& key, const std::string& value = kValue) {
+  const RequestId id = servers[1].write(key, value);
   servers.settle();
   ASSERT_TRUE(servers[1].answer<WriteApplied>(id));
 }
@@ -155,10 +155,10 @@ Servers filled(std::uint64_t level, std::uint64_t long_log_bytes) {
   return servers;
 }
 
-int writes_between_snapshots(Servers servers) {
+int writes_between_snapshots(Servers servers, const std::string& value = kValue) {
   int writes = 0;
   for (int snapshots = 0; snapshots < 2 && writes < 1000;) {
-    write(servers, "0");
+    write(servers, "0", value);
     writes += snapshots;
     const auto save = servers[1].take_snapshot_save();
     if (!save) continue;
@@ -172,6 +172,13 @@ TEST(LongLog, IsCutWhenItIsAboutAsLargeAsState) {
   const int writes = writes_between_snapshots(filled(kv::kLongLogLevel, 1 << 30));
   EXPECT_GE(writes, 100);
   EXPECT_LE(writes, 130);
+}
+
+// Each of these entries takes two pages, and the state has about a million bytes.
+TEST(LongLog, IsCutEarlierIfEntriesWasteSpace) {
+  const std::string value(4100, 'v');
+  EXPECT_NEAR(writes_between_snapshots(filled(kv::kLongLogLevel, 1 << 30), value),
+              1'500'000 / 8192.0, 3);
 }
 
 TEST(LongLog, IsCutEarlierOnSmallVolume) {
