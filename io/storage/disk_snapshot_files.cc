@@ -74,9 +74,18 @@ Result<std::uint64_t> SnapshotFiles::size_bytes(std::string_view name) {
 
 Result<Bytes> SnapshotFiles::read(std::string_view name, std::uint64_t offset,
                                   std::size_t max_bytes) {
-  const Result<File> file = open_to_read(name);
+  Result<File> file = open_to_read(name);
   if (!file) return std::unexpected(file.error());
-  return read_uncached(*file, offset, max_bytes);
+  std::optional<NextPiece> next = std::exchange(next_piece_, std::nullopt);
+  const bool expected =
+      next && next->name == name && next->offset == offset && next->max_bytes == max_bytes;
+  Result<Bytes> piece = expected ? next->bytes.get() : read_uncached(*file, offset, max_bytes);
+  // Only the loading of a whole snapshot takes pieces of this size.
+  constexpr std::size_t kLargePieceBytes = 1 << 20;
+  if (!piece || piece->size() < std::max(max_bytes, kLargePieceBytes)) return piece;
+  next_piece_.emplace(std::string(name), offset + max_bytes, max_bytes,
+                      std::async(read_uncached, *std::move(file), offset + max_bytes, max_bytes));
+  return piece;
 }
 
 Result<void> SnapshotFiles::create(std::string_view name) {
@@ -88,6 +97,7 @@ Result<void> SnapshotFiles::create(std::string_view name) {
 }
 
 Result<void> SnapshotFiles::append(std::string_view name, ByteView bytes) {
+  next_piece_.reset();
   return written(name).append(bytes);
 }
 
@@ -139,6 +149,7 @@ Result<File> SnapshotFiles::open_to_read(std::string_view name) {
 }
 
 void SnapshotFiles::close(std::string_view name) {
+  next_piece_.reset();
   const auto found = written_.find(name);
   if (found != written_.end()) written_.erase(found);
 }

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <map>
 #include <optional>
 #include <span>
@@ -52,6 +53,14 @@ class SnapshotFiles final : public storage::SnapshotFiles {
   Result<void> sync_directory() override;
 
  private:
+  // The piece after the last one that was read. Another thread reads it meanwhile.
+  struct NextPiece {
+    std::string name;
+    std::uint64_t offset = 0;
+    std::size_t max_bytes = 0;
+    std::future<Result<Bytes>> bytes;
+  };
+
   explicit SnapshotFiles(std::string path) : path_(std::move(path)) {}
 
   std::string path_of(std::string_view name) const;
@@ -64,6 +73,7 @@ class SnapshotFiles final : public storage::SnapshotFiles {
   bool read_only_ = false;
   // These files stay open, because a sync reports only the errors since a file was opened.
   std::map<std::string, UncachedWriter, std::less<>> written_;
+  std::optional<NextPiece> next_piece_;
 };
 
 }  // namespace anchor::io

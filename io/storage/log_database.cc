@@ -163,16 +163,28 @@ Result<std::vector<storage::StoredRecord>> read_records(const Lmdb& database, ra
     // From the very first key, if possible, so that a key that is too short is noticed.
     auto item =
         first <= raft::Index(1) ? cursor->first() : cursor->seek(to_big_endian(first.value()));
-    for (std::uint64_t bytes = 0; item && *item && bytes < max_bytes; item = cursor->next()) {
+    std::vector<std::pair<raft::Index, ByteView>> found;
+    std::size_t bytes = 0;
+    for (; item && *item && bytes < max_bytes; item = cursor->next()) {
       if ((*item)->key.size() != sizeof(NumberBytes)) {
         return storage::refusal("a key of the log is not an index");
       }
       const raft::Index index(from_big_endian((*item)->key));
       if (index > last) break;
-      records.push_back({index, Bytes::copy_of((*item)->value)});
+      found.emplace_back(index, (*item)->value);
       bytes += (*item)->value.size();
     }
     if (!item) return std::unexpected(item.error());
+    // In one buffer: the allocator would reuse many small ones for the store's items, and these
+    // would then be scattered over the memory of several threads.
+    Buffer buffer(bytes);
+    std::byte* end = buffer.data();
+    for (const auto& [index, value] : found) end = std::copy_n(value.data(), value.size(), end);
+    const Bytes all = std::move(buffer).freeze();
+    for (std::size_t at = 0; const auto& [index, value] : found) {
+      records.push_back({index, all.slice(at, value.size())});
+      at += value.size();
+    }
     return {};
   });
   if (!viewed) return std::unexpected(viewed.error());

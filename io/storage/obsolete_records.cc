@@ -1,5 +1,7 @@
 #include "io/storage/obsolete_records.h"
 
+#include <utility>
+
 #include "core/kv/settings.h"
 #include "core/storage/recovery.h"
 #include "io/storage/log_database.h"
@@ -24,14 +26,21 @@ Result<void> ObsoleteRecords::remove_some(const LmdbTransaction& transaction, st
     stored_ = last_;
   }
   if (removed_ == last_) return {};
+  // LMDB reads the first page of each large record that it removes, often from the disk. So their
+  // removal is spread over most of the time until the next snapshot. Each step also rewrites a few
+  // pages of the tree, so not every transaction makes one.
+  constexpr std::size_t kLargeBytes = 2 << 10;
+  constexpr std::uint64_t kStepBytes = 1 << 20;
+  owed_.count += appended.count;
+  owed_.bytes += appended.bytes;
+  if (appended.bytes > appended.count * kLargeBytes && owed_.bytes < kStepBytes) return {};
+  const Appended owed = std::exchange(owed_, {});
+  const std::size_t most_records = 512 + 2 * owed.count;
+  const std::uint64_t most_bytes = (16 << 10) + owed.bytes / 4 * 5;
+
   Result<LmdbCursor> cursor = transaction.bucket(db::kLogs).cursor();
   if (!cursor) return std::unexpected(cursor.error());
   const db::NumberBytes end = db::to_big_endian(last_.value());
-  const std::size_t most_records = 512 + 2 * appended.count;
-  // LMDB reads the first page of each large record that it removes, often from the disk. So their
-  // removal is spread over most of the time until the next snapshot.
-  constexpr std::size_t kLargeBytes = 2 << 10;
-  const std::uint64_t most_bytes = (16 << 10) + appended.bytes / 4 * 5;
   std::uint64_t bytes = 0;
   for (std::size_t count = 0; count < most_records && bytes < most_bytes; ++count) {
     const Result<std::optional<LmdbItem>> first = count == 0 ? cursor->first() : cursor->next();

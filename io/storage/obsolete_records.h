@@ -11,8 +11,8 @@
 namespace anchor::io {
 
 // The records at the beginning of raft.db that a snapshot has made obsolete. There may be gigabytes
-// of them, and removing them together would delay every write and vote behind it. So each
-// transaction removes a part: more than it appends, since the file would grow otherwise.
+// of them, and removing them together would delay every write and vote behind it. So transactions
+// remove them in steps: more than they append, since the file would grow otherwise.
 class ObsoleteRecords {
  public:
   // What a transaction has appended.
@@ -41,6 +41,7 @@ class ObsoleteRecords {
   raft::Index last_;
   raft::Index stored_;
   raft::Index removed_;  // the records up to here are known to be gone
+  Appended owed_{};      // since the last step of the removal
 };
 
 }  // namespace anchor::io

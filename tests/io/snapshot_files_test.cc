@@ -81,6 +81,11 @@ TEST(SnapshotFilesOnDisk, ReadsAnyPartOfLargeFile) {
   }
   ASSERT_TRUE(files.sync("a"));
   EXPECT_TRUE(read_file(temporary.path_of("snapshots/a")).value().value().text() == whole);
+  std::string in_pieces;
+  for (std::size_t at = 0; at <= whole.size(); at += 1 << 20) {
+    in_pieces += files.read("a", at, 1 << 20)->text();
+  }
+  EXPECT_TRUE(in_pieces == whole);
 }
 
 // The snapshots at the entries 1 and 3 are large, and the one at entry 2 is to be kept.
