@@ -33,18 +33,21 @@ void SnapshotWorker::rest_after(std::chrono::steady_clock::time_point began) con
 }
 
 template <typename Steps>
-auto SnapshotWorker::carry_out(Steps& steps, bool rests) -> decltype(steps.step()) {
+auto SnapshotWorker::carry_out(Steps& steps, bool saves) -> decltype(steps.step()) {
   while (!stop_) {
     const auto began = std::chrono::steady_clock::now();
+    if (saves && abandons_save_) {
+      return failure("the values that were overwritten meanwhile do not fit into memory");
+    }
     auto done = steps.step();
     if (!done || *done) return done;
-    if (rests) rest_after(began);
+    if (saves) rest_after(began);
   }
   return std::nullopt;
 }
 
 void SnapshotWorker::free(RemovedFile file) {
-  while (!stop_) {
+  while (!stop_ && !hurries_ && !part_waits_) {
     const auto began = std::chrono::steady_clock::now();
     if (!file.step()) return;
     rest_after(began);
@@ -72,6 +75,7 @@ void SnapshotWorker::check_digest(kv::Store store) {
 }
 
 void SnapshotWorker::save(SnapshotSave request) {
+  abandons_save_ = false;
   check_digest(request.store);
   const raft::LogPosition position = request.position;
   auto save = std::make_shared<storage::SnapshotSave>(
@@ -115,6 +119,7 @@ void SnapshotWorker::read(raft::SnapshotChunk chunk) {
 }
 
 void SnapshotWorker::receive(raft::InstallSnapshot request) {
+  part_waits_ = true;
   auto part = std::make_shared<raft::InstallSnapshot>(std::move(request));
   auto taken = std::make_shared<Result<bool>>(false);
   receiving_.run(
@@ -162,6 +167,7 @@ void SnapshotWorker::received(storage::CheckedSnapshot checked) {
 }
 
 void SnapshotWorker::keep(std::vector<raft::LogPosition> positions) {
+  part_waits_ = false;
   auto pruned = std::make_shared<Result<void>>();
   receiving_.run(
       [this, positions = std::move(positions), pruned] {

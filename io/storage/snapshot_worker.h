@@ -49,7 +49,9 @@ class SnapshotWorker {
   SnapshotWorker& operator=(const SnapshotWorker&) = delete;
 
   void save(SnapshotSave request);
-  // While set, saving does not rest, because the log would soon be too long.
+  // Ends the running save with Handlers::not_saved, to free the state that it holds.
+  void abandon_save() { abandons_save_ = true; }
+  // While set, saving does not rest, and the space of a removed snapshot is freed at once.
   void hurry(bool now) { hurries_.store(now, std::memory_order_relaxed); }
   // Checks the state against its digest. Does nothing while a snapshot is being saved, which
   // includes this check, or while the previous check still runs.
@@ -72,7 +74,7 @@ class SnapshotWorker {
   void rest_after(std::chrono::steady_clock::time_point began) const;
   // Carries out all steps of a save or a verification. Returns nullopt if it was cancelled.
   template <typename Steps>
-  auto carry_out(Steps& steps, bool rests) -> decltype(steps.step());
+  auto carry_out(Steps& steps, bool saves) -> decltype(steps.step());
   void free(RemovedFile file);
 
   void verify();
@@ -91,6 +93,9 @@ class SnapshotWorker {
   std::optional<Receiving> received_;
   std::atomic<bool> stop_ = false;
   std::atomic<bool> hurries_ = false;
+  std::atomic<bool> abandons_save_ = false;
+  // A part of a leader's snapshot was queued behind the last keep().
+  std::atomic<bool> part_waits_ = false;
 };
 
 }  // namespace anchor::io

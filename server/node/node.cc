@@ -319,6 +319,15 @@ void Node::follow_memory() {
   const auto& receiving = raft().state().receiving;
   memory_.expect(std::max(store().snapshot_bytes(), receiving ? receiving->size_bytes : 0),
                  settings().quota_bytes, store().tree().size());
+  if (!snapshots_.writing()) {
+    resident_before_save_.reset();
+  } else if (!resident_before_save_) {
+    resident_before_save_ = memory_.resident_bytes();
+  } else if (memory_room_ == MemoryRoom::kShort &&
+             memory_.budget().save_takes_too_much(*resident_before_save_,
+                                                  memory_.resident_bytes())) {
+    snapshots_.abandon_save();
+  }
   const MemoryRoom room = memory_.room();
   const MemoryRoom before = std::exchange(memory_room_, room);
   if (room == before) return;
@@ -363,7 +372,7 @@ void Node::carry_out(Output output) {
   }
   for (raft::LogRead& read : output.log_reads) log_reader_.read(std::move(read));
   // Until a snapshot is saved, the log grows and the values that are overwritten stay in memory.
-  snapshots_.hurry(memory_room_ != MemoryRoom::kAmple ||
+  snapshots_.hurry(memory_room_ != MemoryRoom::kAmple || raft().state().short_of_disk ||
                    raft::log_is_nearly_scarce(raft().state()));
   snapshots_.carry_out(output);
   for (const raft::Event& event : output.events) node_log_.report(event, raft());

@@ -201,7 +201,8 @@ class Node {
   io::PeerTransport& transport_;
   ClientPort& http_;
   MemoryWatch& memory_;
-  MemoryRoom memory_room_ = MemoryRoom::kAmple;  // as the replica knows it
+  MemoryRoom memory_room_ = MemoryRoom::kAmple;        // as the replica knows it
+  std::optional<std::uint64_t> resident_before_save_;  // while a snapshot is being written
   Log& log_;
   NodeLog node_log_{log_};
   Instant leader_known_at_;  // when a leader was last known; at first, the start of this server

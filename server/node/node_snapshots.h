@@ -41,7 +41,8 @@ class NodeSnapshots {
 
   // Carries out the part of the output that concerns snapshots.
   void carry_out(Output& output);
-  // See io::SnapshotWorker::hurry().
+  // See io::SnapshotWorker for these two.
+  void abandon_save() { worker_.abandon_save(); }
   void hurry(bool now) { worker_.hurry(now); }
   // Saves a postponed snapshot if that is possible now. Call several times a second.
   void retry_postponed();

@@ -25,6 +25,13 @@ TEST(MemoryBudget, ShortageEndsLaterThanItBegins) {
   EXPECT_EQ(room_with(700, 670, MemoryRoom::kShort), MemoryRoom::kTight);
 }
 
+TEST(MemoryBudget, SaveIsGivenUpOnlyIfItHasFilledMemory) {
+  const MemoryBudget budget(1000 * kMiB);
+  EXPECT_FALSE(budget.save_takes_too_much(600 * kMiB, 900 * kMiB));
+  EXPECT_TRUE(budget.save_takes_too_much(600 * kMiB, 920 * kMiB));
+  EXPECT_FALSE(budget.save_takes_too_much(910 * kMiB, 920 * kMiB));
+}
+
 TEST(MemoryBudget, WritesAreRefusedBeforeProcessEnds) {
   for (std::uint64_t limit = 32 * kMiB; limit < (std::uint64_t{1} << 42); limit *= 2) {
     const MemoryBudget budget(limit);

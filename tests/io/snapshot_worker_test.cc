@@ -124,6 +124,16 @@ TEST_F(SnapshotWorkerTest, SavesAgainAfterFailedSave) {
   EXPECT_TRUE(leader_->failures.empty());
 }
 
+// The save begins only when the loop has run, after the check of the state.
+TEST_F(SnapshotWorkerTest, SavesAgainAfterAbandonedSave) {
+  leader_->worker.save(request_at(9));
+  leader_->worker.abandon_save();
+  run_until([&] { return !leader_->not_saved.empty(); });
+  EXPECT_TRUE(leader_->not_saved[0].contains("memory")) << leader_->not_saved[0];
+  save(10, 10);
+  EXPECT_EQ(leader_->files.list(), std::vector<std::string>{"10-2.snap"});
+}
+
 // If the disk stalls, the worker may read a chunk after the snapshot was removed.
 TEST_F(SnapshotWorkerTest, DoesNotSendRemovedSnapshot) {
   const raft::SnapshotFile gone = save(9, 10);
