@@ -42,10 +42,12 @@ class MemoryBudget {
     }
     return use.allocated_bytes >= ample_bytes() ? MemoryRoom::kTight : MemoryRoom::kAmple;
   }
-  // Returns whether a snapshot that is being saved must be given up: its copy of the state keeps
-  // the values that are overwritten. `before` is the resident memory when the save began.
+  // Returns whether a server that is short of memory must give up the snapshot that it saves, whose
+  // copy of the state keeps the values that are overwritten. `before` is the resident memory when
+  // the save began. The save may use a third of what was left then, since a slow disk delays its
+  // end.
   bool save_takes_too_much(std::uint64_t before, std::uint64_t resident_bytes) const {
-    return resident_bytes + percent(6) >= fatal_bytes() && resident_bytes >= before + percent(3);
+    return resident_bytes > before && 3 * (resident_bytes - before) + before >= fatal_bytes();
   }
   // Above this much resident memory, the kernel is about to kill the process. The rest is for the
   // kernel's own memory and for the program.

@@ -27,9 +27,10 @@ TEST(MemoryBudget, ShortageEndsLaterThanItBegins) {
 
 TEST(MemoryBudget, SaveIsGivenUpOnlyIfItHasFilledMemory) {
   const MemoryBudget budget(1000 * kMiB);
-  EXPECT_FALSE(budget.save_takes_too_much(600 * kMiB, 900 * kMiB));
-  EXPECT_TRUE(budget.save_takes_too_much(600 * kMiB, 920 * kMiB));
-  EXPECT_FALSE(budget.save_takes_too_much(910 * kMiB, 920 * kMiB));
+  EXPECT_FALSE(budget.save_takes_too_much(600 * kMiB, 700 * kMiB));
+  EXPECT_TRUE(budget.save_takes_too_much(600 * kMiB, 750 * kMiB));
+  EXPECT_FALSE(budget.save_takes_too_much(900 * kMiB, 910 * kMiB));
+  EXPECT_FALSE(budget.save_takes_too_much(900 * kMiB, 800 * kMiB));
 }
 
 TEST(MemoryBudget, WritesAreRefusedBeforeProcessEnds) {
