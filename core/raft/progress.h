@@ -56,9 +56,9 @@ struct SendSnapshot {
 };
 
 // Entries that the leader retains for a lagging follower: those with an index above `after`. They
-// are released when the follower reaches the index of the newest snapshot or stops responding.
-// Unless `sent_snapshot` is set, the leader also releases them when the log exceeds a quarter of
-// Options::log_bytes.
+// are released when the follower stops responding, or reaches the index of the newest snapshot; a
+// new member must also reach the entries in memory. Unless `sent_snapshot` is set, the leader also
+// releases them when they exceed a quarter of Options::log_bytes.
 struct KeptLog {
   Index after;
   // A snapshot was sent to the follower. If the log were cut now, the follower would need another

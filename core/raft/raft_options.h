@@ -33,8 +33,8 @@ struct Options {
   // Maximum size of the leader's log, without State::extra_log_bytes. The log grows while a
   // snapshot is not finished, or while it is kept for a follower that was sent a snapshot and has
   // yet to catch up. The leader delays writes above half of this limit, and refuses them above the
-  // limit. While the log is within a quarter of the limit, the leader retains the entries that any
-  // responsive follower lacks.
+  // limit. The leader retains the entries that any responsive follower lacks, while they are within
+  // a quarter of the limit.
   std::uint64_t log_bytes = 512 << 20;
   // Maximum bytes of entries by which a large snapshot is deferred; at most log_bytes / 4. They are
   // added to the quarter within which the leader retains entries.

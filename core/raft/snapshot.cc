@@ -105,19 +105,19 @@ bool is_sent(const Role& role, const SnapshotFile& file) {
          });
 }
 
-// Decides whether to keep the log for this follower, before the log is cut. While the log is at
-// most a quarter full, the leader retains entries for each responsive follower that is behind the
-// newest snapshot and can still catch up from the log.
+// Decides whether to keep the log for this follower, before the log is cut. The leader retains
+// entries for each responsive follower that is behind the newest snapshot and can still catch up
+// from the log, while those entries fill at most a quarter of the log.
 void keep_log(const State& state, Progress& progress) {
-  const bool ample = state.log.bytes() <= state.options.log_bytes / 4 +
-                                              state.options.deferred_bytes +
-                                              state.extra_log_bytes / 2;
+  const Index base = state.log.base().index;
+  const bool ample =
+      state.log.bytes_between(std::max(progress.match, base), state.log.last().index) <=
+      state.options.log_bytes / 4 + state.options.deferred_bytes + state.extra_log_bytes / 2;
   if (auto& kept = progress.kept_log) {
     if (!ample && !kept->sent_snapshot) return kept.reset();
     kept->after = std::max(kept->after, progress.match);
     return;
   }
-  const Index base = state.log.base().index;
   const bool lacks = progress.match < state.snapshots.back().position.index;
   const bool answers = progress.heard_within(state.options.election_timeout, state.now);
   // Until the follower has answered a new leader, `next` is the end of the leader's own log.
@@ -203,12 +203,16 @@ void end_snapshot(State& state, Progress& progress) {
 void release_acknowledged_log(State& state, Progress& progress) {
   auto& kept = progress.kept_log;
   if (!kept || std::holds_alternative<SendSnapshot>(progress.state)) return;
-  if (progress.match >= state.snapshots.back().position.index) {
+  // A new member may have a long log to go, and the next snapshot may be saved meanwhile.
+  const Member* member = state.configuration().find(progress.peer.id);
+  const bool joins =
+      member != nullptr && member->awaits_promotion && progress.match < state.log.released_index();
+  if (!joins && progress.match >= state.snapshots.back().position.index) {
     kept.reset();
     state.compaction_due = true;
-  } else if (room_of_log(state) != LogRoom::kAmple) {
-    // While writes are delayed, the next snapshot may not come soon. So compact whenever the
-    // follower has acknowledged another eighth of the log.
+  } else if (log_is_nearly_scarce(state)) {
+    // Writes are about to be delayed, and the next snapshot may not come soon. So compact whenever
+    // the follower has acknowledged another eighth of the log.
     const std::uint64_t entries = state.log.last().index - state.log.base().index;
     const bool much = progress.match > kept->after && 8 * (progress.match - kept->after) >= entries;
     state.compaction_due = state.compaction_due || much;

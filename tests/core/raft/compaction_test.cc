@@ -91,7 +91,9 @@ TEST(Compaction, StopsKeepingEntriesForFollowerThatFallsSilent) {
 // delays writes.
 TEST(Compaction, KeepsNoEntriesForSlowFollowerIfLogIsLong) {
   Options options = kSmall;
-  options.log_bytes = 4 * make_leader_of_a_laggard(2).raft().log().bytes();
+  // Only the entries that the follower lacks count.
+  options.log_bytes =
+      4 * make_leader_of_a_laggard(2).raft().log().bytes_between(Index(2), Index(6));
   Server leader = make_leader_of_a_laggard(2, options);
   save(leader, snapshot_at(4, 1));
   EXPECT_EQ(base(leader), 2U);
@@ -99,6 +101,33 @@ TEST(Compaction, KeepsNoEntriesForSlowFollowerIfLogIsLong) {
   Server shorter_of_room = make_leader_of_a_laggard(2, options);
   save(shorter_of_room, snapshot_at(4, 1));
   EXPECT_EQ(base(shorter_of_room), 4U);
+}
+
+// A join must not take a second snapshot, however long the log after the first one is.
+TEST(Compaction, KeepsLongLogForNewMemberBeyondItsSnapshot) {
+  Options options = kSmall;
+  options.tail_bytes = 0;
+  options.log_bytes = 16 * entry_bytes(entry_at(1, 1));
+  Configuration members = members_of({1, 2}, {}, {3});
+  members.members.back().awaits_promotion = true;
+  Server leader(Start{.configuration = members,
+                      .log_terms = std::vector<std::uint64_t>(10, 1),
+                      .options = options});
+  make_leader(leader);
+  leader.complete_writes();
+  acknowledge(leader, 2);
+  pass(leader, kTimeout, {2});
+  save(leader, snapshot_at(4, 1));
+  leader.step([](Raft& raft) { raft.release_entries(raft.commit_index()); });
+  leader.hear(3, leader.term(),
+              AppendRejected{.previous_index = Index(10), .hint = position(0, 0), .round = {}});
+  ASSERT_TRUE(std::holds_alternative<SendSnapshot>(leader.progress(3).state));
+  acknowledge(leader, 3, Index(4));
+  acknowledge(leader, 3, Index(5));
+  save(leader, snapshot_at(9, 1));
+  EXPECT_EQ(base(leader), 5U);
+  acknowledge(leader, 3);
+  EXPECT_EQ(base(leader), 9U);
 }
 
 }  // namespace

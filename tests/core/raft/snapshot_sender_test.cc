@@ -237,7 +237,7 @@ Server make_leader_of_one_that_catches_up(std::uint64_t log_entries) {
 // Otherwise the follower would need one snapshot after another while clients write. For a follower
 // that was not sent a snapshot, the leader would keep only a quarter of its log's limit.
 TEST(SnapshotSender, KeepsLogUntilFollowerHasCaughtUp) {
-  Server leader = make_leader_of_one_that_catches_up(4);
+  Server leader = make_leader_of_one_that_catches_up(5);
   EXPECT_EQ(base(leader), 4U);
   leader.hear(3, leader.term(), AppendAccepted{Index(5), Round(0)});
   EXPECT_EQ(base(leader), 4U);
