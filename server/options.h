@@ -19,7 +19,7 @@ enum class LogFormat : std::uint8_t { kAuto, kLogfmt, kJson };
 // Whether HTTP clients present a certificate.
 enum class ClientAuth : std::uint8_t { kNone, kRequest, kRequire };
 
-// TLS is on if the paths are set (docs/tls.md).
+// TLS is on if the paths are set (docs/operate/tls.md).
 struct TlsOptions {
   std::string cert;
   std::string key;

@@ -23,7 +23,7 @@ inline constexpr int kExitIdentity = 11;
 inline constexpr int kExitMemory = 12;
 inline constexpr int kExitOutOfMemory = 13;
 
-// How a server begins (see the table in docs/architecture.md).
+// How a server begins (see the table in docs/internals/architecture.md).
 struct ResumeMember {
   io::OpenedLogStore opened;
 };

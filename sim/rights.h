@@ -10,8 +10,8 @@
 namespace anchor::sim {
 
 // A reference for users, roles and rights: a second, very simple implementation of the rules in
-// docs/access-control.md. It shares only data types with the store. It assumes valid names and
-// hashes, and has no limits except the number of tokens.
+// docs/operate/access-control.md. It shares only data types with the store. It assumes valid names
+// and hashes, and has no limits except the number of tokens.
 struct Rights {
   struct User {
     UserId id;

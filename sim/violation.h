@@ -21,7 +21,7 @@ enum class ExitCode : int {
 // A check that failed. Checkers throw it to end the simulation, since later events mean nothing.
 struct Violation {
   ExitCode kind = ExitCode::kSafety;
-  std::string invariant;  // its id, as in docs/simulator.md
+  std::string invariant;  // its id, as in docs/internals/simulator.md
   std::string detail;
 };
 

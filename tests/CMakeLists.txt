@@ -66,8 +66,8 @@ add_test(NAME docs.simulator COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/simulator.
 add_test(NAME docs.http_api
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/http_api.sh $<TARGET_FILE:anchor>)
 add_test(NAME docs.anchorctl
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/http_api.sh $<TARGET_FILE:anchor> docs/anchorctl.md
-  $<TARGET_FILE:anchorctl>)
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/http_api.sh $<TARGET_FILE:anchor>
+  docs/reference/anchorctl.md $<TARGET_FILE:anchorctl>)
 # Uses the fixed ports of the manual, so no other test runs beside it.
 add_test(NAME docs.day
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/day.sh ${PROJECT_BINARY_DIR})

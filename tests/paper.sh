@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Checks that docs/paper.md names only tests that exist, and counts its statements correctly.
+# Checks that docs/internals/paper.md names only tests that exist, and counts its statements
+# correctly.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -7,16 +8,17 @@ missing=0
 while IFS=. read -r suite name; do
   grep -rqE "^TEST(_F|_P)?\($suite, $name\)" tests --include='*_test.cc' && continue
   grep -rqzE "TEST(_F|_P)?\($suite,\s+$name\)" tests --include='*_test.cc' && continue
-  echo "docs/paper.md names $suite.$name, but that test does not exist"
+  echo "docs/internals/paper.md names $suite.$name, but that test does not exist"
   missing=1
-done < <(grep -oE '`[A-Z][A-Za-z]+\.[A-Z][A-Za-z0-9]+`' docs/paper.md | tr -d '`' | sort -u)
+done < <(grep -oE '`[A-Z][A-Za-z]+\.[A-Z][A-Za-z0-9]+`' docs/internals/paper.md |
+  tr -d '`' | sort -u)
 
-rows=$(grep -E '^\| ' docs/paper.md | grep -vc '^| the paper')
-without=$(grep -c '| none:' docs/paper.md || true)
+rows=$(grep -E '^\| ' docs/internals/paper.md | grep -vc '^| the paper')
+without=$(grep -c '| none:' docs/internals/paper.md || true)
 counts="$rows statements, $((rows - without)) with a test, $without without"
 echo "$counts"
-if ! grep -qF "$counts" docs/paper.md; then
-  echo "docs/paper.md has different counts; update them"
+if ! grep -qF "$counts" docs/internals/paper.md; then
+  echo "docs/internals/paper.md has different counts; update them"
   missing=1
 fi
 exit "$missing"

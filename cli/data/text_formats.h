@@ -8,7 +8,7 @@
 
 namespace anchor::cli {
 
-// Keys as text, in the formats "jsonl", "consul" and "csv" (docs/moving-data.md).
+// Keys as text, in the formats "jsonl", "consul" and "csv" (docs/operate/moving-data.md).
 
 // Reads all keys. If `format` is empty, recognises it from the content. Errors name the line.
 Result<void> read_text_keys(std::istream& source, std::string_view format, KeySet& keys);

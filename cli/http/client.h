@@ -53,7 +53,7 @@ class Client {
 
   // Like send(), for a write of keys or a transaction. The write takes effect exactly once, however
   // often it is sent, because it is sent in a session. A session that an earlier process left is
-  // reused if possible (docs/decisions/0019, 0024).
+  // reused if possible (docs/internals/decisions/0019, 0024).
   std::expected<HttpReplyIn, Failure> write(HttpRequestOut request);
 
   // If there is only one endpoint, asks it for the other members' endpoints and uses those as well,

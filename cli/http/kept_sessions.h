@@ -7,7 +7,7 @@
 
 namespace anchor::cli {
 
-// A session on a server. Writes in a session take effect exactly once (docs/consistency.md).
+// A session on a server. Writes in a session take effect exactly once (docs/use/consistency.md).
 struct WriteSession {
   std::string cluster_id{};  // see ClientOptions::session_scope
   std::uint64_t id = 0;
@@ -16,8 +16,9 @@ struct WriteSession {
 };
 
 // Sessions that processes of this user leave to later ones, so that not every `anchorctl put` opens
-// a new one (docs/decisions/0024). They are kept in shared memory because it is empty after a
-// reboot: with an outdated sequence number, a write would get the reply to an earlier write.
+// a new one (docs/internals/decisions/0024). They are kept in shared memory because it is empty
+// after a reboot: with an outdated sequence number, a write would get the reply to an earlier
+// write.
 class KeptSessions {
  public:
   // `name` is the name of the shared memory. Tests use their own.

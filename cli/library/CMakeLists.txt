@@ -1,5 +1,5 @@
-# The library anchor::client (docs/client-library.md). Other projects read this file too, so it sets
-# properties only on its own targets.
+# The library anchor::client (docs/use/client-library.md). Other projects read this file too, so it
+# sets properties only on its own targets.
 get_filename_component(root ../.. ABSOLUTE)
 
 if(NOT TARGET CURL::libcurl)

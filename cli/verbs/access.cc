@@ -1,4 +1,4 @@
-// The verbs auth, user and role (docs/access-control.md).
+// The verbs auth, user and role (docs/operate/access-control.md).
 
 #include <algorithm>
 #include <array>

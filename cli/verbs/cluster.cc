@@ -360,7 +360,7 @@ ExitCode DigestVerb::run(const Context& context) const {
   }
   if (same) return ExitCode::kOk;
   return report({ExitCode::kUnhealthy, "the data of the nodes differs",
-                 "see 'When states differ' in docs/operating.md"},
+                 "see 'When states differ' in docs/operate/operating.md"},
                 context);
 }
 

@@ -151,10 +151,11 @@ std::expected<void, Failure> check_no_leader(const std::vector<Survivor>& surviv
           if (leader.empty())
             return print_note(who + " still runs, without a leader", context,
                               "stop it; its directory may have newer writes");
-          alive = Failure{ExitCode::kFailed,
-                          "the old cluster still works: " + who + " knows the leader " + leader,
-                          "nothing was written; see 'Replacing a server' in docs/operating.md, or "
-                          "stop all old servers"};
+          alive = Failure{
+              ExitCode::kFailed,
+              "the old cluster still works: " + who + " knows the leader " + leader,
+              "nothing was written; see 'Replacing a server' in docs/operate/operating.md, or "
+              "stop all old servers"};
         });
   }
   while (exchanges.count() > 0) exchanges.wait({}, 1s);

@@ -2,8 +2,8 @@
 
 #include <cstdint>
 
-// The version numbers of everything that anchor stores and sends. docs/data-format.md says when a
-// number must rise, and which release wrote which.
+// The version numbers of everything that anchor stores and sends. docs/reference/data-format.md
+// says when a number must rise, and which release wrote which.
 namespace anchor::codec {
 
 // The data directory as a whole has the number of its cluster's feature level (kv::kFeatureLevel is

@@ -7,7 +7,7 @@
 namespace anchor {
 
 // A cluster that is restored or recovered from the data of another one is its successor. The
-// successor's id records this, so every member knows it (docs/decisions/0026).
+// successor's id records this, so every member knows it (docs/internals/decisions/0026).
 
 // Returns an id for a successor of the cluster `old`. It is neither zero nor `old`.
 raft::ClusterId successor_id(raft::ClusterId old, std::uint64_t random);

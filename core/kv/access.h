@@ -1,6 +1,6 @@
 #pragma once
 
-// Users, roles and rights: the replicated state of access control (docs/access-control.md).
+// Users, roles and rights: the replicated state of access control (docs/operate/access-control.md).
 
 #include <cstdint>
 #include <expected>

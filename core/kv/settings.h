@@ -41,7 +41,7 @@ inline constexpr std::uint64_t kFeatureLevel = 5;
 inline constexpr std::uint64_t kAccessControlLevel = 2;
 // The level from which a data directory has a write-ahead file.
 inline constexpr std::uint64_t kWriteAheadLevel = 3;
-// The level of the commands that only etcd's clients need (docs/etcd.md).
+// The level of the commands that only etcd's clients need (docs/use/etcd.md).
 inline constexpr std::uint64_t kEtcdLevel = 4;
 // The level from which a log may be as large as the state. Older servers load all of it.
 inline constexpr std::uint64_t kLongLogLevel = 5;

@@ -8,7 +8,7 @@
 #include "core/kv/work.h"
 
 // Commands and reads that are too large for one step run as jobs, each on its own copy of the store
-// (docs/decisions/0033-large-commands-run-in-slices.md).
+// (docs/internals/decisions/0033-large-commands-run-in-slices.md).
 namespace anchor::kv {
 
 // Does what Store::apply() does, with the same result and the same state.

@@ -14,7 +14,7 @@ constexpr std::uint64_t kNearlyFullPercent = 90;
 constexpr const char* kCheckNetwork =
     "check the network between them, and their addresses in 'anchorctl member list'";
 constexpr const char* kWaitForProgress = "wait; 'anchorctl top' shows its progress";
-constexpr const char* kWhenStatesDiffer = "see 'When states differ' in docs/operating.md";
+constexpr const char* kWhenStatesDiffer = "see 'When states differ' in docs/operate/operating.md";
 
 using Names = std::vector<std::string>;
 
@@ -214,7 +214,7 @@ class Examination {
                 " has committed writes that a leader's log contradicts, and accepts no requests; " +
                 consequence(found_.quorum),
             "keep a copy of its directory, then follow 'Restored and copied directories' in "
-            "docs/operating.md");
+            "docs/operate/operating.md");
       } else if (!node.status->state_trusted) {
         distrusted.push_back(node.id);
       } else if (votes(cluster_, node)) {

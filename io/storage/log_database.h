@@ -1,6 +1,7 @@
 #pragma once
 
-// The buckets and keys of raft.db (docs/data-format.md). LogStore decides when they are written.
+// The buckets and keys of raft.db (docs/reference/data-format.md). LogStore decides when they are
+// written.
 
 #include <array>
 #include <cstdint>

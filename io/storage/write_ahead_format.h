@@ -1,6 +1,7 @@
 #pragma once
 
-// The bytes of the write-ahead file raft.wal (docs/data-format.md). Nothing here does I/O.
+// The bytes of the write-ahead file raft.wal (docs/reference/data-format.md). Nothing here does
+// I/O.
 
 #include <cstddef>
 #include <cstdint>

@@ -52,7 +52,7 @@ io::HttpResponse render_error(const ApiError& error, ErrorStyle style,
                               const std::optional<LeaderInfo>& leader = std::nullopt);
 
 // Every error of the API is made by one of the following functions, which hold its status, its code
-// and its text. docs/http-api.md lists the codes, on which programs rely.
+// and its text. docs/reference/http-api.md lists the codes, on which programs rely.
 
 // --- Invalid requests. The message names what is wrong ------------------------------------------
 

@@ -33,7 +33,8 @@ class Metrics {
    private:
     prometheus::MetricFamily& family_;
   };
-  // The name is prefixed with "anchor_". A test checks that docs/metrics.md lists the same metrics.
+  // The name is prefixed with "anchor_". A test checks that docs/reference/metrics.md lists the
+  // same metrics.
   Samples gauge(std::string_view name, std::string_view meaning);
   Samples counter(std::string_view name, std::string_view meaning);
   Samples histogram(std::string_view name, std::string_view meaning);

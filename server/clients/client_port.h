@@ -19,8 +19,8 @@
 namespace anchor::server {
 
 // The HTTP port as the main loop sees it. Accepts connections, assigns each to a ClientLoop, and
-// passes answers to that loop (docs/decisions/0029-io-threads-serve-the-clients.md). Call every
-// function but crowded() on the main loop.
+// passes answers to that loop (docs/internals/decisions/0029-io-threads-serve-the-clients.md). Call
+// every function but crowded() on the main loop.
 class ClientPort final : public io::HttpResponder {
  public:
   struct Options {

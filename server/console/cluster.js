@@ -1,4 +1,5 @@
-// Polls GET /cluster and hands each report to the panels. docs/openapi.yaml describes its fields.
+// Polls GET /cluster and hands each report to the panels. docs/reference/openapi.yaml describes its
+// fields.
 import { ask, statusOf } from './api.js';
 import { showCharts } from './charts.js';
 import { byId, messageOf, setText } from './dom.js';

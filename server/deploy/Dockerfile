@@ -1,4 +1,4 @@
-# The build context is the directory with the package: see docs/install.md.
+# The build context is the directory with the package: see docs/operate/install.md.
 FROM debian:12-slim
 
 COPY anchor_*.deb /tmp/

@@ -11,8 +11,8 @@
 
 namespace anchor::etcd {
 
-// Serves etcd's v3 API (docs/etcd.md) on the main loop, by translating its calls into requests for
-// the replica.
+// Serves etcd's v3 API (docs/use/etcd.md) on the main loop, by translating its calls into requests
+// for the replica.
 class Service {
  public:
   struct Handlers {

@@ -15,7 +15,7 @@
 namespace anchor::server {
 
 // The values of the log field `event`. Operators set alerts on them, so they never change, although
-// the messages may. docs/operating.md explains each.
+// the messages may. docs/operate/operating.md explains each.
 namespace log_event {
 inline constexpr std::string_view kStateDiffers = "state_differs";
 inline constexpr std::string_view kHistoryContradicts = "history_contradicts";

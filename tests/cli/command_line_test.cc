@@ -222,12 +222,13 @@ TEST(CommandLine, HelpOfEveryVerbHasExamples) {
 }
 
 TEST(CommandLine, EveryVerbIsInTheDocument) {
-  std::ifstream file(source_path("docs/anchorctl.md"));
+  std::ifstream file(source_path("docs/reference/anchorctl.md"));
   const std::string document(std::istreambuf_iterator<char>(file), {});
   for (const VerbFamily& family : verb_families()) {
     for (const auto& verb : family.make()) {
       const std::string name = verb->help().name;
-      EXPECT_TRUE(document.contains("anchorctl " + name)) << "docs/anchorctl.md lacks " << name;
+      EXPECT_TRUE(document.contains("anchorctl " + name))
+          << "docs/reference/anchorctl.md lacks " << name;
     }
   }
 }

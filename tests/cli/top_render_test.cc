@@ -247,7 +247,7 @@ TEST(Frames, ReplaceControlCharactersInServerTexts) {
 
 // ANCHOR_WRITE_GOLDEN=1 also rewrites the example.
 TEST(Frames, MatchExampleInDocument) {
-  const auto path = source_path("docs/top.md");
+  const auto path = source_path("docs/operate/top.md");
   std::string document = contents(path);
   const std::size_t start = document.find("```\n anchor ") + 4;
   const std::size_t size = document.find("```", start) - start;

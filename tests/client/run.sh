@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the example of docs/client-library.md with FetchContent and with find_package, and runs
+# Builds the example of docs/use/client-library.md with FetchContent and with find_package, and runs
 # both programs against a server.
 #
 #   tests/client/run.sh BUILD [--clean-root CACHE] [OTHER-SERVER...]
@@ -42,7 +42,7 @@ inside() {
 
 # manual LANGUAGE: prints the manual's code in this language.
 manual() {
-  sed -n '/^```'"$1"'$/,/^```$/{/^```/!p}' "$sources/docs/client-library.md"
+  sed -n '/^```'"$1"'$/,/^```$/{/^```/!p}' "$sources/docs/use/client-library.md"
 }
 
 # Makes a repository of the working tree, so that uncommitted changes are tested too.

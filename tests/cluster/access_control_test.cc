@@ -14,7 +14,7 @@
 #include "tests/cluster/test_certificates.h"
 #include "tests/cluster/test_users.h"
 
-// The promises of docs/access-control.md. rights_test.cc tests the rights of each route.
+// The promises of docs/operate/access-control.md. rights_test.cc tests the rights of each route.
 namespace anchor::cluster::access_control_test {
 namespace {
 

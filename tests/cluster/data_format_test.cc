@@ -14,7 +14,7 @@ namespace anchor::cluster::data_format_test {
 namespace {
 
 // Each format has an archive with a data directory, written by the first release with this format,
-// and with what that release reported about the data (docs/data-format.md).
+// and with what that release reported about the data (docs/reference/data-format.md).
 TEST(DataFormat, ServerReadsAllDataOfEveryReleasedFormat) {
   int formats = 0;
   for (const auto& archive :

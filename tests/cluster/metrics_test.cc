@@ -185,7 +185,7 @@ TEST_F(MetricsOfACluster, CountSnapshotsAndDigestChecks) {
   EXPECT_EQ(Scrape(node)["digest_mismatches_total"], 0);
 }
 
-// docs/metrics.md has a row for each metric: `name`, kind, labels, meaning.
+// docs/reference/metrics.md has a row for each metric: `name`, kind, labels, meaning.
 TEST_F(MetricsOfACluster, MatchTheirDocumentation) {
   // Only a leader with TLS has samples of all metrics.
   Node& node = cluster_.follower();
@@ -213,7 +213,7 @@ TEST_F(MetricsOfACluster, MatchTheirDocumentation) {
     rows.insert("| `" + name + "` | " + (*found)[3].str() + " | " + labels + " | " +
                 (*found)[2].str() + " |");
   }
-  std::ifstream file(source_path("docs/metrics.md"));
+  std::ifstream file(source_path("docs/reference/metrics.md"));
   std::set<std::string> documented;
   for (std::string line; std::getline(file, line);) {
     const bool metric = line.starts_with("| `anchor_") && std::ranges::count(line, '|') == 5;

@@ -7,7 +7,7 @@
 
 #include "io/http/http_message.h"
 
-// The requests that compare docs/openapi.yaml with real servers.
+// The requests that compare docs/reference/openapi.yaml with real servers.
 namespace anchor::cluster {
 
 // A request, sent once with each of the methods, and the expected status. "{token}" in its target

@@ -23,8 +23,8 @@
 #include "tests/cluster/test_users.h"
 #include "tests/paths.h"
 
-// Compares docs/openapi.yaml with real servers: they must return every status that is described,
-// and no other.
+// Compares docs/reference/openapi.yaml with real servers: they must return every status that is
+// described, and no other.
 namespace anchor::cluster::openapi_test {
 namespace {
 
@@ -236,7 +236,7 @@ class OpenApi : public testing::Test {
     }
   }
 
-  const ApiDocument api_{source_path("docs/openapi.yaml")};
+  const ApiDocument api_{source_path("docs/reference/openapi.yaml")};
   Cluster cluster_;
 
  private:

@@ -9,7 +9,8 @@
 #include "tests/cluster/test_users.h"
 #include "tests/paths.h"
 
-// Sends every operation of docs/openapi.yaml with every right, and without valid credentials.
+// Sends every operation of docs/reference/openapi.yaml with every right, and without valid
+// credentials.
 namespace anchor::cluster::rights_test {
 namespace {
 
@@ -230,7 +231,7 @@ class Rights : public testing::Test {
     }
   }
 
-  const ApiDocument api_{source_path("docs/openapi.yaml")};
+  const ApiDocument api_{source_path("docs/reference/openapi.yaml")};
   Cluster cluster_;
   const Node learner_{"n4", cluster_.path_of("n4")};  // is never started
   std::string root_;

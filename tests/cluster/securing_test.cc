@@ -9,7 +9,8 @@
 #include "tests/cluster/test_certificates.h"
 #include "tests/cluster/test_users.h"
 
-// Follows docs/tls.md and docs/access-control.md with a cluster whose clients write all the time.
+// Follows docs/operate/tls.md and docs/operate/access-control.md with a cluster whose clients write
+// all the time.
 namespace anchor::cluster::securing_test {
 namespace {
 

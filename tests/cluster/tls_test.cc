@@ -11,7 +11,7 @@
 #include "tests/cluster/test_certificates.h"
 #include "tests/cluster/test_users.h"
 
-// What servers with TLS accept and refuse (docs/tls.md). A server logs at most 20 refused
+// What servers with TLS accept and refuse (docs/operate/tls.md). A server logs at most 20 refused
 // connections in 10 s, so no test causes more.
 namespace anchor::cluster::tls_test {
 namespace {

@@ -12,9 +12,9 @@
 #include "tests/cluster/test_users.h"
 #include "tests/paths.h"
 
-// Tests that a released server and this one work together (docs/data-format.md). ANCHOR_RELEASED is
-// the path of the released program. If ANCHOR_KEEP_DATA is set, the data of the released server is
-// copied to that directory.
+// Tests that a released server and this one work together (docs/reference/data-format.md).
+// ANCHOR_RELEASED is the path of the released program. If ANCHOR_KEEP_DATA is set, the data of the
+// released server is copied to that directory.
 
 namespace anchor::compat {
 namespace {

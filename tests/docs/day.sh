@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Runs the usual commands of an operator with real servers, and prints each command with its output.
-# docs/operators-day.md is the output of one run:
+# docs/operate/operators-day.md is the output of one run:
 #
-#   tests/docs/day.sh build >docs/operators-day.md
+#   tests/docs/day.sh build >docs/operate/operators-day.md
 set -euo pipefail
 export XDG_CONFIG_HOME=/dev/null  # ignores the user's configuration of anchorctl
 

@@ -2,8 +2,8 @@
 # Checks a document: runs the commands of its console blocks, in order, against a new server, and
 # compares their output with the document.
 #
-#   tests/docs/http_api.sh build/anchor                                        docs/http-api.md
-#   tests/docs/http_api.sh build/anchor docs/anchorctl.md build/anchorctl
+#   tests/docs/http_api.sh build/anchor    (checks docs/reference/http-api.md)
+#   tests/docs/http_api.sh build/anchor docs/reference/anchorctl.md build/anchorctl
 #
 # A command begins with "$ " and continues in lines that begin with "> ". The lines after it, up to
 # the next command or the end of the block, are its expected output on stdout, without carriage
@@ -14,7 +14,7 @@ export XDG_CONFIG_HOME=/dev/null  # ignores the user's configuration of anchorct
 export LC_ALL=C
 
 anchor=$(realpath "${1:?usage: http_api.sh PATH-OF-ANCHOR [DOCUMENT PATH-OF-ANCHORCTL]}")
-name=${2:-docs/http-api.md}
+name=${2:-docs/reference/http-api.md}
 document=$(realpath "$(dirname "$0")/../../$name")
 directory=$(mktemp -d)
 server=

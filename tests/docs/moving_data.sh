@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the commands under "Moving to a new cluster" in docs/operating.md as they are printed, and
-# checks the data afterwards. Each machine is an address of the loopback interface.
+# Runs the commands under "Moving to a new cluster" in docs/operate/operating.md as they are
+# printed, and checks the data afterwards. Each machine is an address of the loopback interface.
 #
 #   tests/docs/moving_data.sh BUILD_DIRECTORY
 set -euo pipefail
@@ -33,7 +33,7 @@ follow() {
   echo "--- $1"
   awk -v heading="### $1" '/^#/ { inside = $0 == heading }
     /^ *```/ { code = /sh$/; next }
-    inside && code' "$root/docs/operating.md" >commands.sh
+    inside && code' "$root/docs/operate/operating.md" >commands.sh
   [[ -s commands.sh ]]
   # shellcheck source=/dev/null
   source commands.sh </dev/null

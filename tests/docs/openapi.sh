@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Checks that docs/openapi.yaml is a valid OpenAPI document, according to a validator from npm. Then
-# generates a client from it, and checks that the client accepts the transactions of
-# docs/http-api.md and works with a server.
+# Checks that docs/reference/openapi.yaml is a valid OpenAPI document, according to a validator from
+# npm. Then generates a client from it, and checks that the client accepts the transactions of
+# docs/reference/http-api.md and works with a server.
 #
 #   tests/docs/openapi.sh [build/anchor]
 #
@@ -20,19 +20,19 @@ readonly client_packages=(
 
 export REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true
 # Skips the rule against trailing slashes, because `/kv/` is the path of requests for many keys.
-npx --yes "$validator" lint --skip-rule no-path-trailing-slash docs/openapi.yaml
+npx --yes "$validator" lint --skip-rule no-path-trailing-slash docs/reference/openapi.yaml
 
 directory=$(mktemp -d)
 trap 'rm -rf "$directory"' EXIT
 trap 'exit 1' INT TERM HUP
 echo '{"type": "module"}' > "$directory/package.json"
 npm install --prefix "$directory" --silent --no-fund --no-audit "${client_packages[@]}"
-"$directory/node_modules/.bin/openapi-typescript" docs/openapi.yaml -o "$directory/api.ts"
+"$directory/node_modules/.bin/openapi-typescript" docs/reference/openapi.yaml -o "$directory/api.ts"
 cp tests/docs/openapi_client.ts "$directory/client.ts"
 
 # Writes the transactions of the manual's successful examples as constants, so that the compiler
 # checks their types. Further lines of a command begin with "> ".
-node - docs/http-api.md > "$directory/manual.ts" <<'END'
+node - docs/reference/http-api.md > "$directory/manual.ts" <<'END'
 const text = require("fs").readFileSync(process.argv[2], "utf8").replace(/\n> /g, "\n");
 const bodies = [];
 for (const [, command, answer] of text.matchAll(/^\$ (curl [^$]*?\/txn[^$]*?)\n(\{.*)$/gm)) {

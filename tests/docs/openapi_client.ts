@@ -1,5 +1,6 @@
-// A typical program that uses a client generated from docs/openapi.yaml (openapi-typescript and
-// openapi-fetch). It must pass the strict type check, and work with a server.
+// A typical program that uses a client generated from docs/reference/openapi.yaml
+// (openapi-typescript and openapi-fetch). It must pass the strict type check, and work with a
+// server.
 import assert from "node:assert/strict";
 import createClient from "openapi-fetch";
 import type { components, paths } from "./api.js";

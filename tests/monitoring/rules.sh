@@ -16,8 +16,8 @@ promtool test rules rules_test.yml
 
 grep -B1 '[*&]cleared' rules_test.yml | grep -oP 'alertname="\K\w+' | sort -u |
   same 'those that fire and clear in rules_test.yml' "$(sort <<<"$alerts")"
-sed -n 's|^ *runbook: docs/runbooks.md#||p' $deploy/anchor-rules.yml |
+sed -n 's|^ *runbook: docs/operate/runbooks.md#||p' $deploy/anchor-rules.yml |
   same 'their links to runbooks' "${alerts,,}"
 awk '/^## / { name = $2; confirms = 0 } /^\*\*Confirm/ { confirms = 1 }
-  /^\*\*Fix/ && confirms { print name }' ../../docs/runbooks.md |
-  same 'the complete sections of docs/runbooks.md' "$alerts"
+  /^\*\*Fix/ && confirms { print name }' ../../docs/operate/runbooks.md |
+  same 'the complete sections of docs/operate/runbooks.md' "$alerts"

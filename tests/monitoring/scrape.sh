@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Lets Prometheus scrape a real cluster with TLS and access control, with the files of
 # server/deploy/monitoring. Checks the dashboard's queries and the rules against these metrics, runs
-# the commands of docs/runbooks.md, and then kills one server after another.
+# the commands of docs/operate/runbooks.md, and then kills one server after another.
 #
 #   tests/monitoring/scrape.sh BUILD_DIRECTORY
 set -euo pipefail
@@ -79,7 +79,7 @@ require prometheus jq
 start_cluster --quota-bytes 128KiB
 ANCHOR_TOKEN=$(anchorctl -q user add root --role root)
 export ANCHOR_TOKEN
-follow monitoring.md
+follow operate/monitoring.md
 anchorctl -q auth enable >/dev/null
 use_cluster
 start_prometheus
@@ -102,7 +102,7 @@ jq -r '.data.groups[].rules[].query' rules.json | selectors | expect_data 'selec
 expect '' jq '.data.groups[].rules[].lastError // empty' rules.json
 await 'AnchorWritesFailing: In production, [0-9.]+% of the writes fail.' alerts
 
-follow runbooks.md
+follow operate/runbooks.md
 
 kill_server 3
 await ".*AnchorServerDown: Server $network.3:8001 of production does not answer.*" alerts

@@ -39,9 +39,10 @@ eventually() {
   done
 }
 
-# documented HEADING: prints the first block of code after this heading of docs/install.md.
+# documented HEADING: prints the first block of code after this heading of docs/operate/install.md.
 documented() {
   awk -v heading="$1" '$0 ~ "^#+ " heading "$" { found = 1 }
     found && /^```/ { if (inside++) exit; next }
-    inside' "$repository/docs/install.md" | grep . || fail "docs/install.md has no section '$1'"
+    inside' "$repository/docs/operate/install.md" | grep . ||
+    fail "docs/operate/install.md has no section '$1'"
 }

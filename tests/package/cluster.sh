@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# cluster.sh BUILD_DIRECTORY RELEASED_SERVER deb|cmake: follows docs/install.md on three clean
-# machines with systemd. Functions that end in _deb and _cmake hold what differs between the ways.
+# cluster.sh BUILD_DIRECTORY RELEASED_SERVER deb|cmake: follows docs/operate/install.md on three
+# clean machines with systemd. Functions that end in _deb and _cmake hold what differs between the
+# ways.
 set -euo pipefail
 umask 022
 here=$(dirname "${BASH_SOURCE[0]}")

@@ -27,7 +27,7 @@ TEST(RouteRights, EveryRouteHasOneAndFewAreOpen) {
 
 // A test over real servers checks the rights of every operation in that document.
 TEST(RouteRights, EveryRouteIsInOpenApiDocument) {
-  std::ifstream document(source_path("docs/openapi.yaml"));
+  std::ifstream document(source_path("docs/reference/openapi.yaml"));
   std::set<std::string> operations;
   for (std::string line, path; std::getline(document, line);) {
     if (line.starts_with("  /")) path = line;

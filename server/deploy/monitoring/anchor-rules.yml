@@ -1,4 +1,4 @@
-# Alerts for anchor. Each has a section in docs/runbooks.md.
+# Alerts for anchor. Each has a section in docs/operate/runbooks.md.
 #
 # A critical alert concerns a whole cluster. The lines with `and on (cluster)` and
 # `unless on (cluster)` hold an alert back while another one reports its cause.
@@ -31,7 +31,7 @@ groups:
         annotations:
           summary: No server of {{ $labels.cluster }} answers Prometheus.
           description: Check that the servers run, then the scrape error in Prometheus.
-          runbook: docs/runbooks.md#anchorclusterunreachable
+          runbook: docs/operate/runbooks.md#anchorclusterunreachable
 
       - alert: AnchorNoLeader
         expr: cluster:anchor_has_leader:max == 0
@@ -40,7 +40,7 @@ groups:
         annotations:
           summary: Cluster {{ $labels.cluster }} has no leader and accepts no writes.
           description: Start the servers that `anchorctl cluster health` names. Empty no directory.
-          runbook: docs/runbooks.md#anchornoleader
+          runbook: docs/operate/runbooks.md#anchornoleader
 
       - alert: AnchorSeveralLeaders
         expr: sum by (cluster) (anchor_is_leader) > 1
@@ -49,7 +49,7 @@ groups:
         annotations:
           summary: The servers of {{ $labels.cluster }} form {{ $value }} separate clusters.
           description: Keep clients away from the server that has created a cluster of its own.
-          runbook: docs/runbooks.md#anchorseveralleaders
+          runbook: docs/operate/runbooks.md#anchorseveralleaders
 
       - alert: AnchorStateDiffers
         expr: |
@@ -60,7 +60,7 @@ groups:
         annotations:
           summary: The data of {{ $value }} server(s) of {{ $labels.cluster }} cannot be trusted.
           description: Run `anchorctl cluster health`, and keep copies of the data directories.
-          runbook: docs/runbooks.md#anchorstatediffers
+          runbook: docs/operate/runbooks.md#anchorstatediffers
 
       # `for` exceeds the window of the rate, so that an outage that has ended does not page again.
       - alert: AnchorWritesFailing
@@ -74,7 +74,7 @@ groups:
         annotations:
           summary: In {{ $labels.cluster }}, {{ $value | humanizePercentage }} of the writes fail.
           description: Look up the status code of the failures in the runbook.
-          runbook: docs/runbooks.md#anchorwritesfailing
+          runbook: docs/operate/runbooks.md#anchorwritesfailing
 
       - alert: AnchorServerDown
         expr: |
@@ -85,7 +85,7 @@ groups:
         annotations:
           summary: Server {{ $labels.instance }} of {{ $labels.cluster }} does not answer.
           description: Read the end of its log, and start it again with its data directory.
-          runbook: docs/runbooks.md#anchorserverdown
+          runbook: docs/operate/runbooks.md#anchorserverdown
 
       - alert: AnchorServerNotReady
         expr: |
@@ -97,7 +97,7 @@ groups:
         annotations:
           summary: Server {{ $labels.instance }} of {{ $labels.cluster }} runs but cannot serve.
           description: Its /readyz names the reason.
-          runbook: docs/runbooks.md#anchorservernotready
+          runbook: docs/operate/runbooks.md#anchorservernotready
 
       - alert: AnchorMemberMissing
         expr: cluster:anchor_members:max - count by (cluster) (up{job="anchor"}) > 0
@@ -106,7 +106,7 @@ groups:
         annotations:
           summary: Prometheus has no target for {{ $value }} member(s) of {{ $labels.cluster }}.
           description: Compare `anchorctl member list` with the targets.
-          runbook: docs/runbooks.md#anchormembermissing
+          runbook: docs/operate/runbooks.md#anchormembermissing
 
       - alert: AnchorServerLagging
         expr: |
@@ -118,7 +118,7 @@ groups:
         annotations:
           summary: Server {{ $labels.peer }} of {{ $labels.cluster }} does not keep up with the leader.
           description: Check its network and processor.
-          runbook: docs/runbooks.md#anchorserverlagging
+          runbook: docs/operate/runbooks.md#anchorserverlagging
 
       - alert: AnchorFrequentElections
         expr: |
@@ -130,7 +130,7 @@ groups:
         annotations:
           summary: The leader of {{ $labels.cluster }} changes often.
           description: Run `anchorctl events` for the reason of each election.
-          runbook: docs/runbooks.md#anchorfrequentelections
+          runbook: docs/operate/runbooks.md#anchorfrequentelections
 
       - alert: AnchorDiskSlow
         expr: instance:anchor_disk_commit_seconds:p99 >= 0.1
@@ -139,7 +139,7 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} to sync (p99).
           description: Move other work off this disk, or move the server to a faster one.
-          runbook: docs/runbooks.md#anchordiskslow
+          runbook: docs/operate/runbooks.md#anchordiskslow
 
       - alert: AnchorWritesSlow
         expr: |
@@ -153,7 +153,7 @@ groups:
         annotations:
           summary: Writes to {{ $labels.cluster }} take {{ $value | humanizeDuration }} (p99).
           description: Check the load, the processors and the network on the dashboard.
-          runbook: docs/runbooks.md#anchorwritesslow
+          runbook: docs/operate/runbooks.md#anchorwritesslow
 
       - alert: AnchorDiskNearlyFull
         expr: anchor_short_of_disk == 1
@@ -162,7 +162,7 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} of {{ $labels.cluster }} is nearly full.
           description: Make room on the disk, or enlarge it.
-          runbook: docs/runbooks.md#anchordisknearlyfull
+          runbook: docs/operate/runbooks.md#anchordisknearlyfull
 
       - alert: AnchorMemoryNearlyFull
         expr: anchor_short_of_memory == 1
@@ -171,7 +171,7 @@ groups:
         annotations:
           summary: The memory of {{ $labels.instance }} of {{ $labels.cluster }} is nearly full.
           description: Delete keys, or give the server more memory.
-          runbook: docs/runbooks.md#anchormemorynearlyfull
+          runbook: docs/operate/runbooks.md#anchormemorynearlyfull
 
       - alert: AnchorQuotaNearlyReached
         expr: max by (cluster) (anchor_db_bytes / anchor_quota_bytes) > 0.8
@@ -180,7 +180,7 @@ groups:
         annotations:
           summary: Cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its quota.
           description: Delete keys, or raise quota_bytes.
-          runbook: docs/runbooks.md#anchorquotanearlyreached
+          runbook: docs/operate/runbooks.md#anchorquotanearlyreached
 
       - alert: AnchorStateRepaired
         expr: |
@@ -191,7 +191,7 @@ groups:
         annotations:
           summary: The data of {{ $labels.instance }} of {{ $labels.cluster }} differed in the last hour.
           description: Test the machine's memory and disk.
-          runbook: docs/runbooks.md#anchorstaterepaired
+          runbook: docs/operate/runbooks.md#anchorstaterepaired
 
       # By name, so that a CA alerts once and not for each server.
       - alert: AnchorCertificateExpiring
@@ -201,7 +201,7 @@ groups:
         annotations:
           summary: Certificate {{ $labels.name }} of {{ $labels.cluster }} expires within 14 days.
           description: Replace the file. The server loads it without a restart.
-          runbook: docs/runbooks.md#anchorcertificateexpiring
+          runbook: docs/operate/runbooks.md#anchorcertificateexpiring
 
       - alert: AnchorNotScraped
         expr: absent_over_time(up{job="anchor"}[1h])
@@ -210,4 +210,4 @@ groups:
         annotations:
           summary: Prometheus has no targets in the job "anchor".
           description: Correct the scrape configuration, or servers fail unnoticed.
-          runbook: docs/runbooks.md#anchornotscraped
+          runbook: docs/operate/runbooks.md#anchornotscraped

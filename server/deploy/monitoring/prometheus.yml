@@ -1,4 +1,4 @@
-# Prometheus for anchor. See docs/monitoring.md.
+# Prometheus for anchor. See docs/operate/monitoring.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-// The C++ client of anchor. Its manual is docs/client-library.md.
+// The C++ client of anchor. Its manual is docs/use/client-library.md.
 //
 // A key has 1 to 4,096 bytes, a value up to 1 MiB. Both may contain any bytes.
 namespace anchor::client {
@@ -67,7 +67,7 @@ struct KeyValue {
   friend bool operator==(const KeyValue&, const KeyValue&) = default;
 };
 
-// docs/consistency.md explains what each level guarantees.
+// docs/use/consistency.md explains what each level guarantees.
 enum class Consistency : std::uint8_t { kLinearizable, kLease, kStale };
 
 struct ReadOptions {

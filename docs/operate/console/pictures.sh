@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# Makes the pictures of docs/operate/console.md. Needs chromium, nodejs, npm, tmux, pngquant,
+# fonts-inter and fonts-dejavu-core, and in the build directory anchor, anchorctl and
+# libslow_disk.so.
+#
+#   docs/operate/console/pictures.sh build
+set -euo pipefail
+
+programs=${1:?usage: pictures.sh BUILD-DIRECTORY}
+pictures=$(dirname "$0")
+"$pictures/../../../tests/console/run.sh" --install
+node "$pictures/scenes.mjs" "$programs"
+pngquant --force --strip --nofs --ext .png 96 "$pictures"/*.png
