@@ -94,9 +94,11 @@ void advance_transfer(State& state, Leader& leader) {
   if (transfer.asked || target->match < state.log.last().index) return;
   // After the transfer a removed leader would not learn whether its last entries are committed, and
   // could not answer the clients. Neither could one whose disk stalls, since it sends nothing until
-  // the new term is durable. So they wait for the commit first.
-  const bool falls_silent = !state.is_member() || disk_stalls(state);
-  if (falls_silent && state.commit_index < state.log.last().index) return;
+  // the new term is durable. So they wait for the commit first. The commit may need the stalled
+  // disk, so that wait ends while there is still time for the transfer.
+  const bool has_time = state.now + state.options.election_timeout / 2 < transfer.deadline;
+  const bool waits = !state.is_member() || (disk_stalls(state) && has_time);
+  if (waits && state.commit_index < state.log.last().index) return;
   transfer.asked = true;
   leader.lease_given_up = true;
   state.send(target->peer, TimeoutNow{});

@@ -303,6 +303,19 @@ TEST(StalledDisk, DelaysHandOverUntilLastEntryIsCommitted) {
   EXPECT_EQ(leader.take<TimeoutNow>().size(), 1U);
 }
 
+// Server 3 may lack entries that only the stalled disk has.
+TEST(StalledDisk, MakesLeaderHandOverIfLastEntryCannotBeCommitted) {
+  Server leader(Start{});
+  make_established_leader(leader);
+  ASSERT_TRUE(leader.propose());
+  acknowledge(leader, 2);
+  pass(leader, kTimeout + kHeartbeat, {2, 3});
+  ASSERT_TRUE(leader.take<TimeoutNow>().empty());
+  pass(leader, kTimeout / 2 + kHeartbeat, {2, 3});
+  EXPECT_EQ(leader.take<TimeoutNow>().size(), 1U);
+  EXPECT_EQ(leader.count_events<TransferFailed>(), 0U);
+}
+
 TEST(StalledDisk, DoesNotCauseTransfersInQuickSuccession) {
   Server leader(Start{});
   make_leader_with_stalled_disk(leader);
