@@ -37,7 +37,7 @@ auto SnapshotWorker::carry_out(Steps& steps, bool saves) -> decltype(steps.step(
   while (!stop_) {
     const auto began = std::chrono::steady_clock::now();
     if (saves && abandons_save_) {
-      return failure("the values that were overwritten meanwhile do not fit into memory");
+      return failure("the values that were written meanwhile do not fit into memory");
     }
     auto done = steps.step();
     if (!done || *done) return done;
@@ -47,7 +47,7 @@ auto SnapshotWorker::carry_out(Steps& steps, bool saves) -> decltype(steps.step(
 }
 
 void SnapshotWorker::free(RemovedFile file) {
-  while (!stop_ && !hurries_ && !part_waits_) {
+  while (!stop_ && !needs_space_ && !part_waits_) {
     const auto began = std::chrono::steady_clock::now();
     if (!file.step()) return;
     rest_after(began);

@@ -51,8 +51,10 @@ class SnapshotWorker {
   void save(SnapshotSave request);
   // Ends the running save with Handlers::not_saved, to free the state that it holds.
   void abandon_save() { abandons_save_ = true; }
-  // While set, saving does not rest, and the space of a removed snapshot is freed at once.
+  // While set, saving does not rest.
   void hurry(bool now) { hurries_.store(now, std::memory_order_relaxed); }
+  // While set, the space of a removed snapshot is freed in one step, which delays other syncs.
+  void need_space(bool now) { needs_space_.store(now, std::memory_order_relaxed); }
   // Checks the state against its digest. Does nothing while a snapshot is being saved, which
   // includes this check, or while the previous check still runs.
   void scrub(kv::Store store);
@@ -93,6 +95,7 @@ class SnapshotWorker {
   std::optional<Receiving> received_;
   std::atomic<bool> stop_ = false;
   std::atomic<bool> hurries_ = false;
+  std::atomic<bool> needs_space_ = false;
   std::atomic<bool> abandons_save_ = false;
   // A part of a leader's snapshot was queued behind the last keep().
   std::atomic<bool> part_waits_ = false;

@@ -68,6 +68,7 @@ Node::Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
           {.input = [this](Input input) { inputs_.push_back(std::move(input)); },
            .send = [this](const raft::Message& message) { send(message); },
            .disk_room = [this]() -> const io::DiskRoomFound& { return disk_watch_->latest(); },
+           .begun = [this] { save_memory_.begun(memory_.resident_bytes()); },
            .saved = [this] { meters_.snapshot_saved(boottime_now()); },
            .disk_failed = handlers.disk_failed,
            .memory_damaged = handlers.memory_damaged}),
@@ -127,6 +128,15 @@ std::optional<LeaderInfo> Node::address_of(const raft::ServerId& id) const {
 Instant Node::request_deadline() {
   if (!request_deadline_) request_deadline_ = boottime_now() + options_.request_timeout;
   return *request_deadline_;
+}
+
+void Node::take(raft::Message message) {
+  const auto* append = std::get_if<raft::AppendEntries>(&message.body);
+  if (append != nullptr && !append->entries.empty() &&
+      save_remedy() == SaveMemory::Remedy::kDropEntries) {
+    return;
+  }
+  inputs_.emplace_back(std::in_place_type<PeerMessage>, std::move(message));
 }
 
 void Node::take(ReplicaRequest&& request, io::HttpTicket ticket, const Caller& caller) {
@@ -319,15 +329,7 @@ void Node::follow_memory() {
   const auto& receiving = raft().state().receiving;
   memory_.expect(std::max(store().snapshot_bytes(), receiving ? receiving->size_bytes : 0),
                  settings().quota_bytes, store().tree().size());
-  if (!snapshots_.writing()) {
-    resident_before_save_.reset();
-  } else if (!resident_before_save_) {
-    resident_before_save_ = memory_.resident_bytes();
-  } else if (memory_room_ == MemoryRoom::kShort &&
-             memory_.budget().save_takes_too_much(*resident_before_save_,
-                                                  memory_.resident_bytes())) {
-    snapshots_.abandon_save();
-  }
+  if (save_remedy() == SaveMemory::Remedy::kGiveUp) snapshots_.abandon_save();
   const MemoryRoom room = memory_.room();
   const MemoryRoom before = std::exchange(memory_room_, room);
   if (room == before) return;
@@ -335,6 +337,14 @@ void Node::follow_memory() {
   if (room == MemoryRoom::kShort || before == MemoryRoom::kShort) {
     node_log_.report(room, memory_.resident_bytes(), memory_.budget().limit_bytes());
   }
+}
+
+SaveMemory::Remedy Node::save_remedy() const {
+  if (memory_room_ != MemoryRoom::kShort || !snapshots_.writing()) return SaveMemory::Remedy::kNone;
+  return save_memory_.remedy(memory_.budget(), {.resident_bytes = memory_.resident_bytes(),
+                                                .memory_room = memory_room_,
+                                                .log_room = raft::room_of_log(raft().state()),
+                                                .leads = raft().is_leader()});
 }
 
 // Shortages of disk and memory are reported as such.

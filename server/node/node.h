@@ -30,6 +30,7 @@
 #include "server/memory_watch.h"
 #include "server/node/node_log.h"
 #include "server/node/node_snapshots.h"
+#include "server/node/save_memory.h"
 #include "server/node/step_meters.h"
 #include "server/node/write_gatherer.h"
 #include "server/node/write_trouble.h"
@@ -84,9 +85,7 @@ class Node {
   bool removed() const { return raft().state().removed; }
 
   // --- Inputs, collected until the next turn ---
-  void take(raft::Message message) {
-    inputs_.emplace_back(std::in_place_type<PeerMessage>, std::move(message));
-  }
+  void take(raft::Message message);
   void take_unreachable(const raft::ServerId& peer) {
     inputs_.emplace_back(std::in_place_type<PeerUnreachable>, peer);
   }
@@ -179,6 +178,7 @@ class Node {
   Instant request_deadline();
 
   void follow_memory();
+  SaveMemory::Remedy save_remedy() const;
   void note_write(const Outcome& outcome);
   void follow_configuration(Instant now);
   bool was_removed(const io::PeerHello& hello) const;
@@ -201,8 +201,8 @@ class Node {
   io::PeerTransport& transport_;
   ClientPort& http_;
   MemoryWatch& memory_;
-  MemoryRoom memory_room_ = MemoryRoom::kAmple;        // as the replica knows it
-  std::optional<std::uint64_t> resident_before_save_;  // while a snapshot is being written
+  MemoryRoom memory_room_ = MemoryRoom::kAmple;  // as the replica knows it
+  SaveMemory save_memory_;
   Log& log_;
   NodeLog node_log_{log_};
   Instant leader_known_at_;  // when a leader was last known; at first, the start of this server

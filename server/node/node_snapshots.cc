@@ -27,8 +27,10 @@ NodeSnapshots::NodeSnapshots(uv_loop_t* loop, const io::SnapshotFiles& files,
                  .fails = [this] { return postponed_ && postponed_->failed; }}) {}
 
 void NodeSnapshots::carry_out(Output& output) {
+  worker_.need_space(replica_.raft().state().short_of_disk);
   if (output.snapshot_save) {
     if (has_room()) {
+      handlers_.begun();
       worker_.save(std::move(*output.snapshot_save));
     } else {
       log_.warn("not enough disk space for a snapshot; will retry");
@@ -53,6 +55,7 @@ void NodeSnapshots::retry_postponed() {
   if (!postponed_ || boottime_now() < postponed_->until) return;
   if (!replica_.serves() || !has_room()) return;
   postponed_.reset();
+  handlers_.begun();
   worker_.save(replica_.state_to_save());
 }
 

@@ -27,6 +27,8 @@ class NodeSnapshots {
     std::function<void(const raft::Message&)> send;
     // Returns how much room the disk has.
     std::function<const io::DiskRoomFound&()> disk_room;
+    // The writing of a snapshot begins.
+    std::function<void()> begun;
     // A snapshot that the replica has requested is durable.
     std::function<void()> saved;
     // A write to the disk failed. The process must end.

@@ -1,0 +1,39 @@
+#include "server/node/save_memory.h"
+
+#include <gtest/gtest.h>
+
+namespace anchor::server::save_memory_test {
+namespace {
+
+using Remedy = SaveMemory::Remedy;
+constexpr std::uint64_t kPercent = 10 << 20;
+
+Remedy remedy(const SaveMemory& save, std::uint64_t percent, raft::LogRoom log_room, bool leads) {
+  const MemoryRoom room = percent >= 70 ? MemoryRoom::kShort : MemoryRoom::kAmple;
+  return save.remedy(io::MemoryBudget(100 * kPercent), {percent * kPercent, room, log_room, leads});
+}
+
+TEST(SaveMemory, GivesUpSaveThatFillsMemory) {
+  SaveMemory save;
+  save.begun(65 * kPercent);
+  EXPECT_EQ(remedy(save, 72, raft::LogRoom::kAmple, false), Remedy::kNone);
+  EXPECT_EQ(remedy(save, 80, raft::LogRoom::kAmple, false), Remedy::kGiveUp);
+  EXPECT_EQ(remedy(save, 80, raft::LogRoom::kNone, true), Remedy::kGiveUp);
+}
+
+TEST(SaveMemory, MeasuresEachSaveFromItsOwnStart) {
+  SaveMemory save;
+  save.begun(30 * kPercent);
+  save.begun(69 * kPercent);
+  EXPECT_EQ(remedy(save, 71, raft::LogRoom::kAmple, true), Remedy::kNone);
+}
+
+TEST(SaveMemory, FollowerWithFullLogFinishesSaveWithoutNewEntries) {
+  SaveMemory save;
+  save.begun(65 * kPercent);
+  EXPECT_EQ(remedy(save, 66, raft::LogRoom::kNone, false), Remedy::kNone);
+  EXPECT_EQ(remedy(save, 80, raft::LogRoom::kNone, false), Remedy::kDropEntries);
+}
+
+}  // namespace
+}  // namespace anchor::server::save_memory_test
