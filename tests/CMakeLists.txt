@@ -75,6 +75,8 @@ set_tests_properties(docs.day PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 RUN_SER
 add_test(NAME docs.moving_data
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/moving_data.sh ${PROJECT_BINARY_DIR})
 set_tests_properties(docs.moving_data PROPERTIES TIMEOUT 400 RUN_SERIAL ON)
+add_test(NAME docs.options
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/options.sh ${PROJECT_BINARY_DIR})
 
 # Tests with other programs. Each script takes the directory with anchor's programs.
 function(anchor_script_test name script)
