@@ -14,8 +14,8 @@
 #include "cli/secret_input.h"
 #include "core/base/similar_word.h"
 #include "core/base/text.h"
-#include "io/secrets.h"
 #include "io/storage/file.h"
+#include "io/tls/secrets.h"
 
 namespace anchor::cli {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "cli/http/http_exchange.h"
 #include "cli/process/descriptor.h"
-#include "io/host_port.h"
-#include "io/socket_address.h"
+#include "io/net/host_port.h"
+#include "io/net/socket_address.h"
 
 namespace anchor::cli {
 namespace {

@@ -15,7 +15,7 @@
 
 #include "core/base/assert.h"
 #include "fuzz/decisions.h"
-#include "io/http/grpc_connection.h"
+#include "io/grpc/grpc_connection.h"
 #include "tests/io/http2_peer.h"
 
 namespace anchor::io {

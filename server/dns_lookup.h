@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "io/host_port.h"
+#include "io/net/host_port.h"
 
 // Lookups with the system's resolver. They block, and may run on any thread.
 namespace anchor::server {

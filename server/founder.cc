@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "core/codec/founding_codec.h"
-#include "io/uv_support.h"
+#include "io/loop/uv_support.h"
 #include "server/system.h"
 
 namespace anchor::server {

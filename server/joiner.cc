@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/codec/joining_codec.h"
-#include "io/uv_support.h"
+#include "io/loop/uv_support.h"
 #include "server/system.h"
 
 namespace anchor::server {

@@ -1,6 +1,6 @@
 #include "server/lone_server.h"
 
-#include "io/host_port.h"
+#include "io/net/host_port.h"
 
 namespace anchor::server {
 namespace {

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "io/controlling_terminal.h"
 #include "io/storage/file.h"
+#include "io/system/controlling_terminal.h"
 #include "server/memory_watch.h"
 #include "server/options.h"
 #include "server/replica_sizes.h"

@@ -9,8 +9,8 @@
 #include <sstream>
 #include <utility>
 
-#include "io/control_groups.h"
 #include "io/monitor/format.h"
+#include "io/system/control_groups.h"
 
 #ifdef ANCHOR_JEMALLOC
 #include <jemalloc/jemalloc.h>

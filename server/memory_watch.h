@@ -10,8 +10,8 @@
 
 #include "core/base/time.h"
 #include "core/replica/replica_io.h"
-#include "io/memory_budget.h"
 #include "io/storage/file.h"
+#include "io/system/memory_budget.h"
 
 namespace anchor::server {
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "io/host_port.h"
-#include "io/server_name.h"
+#include "io/net/host_port.h"
+#include "io/net/server_name.h"
 #include "server/api/web_origins.h"
 #include "server/dns_lookup.h"
 #include "server/usable_cores.h"

@@ -13,8 +13,8 @@
 #include <system_error>
 
 #include "core/base/text.h"
-#include "io/host_port.h"
-#include "io/server_name.h"
+#include "io/net/host_port.h"
+#include "io/net/server_name.h"
 #include "io/storage/lmdb.h"
 #include "server/option_table.h"
 #include "server/options_file.h"

@@ -4,8 +4,8 @@
 
 #include "core/base/assert.h"
 #include "core/codec/founding_codec.h"
-#include "io/pinned_address.h"
-#include "io/uv_support.h"
+#include "io/loop/uv_support.h"
+#include "io/net/pinned_address.h"
 #include "server/system.h"
 
 namespace anchor::server {

@@ -6,8 +6,8 @@
 #include <thread>
 #include <utility>
 
-#include "io/pinned_address.h"
-#include "io/socket_address.h"
+#include "io/net/pinned_address.h"
+#include "io/net/socket_address.h"
 #include "server/dns_lookup.h"
 
 namespace anchor::server {

@@ -7,7 +7,7 @@
 
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "io/host_port.h"
+#include "io/net/host_port.h"
 #include "server/server_log.h"
 
 namespace anchor::server {

@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "core/replica/replica_state.h"
-#include "io/memory_budget.h"
+#include "io/system/memory_budget.h"
 #include "server/options.h"
 #include "server/server_log.h"
 

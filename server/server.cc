@@ -9,8 +9,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "io/host_port.h"
-#include "io/uv_support.h"
+#include "io/loop/uv_support.h"
+#include "io/net/host_port.h"
 #include "server/descriptors.h"
 #include "server/lone_server.h"
 #include "server/replica_sizes.h"

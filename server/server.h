@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "io/duration_histogram.h"
+#include "io/monitor/duration_histogram.h"
 #include "io/peer/kj_event_port.h"
 #include "io/peer/peer_transport.h"
 #include "io/storage/data_directory.h"

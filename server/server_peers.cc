@@ -4,7 +4,7 @@
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
 #include "core/discovery/successor.h"
-#include "io/server_name.h"
+#include "io/net/server_name.h"
 #include "server/descriptors.h"
 #include "server/lone_server.h"
 #include "server/server.h"

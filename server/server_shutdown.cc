@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <csignal>
 
-#include "io/controlling_terminal.h"
-#include "io/uv_support.h"
+#include "io/loop/uv_support.h"
+#include "io/system/controlling_terminal.h"
 #include "server/access/root_token.h"
 #include "server/server.h"
 #include "server/system.h"

@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "io/controlling_terminal.h"
-#include "io/find_program.h"
-#include "io/host_port.h"
+#include "io/net/host_port.h"
+#include "io/system/controlling_terminal.h"
+#include "io/system/find_program.h"
 #include "server/start_up.h"
 
 namespace anchor::server {

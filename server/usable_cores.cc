@@ -7,7 +7,7 @@
 #include <fstream>
 #include <thread>
 
-#include "io/control_groups.h"
+#include "io/system/control_groups.h"
 
 namespace anchor::server {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "io/uv_support.h"
+#include "io/loop/uv_support.h"
 
 namespace anchor::cli {
 namespace {

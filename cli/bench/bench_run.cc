@@ -16,8 +16,8 @@
 #include "cli/connection_options.h"
 #include "cli/http/verdict.h"
 #include "core/base/assert.h"
-#include "io/socket_address.h"
-#include "io/uv_support.h"
+#include "io/loop/uv_support.h"
+#include "io/net/socket_address.h"
 
 namespace anchor::cli {
 namespace {

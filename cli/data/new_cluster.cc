@@ -7,8 +7,8 @@
 #include "cli/data/new_directory.h"
 #include "cli/http/answer.h"
 #include "core/discovery/successor.h"
-#include "io/host_port.h"
-#include "io/server_name.h"
+#include "io/net/host_port.h"
+#include "io/net/server_name.h"
 #include "io/storage/offline_directory.h"
 
 namespace anchor::cli {

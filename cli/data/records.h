@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "io/json_parser.h"
+#include "io/text/json_parser.h"
 
 namespace anchor::cli {
 

@@ -10,7 +10,7 @@
 #include "cli/failure.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
-#include "io/json_fields.h"
+#include "io/text/json_fields.h"
 
 namespace anchor::cli {
 

@@ -9,8 +9,8 @@
 
 namespace anchor::cli {
 
-// Parses a list of servers as users type it (io/host_port.h): " A:1, http://b:2/," gives {"a:1",
-// "b:2"}. Duplicates are removed.
+// Parses a list of servers as users type it (io/net/host_port.h): " A:1, http://b:2/," gives
+// {"a:1", "b:2"}. Duplicates are removed.
 Result<std::vector<std::string>> parse_endpoints(std::string_view list);
 
 // Like parse_endpoints(), but also accepts https://. A scheme applies to the whole list.

@@ -20,10 +20,10 @@ add_library(anchor_client STATIC $<TARGET_OBJECTS:anchor_client_api> ${http}
   ${root}/cli/process/boot_clock.cc
   ${root}/core/base/assert.cc
   ${root}/core/base/text.cc
-  ${root}/io/host_port.cc
+  ${root}/io/net/host_port.cc
   ${root}/io/http/http_message.cc
   ${root}/io/http/percent_encoding.cc
-  ${root}/io/json_fields.cc)
+  ${root}/io/text/json_fields.cc)
 add_library(anchor::client ALIAS anchor_client)
 
 foreach(target anchor_client_api anchor_client)

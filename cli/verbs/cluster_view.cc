@@ -8,8 +8,8 @@
 
 #include "cli/http/answer.h"
 #include "cli/http/endpoint.h"
-#include "io/host_port.h"
 #include "io/monitor/answers.h"
+#include "io/net/host_port.h"
 
 namespace anchor::cli {
 namespace {

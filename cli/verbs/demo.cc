@@ -28,9 +28,9 @@
 #include "cli/verbs/verbs.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "io/find_program.h"
-#include "io/reserved_port.h"
+#include "io/net/reserved_port.h"
 #include "io/storage/file.h"
+#include "io/system/find_program.h"
 
 namespace anchor::cli {
 namespace {

@@ -9,8 +9,8 @@
 #include "cli/input.h"
 #include "cli/verbs/cluster_view.h"
 #include "cli/verbs/verbs.h"
-#include "io/host_port.h"
 #include "io/monitor/answers.h"
+#include "io/net/host_port.h"
 
 namespace anchor::cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "io/http/http_message.h"
 #include "io/http/http_output.h"
 #include "io/http/trace_parent.h"
-#include "io/ring_queue.h"
+#include "io/loop/ring_queue.h"
 
 namespace anchor::io {
 

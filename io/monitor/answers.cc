@@ -4,7 +4,7 @@
 #include <array>
 
 #include "core/base/text.h"
-#include "io/json_fields.h"
+#include "io/text/json_fields.h"
 
 namespace anchor::monitor {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "io/host_port.h"
 #include "io/monitor/format.h"
+#include "io/net/host_port.h"
 
 namespace anchor::monitor {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "io/uv_support.h"
+#include "io/loop/uv_support.h"
 
 namespace anchor::io {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "io/socket_address.h"
+#include "io/net/socket_address.h"
 
 namespace anchor::io {
 namespace {

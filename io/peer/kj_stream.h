@@ -12,10 +12,10 @@
 #include <optional>
 #include <string>
 
+#include "io/loop/uv_support.h"
+#include "io/net/tcp_listener.h"
 #include "io/peer/kj_event_port.h"
-#include "io/tcp_listener.h"
 #include "io/tls/tls_engine.h"
-#include "io/uv_support.h"
 
 namespace anchor::io {
 

@@ -12,9 +12,9 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/raft/message.h"
+#include "io/loop/uv_support.h"
 #include "io/peer/kj_event_port.h"
 #include "io/tls/tls_engine.h"
-#include "io/uv_support.h"
 
 namespace anchor::io {
 

@@ -15,11 +15,11 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/raft/message.h"
-#include "io/duration_histogram.h"
+#include "io/loop/uv_support.h"
+#include "io/monitor/duration_histogram.h"
+#include "io/net/tcp_listener.h"
 #include "io/peer/kj_event_port.h"
 #include "io/peer/peer_context.h"
-#include "io/tcp_listener.h"
-#include "io/uv_support.h"
 
 namespace anchor::io {
 

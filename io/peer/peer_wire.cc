@@ -5,9 +5,9 @@
 #include "core/base/text.h"
 #include "core/codec/format_versions.h"
 #include "core/wire/flat_message.h"
-#include "io/host_port.h"
-#include "io/pinned_address.h"
-#include "io/tcp_dialer.h"
+#include "io/net/host_port.h"
+#include "io/net/pinned_address.h"
+#include "io/net/tcp_dialer.h"
 
 namespace anchor::io {
 namespace {

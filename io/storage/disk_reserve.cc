@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "io/loop/uv_support.h"
 #include "io/storage/disk_snapshot_files.h"
 #include "io/storage/file.h"
-#include "io/uv_support.h"
 
 namespace anchor::io {
 namespace {

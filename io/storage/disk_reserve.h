@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "io/work_lane.h"
+#include "io/loop/work_lane.h"
 
 namespace anchor::io {
 

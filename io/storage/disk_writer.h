@@ -15,8 +15,8 @@
 
 #include "core/base/result.h"
 #include "core/raft/step.h"
-#include "io/duration_histogram.h"
-#include "io/recent_durations.h"
+#include "io/monitor/duration_histogram.h"
+#include "io/monitor/recent_durations.h"
 
 namespace anchor::io {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "io/control_groups.h"
-#include "io/memory_budget.h"
 #include "io/storage/file.h"
+#include "io/system/control_groups.h"
+#include "io/system/memory_budget.h"
 
 namespace anchor::io {
 namespace {

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "core/replica/replica_io.h"
+#include "io/loop/work_lane.h"
 #include "io/storage/log_store.h"
-#include "io/work_lane.h"
 
 namespace anchor::io {
 

@@ -12,9 +12,9 @@
 #include "core/base/result.h"
 #include "core/storage/snapshot_codec.h"
 #include "core/storage/snapshot_directory.h"
+#include "io/loop/work_lane.h"
 #include "io/storage/disk_snapshot_files.h"
 #include "io/storage/file.h"
-#include "io/work_lane.h"
 
 namespace anchor::io {
 

@@ -12,8 +12,8 @@
 #include "core/replica/replica.h"
 #include "core/storage/snapshot_receive.h"
 #include "core/storage/snapshot_save.h"
+#include "io/loop/work_lane.h"
 #include "io/storage/disk_snapshot_files.h"
-#include "io/work_lane.h"
 
 namespace anchor::io {
 

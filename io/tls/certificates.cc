@@ -7,7 +7,7 @@
 #include <ctime>
 
 #include "core/base/text.h"
-#include "io/socket_address.h"
+#include "io/net/socket_address.h"
 #include "io/storage/file.h"
 #include "io/tls/openssl_support.h"
 

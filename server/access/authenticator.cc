@@ -1,7 +1,7 @@
 #include "server/access/authenticator.h"
 
 #include "core/base/text.h"
-#include "io/secrets.h"
+#include "io/tls/secrets.h"
 #include "server/api/routes.h"
 #include "server/system.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/base/text.h"
-#include "io/host_port.h"
+#include "io/net/host_port.h"
 #include "server/node/node_log.h"
 
 namespace anchor::server {

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "io/host_port.h"
-#include "io/secrets.h"
+#include "io/net/host_port.h"
+#include "io/tls/secrets.h"
 
 namespace anchor::server {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "core/base/time.h"
 #include "core/kv/access.h"
-#include "io/work_lane.h"
+#include "io/loop/work_lane.h"
 #include "server/access/credentials.h"
 
 namespace anchor::server {

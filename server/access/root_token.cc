@@ -3,8 +3,8 @@
 #include <filesystem>
 
 #include "core/base/text.h"
-#include "io/secrets.h"
 #include "io/storage/file.h"
+#include "io/tls/secrets.h"
 #include "server/access/credentials.h"
 #include "server/api/written_text.h"
 

@@ -5,7 +5,7 @@
 
 #include "core/base/text.h"
 #include "io/http/percent_encoding.h"
-#include "io/secrets.h"
+#include "io/tls/secrets.h"
 #include "server/access/credentials.h"
 #include "server/api/answer_parts.h"
 #include "server/api/json_body.h"

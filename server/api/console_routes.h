@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 
-#include "io/json_fields.h"
 #include "io/monitor/diagnosis.h"
 #include "io/monitor/display.h"
+#include "io/text/json_fields.h"
 #include "server/api/api_errors.h"
 #include "server/api/request_parts.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "core/base/time.h"
-#include "io/http/http_server.h"
+#include "io/serving/http_server.h"
 #include "server/api/api_errors.h"
 #include "server/api/request_parts.h"
 #include "server/server_log.h"

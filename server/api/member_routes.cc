@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "io/server_name.h"
+#include "io/net/server_name.h"
 #include "server/api/answer_parts.h"
 #include "server/api/json_body.h"
 

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "io/duration_histogram.h"
 #include "io/http/http_message.h"
+#include "io/monitor/duration_histogram.h"
 
 namespace anchor::server {
 

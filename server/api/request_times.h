@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "io/duration_histogram.h"
-#include "io/recent_durations.h"
+#include "io/monitor/duration_histogram.h"
+#include "io/monitor/recent_durations.h"
 #include "server/api/metrics.h"
 #include "server/api/routes.h"
 

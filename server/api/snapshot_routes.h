@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/replica/replica.h"
-#include "io/http/http_server.h"
+#include "io/serving/http_server.h"
 #include "io/storage/snapshot_backups.h"
 #include "server/api/api_errors.h"
 #include "server/server_log.h"

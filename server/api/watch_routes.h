@@ -10,7 +10,7 @@
 
 #include "core/kv/store.h"
 #include "core/replica/watches.h"
-#include "io/http/http_server.h"
+#include "io/serving/http_server.h"
 #include "server/api/api_errors.h"
 #include "server/api/request_parts.h"
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "io/host_port.h"
+#include "io/net/host_port.h"
 #include "server/api/written_text.h"
 
 namespace anchor::server {

@@ -3,8 +3,8 @@
 #include <utility>
 #include <variant>
 
-#include "io/http/http_part_release.h"
-#include "io/secrets.h"
+#include "io/serving/http_part_release.h"
+#include "io/tls/secrets.h"
 #include "server/access/audit_log.h"
 #include "server/access/credentials.h"
 #include "server/api/request_parts.h"

@@ -11,8 +11,8 @@
 #include <string>
 #include <unordered_map>
 
-#include "io/http/http_server.h"
-#include "io/side_loop.h"
+#include "io/loop/side_loop.h"
+#include "io/serving/http_server.h"
 #include "server/api/request_times.h"
 #include "server/clients/client_handler.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "io/http/http_part_relay.h"
-#include "io/http/http_part_release.h"
+#include "io/serving/http_part_relay.h"
+#include "io/serving/http_part_release.h"
 
 namespace anchor::server {
 

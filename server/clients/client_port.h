@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "io/http/http_sections.h"
-#include "io/http/http_server.h"
-#include "io/tcp_listener.h"
+#include "io/net/tcp_listener.h"
+#include "io/serving/http_server.h"
 #include "server/clients/client_loop.h"
 
 namespace anchor::server {

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "io/http/http_server.h"
+#include "io/serving/http_server.h"
 #include "server/api/routes.h"
 #include "server/server_log.h"
 

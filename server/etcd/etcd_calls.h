@@ -11,7 +11,7 @@
 #include <optional>
 #include <utility>
 
-#include "io/work_lane.h"
+#include "io/loop/work_lane.h"
 #include "server/etcd/etcd_ranges.h"
 #include "server/node/node.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "io/secrets.h"
+#include "io/tls/secrets.h"
 #include "server/access/credentials.h"
 #include "server/system.h"
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "core/replica/deadlines.h"
-#include "io/server_name.h"
-#include "io/uv_support.h"
+#include "io/loop/uv_support.h"
+#include "io/net/server_name.h"
 #include "server/system.h"
 
 namespace anchor::server {

@@ -8,7 +8,7 @@
 
 #include "core/base/time.h"
 #include "core/replica/replica.h"
-#include "io/http/http_server.h"
+#include "io/serving/http_server.h"
 #include "io/storage/disk_reserve.h"
 #include "io/storage/snapshot_worker.h"
 #include "server/api/snapshot_routes.h"

@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "core/raft/snapshot.h"
-#include "io/memory_budget.h"
+#include "io/system/memory_budget.h"
 
 namespace anchor::server {
 

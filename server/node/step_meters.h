@@ -9,8 +9,8 @@
 #include "core/base/time.h"
 #include "core/raft/raft.h"
 #include "core/replica/replica.h"
-#include "io/duration_histogram.h"
-#include "io/recent_durations.h"
+#include "io/monitor/duration_histogram.h"
+#include "io/monitor/recent_durations.h"
 
 namespace anchor::server {
 

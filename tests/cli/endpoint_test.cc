@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "cli/default_endpoints.h"
-#include "io/host_port.h"
-#include "io/reserved_port.h"
+#include "io/net/host_port.h"
+#include "io/net/reserved_port.h"
 #include "tests/cli/fake_node.h"
 
 namespace anchor::cli::endpoint_test {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "io/http/http_server.h"
+#include "io/serving/http_server.h"
 
 namespace anchor::cli {
 

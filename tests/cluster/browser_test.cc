@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "io/find_program.h"
+#include "io/system/find_program.h"
 #include "tests/cli/fake_node.h"
 #include "tests/cluster/test_cluster.h"
 

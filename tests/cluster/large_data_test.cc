@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "io/control_groups.h"
+#include "io/system/control_groups.h"
 #include "tests/cluster/test_cluster.h"
 
 // Real servers whose log or data is larger than the memory that they have for it.

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/reserved_port.h"
+#include "io/net/reserved_port.h"
 #include "tests/cluster/http_client.h"
 #include "tests/cluster/process.h"
 #include "tests/cluster/slow_disk.h"

@@ -1,4 +1,4 @@
-#include "io/duration_histogram.h"
+#include "io/monitor/duration_histogram.h"
 
 #include <gtest/gtest.h>
 

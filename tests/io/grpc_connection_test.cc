@@ -1,4 +1,4 @@
-#include "io/http/grpc_connection.h"
+#include "io/grpc/grpc_connection.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "io/control_groups.h"
+#include "io/system/control_groups.h"
 #include "tests/io/temporary_directory.h"
 
 namespace anchor::io::history_budget_test {

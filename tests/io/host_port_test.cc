@@ -1,4 +1,4 @@
-#include "io/host_port.h"
+#include "io/net/host_port.h"
 
 #include <gtest/gtest.h>
 

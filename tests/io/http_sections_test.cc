@@ -5,7 +5,7 @@
 #include <memory>
 #include <thread>
 
-#include "io/http/http_part_release.h"
+#include "io/serving/http_part_release.h"
 
 namespace anchor::io::http_sections_test {
 namespace {

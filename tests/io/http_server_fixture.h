@@ -15,7 +15,7 @@
 #include <thread>
 #include <vector>
 
-#include "io/http/http_server.h"
+#include "io/serving/http_server.h"
 #include "tests/io/http_requests.h"
 
 // A server on this thread, and clients on others.

@@ -3,8 +3,8 @@
 #include <array>
 #include <map>
 
-#include "io/http/http_part_relay.h"
-#include "io/side_loop.h"
+#include "io/loop/side_loop.h"
+#include "io/serving/http_part_relay.h"
 #include "tests/io/http2_peer.h"
 #include "tests/io/http_server_fixture.h"
 #include "tests/io/test_authority.h"

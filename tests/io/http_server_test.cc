@@ -1,4 +1,4 @@
-#include "io/http/http_server.h"
+#include "io/serving/http_server.h"
 
 #include <algorithm>
 #include <string>

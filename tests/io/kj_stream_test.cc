@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "io/socket_address.h"
-#include "io/tcp_dialer.h"
-#include "io/tcp_listener.h"
+#include "io/net/socket_address.h"
+#include "io/net/tcp_dialer.h"
+#include "io/net/tcp_listener.h"
 #include "tests/io/kj_loop.h"
 
 namespace anchor::io::kj_stream_test {

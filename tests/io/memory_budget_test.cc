@@ -1,4 +1,4 @@
-#include "io/memory_budget.h"
+#include "io/system/memory_budget.h"
 
 #include <gtest/gtest.h>
 

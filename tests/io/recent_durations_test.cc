@@ -1,4 +1,4 @@
-#include "io/recent_durations.h"
+#include "io/monitor/recent_durations.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "io/secrets.h"
+#include "io/tls/secrets.h"
 
 #include <gtest/gtest.h>
 

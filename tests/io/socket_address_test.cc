@@ -1,4 +1,4 @@
-#include "io/socket_address.h"
+#include "io/net/socket_address.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

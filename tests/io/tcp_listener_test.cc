@@ -1,4 +1,4 @@
-#include "io/tcp_listener.h"
+#include "io/net/tcp_listener.h"
 
 #include <gtest/gtest.h>
 #include <sched.h>
@@ -11,7 +11,7 @@
 #include <string>
 #include <thread>
 
-#include "io/socket_address.h"
+#include "io/net/socket_address.h"
 #include "tests/io/temporary_directory.h"
 
 namespace anchor::io::tcp_listener_test {

@@ -2,7 +2,7 @@
 #include <set>
 
 #include "core/base/text.h"
-#include "io/secrets.h"
+#include "io/tls/secrets.h"
 #include "server/access/credentials.h"
 #include "tests/paths.h"
 #include "tests/server/routes_fixture.h"

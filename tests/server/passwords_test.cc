@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "io/secrets.h"
+#include "io/tls/secrets.h"
 
 namespace anchor::server::passwords_test {
 namespace {

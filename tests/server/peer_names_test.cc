@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "io/pinned_address.h"
+#include "io/net/pinned_address.h"
 
 // tests/kubernetes covers the lookups, with a real name server.
 namespace anchor::server::peer_names_test {

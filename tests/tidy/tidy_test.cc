@@ -131,9 +131,10 @@ TEST(Includes, AllowsDependenciesOfArchitecture) {
   EXPECT_EQ(includes("core/codec/a.cc",
                      "#include \"core/raft/log.h\"\n#include \"proto/record.capnp.h\"\n"),
             Lines{});
-  EXPECT_EQ(includes("server/a.cc",
-                     "#include \"io/http/http_server.h\"\n#include \"core/replica/replica.h\"\n"),
-            Lines{});
+  EXPECT_EQ(
+      includes("server/a.cc",
+               "#include \"io/serving/http_server.h\"\n#include \"core/replica/replica.h\"\n"),
+      Lines{});
   EXPECT_EQ(includes("tests/sim/a.cc", "#include \"server/server_log.h\"\n#include <lmdb.h>\n"),
             Lines{});
 }

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "core/base/result.h"
+
+namespace anchor::io {
+
+// Check whether a text is valid as a server's id, or as an address ("host:port") to connect to.
+Result<void> check_server_id(std::string_view text);
+Result<void> check_dialled_address(std::string_view text);
+// Parses such an address as people write it (io/net/host_port.h). Returns it in the form in which
+// it is stored.
+Result<std::string> parse_dialled_address(std::string_view text);
+
+}  // namespace anchor::io

@@ -1,0 +1,102 @@
+#include "io/net/socket_address.h"
+
+#include <netinet/in.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+
+namespace anchor::io {
+namespace {
+
+const sockaddr_in& as_ipv4(const sockaddr_storage& address) {
+  return reinterpret_cast<const sockaddr_in&>(address);
+}
+
+const sockaddr_in6& as_ipv6(const sockaddr_storage& address) {
+  return reinterpret_cast<const sockaddr_in6&>(address);
+}
+
+std::uint16_t port_of(const sockaddr_storage& address) {
+  return ntohs(address.ss_family == AF_INET6 ? as_ipv6(address).sin6_port
+                                             : as_ipv4(address).sin_port);
+}
+
+}  // namespace
+
+Result<std::vector<sockaddr_storage>> resolve_all_now(uv_loop_t* loop, const HostPort& address) {
+  addrinfo hints{};
+  hints.ai_family = AF_UNSPEC;
+  hints.ai_socktype = SOCK_STREAM;
+  uv_getaddrinfo_t lookup;
+  const std::string port = std::to_string(address.port);
+  // Without a callback, uv_getaddrinfo blocks.
+  const int error =
+      uv_getaddrinfo(loop, &lookup, nullptr, address.host.c_str(), port.c_str(), &hints);
+  if (error != 0) return failure(uv_strerror(error));
+  std::vector<sockaddr_storage> found;
+  for (const addrinfo* each = lookup.addrinfo; each != nullptr; each = each->ai_next) {
+    sockaddr_storage next{};
+    std::memcpy(&next, each->ai_addr, each->ai_addrlen);
+    const auto same = [&](const sockaddr_storage& other) {
+      return to_text(other) == to_text(next);
+    };
+    if (std::ranges::none_of(found, same)) found.push_back(next);
+  }
+  uv_freeaddrinfo(lookup.addrinfo);
+  return found;
+}
+
+Result<sockaddr_storage> resolve_now(uv_loop_t* loop, const HostPort& address) {
+  const auto all = resolve_all_now(loop, address);
+  if (!all) return std::unexpected(all.error());
+  return all->front();
+}
+
+std::optional<sockaddr_storage> numeric_address(const HostPort& address) {
+  sockaddr_storage numeric{};
+  if (uv_ip4_addr(address.host.c_str(), address.port, reinterpret_cast<sockaddr_in*>(&numeric)) ==
+          0 ||
+      uv_ip6_addr(address.host.c_str(), address.port, reinterpret_cast<sockaddr_in6*>(&numeric)) ==
+          0) {
+    return numeric;
+  }
+  return std::nullopt;
+}
+
+socklen_t size_of(const sockaddr_storage& address) {
+  return address.ss_family == AF_INET6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
+}
+
+void set_port(sockaddr_storage& address, std::uint16_t port) {
+  // The port is at the same offset in IPv4 and IPv6 addresses.
+  reinterpret_cast<sockaddr_in&>(address).sin_port = htons(port);
+}
+
+std::uint16_t local_port(int socket) {
+  sockaddr_storage address{};
+  socklen_t size = sizeof(address);
+  ::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size);
+  return port_of(address);
+}
+
+std::string to_text(const sockaddr_storage& address) {
+  std::array<char, INET6_ADDRSTRLEN> host{};
+  if (address.ss_family == AF_INET6) {
+    uv_ip6_name(&as_ipv6(address), host.data(), host.size());
+  } else {
+    uv_ip4_name(&as_ipv4(address), host.data(), host.size());
+  }
+  return to_text(HostPort{host.data(), port_of(address)});
+}
+
+std::string peer_address(const uv_tcp_t& tcp) {
+  sockaddr_storage address{};
+  int size = sizeof(address);
+  if (uv_tcp_getpeername(&tcp, reinterpret_cast<sockaddr*>(&address), &size) != 0) {
+    return "a closed connection";
+  }
+  return to_text(address);
+}
+
+}  // namespace anchor::io

@@ -1,0 +1,173 @@
+#include "io/net/tcp_dialer.h"
+
+#include <cstring>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "io/net/host_port.h"
+#include "io/net/pinned_address.h"
+#include "io/net/socket_address.h"
+
+namespace anchor::io {
+namespace {
+
+constexpr Duration kAttemptDelay = 250ms;
+
+kj::Exception failed(const std::string& what) {
+  return kj::Exception(kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__,
+                       kj::heapString(what.c_str(), what.size()));
+}
+
+struct FreeAddresses {
+  void operator()(addrinfo* addresses) const { uv_freeaddrinfo(addresses); }
+};
+
+// Resolves an address and connects. Exists as long as the promise.
+class Dialer {
+ public:
+  Dialer(kj::PromiseFulfiller<kj::Own<KjStream>>& fulfiller, KjEventPort& port,
+         HandleCount& open_handles, const std::string& address,
+         const std::vector<sockaddr_storage>& targets)
+      : fulfiller_(fulfiller),
+        port_(port),
+        open_handles_(open_handles),
+        address_(address),
+        targets_(targets) {
+    if (targets_.empty()) {
+      look_up();
+    } else {
+      connect();
+    }
+  }
+  ~Dialer() {
+    // A lookup that runs in another thread already cannot be cancelled, so its answer is ignored.
+    // One that still waits for a thread is cancelled, so that it does not delay other lookups.
+    if (lookup_ != nullptr) {
+      lookup_->dialer = nullptr;
+      uv_cancel(reinterpret_cast<uv_req_t*>(&lookup_->request));
+    }
+    cancel_attempts();
+  }
+  Dialer(const Dialer&) = delete;
+  Dialer& operator=(const Dialer&) = delete;
+
+ private:
+  // A request to resolve a name. It may outlive its dialer.
+  struct Lookup {
+    Lookup(Dialer* owner, HandleCount& count) : dialer(owner), open_handles(count) {
+      request.data = this;
+    }
+    Dialer* dialer;
+    HandleCount& open_handles;
+    uv_getaddrinfo_t request{};
+  };
+
+  void look_up() {
+    const auto parts = parse_host_port(dialled_address(address_));
+    if (!parts) return fail(parts.error().message);
+    if (const auto numeric = numeric_address(*parts)) {
+      targets_.push_back(*numeric);
+      return connect();
+    }
+    auto lookup = std::make_unique<Lookup>(this, open_handles_);
+    addrinfo hints{};
+    hints.ai_family = AF_UNSPEC;
+    hints.ai_socktype = SOCK_STREAM;
+    const std::string service = std::to_string(parts->port);
+    const int error = uv_getaddrinfo(port_.loop(), &lookup->request, looked_up, parts->host.c_str(),
+                                     service.c_str(), &hints);
+    if (error != 0) return fail(describe_uv_error("cannot resolve " + address_, error));
+    lookup_ = lookup.release();
+    open_handles_.add();
+  }
+
+  static void looked_up(uv_getaddrinfo_t* request, int status, addrinfo* addresses) {
+    const std::unique_ptr<Lookup> lookup(static_cast<Lookup*>(request->data));
+    std::unique_ptr<addrinfo, FreeAddresses> found(addresses);
+    if (Dialer* dialer = lookup->dialer) {
+      dialer->lookup_ = nullptr;
+      dialer->resolved(status, std::move(found));
+    }
+    lookup->open_handles.remove();
+  }
+
+  void resolved(int status, std::unique_ptr<addrinfo, FreeAddresses> addresses) {
+    if (status != 0) return fail(describe_uv_error("cannot resolve " + address_, status));
+    for (const addrinfo* each = addresses.get(); each != nullptr; each = each->ai_next) {
+      std::memcpy(&targets_.emplace_back(), each->ai_addr, each->ai_addrlen);
+    }
+    connect();
+  }
+
+  void connect() {
+    try_next(UV_EADDRNOTAVAIL);
+    later_attempts_ = try_others_later().eagerlyEvaluate(nullptr);
+  }
+
+  // An address that drops packets fails only after minutes, so the next attempt does not wait for
+  // it (RFC 8305, section 5).
+  kj::Promise<void> try_others_later() {
+    if (next_ == targets_.size()) return kj::READY_NOW;
+    return port_.timer().afterDelay(to_kj(kAttemptDelay)).then([this] {
+      if (next_ < targets_.size()) try_next(UV_ETIMEDOUT);
+      return try_others_later();
+    });
+  }
+
+  // Each attempt has a socket of its own, since a failed one cannot be used again.
+  void try_next(int last_error) {
+    while (next_ < targets_.size()) {
+      const std::size_t attempt = next_++;
+      UvSocketPointer socket(new UvSocket(port_.loop(), open_handles_));
+      socket->on_connect = [this, attempt](int status) { attempt_ended(attempt, status); };
+      last_error = uv_tcp_connect(&socket->connect_request, &socket->tcp,
+                                  reinterpret_cast<const sockaddr*>(&targets_[attempt]),
+                                  [](uv_connect_t* request, int status) {
+                                    auto& ended = *static_cast<UvSocket*>(request->data);
+                                    const auto report = std::exchange(ended.on_connect, nullptr);
+                                    if (report) report(status);
+                                  });
+      if (last_error != 0) continue;
+      attempts_.emplace(attempt, std::move(socket));
+      return;
+    }
+    if (attempts_.empty()) fail(describe_uv_error("cannot connect to " + address_, last_error));
+  }
+
+  void attempt_ended(std::size_t attempt, int status) {
+    UvSocketPointer socket = std::move(attempts_.extract(attempt).mapped());
+    if (status != 0) return try_next(status);
+    cancel_attempts();
+    fulfiller_.fulfill(kj::heap<KjStream>(port_, std::move(socket)));
+  }
+
+  void cancel_attempts() {
+    next_ = targets_.size();
+    for (const auto& [attempt, socket] : attempts_) socket->on_connect = nullptr;
+    attempts_.clear();
+  }
+
+  void fail(const std::string& what) { fulfiller_.reject(failed(what)); }
+
+  kj::PromiseFulfiller<kj::Own<KjStream>>& fulfiller_;
+  KjEventPort& port_;
+  HandleCount& open_handles_;
+  const std::string address_;
+  Lookup* lookup_ = nullptr;  // null unless a lookup runs
+  std::vector<sockaddr_storage> targets_;
+  std::size_t next_ = 0;
+  std::map<std::size_t, UvSocketPointer> attempts_;  // by position in targets_
+  kj::Promise<void> later_attempts_ = nullptr;
+};
+
+}  // namespace
+
+kj::Promise<kj::Own<KjStream>> dial_tcp(KjEventPort& port, HandleCount& open_handles,
+                                        const std::string& address,
+                                        const std::vector<sockaddr_storage>& resolved) {
+  return kj::newAdaptedPromise<kj::Own<KjStream>, Dialer>(port, open_handles, address, resolved);
+}
+
+}  // namespace anchor::io

@@ -1,0 +1,227 @@
+#pragma once
+
+#include <uv.h>
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/base/time.h"
+#include "io/http/http_connection.h"
+#include "io/http/http_message.h"
+#include "io/http/http_output.h"
+#include "io/loop/uv_support.h"
+#include "io/net/tcp_listener.h"
+#include "io/tls/tls_engine.h"
+
+namespace anchor::io {
+
+// The totals of HTTP servers on several threads that share their limits.
+struct HttpServerGroup {
+  const std::size_t server_count = 1;
+  std::atomic<std::size_t> served_count = 0;    // open connections, without those beyond the limit
+  std::atomic<std::uint64_t> closed_count = 0;  // connections that have ended
+  std::atomic<std::size_t> held_bytes = 0;
+};
+
+struct HttpServerOptions {
+  HttpLimits limits{};
+  // Maximum number of connections. Each further one gets a single request, which is answered 503
+  // unless the handler answers it when full. Up to an eighth of this number of further connections
+  // are open, and the oldest makes room for the next.
+  std::size_t connection_count = 16384;
+  // Approximate number of bytes read in one turn of the loop, from all connections together, and
+  // number of bytes generated for answers in parts. Other work of the loop, such as a leader's
+  // heartbeats, does not wait for more than that.
+  std::size_t turn_bytes = 1 << 20;
+  // The server is crowded when requests and answers of all connections hold this many bytes. At
+  // twice as many, it closes connections, beginning with those that hold the most.
+  std::size_t held_bytes = 256 << 20;
+  // Called when a connection could not be accepted. May be empty.
+  std::function<void(const Error&)> accept_failed{};
+  // Called when a connection was accepted beyond `connection_count`. May be empty.
+  std::function<void()> full{};
+  // Called when a connection is refused because of TLS, or its lack. May be empty.
+  std::function<void(const std::string& address, const std::string& reason)> tls_refused{};
+  // If set, `connection_count` and `held_bytes` limit this group, which must outlive the server.
+  HttpServerGroup* group = nullptr;
+
+  // Returns how many connections beyond `connection_count` one server keeps open.
+  std::size_t surplus_count() const {
+    return connection_count / 8 / (group != nullptr ? group->server_count : 1) + 1;
+  }
+};
+
+// The other side of a connection.
+struct HttpPeer {
+  std::string address{};  // "host:port"
+  bool uses_tls = false;
+  std::optional<Certificate> certificate{};  // verified when it was first presented
+};
+
+// Takes the answers to requests.
+class HttpResponder {
+ public:
+  virtual ~HttpResponder() = default;
+  // Answers a request. The answer is dropped if the connection is gone.
+  virtual void respond(HttpTicket ticket, HttpResponse&& response) = 0;
+  // Continues a paused answer in parts: call when its next part is ready. No effect if the
+  // connection is closed, or if earlier answers are still to be sent.
+  virtual void resume(HttpTicket ticket) = 0;
+};
+
+// An HTTP server over TCP on a libuv loop. Everything happens on the loop's thread. All answers of
+// a turn of the loop leave in one write per connection. A connection that begins with the preface
+// of HTTP/2 carries gRPC calls.
+class HttpServer final : public HttpResponder {
+ public:
+  // `loop` and `handler` must outlive the server.
+  HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHandler& handler);
+  // Requires: closed.
+  ~HttpServer() override;
+  HttpServer(const HttpServer&) = delete;
+  HttpServer& operator=(const HttpServer&) = delete;
+
+  // Starts to listen; port 0 picks a free port. Requires: not listening yet.
+  Result<void> listen(const std::string& host, std::uint16_t port);
+  // Returns the port that the server listens on; zero before listen().
+  std::uint16_t port() const { return port_; }
+  // Serves a socket that was accepted elsewhere, as the connection with this unique id. Use either
+  // this function or listen(). `etcd_port` is passed on in the connection's requests.
+  void adopt(int socket, std::uint64_t id, bool etcd_port = false);
+
+  // Sets how new connections use TLS.
+  void set_tls(TlsPolicy policy) { tls_ = std::move(policy); }
+
+  // Continues with a request that the handler has not admitted. Calls the handler.
+  void proceed(std::uint64_t connection);
+  void respond(HttpTicket ticket, HttpResponse&& response) override;
+  void resume(HttpTicket ticket) override;
+  // These two functions have no effect unless the ticket is of an open gRPC call. Like respond()
+  // and resume() for such a call, they never call the handler or destroy the parts of an answer.
+  //
+  // Call when the handler has dealt with the oldest `count` messages of a stream.
+  void messages_taken(HttpTicket ticket, std::size_t count);
+  // Replaces the status that is sent when the body of the answer ends.
+  void set_status(HttpTicket ticket, GrpcStatus status);
+  // Returns whether the request's connection is open and the client's machine still responds. Check
+  // this before you send an answer that must not be lost.
+  bool reaches(HttpTicket ticket) const;
+  // Returns whether clients read their answers too slowly. If so, do not make large answers.
+  bool crowded() const { return held_by_group() >= options_.held_bytes; }
+  // Writes all output now, and not later in this turn of the loop. May call the handler, with
+  // requests that had to wait for room.
+  void flush();
+
+  // Shutdown takes three steps, so that clients that do not know of it lose no request. After this
+  // call each connection ends with the answer to its next request, and gRPC clients are told to
+  // start their next calls elsewhere; the server still listens.
+  void begin_drain();
+  // Accepts no more connections. Connected clients may still send their request.
+  void stop_listening();
+  // Closes idle connections, waits until the others have ended, then calls `drained`.
+  void drain(std::function<void()> drained);
+  // Aborts all connections. Calls `closed` when the loop holds no handle of the server.
+  void close(std::function<void()> closed);
+
+  std::size_t connection_count() const { return connections_.size(); }
+
+ private:
+  struct Connection;
+
+  Instant now() const { return Instant(std::chrono::milliseconds(uv_now(loop_))); }
+  // The precise time of the same clock. The loop's time stands still during a turn, and an answer
+  // often takes less than that.
+  static Instant exact_now() { return Instant(Duration(uv_hrtime() / 1000)); }
+  // Returns null if the connection is closed or being closed.
+  Connection* find(HttpTicket ticket) const;
+  // Returns the precise time of the first input since the last flush().
+  Instant arrival_time();
+  // Counts one more served connection, and returns their number; nullopt at the limit.
+  std::optional<std::size_t> take_place();
+  void take_as_surplus(Connection& connection);
+  void end_surplus(Connection& connection);
+  unsigned share_of_turn() const;
+  void received(Connection& connection, ssize_t size_or_error);
+  void detect_tls(Connection& connection, std::string_view bytes);
+  void decrypt(Connection& connection, std::string_view bytes);
+  void encrypt(Connection& connection);
+  void report_tls(const Connection& connection, const std::string& reason) const;
+  void write(Connection& connection);
+  void write_done(Connection& connection, int status);
+  void await_part(Connection& connection);
+  // Makes the next parts of answers, up to the limit for one turn.
+  void make_parts();
+  void after_progress(Connection& connection);
+  void mark_dirty(Connection& connection);
+  // Call after every change of what the connection holds.
+  void count_held(Connection& connection);
+  std::size_t held_by_group() const { return group_.held_bytes + held_bytes_ - published_bytes_; }
+  void publish_held();
+  void report_answers();
+  void make_room();
+  void close_connection(Connection& connection);
+  void sweep();
+  void report_drained();
+  template <typename Handle>
+  void close_handle(Handle& handle);
+
+  uv_loop_t* loop_;
+  const HttpServerOptions options_;
+  HttpHandler& handler_;
+  HttpServerGroup own_group_;  // used if the options name no group
+  HttpServerGroup& group_;
+
+  HandleCount open_handles_;
+  std::unique_ptr<TcpListener> listener_;
+  // Run before and after the loop waits, so that the answers made in between leave.
+  uv_prepare_t prepare_{};
+  uv_check_t check_{};
+  // Active while there are parts to make, so that the loop does not wait.
+  uv_idle_t more_parts_{};
+  uv_timer_t sweep_timer_{};
+  std::uint64_t sweep_count_ = 0;
+  bool draining_ = false;
+  bool closing_ = false;
+  std::uint16_t port_ = 0;
+
+  std::unordered_map<std::uint64_t, std::unique_ptr<Connection>> connections_;
+  std::uint64_t last_id_ = 0;
+  std::deque<Connection*> surplus_{};  // open connections beyond the limit, oldest first
+  std::size_t held_bytes_ = 0;         // the sum over the connections
+  std::size_t published_bytes_ = 0;    // held_bytes_ as the group has counted it
+  std::optional<Instant> arrival_time_;
+  std::vector<HttpAnswered> answered_;  // not reported to the handler yet
+  std::vector<Connection*> dirty_;
+  // Connections with a part to make; those that have waited longest come first.
+  std::deque<Connection*> awaiting_parts_;
+  bool flushing_ = false;
+  std::string common_lines_;
+
+  // One buffer serves all connections: libuv asks for a buffer and fills it in one go.
+  static constexpr unsigned kReadBufferBytes = 64 << 10;
+  std::uint64_t turn_ = 1;
+  std::array<char, kReadBufferBytes> read_buffer_;
+  TlsPolicy tls_;
+  std::string decrypted_;
+  // Maximum reads for TLS handshakes in one turn. Each takes up to a millisecond, and a thousand
+  // clients that connect together must not delay heartbeats.
+  static constexpr unsigned kHandshakesPerTurn = 16;
+  unsigned handshakes_in_turn_ = 0;
+  std::vector<ByteView> pieces_;
+  std::vector<uv_buf_t> buffers_;
+
+  std::function<void()> drained_;
+};
+
+}  // namespace anchor::io
