@@ -14,7 +14,7 @@
 #include "core/replica/locks.h"
 #include "fuzz/decisions.h"
 #include "fuzz/round_trip.h"
-#include "server/api/routes.h"
+#include "server/routes/routes.h"
 
 namespace anchor::server {
 namespace {

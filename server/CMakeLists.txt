@@ -25,8 +25,9 @@ target_link_libraries(anchor_server
 anchor_compile_together(anchor_server 2)
 target_link_libraries(anchor_server PRIVATE resolv)
 # The resolver's headers define macros such as DELETE and STATUS.
-set_source_files_properties(dns_lookup.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-set_source_files_properties(version.cc PROPERTIES COMPILE_DEFINITIONS
+set_source_files_properties(discovery/dns_lookup.cc PROPERTIES
+  SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(options/version.cc PROPERTIES COMPILE_DEFINITIONS
   ANCHOR_VERSION="${PROJECT_VERSION}")
 
 add_executable(anchor main.cc)

@@ -11,13 +11,13 @@
 
 #include "io/storage/file.h"
 #include "io/system/controlling_terminal.h"
-#include "server/memory_watch.h"
-#include "server/options.h"
-#include "server/replica_sizes.h"
+#include "server/discovery/start_up.h"
+#include "server/node/replica_sizes.h"
+#include "server/options/options.h"
+#include "server/process/memory_watch.h"
+#include "server/process/server_log.h"
+#include "server/process/tui.h"
 #include "server/server.h"
-#include "server/server_log.h"
-#include "server/start_up.h"
-#include "server/tui.h"
 
 extern char** environ;
 

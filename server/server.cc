@@ -11,12 +11,12 @@
 #include "core/base/text.h"
 #include "io/loop/uv_support.h"
 #include "io/net/host_port.h"
-#include "server/descriptors.h"
-#include "server/lone_server.h"
-#include "server/replica_sizes.h"
-#include "server/system.h"
-#include "server/usable_cores.h"
-#include "server/version.h"
+#include "server/discovery/lone_server.h"
+#include "server/node/replica_sizes.h"
+#include "server/options/usable_cores.h"
+#include "server/options/version.h"
+#include "server/process/descriptors.h"
+#include "server/process/system.h"
 
 namespace anchor::server {
 namespace {

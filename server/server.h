@@ -15,15 +15,15 @@
 #include "io/storage/data_directory.h"
 #include "server/access/certificate_files.h"
 #include "server/api/status_routes.h"
-#include "server/founder.h"
-#include "server/http_service.h"
-#include "server/joiner.h"
+#include "server/clients/http_service.h"
+#include "server/discovery/founder.h"
+#include "server/discovery/joiner.h"
+#include "server/discovery/peer_finder.h"
+#include "server/discovery/start_up.h"
 #include "server/node/node.h"
-#include "server/options.h"
-#include "server/peer_finder.h"
-#include "server/server_log.h"
-#include "server/service_manager.h"
-#include "server/start_up.h"
+#include "server/options/options.h"
+#include "server/process/server_log.h"
+#include "server/process/service_manager.h"
 
 namespace anchor::server {
 

@@ -5,8 +5,8 @@
 #include "core/codec/joining_codec.h"
 #include "core/discovery/successor.h"
 #include "io/net/server_name.h"
-#include "server/descriptors.h"
-#include "server/lone_server.h"
+#include "server/discovery/lone_server.h"
+#include "server/process/descriptors.h"
 #include "server/server.h"
 
 // How a server communicates with other servers.

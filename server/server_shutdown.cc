@@ -6,8 +6,8 @@
 #include "io/loop/uv_support.h"
 #include "io/system/controlling_terminal.h"
 #include "server/access/root_token.h"
+#include "server/process/system.h"
 #include "server/server.h"
-#include "server/system.h"
 
 // How a server shuts down.
 namespace anchor::server {

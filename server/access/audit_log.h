@@ -5,10 +5,10 @@
 #include <string>
 #include <string_view>
 
-#include "server/api/api_errors.h"
-#include "server/api/routes.h"
 #include "server/clients/client_port.h"
-#include "server/server_log.h"
+#include "server/process/server_log.h"
+#include "server/requests/api_errors.h"
+#include "server/routes/routes.h"
 
 namespace anchor::server {
 

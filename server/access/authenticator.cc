@@ -2,8 +2,8 @@
 
 #include "core/base/text.h"
 #include "io/tls/secrets.h"
-#include "server/api/routes.h"
-#include "server/system.h"
+#include "server/process/system.h"
+#include "server/routes/routes.h"
 
 namespace anchor::server {
 namespace {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "io/tls/tls_engine.h"
-#include "server/api/metrics.h"
-#include "server/options.h"
-#include "server/server_log.h"
+#include "server/options/options.h"
+#include "server/process/metrics.h"
+#include "server/process/server_log.h"
 
 namespace anchor::server {
 

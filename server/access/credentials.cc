@@ -4,8 +4,8 @@
 #include <array>
 
 #include "core/base/text.h"
-#include "server/api/request_parts.h"
-#include "server/api/routes.h"
+#include "server/requests/request_parts.h"
+#include "server/routes/routes.h"
 
 namespace anchor::server {
 namespace {

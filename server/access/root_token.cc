@@ -6,7 +6,7 @@
 #include "io/storage/file.h"
 #include "io/tls/secrets.h"
 #include "server/access/credentials.h"
-#include "server/api/written_text.h"
+#include "server/options/written_text.h"
 
 namespace anchor::server {
 namespace {

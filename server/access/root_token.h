@@ -3,7 +3,7 @@
 #include <string>
 
 #include "server/node/node.h"
-#include "server/server_log.h"
+#include "server/process/server_log.h"
 
 namespace anchor::server {
 

@@ -8,7 +8,7 @@
 
 #include "core/kv/access.h"
 #include "server/api/replica_request.h"
-#include "server/api/request_parts.h"
+#include "server/requests/request_parts.h"
 
 namespace anchor::server {
 

@@ -10,8 +10,8 @@
 #include "io/monitor/diagnosis.h"
 #include "io/monitor/display.h"
 #include "io/text/json_fields.h"
-#include "server/api/api_errors.h"
-#include "server/api/request_parts.h"
+#include "server/requests/api_errors.h"
+#include "server/requests/request_parts.h"
 
 namespace anchor::server {
 

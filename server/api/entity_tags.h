@@ -9,7 +9,7 @@
 #include "core/kv/kv_types.h"
 #include "core/kv/transaction.h"
 #include "io/http/http_message.h"
-#include "server/api/api_errors.h"
+#include "server/requests/api_errors.h"
 
 namespace anchor::server {
 

@@ -9,9 +9,9 @@
 
 #include "core/base/time.h"
 #include "io/serving/http_server.h"
-#include "server/api/api_errors.h"
-#include "server/api/request_parts.h"
-#include "server/server_log.h"
+#include "server/process/server_log.h"
+#include "server/requests/api_errors.h"
+#include "server/requests/request_parts.h"
 
 namespace anchor::server {
 

@@ -12,7 +12,7 @@
 #include "core/base/result.h"
 #include "io/http/http_message.h"
 #include "io/text/json_parser.h"
-#include "server/api/api_errors.h"
+#include "server/requests/api_errors.h"
 
 namespace anchor::server {
 

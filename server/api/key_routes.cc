@@ -13,8 +13,8 @@
 #include "server/api/entity_tags.h"
 #include "server/api/key_ranges.h"
 #include "server/api/lease_routes.h"
-#include "server/api/request_parts.h"
 #include "server/api/session_routes.h"
+#include "server/requests/request_parts.h"
 
 namespace anchor::server {
 namespace {

@@ -9,7 +9,7 @@
 #include "core/kv/limits.h"
 #include "io/http/json_bytes.h"
 #include "server/api/answer_parts.h"
-#include "server/api/written_text.h"
+#include "server/options/written_text.h"
 
 namespace anchor::server {
 namespace {

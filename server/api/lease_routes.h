@@ -9,9 +9,9 @@
 #include "core/kv/command.h"
 #include "core/replica/replica_io.h"
 #include "io/http/http_message.h"
-#include "server/api/api_errors.h"
 #include "server/api/replica_request.h"
-#include "server/api/request_parts.h"
+#include "server/requests/api_errors.h"
+#include "server/requests/request_parts.h"
 
 namespace anchor::server {
 

@@ -9,8 +9,8 @@
 #include "core/raft/admin.h"
 #include "core/replica/replica_io.h"
 #include "io/http/http_message.h"
-#include "server/api/api_errors.h"
-#include "server/api/request_parts.h"
+#include "server/requests/api_errors.h"
+#include "server/requests/request_parts.h"
 
 namespace anchor::server {
 

@@ -9,8 +9,8 @@
 #include "core/kv/command.h"
 #include "core/replica/replica_io.h"
 #include "io/http/http_message.h"
-#include "server/api/api_errors.h"
 #include "server/api/entity_tags.h"
+#include "server/requests/api_errors.h"
 
 namespace anchor::server {
 

@@ -5,7 +5,7 @@
 #include "core/base/text.h"
 #include "io/http/json_bytes.h"
 #include "server/api/answer_parts.h"
-#include "server/api/written_text.h"
+#include "server/options/written_text.h"
 
 namespace anchor::server {
 

@@ -11,8 +11,8 @@
 #include "core/replica/replica.h"
 #include "io/serving/http_server.h"
 #include "io/storage/snapshot_backups.h"
-#include "server/api/api_errors.h"
-#include "server/server_log.h"
+#include "server/process/server_log.h"
+#include "server/requests/api_errors.h"
 
 namespace anchor::server {
 

@@ -8,7 +8,7 @@
 #include "core/base/text.h"
 #include "server/api/answer_parts.h"
 #include "server/api/console_routes.h"
-#include "server/api/written_text.h"
+#include "server/options/written_text.h"
 
 namespace anchor::server {
 namespace {

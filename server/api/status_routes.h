@@ -11,8 +11,8 @@
 
 #include "io/http/http_message.h"
 #include "io/monitor/diagnosis.h"
-#include "server/api/api_errors.h"
-#include "server/api/request_parts.h"
+#include "server/requests/api_errors.h"
+#include "server/requests/request_parts.h"
 
 namespace anchor::server {
 

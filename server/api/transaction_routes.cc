@@ -13,7 +13,7 @@
 #include "server/api/answer_parts.h"
 #include "server/api/json_body.h"
 #include "server/api/session_routes.h"
-#include "server/api/written_text.h"
+#include "server/options/written_text.h"
 
 namespace anchor::server {
 namespace {

@@ -11,8 +11,8 @@
 #include "core/kv/store.h"
 #include "core/replica/watches.h"
 #include "io/serving/http_server.h"
-#include "server/api/api_errors.h"
-#include "server/api/request_parts.h"
+#include "server/requests/api_errors.h"
+#include "server/requests/request_parts.h"
 
 namespace anchor::server {
 

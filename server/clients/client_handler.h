@@ -7,7 +7,7 @@
 
 #include "core/base/caller.h"
 #include "io/http/http_connection.h"
-#include "server/api/routes.h"
+#include "server/routes/routes.h"
 
 namespace anchor::server {
 

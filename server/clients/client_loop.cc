@@ -7,7 +7,7 @@
 #include "io/tls/secrets.h"
 #include "server/access/audit_log.h"
 #include "server/access/credentials.h"
-#include "server/api/request_parts.h"
+#include "server/requests/request_parts.h"
 
 namespace anchor::server {
 namespace {

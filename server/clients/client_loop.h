@@ -13,8 +13,8 @@
 
 #include "io/loop/side_loop.h"
 #include "io/serving/http_server.h"
-#include "server/api/request_times.h"
 #include "server/clients/client_handler.h"
+#include "server/routes/request_times.h"
 
 namespace anchor::server {
 

@@ -4,8 +4,8 @@
 
 #include "core/base/time.h"
 #include "io/serving/http_server.h"
-#include "server/api/routes.h"
-#include "server/server_log.h"
+#include "server/process/server_log.h"
+#include "server/routes/routes.h"
 
 namespace anchor::server {
 

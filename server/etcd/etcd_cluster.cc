@@ -5,7 +5,7 @@
 
 #include "io/tls/secrets.h"
 #include "server/access/credentials.h"
-#include "server/system.h"
+#include "server/process/system.h"
 
 namespace anchor::etcd {
 namespace {

@@ -7,7 +7,7 @@
 #include "core/replica/deadlines.h"
 #include "io/loop/uv_support.h"
 #include "io/net/server_name.h"
-#include "server/system.h"
+#include "server/process/system.h"
 
 namespace anchor::server {
 namespace {

@@ -3,7 +3,7 @@
 #include <utility>
 #include <variant>
 
-#include "server/system.h"
+#include "server/process/system.h"
 
 namespace anchor::server {
 namespace {

@@ -10,7 +10,7 @@
 #include "core/raft/step.h"
 #include "core/replica/replica_io.h"
 #include "io/storage/disk_reserve.h"
-#include "server/server_log.h"
+#include "server/process/server_log.h"
 
 namespace anchor::server {
 

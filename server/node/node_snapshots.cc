@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/system.h"
+#include "server/process/system.h"
 
 namespace anchor::server {
 namespace {

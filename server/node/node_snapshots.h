@@ -12,7 +12,7 @@
 #include "io/storage/disk_reserve.h"
 #include "io/storage/snapshot_worker.h"
 #include "server/api/snapshot_routes.h"
-#include "server/server_log.h"
+#include "server/process/server_log.h"
 
 namespace anchor::server {
 

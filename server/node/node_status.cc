@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "server/node/node.h"
-#include "server/system.h"
-#include "server/version.h"
+#include "server/options/version.h"
+#include "server/process/system.h"
 
 // How a node reports on itself and its cluster.
 namespace anchor::server {

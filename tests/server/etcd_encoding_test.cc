@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "core/kv/store.h"
-#include "server/api/routes.h"
 #include "server/etcd/etcd_ranges.h"
+#include "server/routes/routes.h"
 
 // What real clients cannot show. tests/etcd compares the whole API with etcd's.
 namespace anchor::etcd::encoding_test {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "server/api/event_routes.h"
-#include "server/server_log.h"
+#include "server/process/server_log.h"
 #include "tests/server/routes_fixture.h"
 
 // GET /events, and the events that a server keeps in memory.

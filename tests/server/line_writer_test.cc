@@ -1,4 +1,4 @@
-#include "server/line_writer.h"
+#include "server/process/line_writer.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

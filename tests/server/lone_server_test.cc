@@ -1,4 +1,4 @@
-#include "server/lone_server.h"
+#include "server/discovery/lone_server.h"
 
 #include <gtest/gtest.h>
 

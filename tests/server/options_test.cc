@@ -1,4 +1,4 @@
-#include "server/options.h"
+#include "server/options/options.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "io/storage/lmdb.h"
-#include "server/option_table.h"
+#include "server/options/option_table.h"
 #include "tests/io/temporary_directory.h"
 
 namespace anchor::server::options_test {

@@ -1,4 +1,4 @@
-#include "server/peer_names.h"
+#include "server/discovery/peer_names.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "server/api/request_times.h"
+#include "server/routes/request_times.h"
 
 #include <gtest/gtest.h>
 

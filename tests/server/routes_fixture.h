@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "io/http/http_output.h"
-#include "server/api/routes.h"
+#include "server/routes/routes.h"
 
 // Helpers for tests of the routes.
 namespace anchor::server {

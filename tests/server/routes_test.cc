@@ -1,4 +1,4 @@
-#include "server/api/routes.h"
+#include "server/routes/routes.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "server/server_log.h"
+#include "server/process/server_log.h"
 
 #include <gtest/gtest.h>
 

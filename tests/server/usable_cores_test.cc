@@ -1,4 +1,4 @@
-#include "server/usable_cores.h"
+#include "server/options/usable_cores.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "server/api/web_origins.h"
+#include "server/requests/web_origins.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/options.h"
+#include "server/options/options.h"
 #include "tests/io/temporary_directory.h"
 
 // Options as they appear in command lines, environment files, compose files and editors.

@@ -1,4 +1,4 @@
-#include "server/api/written_text.h"
+#include "server/options/written_text.h"
 
 #include <gtest/gtest.h>
 

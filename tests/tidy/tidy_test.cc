@@ -123,7 +123,7 @@ TEST(Includes, RefusesDependenciesInWrongDirection) {
   EXPECT_EQ(includes_of("core/replica/replica.h", "core/codec/record_codec.h").size(), 1U);
   EXPECT_EQ(includes_of("core/codec/a.cc", "proto/peer.capnp.h").size(), 1U);
   EXPECT_EQ(includes_of("sim/a.cc", "io/http/http_codec.h").size(), 1U);
-  EXPECT_EQ(includes_of("io/a.cc", "server/server_log.h").size(), 1U);
+  EXPECT_EQ(includes_of("io/a.cc", "server/process/server_log.h").size(), 1U);
   EXPECT_EQ(includes_of("server/a.cc", "cli/http/client.h").size(), 1U);
 }
 
@@ -135,8 +135,9 @@ TEST(Includes, AllowsDependenciesOfArchitecture) {
       includes("server/a.cc",
                "#include \"io/serving/http_server.h\"\n#include \"core/replica/replica.h\"\n"),
       Lines{});
-  EXPECT_EQ(includes("tests/sim/a.cc", "#include \"server/server_log.h\"\n#include <lmdb.h>\n"),
-            Lines{});
+  EXPECT_EQ(
+      includes("tests/sim/a.cc", "#include \"server/process/server_log.h\"\n#include <lmdb.h>\n"),
+      Lines{});
 }
 
 TEST(Includes, RefusesLibrariesInOtherParts) {

@@ -1,0 +1,94 @@
+#include "server/clients/cluster_monitor.h"
+
+#include <utility>
+
+namespace anchor::server {
+namespace {
+
+constexpr std::uint64_t kTicksPerSecond = 1s / ClusterMonitor::kTickInterval;
+constexpr std::uint64_t kPatienceTicks = 2 * kTicksPerSecond;
+constexpr std::size_t kChartSamples = 120;
+
+}  // namespace
+
+ClusterMonitor::ClusterMonitor(const Node& node, io::PeerTransport& transport,
+                               MakeReport make_report)
+    : node_(node),
+      transport_(transport),
+      make_report_(std::move(make_report)),
+      cluster_({node.raft().state().self.id.name()}, "", node.raft().state().self.id.name()) {
+  transport_.set_reporter(*this);
+  on_report(node.raft().state().self.id, own_report(0));
+}
+
+void ClusterMonitor::tick() {
+  const bool due = ++ticks_ % kTicksPerSecond == 0;
+  if (due) add_sample();
+  const auto leader = node_.leader();
+  const std::string& reported = cluster_.node(cluster_.observer())->status->leader_id;
+  if (due || reported != (leader ? leader->id : "")) ask_all();
+}
+
+void ClusterMonitor::ask_all() {
+  const std::string& self = cluster_.observer();
+  on_report(raft::ServerId(self), own_report(cluster_.node(self)->next_event));
+  std::erase_if(unanswered_since_, [&](const auto& each) { return !cluster_.node(each.first); });
+  for (const monitor::Node& node : cluster_.nodes()) {
+    if (node.id != self && !node.endpoint.empty()) ask(node.id);
+  }
+}
+
+void ClusterMonitor::ask(const std::string& id) {
+  const raft::ServerId peer(id);
+  const monitor::Node& known = *cluster_.node(id);
+  const std::uint64_t waited = ticks_ - unanswered_since_.try_emplace(id, ticks_).first->second;
+  const bool connected = transport_.connected(peer);
+  // The first connection to a member gets as much time as an answer.
+  if (waited >= kPatienceTicks || (!connected && known.status)) {
+    cluster_.take_failure(id, connected ? "no answer within 2 s" : "no connection",
+                          monitor::present_moment());
+  }
+  transport_.ask_for_report(peer, known.next_event);
+}
+
+void ClusterMonitor::on_report(const raft::ServerId& peer,
+                               const std::optional<io::PeerReport>& report) {
+  const std::string& id = peer.name();
+  auto status = report ? monitor::parse_status(report->status) : status_of_older(peer);
+  if (!status || status->id != id) return;
+  unanswered_since_.erase(id);
+  cluster_.take(id, *std::move(status), monitor::present_moment());
+  const bool ready = !report || report->readiness.empty();
+  cluster_.take_readiness(id, ready ? "" : monitor::failed_checks(report->readiness));
+  if (!report) return;
+  if (auto events = monitor::parse_events(report->events)) cluster_.take(id, *std::move(events));
+  auto members = monitor::parse_members(report->members);
+  if (!members) return;
+  for (monitor::Member& member : members->members) {
+    // A member without an HTTP address has not joined yet.
+    if (!member.http_address.empty()) member.http_address = member.id;
+  }
+  cluster_.take(id, *std::move(members));
+}
+
+// Returns what this server knows about a peer that answers, but makes no reports.
+monitor::Status ClusterMonitor::status_of_older(const raft::ServerId& peer) const {
+  const monitor::Status& own = *cluster_.node(cluster_.observer())->status;
+  const monitor::Peer* known = own.peer(peer.name());
+  return {.id = peer.name(),
+          .role = known != nullptr ? known->role : "Learner",
+          .term = own.term,
+          .has_figures = false};
+}
+
+void ClusterMonitor::add_sample() {
+  if (history_.size() == kChartSamples) history_.pop_front();
+  const auto [writes, reads] = monitor::traffic_of(cluster_);
+  history_.push_back({monitor::present_moment().now, writes, reads});
+  for (const monitor::Node& node : cluster_.nodes()) {
+    if (const auto lag = monitor::match_lag(cluster_, node))
+      history_.back().match_lag[node.id] = *lag;
+  }
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,245 @@
+#include "server/clients/http_service.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "server/options/version.h"
+#include "server/process/system.h"
+
+namespace anchor::server {
+
+HttpService::HttpService(uv_loop_t* loop, const ClientPort::Options& port_options,
+                         const Options& options, std::string id, Log& log, Handlers handlers)
+    : id_(std::move(id)),
+      serves_console_(!options.no_console),
+      started_(boottime_now()),
+      log_(log),
+      handlers_(std::move(handlers)),
+      http_(loop, port_options, *this),
+      passwords_(loop),
+      authenticator_(http_, passwords_, audit_, options.tls.client_auth) {
+  events_.emplace(log_.events(), http_);
+  etcd_.emplace(loop, http_,
+                etcd::Service::Handlers{.health = handlers_.health,
+                                        .denied = std::bind_front(&HttpService::deny, this)});
+}
+
+void HttpService::set_node(Node& node, io::PeerTransport& transport) {
+  node_ = &node;
+  authenticator_.set_node(node);
+  etcd_->set_node(node);
+  monitor_.emplace(node, transport, std::bind_front(&HttpService::report, this));
+}
+
+std::optional<monitor::Diagnosis> HttpService::diagnosis() const {
+  if (!is_member()) return std::nullopt;
+  return monitor::diagnose(monitor_->cluster());
+}
+
+io::PeerReport HttpService::report(std::uint64_t from_event) {
+  // Limits the time that each peer spends on a report.
+  constexpr std::uint64_t kMostEvents = 100;
+  const RecentEvents& events = log_.events();
+  const std::uint64_t count = std::min(events.next_id() - events.from(from_event), kMostEvents);
+  const auto body = [](const io::HttpResponse& answer) {
+    return std::get<std::string>(answer.body);
+  };
+  const io::HttpResponse readiness = render_health(handlers_.health(), {});
+  return {.status = body(render_status(status())),
+          .members = is_member() ? body(render_members(node_->members())) : "",
+          .readiness = readiness.status == 200 ? "" : body(readiness),
+          .events = body(render_events(events, {.from = events.next_id() - count}))};
+}
+
+void HttpService::turn(Instant now) {
+  audit_.turn(now);
+  slow_requests_.turn(now);
+  authenticator_.turn(now);
+  if (node_ != nullptr) events_->check_rights(node_->access());
+  events_->turn(now);
+  etcd_->turn(now);
+  http_.flush();
+}
+
+void HttpService::begin_drain() {
+  draining_ = true;
+  http_.begin_drain();
+  events_->end();
+  etcd_->begin_drain();
+}
+
+void HttpService::handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by) {
+  caller_ = by;
+  std::visit([&](auto& kind) { answer(std::move(kind), ticket); }, request);
+}
+
+ApiError HttpService::deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied) {
+  ApiError error = caller == kUnrecognisedCaller ? rights_unknown() : access_denied(denied);
+  audit_.refused({ticket.connection, denied.user}, error);
+  return error;
+}
+
+void HttpService::audit(std::uint64_t connection, const Caller& by, const std::string& what,
+                        bool changes_access) {
+  if (node_ == nullptr) return;
+  // Without users, there is no name to log.
+  if (node_->access().users().empty() && !changes_access) return;
+  const kv::User* user = node_->access().user_of(by);
+  audit_.administers({connection, user != nullptr ? user->name : std::string_view()}, what);
+}
+
+// Returns why this server cannot take requests now; nullopt if it can.
+std::optional<ApiError> HttpService::takes_no_requests() const {
+  if (draining_) return shutting_down();
+  if (node_ == nullptr) return not_in_cluster();
+  if (node_->removed()) return removed_from_cluster();
+  // The request may have been admitted before this server had a node.
+  if (!node_->rights_known()) return rights_unknown();
+  return std::nullopt;
+}
+
+void HttpService::answer(ReplicaRequest&& request, io::HttpTicket ticket) {
+  if (const auto error = takes_no_requests()) {
+    return http_.respond(ticket, render_error(*error, request.answer.error_style, leader()));
+  }
+  if (request.answer.large && http_.crowded()) {
+    return http_.respond(ticket, render_error(clients_too_slow(), request.answer.error_style));
+  }
+  node_->take(std::move(request), ticket, caller_);
+}
+
+void HttpService::answer(const WatchRequest& request, io::HttpTicket ticket) {
+  auto error = takes_no_requests();
+  if (!error && !node_->serves()) error = state_distrusted();
+  if (!error && http_.crowded()) error = clients_too_slow();
+  if (!error) return node_->take(request, ticket, caller_);
+  http_.respond(ticket, render_error(*error, request.error_style, leader()));
+}
+
+// Servers that are not in a cluster have events, too.
+void HttpService::answer(const EventsRequest& request, io::HttpTicket ticket) {
+  if (request.as_list) return http_.respond(ticket, render_events(log_.events(), request));
+  if (!draining_ && !http_.crowded()) return events_->open(request, ticket, caller_);
+  http_.respond(
+      ticket, render_error(draining_ ? shutting_down() : clients_too_slow(), request.error_style));
+}
+
+void HttpService::answer(const raft::AdminRequest& request, io::HttpTicket ticket) {
+  if (const auto error = takes_no_requests()) {
+    return http_.respond(ticket, render_admin_error(*error, leader()));
+  }
+  node_->submit(request, caller_, [this, request, ticket, by = caller_](const Outcome& outcome) {
+    if (const kv::Denied* denied = denial_in(outcome)) {
+      return http_.respond(ticket, render_admin_error(deny(ticket, by, *denied)));
+    }
+    auto known = leader();
+    if (const auto* done = std::get_if<AdminDone>(&outcome)) {
+      const auto* to = std::get_if<raft::LeadershipTransferred>(&done->answer);
+      if (to != nullptr) known = node_->address_of(to->leader);
+    }
+    http_.respond(ticket, render_admin(request, outcome, known));
+  });
+}
+
+// A removed server does not know the current members.
+io::HttpResponse HttpService::not_a_member() const {
+  return render_error(node_ != nullptr ? removed_from_cluster() : not_in_cluster(),
+                      ErrorStyle::kJson);
+}
+
+void HttpService::answer(MembersRequest /*request*/, io::HttpTicket ticket) {
+  http_.respond(ticket, is_member() ? render_members(node_->members()) : not_a_member());
+}
+
+void HttpService::answer(ClusterRequest request, io::HttpTicket ticket) {
+  if (!is_member()) return http_.respond(ticket, not_a_member());
+  http_.respond(ticket, render_cluster(request, monitor_->cluster(), monitor_->history(),
+                                       monitor::present_moment()));
+}
+
+void HttpService::answer(const ConsoleRequest& request, io::HttpTicket ticket) {
+  http_.respond(ticket, serves_console_ ? render_console(request)
+                                        : render_error(console_off(), ErrorStyle::kJson));
+}
+
+NodeStatus HttpService::status() {
+  const auto summary = [](const io::RecentDurations& answered) {
+    return NodeStatus::Requests{.count = answered.count(),
+                                .p50_us = static_cast<std::uint64_t>(answered.p50().count()),
+                                .p99_us = static_cast<std::uint64_t>(answered.p99().count())};
+  };
+  NodeStatus status =
+      node_ != nullptr ? node_->status() : NodeStatus{.node_id = id_, .version = version()};
+  http_.read_times([&](const RequestTimes& times) {
+    status.writes = summary(times.writes());
+    status.reads = summary(times.reads());
+  });
+  status.tls = handlers_.tls();
+  status.uptime_ms = ceil_ms(boottime_now() - started_);
+  return status;
+}
+
+void HttpService::answer(StatusRequest /*request*/, io::HttpTicket ticket) {
+  NodeStatus shown = status();
+  shown.diagnosis = diagnosis();
+  http_.respond(ticket, render_status(shown));
+}
+
+void HttpService::answer(SettingsRequest /*request*/, io::HttpTicket ticket) {
+  auto error = takes_no_requests();
+  if (!error && !node_->serves()) error = state_distrusted();
+  http_.respond(
+      ticket, error ? render_error(*error, ErrorStyle::kJson) : render_settings(node_->settings()));
+}
+
+void HttpService::answer(const HealthRequest& request, io::HttpTicket ticket) {
+  const bool live = request.kind == HealthRequest::Kind::kLive;
+  // The answer itself shows that the loop runs.
+  const auto checks = live ? std::vector<HealthCheck>{{.name = "loop"}} : handlers_.health();
+  http_.respond(ticket, render_health(checks, request.excluded));
+}
+
+void HttpService::answer(MetricsRequest /*request*/, io::HttpTicket ticket) {
+  Metrics metrics;
+  if (node_ != nullptr) {
+    node_->collect(metrics, etcd_->watch_count());
+  } else {
+    Node::collect_leadership(metrics, /*has_leader=*/false, /*is_leader=*/false);
+  }
+  http_.read_times([&](const RequestTimes& times) { times.collect(metrics); });
+  handlers_.collect(metrics);
+  http_.respond(ticket, metrics.render());
+}
+
+void HttpService::answer(const SnapshotRequest& request, io::HttpTicket ticket) {
+  auto error = takes_no_requests();
+  if (!error && request.wants_file && http_.crowded()) error = clients_too_slow();
+  if (!error) return node_->take(request, ticket, caller_);
+  http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
+}
+
+void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
+  const auto fail = [this, ticket](const ApiError& error) {
+    http_.respond(ticket, render_error(error, ErrorStyle::kJson, leader()));
+  };
+  if (const auto error = takes_no_requests()) return fail(*error);
+  if (request.needs_secure_peers && !node_->access().enabled()) {
+    const std::vector<raft::ServerId> insecure = node_->insecure_members();
+    if (!insecure.empty()) return fail(insecure_peers(insecure));
+  }
+  const auto propose = [this, request, ticket, fail,
+                        by = caller_](const Result<std::string>& password_hash) {
+    if (!password_hash) return fail(passwords_busy());
+    node_->take(with_secrets(request, *password_hash), ticket, by);
+  };
+  if (!request.password) return propose("");
+  if (!passwords_.hash(*request.password, propose)) fail(passwords_busy());
+}
+
+// Completes the cases of ParsedRequest. ClientLoop sends such answers without the main loop.
+void HttpService::answer(io::HttpResponse response, io::HttpTicket ticket) {
+  http_.respond(ticket, std::move(response));
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,130 @@
+#pragma once
+
+#include <uv.h>
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/time.h"
+#include "server/access/authenticator.h"
+#include "server/api/event_routes.h"
+#include "server/clients/client_port.h"
+#include "server/clients/cluster_monitor.h"
+#include "server/clients/slow_request_log.h"
+#include "server/etcd/etcd_service.h"
+#include "server/node/node.h"
+#include "server/process/server_log.h"
+#include "server/routes/routes.h"
+
+namespace anchor::server {
+
+// The HTTP side of the main loop. Answers the parsed requests of clients, or passes them to the
+// node.
+class HttpService final : public ClientHandler {
+ public:
+  struct Handlers {
+    // Returns the result of each check of this process. The node's checks come first.
+    std::function<std::vector<HealthCheck>()> health;
+    // Adds the metrics of this process.
+    std::function<void(Metrics&)> collect;
+    // Returns what /status says about TLS.
+    std::function<std::optional<NodeStatus::Tls>()> tls;
+  };
+  // `loop` and `log` must outlive this object.
+  HttpService(uv_loop_t* loop, const ClientPort::Options& port_options, const Options& options,
+              std::string id, Log& log, Handlers handlers);
+
+  ClientPort& http() { return http_; }
+  // Sets the node once this server is a member of a cluster. It must outlive all requests.
+  void set_node(Node& node, io::PeerTransport& transport);
+  // Call once in each ClusterMonitor::kTickInterval.
+  void tick() {
+    if (is_member()) monitor_->tick();
+  }
+  // Returns the state of the cluster; nullopt unless this server is a member of one.
+  std::optional<monitor::Diagnosis> diagnosis() const;
+  // Logs that the replica has refused a request, and returns the error for the client.
+  ApiError deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied);
+  // Sends the output of a turn of the loop.
+  void turn(Instant now);
+  // Returns whether turn() has left work for the next turn.
+  bool has_work() const { return http_.has_parts_due() || etcd_->has_work(); }
+  // Refuses new requests, and ends the streams of events. Each answer closes its connection.
+  void begin_drain();
+  // Aborts all connections. Calls `closed` when the loop holds no handle of the HTTP server.
+  void close(std::function<void()> closed) {
+    passwords_.stop();
+    etcd_->stop();
+    http_.close(std::move(closed));
+  }
+
+ private:
+  // ClientHandler:
+  void authenticate(AdmissionRequest&& request) override {
+    authenticator_.authenticate(std::move(request));
+  }
+  void audit(std::uint64_t connection, const Caller& by, const std::string& what,
+             bool changes_access) override;
+  void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by) override;
+  void stream_message(io::HttpTicket ticket, etcd::Decoded&& message) override {
+    etcd_->take_message(ticket, std::move(message));
+  }
+  void stream_ended(io::HttpTicket ticket) override { etcd_->end_messages(ticket); }
+  void lock_abandoned(io::HttpTicket ticket) override {
+    if (node_ != nullptr) node_->abandon(ticket);
+  }
+  void lock_undelivered(kv::LeaseId lease) override { node_->end_lease(lease); }
+  void write_failed() override { node_->count_failed_write(); }
+  void answered_slowly(const io::HttpAnswered& request, Duration took) override {
+    slow_requests_.add(request, took, http_.peer_of(request.connection));
+  }
+
+  // Answer a request, or pass it to the node.
+  void answer(ReplicaRequest&& request, io::HttpTicket ticket);
+  void answer(const WatchRequest& request, io::HttpTicket ticket);
+  void answer(const EventsRequest& request, io::HttpTicket ticket);
+  void answer(const raft::AdminRequest& request, io::HttpTicket ticket);
+  void answer(MembersRequest request, io::HttpTicket ticket);
+  void answer(StatusRequest request, io::HttpTicket ticket);
+  void answer(SettingsRequest request, io::HttpTicket ticket);
+  void answer(const HealthRequest& request, io::HttpTicket ticket);
+  void answer(MetricsRequest request, io::HttpTicket ticket);
+  void answer(const SnapshotRequest& request, io::HttpTicket ticket);
+  void answer(const AccessRequest& request, io::HttpTicket ticket);
+  void answer(ClusterRequest request, io::HttpTicket ticket);
+  void answer(const ConsoleRequest& request, io::HttpTicket ticket);
+  void answer(const etcd::Request& request, io::HttpTicket ticket) {
+    etcd_->handle(request, ticket, caller_);
+  }
+  void answer(io::HttpResponse response, io::HttpTicket ticket);
+  NodeStatus status();
+  io::PeerReport report(std::uint64_t from_event);
+  bool is_member() const { return node_ != nullptr && !node_->removed(); }
+  io::HttpResponse not_a_member() const;
+  std::optional<ApiError> takes_no_requests() const;
+  std::optional<LeaderInfo> leader() const { return node_ ? node_->leader() : std::nullopt; }
+
+  const std::string id_;
+  const bool serves_console_;
+  const Instant started_;
+  Log& log_;
+  const Handlers handlers_;
+  Node* node_ = nullptr;
+  std::optional<ClusterMonitor> monitor_;  // exists together with the node
+  bool draining_ = false;
+  // Both outlive the answers that http_ holds.
+  std::optional<EventStreams> events_;
+  std::optional<etcd::Service> etcd_;
+  ClientPort http_;
+  Passwords passwords_;
+  AuditLog audit_{log_, http_};
+  SlowRequestLog slow_requests_{log_};
+  Authenticator authenticator_;
+  // The caller of the request that is being handled. Valid only during handle().
+  Caller caller_;
+};
+
+}  // namespace anchor::server

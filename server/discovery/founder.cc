@@ -1,0 +1,146 @@
+#include "server/discovery/founder.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "core/codec/founding_codec.h"
+#include "io/loop/uv_support.h"
+#include "server/process/system.h"
+
+namespace anchor::server {
+namespace {
+
+constexpr Duration kFoundingTimeout = 1s;
+
+}  // namespace
+
+Founder::Founder(uv_loop_t* loop, FoundCluster beginning, const io::DataDirectory& directory,
+                 io::PeerTransport& transport, Log& log, Handlers handlers)
+    : self_(beginning.options.self.id),
+      bound_(beginning.accepted.has_value()),
+      expect_(beginning.options.expect),
+      named_founders_(!beginning.options.founders.empty()),
+      relies_on_dns_(named_founders_ || beginning.options.peers.size() < expect_),
+      names_(beginning.options.peers, log),
+      founding_(std::move(beginning.options), std::move(beginning.accepted)),
+      directory_(directory),
+      transport_(transport),
+      log_(log),
+      handlers_(std::move(handlers)) {
+  ANCHOR_ASSERT(uv_timer_init(loop, &timer_) == 0);
+  timer_.data = this;
+}
+
+Founder::~Founder() {
+  ANCHOR_ASSERT(!open_handle_);
+}
+
+void Founder::start() {
+  step();
+}
+
+void Founder::step() {
+  if (over_) return;
+  follow_names();
+  carry_out(founding_.step(boottime_now()));
+  if (over_) return;
+  uv_timer_start(
+      &timer_, [](uv_timer_t* timer) { static_cast<Founder*>(timer->data)->step(); },
+      ceil_ms(founding_.deadline() - boottime_now()), 0);
+}
+
+// Passes on what DNS says now. Holds the bootstrap back while any of those servers could belong to
+// another cluster, or could create one.
+void Founder::follow_names() {
+  names_.refresh(boottime_now());
+  const std::vector<std::string> addresses = names_.addresses();
+  founding_.set_peers(addresses);
+  if (!relies_on_dns_) return;
+  const bool too_many = !named_founders_ && names_.most_servers() > expect_;
+  if (too_many) {
+    warn_once("--peers", "a name in --peers stands for " + std::to_string(names_.most_servers()) +
+                             " servers, but --bootstrap-expect is " + std::to_string(expect_) +
+                             ", so they could create two clusters: use --founders instead");
+  }
+  const auto tried = [&](const std::string& address) { return tried_.contains(address); };
+  founding_.set_held(too_many || !names_.resolved() || !std::ranges::all_of(addresses, tried));
+}
+
+Bytes Founder::answer(const Bytes& request) {
+  const auto decoded = codec::decode_founding_request(request);
+  if (!decoded || over_) {
+    const std::string reason = decoded ? self_.name() + " is about to become a member of a cluster"
+                                       : decoded.error().message;
+    return codec::encode_founding_reply(FoundingRefused{reason});
+  }
+  Founding::Output output;
+  const FoundingReply reply = founding_.answer(*decoded, output);
+  carry_out(std::move(output));
+  return codec::encode_founding_reply(reply);
+}
+
+void Founder::carry_out(Founding::Output output) {
+  if (output.store) {
+    if (auto stored = store_proposal(directory_, *output.store); !stored) {
+      return handlers_.exit(kExitStorage, stored.error().message);
+    }
+    bound_ = output.store->has_value();
+  }
+  for (const std::string& note : output.notes) log_.info("bootstrap: " + note);
+  for (const Founding::Call& each : output.calls) call(each);
+  if (output.rejected) {
+    over_ = true;
+    handlers_.exit(kExitIdentity, *output.rejected);
+  } else if (output.founded) {
+    over_ = true;
+    handlers_.founded(*output.founded);
+  }
+}
+
+void Founder::call(const Founding::Call& call) {
+  transport_.call_found(call.address, codec::encode_founding_request(call.request),
+                        kFoundingTimeout, [this, call](const Result<Bytes>& answer) {
+                          if (!over_) take_answer(call, answer);
+                        });
+}
+
+// Takes a peer's answer. If the answer is lost or malformed, the peer is asked again.
+void Founder::take_answer(const Founding::Call& call, const Result<Bytes>& answer) {
+  const std::string& address = call.address;
+  tried_.insert(address);
+  if (!answer) return warn_once(address, answer.error().message);
+  const auto reply = codec::decode_founding_reply(*answer);
+  if (!reply) {
+    return warn_once(address, "invalid answer from " + address + ": " + reply.error().message);
+  }
+  last_failures_.erase(address);
+  // Servers that wait to join refuse hellos. That must not abort a proposal.
+  if (named_founders_ && std::holds_alternative<FoundingHello>(call.request) &&
+      std::holds_alternative<FoundingRefused>(*reply)) {
+    return;
+  }
+  Founding::Output output = founding_.replied(address, *reply);
+  if (!output.rejected || !may_join(*reply)) return carry_out(std::move(output));
+  over_ = true;
+  handlers_.must_join();
+}
+
+bool Founder::may_join(const FoundingReply& reply) const {
+  const auto* member = std::get_if<AlreadyMember>(&reply);
+  return !bound_ && member != nullptr &&
+         (named_founders_ || std::ranges::count(member->members, self_) > 0);
+}
+
+void Founder::warn_once(const std::string& address, const std::string& failure) {
+  if (std::exchange(last_failures_[address], failure) != failure)
+    log_.warn("bootstrap: " + failure);
+}
+
+void Founder::close() {
+  over_ = true;
+  uv_close(io::as_uv_handle(timer_),
+           [](uv_handle_t* handle) { static_cast<Founder*>(handle->data)->open_handle_ = false; });
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,81 @@
+#pragma once
+
+#include <uv.h>
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "core/discovery/founding.h"
+#include "io/peer/peer_transport.h"
+#include "io/storage/data_directory.h"
+#include "server/discovery/peer_names.h"
+#include "server/discovery/start_up.h"
+#include "server/process/server_log.h"
+
+namespace anchor::server {
+
+// Runs core/discovery/founding.h: sends its requests over the transport, and stores its state
+// before it answers.
+class Founder {
+ public:
+  struct Handlers {
+    // The cluster exists. The founder sends nothing after this call.
+    std::function<void(const FoundingProposal&)> founded;
+    // A peer has a cluster already, and that cluster lists this server's id, or --founders is
+    // given. Only the cluster can decide whether to admit this server, so this server must ask to
+    // join. The founder sends nothing after this call.
+    std::function<void()> must_join;
+    // The process must end.
+    std::function<void(int code, const std::string& message)> exit;
+  };
+
+  // All references must outlive the founder.
+  Founder(uv_loop_t* loop, FoundCluster beginning, const io::DataDirectory& directory,
+          io::PeerTransport& transport, Log& log, Handlers handlers);
+  // Requires: the loop has turned since close(). The transport, which may still deliver answers to
+  // the founder, is closed.
+  ~Founder();
+  Founder(const Founder&) = delete;
+  Founder& operator=(const Founder&) = delete;
+
+  void start();
+  Bytes answer(const Bytes& request);
+  // Stops asking peers, and refuses their questions.
+  void close();
+
+ private:
+  void step();
+  void follow_names();
+  void carry_out(Founding::Output output);
+  void call(const Founding::Call& call);
+  void take_answer(const Founding::Call& call, const Result<Bytes>& answer);
+  bool may_join(const FoundingReply& reply) const;
+  void warn_once(const std::string& address, const std::string& failure);
+
+  const raft::ServerId self_;
+  // Whether this server has agreed to found a cluster, which may exist by now.
+  bool bound_;
+  const std::size_t expect_;
+  // Whether --founders is given.
+  const bool named_founders_;
+  // Whether DNS tells which servers there are, rather than a list of them in --peers.
+  const bool relies_on_dns_;
+  PeerNames names_;
+  // The addresses that have answered a call, or have failed to.
+  std::set<std::string> tried_;
+  Founding founding_;
+  const io::DataDirectory& directory_;
+  io::PeerTransport& transport_;
+  Log& log_;
+  Handlers handlers_;
+  // The last failure of each address, until it answers. Repeated failures are logged once.
+  std::map<std::string, std::string> last_failures_;
+  uv_timer_t timer_{};
+  bool over_ = false;
+  bool open_handle_ = true;
+};
+
+}  // namespace anchor::server

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <uv.h>
+
+#include <functional>
+#include <string>
+
+#include "core/discovery/joining.h"
+#include "io/peer/peer_transport.h"
+#include "server/discovery/peer_names.h"
+#include "server/process/server_log.h"
+
+namespace anchor::server {
+
+// Runs core/discovery/joining.h: sends its requests over the transport, or to this server's own
+// replica.
+class Joiner {
+ public:
+  // Stands for this server in the list of addresses to ask.
+  static constexpr const char* kSelf = "";
+
+  struct Handlers {
+    // The cluster admitted this server, or registered its new address. The joiner sends nothing
+    // after this call.
+    std::function<void(const Joined&)> joined;
+    std::function<void(const std::string& why)> rejected;
+    // Asks this server's own replica. Needed only if kSelf is in the list.
+    std::function<void(JoinRequest, std::function<void(JoinReply)>)> ask_self{};
+  };
+
+  // `purpose` begins each line in the log. All references must outlive the joiner.
+  Joiner(uv_loop_t* loop, Joining::Options options, std::string purpose,
+         io::PeerTransport& transport, Log& log, Handlers handlers);
+  // Requires: the loop has turned since close(), and neither the transport nor the replica will
+  // deliver another answer to the joiner.
+  ~Joiner();
+  Joiner(const Joiner&) = delete;
+  Joiner& operator=(const Joiner&) = delete;
+
+  void start() { step(); }
+  // Stops asking.
+  void close();
+
+ private:
+  void step();
+  void step_after(Duration delay);
+  void ask(const Joining::Call& call);
+  void take_answer(const Result<JoinReply>& reply);
+  void carry_out(Joining::Output output);
+
+  PeerNames names_;
+  Joining joining_;
+  const std::string purpose_;
+  io::PeerTransport& transport_;
+  Log& log_;
+  Handlers handlers_;
+  uv_timer_t timer_{};
+  bool over_ = false;
+  bool open_handle_ = true;
+};
+
+}  // namespace anchor::server

@@ -1,0 +1,45 @@
+#include "server/discovery/lone_server.h"
+
+#include "io/net/host_port.h"
+
+namespace anchor::server {
+namespace {
+
+bool is_this_server(const std::string& peer, const Options& options) {
+  if (peer == options.advertise) return true;
+  const auto address = io::parse_host_port(peer);
+  if (!address || address->port != options.port) return false;
+  return address->host == "localhost" || address->host == "::1" ||
+         address->host.starts_with("127.");
+}
+
+}  // namespace
+
+std::string how_to_change_cluster(const Options& options, const std::string& peers) {
+  const std::string kept = options.dir + ".old";
+  return "stop it, run 'mv " + options.dir + " " + kept + "' and start it with --peers" +
+         (peers.empty() ? "" : " " + peers) +
+         (options.bootstrap_expect && options.founders.empty() ? " and without --bootstrap-expect"
+                                                               : "") +
+         "; its keys stay in " + kept;
+}
+
+std::optional<std::string> lone_server_warning(const Options& options,
+                                               const raft::Configuration& configuration) {
+  if (configuration.members.size() != 1) return std::nullopt;
+  // A new member that is still catching up has the configuration of an earlier time.
+  if (configuration.find(raft::ServerId(options.id)) == nullptr) return std::nullopt;
+  // The only founder is alone until others join.
+  if (options.founders == std::vector{options.id}) return std::nullopt;
+  std::string others;
+  for (const std::string& peer : options.peers) {
+    if (!is_this_server(peer, options)) others += (others.empty() ? "" : ", ") + peer;
+  }
+  if (others.empty()) return std::nullopt;
+  return "this server is alone in its cluster, without its --peers " + others +
+         ". If that is intended, remove --peers from its options. If it should instead give up its "
+         "keys and join their cluster, " +
+         how_to_change_cluster(options, "");
+}
+
+}  // namespace anchor::server

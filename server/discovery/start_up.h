@@ -1,0 +1,66 @@
+#pragma once
+
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "core/base/result.h"
+#include "core/discovery/founding.h"
+#include "core/discovery/joining.h"
+#include "io/storage/data_directory.h"
+#include "io/storage/log_store.h"
+#include "server/options/options.h"
+
+namespace anchor::server {
+
+// Exit codes of the process.
+inline constexpr int kExitFailed = 1;
+inline constexpr int kExitUsage = 2;
+inline constexpr int kExitStorage = 10;
+inline constexpr int kExitIdentity = 11;
+inline constexpr int kExitMemory = 12;
+inline constexpr int kExitOutOfMemory = 13;
+
+// How a server begins (see the table in docs/internals/architecture.md).
+struct ResumeMember {
+  io::OpenedLogStore opened;
+};
+// Bootstraps a cluster together with other servers, or alone if none are expected.
+struct FoundCluster {
+  Founding::Options options;
+  // A proposal that an earlier start accepted without learning the outcome.
+  std::optional<FoundingProposal> accepted;
+};
+// Asks the members of a cluster to admit this server.
+struct JoinCluster {
+  Joining::Options options;
+};
+using Beginning = std::variant<ResumeMember, FoundCluster, JoinCluster>;
+
+struct StartUp {
+  io::DataDirectory directory;
+  Beginning beginning;
+  // The id in the data directory, or else in the options.
+  std::string id;
+};
+
+// Opens the data directory and decides how to begin. The error says why the server cannot start.
+std::expected<StartUp, Exit> start_up(const Options& options);
+
+// Begins to join the cluster of the peers: stores the token by which its members will know this
+// server. Requires: the directory is empty.
+std::expected<JoinCluster, Exit> begin_joining(const Options& options,
+                                               const io::DataDirectory& directory);
+
+// Stores the proposal that this server has accepted, to survive a restart; nullopt removes it.
+Result<void> store_proposal(const io::DataDirectory& directory,
+                            const std::optional<FoundingProposal>& accepted);
+// Makes the directory that of an initial member. Requires: the cluster exists.
+Result<io::OpenedLogStore> store_founder(const io::DataDirectory& directory, const std::string& id,
+                                         const FoundingProposal& proposal);
+// Makes the directory that of a member. Requires: the cluster has admitted this server.
+Result<io::OpenedLogStore> store_joiner(const io::DataDirectory& directory, const Joined& joined);
+
+}  // namespace anchor::server

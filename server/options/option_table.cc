@@ -1,0 +1,417 @@
+#include "server/options/option_table.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <utility>
+
+#include "core/base/text.h"
+#include "io/net/host_port.h"
+#include "io/net/server_name.h"
+#include "server/discovery/dns_lookup.h"
+#include "server/options/usable_cores.h"
+#include "server/requests/web_origins.h"
+
+namespace anchor::server {
+namespace {
+
+Result<void> set_port(std::uint16_t& port, std::string_view text) {
+  const auto number = parse_number(text, 1, 65535);
+  if (!number) return std::unexpected(number.error());
+  port = static_cast<std::uint16_t>(*number);
+  return {};
+}
+
+Result<void> set_duration(Duration& duration, std::string_view text,
+                          Duration most = std::chrono::hours(1)) {
+  const auto parsed = parse_duration(text, 1ms, most);
+  if (!parsed) return std::unexpected(parsed.error());
+  duration = *parsed;
+  return {};
+}
+
+// At most one minute: at each start a server waits this long, since it may have promised its vote.
+Result<void> set_election_timeout(Options& options, std::string_view text) {
+  return set_duration(options.election_timeout, text, std::chrono::minutes(1));
+}
+
+Result<void> set_http_idle_timeout(Options& options, std::string_view text) {
+  auto set = set_duration(options.http_idle_timeout, text);
+  if (set && options.http_idle_timeout < 1s) return failure("it must be at least 1s");
+  return set;
+}
+
+Result<void> set_slow_request(Options& options, std::string_view text) {
+  const auto parsed = parse_duration(text == "0" ? "0s" : text, 0s, std::chrono::hours(1));
+  if (!parsed) return std::unexpected(parsed.error());
+  options.slow_request = *parsed;
+  return {};
+}
+
+Result<void> set_io_threads(Options& options, std::string_view text) {
+  const auto number = parse_number(text, 0, 64);
+  if (!number) return std::unexpected(number.error());
+  options.io_threads = *number;
+  return {};
+}
+
+Result<void> set_max_clock_drift(Options& options, std::string_view text) {
+  constexpr std::uint32_t kMost = 500'000;
+  const auto ppm = parse_percent_ppm(text);
+  if (!ppm) return failure(ppm.error().message + ", from 0% to 50%");
+  if (*ppm > kMost) return failure("'" + std::string(text) + "' is not from 0% to 50%");
+  options.max_clock_drift_ppm = *ppm;
+  return {};
+}
+
+Result<void> set_yes_or_no(bool& target, std::string_view text) {
+  if (text != "yes" && text != "no") return failure("it must be yes or no");
+  target = text == "yes";
+  return {};
+}
+
+Result<void> set_text(std::string& target, std::string_view text) {
+  target = text;
+  return {};
+}
+
+// Sets the host to listen on. `port` is that of the option `port_name`: a port in `text` must be
+// the same.
+Result<void> set_listen(std::string& target, std::string_view text, std::uint16_t port,
+                        std::string_view port_name) {
+  const auto parsed = io::parse_written_host(text);
+  if (!parsed) return std::unexpected(parsed.error());
+  if (parsed->port != 0 && parsed->port != port) {
+    return failure("'" + std::string(text) + "' has another port than " + std::string(port_name) +
+                   ", which is " + std::to_string(port) + ": give " + std::string(port_name) + " " +
+                   std::to_string(parsed->port));
+  }
+  target = parsed->host;
+  return {};
+}
+
+// Sets an address to which others connect.
+Result<void> set_advertised(std::string& target, std::string_view text) {
+  auto address = io::parse_dialled_address(text);
+  if (!address) return std::unexpected(address.error());
+  target = *std::move(address);
+  return {};
+}
+
+Result<void> set_id(Options& options, std::string_view text) {
+  if (auto sound = io::check_server_id(text); !sound) return sound;
+  options.id = text;
+  options.id_given = true;
+  return {};
+}
+
+// Sets a list whose items are separated by commas, with an optional comma at the end. Drops
+// repeats.
+Result<void> set_list(std::vector<std::string>& target, std::string_view list,
+                      Result<std::string> (*parse)(std::string_view)) {
+  target.clear();
+  list = unquoted(list);
+  while (true) {
+    const std::size_t comma = std::min(list.find(','), list.size());
+    auto item = parse(list.substr(0, comma));
+    if (!item) return std::unexpected(item.error());
+    if (std::ranges::count(target, *item) == 0) target.push_back(*std::move(item));
+    list.remove_prefix(std::min(comma + 1, list.size()));
+    if (trimmed(list).empty()) return {};
+  }
+}
+
+Result<void> set_peers(Options& options, std::string_view text) {
+  return set_list(options.peers, text, [](std::string_view item) -> Result<std::string> {
+    if (std::string name = lower_case(unquoted(item)); is_srv_name(name)) return name;
+    const auto address = io::parse_written_address(item);
+    if (!address) return std::unexpected(address.error());
+    if (is_srv_name(address->host))
+      return failure("an SRV name has no port: give " + address->host);
+    return io::to_text(*address);
+  });
+}
+
+constexpr std::size_t kMostFounders = 9;
+
+Result<void> set_founders(Options& options, std::string_view text) {
+  auto set = set_list(options.founders, text, [](std::string_view item) -> Result<std::string> {
+    if (auto sound = io::check_server_id(unquoted(item)); !sound)
+      return std::unexpected(sound.error());
+    return std::string(unquoted(item));
+  });
+  if (options.founders.size() <= kMostFounders) return set;
+  return failure("name at most " + std::to_string(kMostFounders) + " servers; the others join");
+}
+
+Result<void> set_bootstrap_expect(Options& options, std::string_view text) {
+  const auto number = parse_number(text, 1, kMostFounders);
+  if (!number) return std::unexpected(number.error());
+  options.bootstrap_expect = *number;
+  return {};
+}
+
+template <typename Choice, std::size_t n>
+Result<void> set_choice(Choice& target, std::string_view text,
+                        const std::array<std::pair<std::string_view, Choice>, n>& choices) {
+  std::string names;
+  for (const auto& [name, choice] : choices) {
+    if (name == lower_case(text)) {
+      target = choice;
+      return {};
+    }
+    names += (names.empty() ? "" : ", ") + std::string(name);
+  }
+  return failure("'" + std::string(text) + "' is not one of " + names);
+}
+
+Result<void> set_snapshot_bytes(Options& options, std::string_view text) {
+  const auto size = parse_size(text, 64 << 10, std::uint64_t{64} << 30);
+  if (!size) return std::unexpected(size.error());
+  options.snapshot_bytes = *size;
+  options.snapshot_bytes_given = true;
+  return {};
+}
+
+Result<void> set_snapshot_rate(Options& options, std::string_view text) {
+  const auto size = parse_size(text, 1 << 20, std::uint64_t{64} << 30);
+  if (!size) return std::unexpected(size.error());
+  options.snapshot_bytes_per_second = *size;
+  return {};
+}
+
+Result<void> set_disk_reserve(Options& options, std::string_view text) {
+  constexpr std::uint64_t kLeast = 1 << 20;
+  constexpr std::uint64_t kMost = std::uint64_t{1} << 40;
+  const bool none = parse_size(text) == std::uint64_t{0};
+  const auto size = parse_size(text, none ? 0 : kLeast, kMost);
+  if (!size) return failure(size.error().message + ", or 0");
+  options.disk_reserve_bytes = *size;
+  return {};
+}
+
+// --- Replicated settings (core/kv/settings.h), within their bounds ------------------------------
+
+const kv::Setting& setting(std::string_view name) {
+  return *std::ranges::find(kv::kSettings, name, &kv::Setting::name);
+}
+
+Result<void> set_first(Options& options, std::string_view name,
+                       const Result<std::uint64_t>& value) {
+  if (!value) return std::unexpected(value.error());
+  std::erase_if(options.first_settings, [&](const auto& each) { return each.name == name; });
+  options.first_settings.push_back({std::string(name), *value});
+  return {};
+}
+
+Result<void> set_first_number(Options& options, std::string_view name, std::string_view text) {
+  return set_first(options, name, parse_number(text, setting(name).least, setting(name).most));
+}
+
+Result<void> set_first_size(Options& options, std::string_view name, std::string_view text) {
+  return set_first(options, name, parse_size(text, setting(name).least, setting(name).most));
+}
+
+Result<void> set_session_ttl(Options& options, std::string_view text) {
+  constexpr std::string_view kName = "session_ttl_ms";
+  const auto ttl = parse_duration(text, setting(kName).least * 1ms, setting(kName).most * 1ms);
+  if (!ttl) return std::unexpected(ttl.error());
+  return set_first(options, kName, static_cast<std::uint64_t>(*ttl / 1ms));
+}
+
+Result<void> set_feature_level(Options& options, std::string_view text) {
+  const auto level = parse_number(text, 1, kv::kFeatureLevel);
+  if (!level) return std::unexpected(level.error());
+  options.feature_level = *level;
+  return {};
+}
+
+Result<void> set_log_level(Options& options, std::string_view text) {
+  return set_choice(
+      options.log_level, text,
+      std::array<std::pair<std::string_view, LogLevel>, 4>{{{"debug", LogLevel::kDebug},
+                                                            {"info", LogLevel::kInfo},
+                                                            {"warn", LogLevel::kWarn},
+                                                            {"error", LogLevel::kError}}});
+}
+
+Result<void> set_log_format(Options& options, std::string_view text) {
+  return set_choice(
+      options.log_format, text,
+      std::array<std::pair<std::string_view, LogFormat>, 3>{{{"auto", LogFormat::kAuto},
+                                                             {"logfmt", LogFormat::kLogfmt},
+                                                             {"json", LogFormat::kJson}}});
+}
+
+Result<void> set_client_auth(Options& options, std::string_view text) {
+  return set_choice(
+      options.tls.client_auth, text,
+      std::array<std::pair<std::string_view, ClientAuth>, 3>{{{"none", ClientAuth::kNone},
+                                                              {"request", ClientAuth::kRequest},
+                                                              {"require", ClientAuth::kRequire}}});
+}
+
+Result<void> set_switch(bool& target, std::string_view text) {
+  if (text != "true" && text != "false") return set_yes_or_no(target, text);
+  target = text == "true";
+  return {};
+}
+
+// The defaults that are text are also in Options, and a test compares them. Options are applied in
+// this order: a port comes before the host, which may include the port.
+constexpr auto kOptions = std::to_array<Option>({
+    {"id", "NAME",
+     "this server's id, which never changes; if not given, the id in its directory, or else the "
+     "host's name",
+     set_id},
+    {"port", "PORT", "the port for other servers",
+     [](Options& o, std::string_view text) { return set_port(o.port, text); }, "9001"},
+    {"listen", "HOST", "the address to listen on",
+     [](Options& o, std::string_view text) { return set_listen(o.listen, text, o.port, "--port"); },
+     "127.0.0.1"},
+    {"advertise", "HOST:PORT", "the address at which other servers reach this one",
+     [](Options& o, std::string_view text) { return set_advertised(o.advertise, text); },
+     "listen and port", [](const Options& o) { return o.advertise; }},
+    {"http-port", "PORT", "the port for HTTP clients",
+     [](Options& o, std::string_view text) { return set_port(o.http_port, text); }, "port + 1000",
+     [](const Options& o) { return std::to_string(o.http_port); }},
+    {"etcd-port", "PORT",
+     "a second port for clients, for programs that expect etcd at 2379; the HTTP port serves "
+     "etcd's "
+     "API too",
+     [](Options& o, std::string_view text) { return set_port(o.etcd_port, text); }},
+    {"http-listen", "HOST", "the address to listen on for HTTP",
+     [](Options& o, std::string_view text) {
+       const int port = o.http_port == 0 ? o.port + 1000 : o.http_port;
+       return set_listen(o.http_listen, text, static_cast<std::uint16_t>(port), "--http-port");
+     },
+     "as --listen", [](const Options& o) { return o.http_listen; }},
+    {"http-advertise", "HOST:PORT", "the address at which clients reach this server",
+     [](Options& o, std::string_view text) { return set_advertised(o.http_advertise, text); },
+     "the advertised host and http-port", [](const Options& o) { return o.http_advertise; }},
+    {"http-idle-timeout", "DURATION",
+     "time after which a client's idle connection is closed, from 1s to 1h; load balancers must "
+     "close theirs first",
+     set_http_idle_timeout, "2m"},
+    {"io-threads", "N",
+     "threads for the connections of clients, up to 64 (0: the main thread serves them)",
+     set_io_threads, "0 on up to 3 cores, else half of the cores, at most 4",
+     [](const Options& o) { return std::to_string(o.io_threads.value_or(default_io_threads())); }},
+    {"cors-origin", "ORIGIN,...",
+     "origins of web pages that may use this server from a browser, such as https://example.com",
+     [](Options& o, std::string_view text) { return set_web_origins(o.cors_origins, text); }},
+    {"no-console", kSwitch, "do not serve the web console at /console",
+     [](Options& o, std::string_view text) { return set_switch(o.no_console, text); }, "no"},
+    {"tls-cert", "FILE",
+     "this server's certificate in PEM; with --tls-key and --tls-ca, both ports use TLS",
+     [](Options& o, std::string_view text) { return set_text(o.tls.cert, text); }},
+    {"tls-key", "FILE", "the private key of --tls-cert",
+     [](Options& o, std::string_view text) { return set_text(o.tls.key, text); }},
+    {"tls-ca", "FILE", "the CAs that sign the servers' certificates",
+     [](Options& o, std::string_view text) { return set_text(o.tls.ca, text); }},
+    {"tls-client-ca", "FILE",
+     "the CAs that sign the clients' certificates, if they differ from --tls-ca",
+     [](Options& o, std::string_view text) { return set_text(o.tls.client_ca, text); }},
+    {"tls-client-auth", "MODE",
+     "whether HTTP clients present a certificate: none, request or require", set_client_auth,
+     "none"},
+    {"tls-transition", kSwitch,
+     "accept plain connections too, while a running cluster changes to TLS",
+     [](Options& o, std::string_view text) { return set_switch(o.tls.transition, text); }, "no"},
+    {"dir", "DIR", "the data directory",
+     [](Options& o, std::string_view text) {
+       const std::size_t end = text.find_last_not_of('/');  // "/" stays
+       return set_text(o.dir, text.substr(0, end == std::string_view::npos ? 1 : end + 1));
+     },
+     "./data/<id>", [](const Options& o) { return o.dir; }},
+    {"peers", "HOST:PORT,...",
+     "other servers, to join their cluster or to create one with them; a DNS name may stand for "
+     "several, and so may an SRV name such as _peer._tcp.example.com",
+     set_peers},
+    {"founders", "ID,...",
+     "the servers that create the cluster together; other servers join it, and so do these once it "
+     "exists",
+     set_founders},
+    {"bootstrap-expect", "N",
+     "create a cluster as soon as N servers with empty directories see each other",
+     set_bootstrap_expect},
+    {"election-timeout", "DURATION",
+     "minimum time without a leader before a server starts an election", set_election_timeout,
+     "300ms"},
+    {"heartbeat-interval", "DURATION",
+     "maximum time between two messages of the leader to a follower",
+     [](Options& o, std::string_view text) { return set_duration(o.heartbeat_interval, text); },
+     "50ms"},
+    {"max-clock-drift", "PERCENT",
+     "maximum rate at which any server's clock runs fast or slow; lease reads depend on it",
+     set_max_clock_drift, "1%"},
+    {"snapshot-bytes", "SIZE",
+     "take a snapshot each time the log has grown by this size (default: 64MiB, or about the "
+     "size of the data if that is more)",
+     set_snapshot_bytes},
+    {"snapshot-rate", "SIZE",
+     "maximum bytes per second with which a leader sends snapshots to other servers",
+     set_snapshot_rate, "128MiB"},
+    {"disk-reserve", "SIZE",
+     "disk space to reserve for deletes and snapshots; when too many servers have little more than "
+     "that free, writes that need space are refused (0: never)",
+     set_disk_reserve, "256MiB"},
+    {"accept-older-copies", "yes|no",
+     "yes: accept members whose data directories are older copies; only for one start of every "
+     "server after the whole cluster was restored from copies",
+     [](Options& o, std::string_view text) { return set_yes_or_no(o.accept_older_copies, text); },
+     "no"},
+    {"forget-contradiction", "yes|no",
+     "yes: take part again although a leader's log has contradicted this server's, which may lose "
+     "acknowledged writes; only for one start, as docs/operate/operating.md describes",
+     [](Options& o, std::string_view text) { return set_yes_or_no(o.forget_contradiction, text); },
+     "no"},
+    {"digest-interval", "DURATION",
+     "interval at which the members compare digests of their data, if it has changed",
+     [](Options& o, std::string_view text) { return set_duration(o.digest_interval, text); },
+     "10s"},
+    {"scrub-interval", "DURATION",
+     "interval at which the data in memory is verified against its digest",
+     [](Options& o, std::string_view text) { return set_duration(o.scrub_interval, text); }, "10m"},
+    {"feature-level", "N",
+     "new clusters only: the highest feature level to start at; 1 lets every older version join",
+     set_feature_level, "5"},
+    {"history-revisions", "N",
+     "new clusters only: maximum number of past revisions to keep (default: 100000 to 600000, in "
+     "proportion to --history-bytes); this and the next four are initial values, which PUT "
+     "/settings can change later",
+     [](Options& o, std::string_view text) {
+       return set_first_number(o, "history_revisions", text);
+     }},
+    {"history-bytes", "SIZE",
+     "new clusters only: maximum size of the past revisions (default: 64MiB to 1GiB, as memory, "
+     "disk and quota allow)",
+     [](Options& o, std::string_view text) { return set_first_size(o, "history_bytes", text); }},
+    {"quota-bytes", "SIZE",
+     "new clusters only: maximum size of the store (default: half of the memory that the server "
+     "may use)",
+     [](Options& o, std::string_view text) { return set_first_size(o, "quota_bytes", text); }},
+    {"session-ttl", "DURATION", "new clusters only: time after which an unused session expires",
+     set_session_ttl, "10m"},
+    {"session-count", "N", "new clusters only: maximum number of open sessions",
+     [](Options& o, std::string_view text) { return set_first_number(o, "session_count", text); },
+     "10000"},
+    {"slow-request", "DURATION", "log requests that take this long (0: none)", set_slow_request,
+     "500ms"},
+    {"log-level", "LEVEL", "debug, info, warn or error", set_log_level, "info"},
+    {"log-format", "FORMAT", "auto (logfmt on a terminal, else JSON), logfmt or json",
+     set_log_format, "auto"},
+});
+
+}  // namespace
+
+std::span<const Option> option_table() {
+  return kOptions;
+}
+
+bool is_switch(std::string_view name) {
+  const auto* option = std::ranges::find(kOptions, name, &Option::name);
+  return option != kOptions.end() && option->placeholder == kSwitch;
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,122 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/time.h"
+#include "server/options/options.h"
+#include "server/process/line_writer.h"
+
+namespace spdlog {
+class logger;
+}
+
+namespace anchor::server {
+
+// The fields of a log line, in order. A value is text or a number.
+class Fields {
+ public:
+  Fields& add(std::string_view name, std::string_view value);
+  Fields& add(std::string_view name, std::uint64_t value);
+
+  struct Field {
+    std::string name;
+    std::string value;
+    bool number = false;
+  };
+  const std::vector<Field>& all() const { return fields_; }
+
+ private:
+  std::vector<Field> fields_;
+};
+
+// The last thousand events of the log, with ascending ids.
+class RecentEvents {
+ public:
+  static constexpr std::size_t kKeptCount = 1000;
+
+  // Requires: `first_id` is above the ids of earlier starts, which clients may have seen.
+  explicit RecentEvents(std::uint64_t first_id = 1) : next_id_(first_id) {}
+
+  // Adds a JSON object, and gives it the next id.
+  void add(const nlohmann::ordered_json& event);
+
+  // The kept events have the ids from first_id() up to, but without, next_id().
+  std::uint64_t first_id() const { return next_id_ - events_.size(); }
+  std::uint64_t next_id() const { return next_id_; }
+  // Returns the event as one line of JSON. Requires: the event is still kept.
+  const std::string& at(std::uint64_t id) const { return events_.at(id - first_id()); }
+  // Returns the first id to show to a client that wants all events from `id` on. An id above
+  // next_id() means that the clock was set back between two starts: all kept events are new then.
+  std::uint64_t from(std::uint64_t id) const;
+
+ private:
+  std::deque<std::string> events_;
+  std::uint64_t next_id_;
+};
+
+// The log on stderr: one line per event, in logfmt for people or JSON for programs. It never
+// blocks: lines that stderr does not take in time are lost, and counted. Recent events at info
+// level and above are also kept in memory, whatever the log's level is.
+class Log {
+ public:
+  // kAuto: logfmt if stderr is a terminal, otherwise JSON.
+  Log(LogLevel level, LogFormat format, std::string node);
+  ~Log();
+
+  void debug(std::string_view message, const Fields& fields = {});
+  void info(std::string_view message, const Fields& fields = {});
+  void warn(std::string_view message, const Fields& fields = {});
+  void error(std::string_view message, const Fields& fields = {});
+
+  const RecentEvents& events() const { return events_; }
+  LogFormat format() const { return format_; }
+
+  // Waits up to a second until all lines are written. Call before the process exits abruptly.
+  void flush();
+
+ private:
+  void write(LogLevel level, std::string_view message, const Fields& fields);
+
+  const LogFormat format_;
+  const std::string node_;
+  RecentEvents events_;  // the first id is the time in milliseconds since 1970
+  LineWriter writer_;
+  std::unique_ptr<spdlog::logger> logger_;
+};
+
+// Limits log lines that others can cause at any rate: admits `lines` of them in each period, and
+// counts the others.
+class LogLimit {
+ public:
+  LogLimit(std::uint64_t lines, Duration period) : lines_(lines), period_(period) {}
+
+  // Returns whether a line may be written. If not, it counts as left out. Requires: `now` does not
+  // go back.
+  bool admits(Instant now);
+  // Returns the number of lines left out in past periods, and resets it.
+  std::uint64_t take_left_out(Instant now);
+
+ private:
+  void advance(Instant now);
+
+  std::uint64_t lines_;
+  Duration period_;
+  Instant began_{};
+  std::uint64_t admitted_ = 0;  // in this period
+  std::uint64_t left_out_ = 0;  // in this period
+  std::uint64_t untold_ = 0;    // in past periods, and not reported yet
+};
+
+// Returns a line of the log without its newline. `time` is in RFC 3339.
+std::string format_line(LogFormat format, std::string_view time, std::string_view level,
+                        std::string_view node, std::string_view message, const Fields& fields);
+
+}  // namespace anchor::server

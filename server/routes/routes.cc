@@ -1,0 +1,419 @@
+#include "server/routes/routes.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <expected>
+#include <string>
+#include <utility>
+
+#include "core/base/text.h"
+#include "server/api/key_routes.h"
+#include "server/api/lease_routes.h"
+#include "server/api/lock_routes.h"
+#include "server/api/session_routes.h"
+#include "server/api/transaction_routes.h"
+#include "server/options/written_text.h"
+#include "server/requests/request_parts.h"
+
+// To add a route, write its parser and its answer in server/api/NAME_routes.cc, and add it to the
+// table below. If the request is not for the replica, give it a type of its own in ParsedRequest,
+// and answer it in server/clients/http_service.cc.
+namespace anchor::server {
+namespace {
+
+using io::HttpMethod;
+using io::HttpResponse;
+
+constexpr std::array kMethods = {HttpMethod::kGet,  HttpMethod::kHead,   HttpMethod::kPut,
+                                 HttpMethod::kPost, HttpMethod::kDelete, HttpMethod::kOther};
+using MethodSet = std::uint32_t;
+constexpr MethodSet set_of(HttpMethod method) {
+  return MethodSet{1} << static_cast<unsigned>(method);
+}
+constexpr MethodSet kNone = 0;
+constexpr MethodSet kGet = set_of(HttpMethod::kGet);
+constexpr MethodSet kReads = kGet | set_of(HttpMethod::kHead);
+constexpr MethodSet kPut = set_of(HttpMethod::kPut);
+constexpr MethodSet kPost = set_of(HttpMethod::kPost);
+constexpr MethodSet kDelete = set_of(HttpMethod::kDelete);
+constexpr MethodSet kAll = kReads | kPut | kPost | kDelete;
+
+using Parsed = std::expected<ParsedRequest, ApiError>;
+
+// What the requests of a route may have, and how they are treated.
+struct Rules {
+  MethodSet with_body = kNone;
+  MethodSet with_session = kNone;
+  std::string_view parameter{};  // the one that is allowed; "*": the parser checks them
+  bool administers = false;
+  bool answered_when_full = false;
+};
+constexpr std::string_view kAnyParameter = "*";
+
+// Requests that break the rules are refused before they are parsed.
+struct Route {
+  std::string_view pattern;  // "/lease/{id}": any text may replace the braces
+  MethodSet methods;
+  Needs needs;
+  Parsed (*parse)(const io::HttpRequest&, const HttpTarget&);
+  Rules rules{};
+};
+
+// Parses with the function of a route, which returns the route's own type of request.
+template <auto parser>
+Parsed by(const io::HttpRequest& request, const HttpTarget& target) {
+  auto parsed = parser(request, target);
+  if (!parsed) return std::unexpected(std::move(parsed.error()));
+  return Parsed(std::in_place, *std::move(parsed));
+}
+// For requests in which there is nothing to parse.
+template <auto request>
+Parsed always(const io::HttpRequest& /*request*/, const HttpTarget& /*target*/) {
+  return request;
+}
+
+Parsed parse_settings(const io::HttpRequest& request, const HttpTarget& target) {
+  if (request.method != HttpMethod::kPut) return SettingsRequest{};
+  return by<parse_change_settings>(request, target);
+}
+
+template <auto change_parser>
+Parsed read_or(const io::HttpRequest& request, const HttpTarget& target) {
+  const bool reads = (kReads & set_of(request.method)) != 0;
+  return reads ? by<parse_access_read>(request, target) : by<change_parser>(request, target);
+}
+
+constexpr Rules kAdminRules{.with_body = kPost, .administers = true};
+constexpr Rules kHealthRules{.parameter = "exclude", .answered_when_full = true};
+constexpr Rules kJsonRules{.with_body = kPut | kPost};
+constexpr Rules kKeyRules{.with_body = kAll, .with_session = kAll, .parameter = kAnyParameter};
+using enum Needs;
+
+// All routes, and the right that each needs. The first pattern that fits a path counts.
+constexpr auto kRoutes = std::to_array<Route>({
+    {"/kv/", kAll, kKeys, by<parse_key_request>, kKeyRules},
+    {"/kv/{key}", kAll, kKeys, by<parse_key_request>, kKeyRules},
+    {"/txn", kPost, kKeys, by<parse_transaction>, {.with_body = kPost, .with_session = kPost}},
+    {"/watch", kGet, kKeys, by<parse_watch_request>, {.parameter = kAnyParameter}},
+    {"/lease", kReads | kPost, kUser, by<parse_leases>, {.parameter = "ttl"}},
+    {"/lease/{id}/keepalive", kPost, kOwner, by<parse_keep_alive>},
+    {"/lease/{id}", kReads | kDelete, kOwner, by<parse_one_lease>},
+    {"/lock/{name}", kPost | kDelete, kKeys, by<parse_lock_request>, {.parameter = kAnyParameter}},
+    {"/session", kPost, kUser, by<parse_open_session>},
+    {"/session/{id}", kDelete, kOwner, by<parse_close_session>},
+    {"/settings", kReads | kPut, kOperate, parse_settings, {.with_body = kPut}},
+    {"/compact", kPost, kOperate, by<parse_compact>, {.parameter = "revision"}},
+    {"/join", kPost, kOperate, by<parse_join>, kAdminRules},
+    {"/remove", kPost, kOperate, by<parse_remove>, kAdminRules},
+    {"/promote", kPost, kOperate, by<parse_promote>, kAdminRules},
+    {"/transfer", kPost, kOperate, by<parse_transfer>, kAdminRules},
+    {"/members", kReads, kUser, always<MembersRequest{}>},
+    {"/snapshot", kPost, kOperate, always<SnapshotRequest{}>},
+    {"/backup", kGet, kBackup, always<SnapshotRequest{.wants_file = true}>},
+    {"/auth", kReads, kUser, by<parse_access_read>},
+    {"/auth/enable", kPost, kRootEvenIfOff, by<parse_access_switch>, kJsonRules},
+    {"/auth/disable", kPost, kRoot, by<parse_access_switch>, kJsonRules},
+    {"/auth/users", kReads, kRoot, by<parse_access_read>},
+    {"/auth/users/{name}/tokens", kPost, kRoot, by<parse_token_change>},
+    {"/auth/users/{name}/tokens/{id}", kDelete, kRoot, by<parse_token_change>},
+    {"/auth/users/{name}", kAll, kRoot, read_or<parse_user_change>, kJsonRules},
+    {"/auth/roles", kReads, kRoot, by<parse_access_read>},
+    {"/auth/roles/{name}", kReads | kPut | kDelete, kRoot, read_or<parse_role_change>, kJsonRules},
+    {"/status", kReads, kMonitor, always<StatusRequest{}>, {.answered_when_full = true}},
+    {"/metrics", kReads, kMonitor, always<MetricsRequest{}>, {.answered_when_full = true}},
+    {"/events", kGet, kMonitor, by<parse_events_request>, {.parameter = "from"}},
+    {"/cluster", kReads, kMonitor, by<parse_cluster_request>, {.parameter = "events_after"}},
+    {"/console", kReads, kNothing, by<parse_console_request>},
+    {"/console/{file}", kReads, kNothing, by<parse_console_request>},
+    {"/livez", kReads, kNothing, by<parse_health>, kHealthRules},
+    {"/readyz", kReads, kNothing, by<parse_health>, kHealthRules},
+    {"/health", kReads, kNothing, by<parse_health>, kHealthRules},
+});
+// The target of "OPTIONS *": the server as a whole, which has no content.
+constexpr Route kServer{"*", kAll, kNothing, nullptr};
+
+using Rpc = etcd::Method;
+
+// A method of etcd's API.
+struct EtcdRoute {
+  std::string_view path;
+  std::string_view gateway_path;
+  Needs needs;
+  Rpc method;
+};
+
+// All of them, and the right that each needs. The last row stands for all other methods.
+constexpr auto kEtcdRoutes = std::to_array<EtcdRoute>({
+    {"/etcdserverpb.KV/Put", "/v3/kv/put", kKeys, Rpc::kPut},
+    {"/etcdserverpb.KV/Range", "/v3/kv/range", kKeys, Rpc::kRange},
+    {"/etcdserverpb.KV/Txn", "/v3/kv/txn", kKeys, Rpc::kTxn},
+    {"/etcdserverpb.KV/DeleteRange", "/v3/kv/deleterange", kKeys, Rpc::kDeleteRange},
+    {"/etcdserverpb.KV/Compact", "/v3/kv/compaction", kOperate, Rpc::kCompact},
+    {"/etcdserverpb.Watch/Watch", "/v3/watch", kKeys, Rpc::kWatch},
+    {"/etcdserverpb.Lease/LeaseGrant", "/v3/lease/grant", kUser, Rpc::kLeaseGrant},
+    {"/etcdserverpb.Lease/LeaseKeepAlive", "/v3/lease/keepalive", kOwner, Rpc::kLeaseKeepAlive},
+    {"/etcdserverpb.Lease/LeaseRevoke", "/v3/lease/revoke", kOwner, Rpc::kLeaseRevoke},
+    {"/etcdserverpb.Lease/LeaseTimeToLive", "/v3/lease/timetolive", kOwner, Rpc::kLeaseTimeToLive},
+    {"/etcdserverpb.Lease/LeaseLeases", "/v3/lease/leases", kUser, Rpc::kLeaseLeases},
+    // Patroni asks for the members before it logs in.
+    {"/etcdserverpb.Cluster/MemberList", "/v3/cluster/member/list", kAnyone, Rpc::kMemberList},
+    {"/etcdserverpb.Maintenance/Status", "/v3/maintenance/status", kUser, Rpc::kStatus},
+    {"/etcdserverpb.Maintenance/Alarm", "/v3/maintenance/alarm", kUser, Rpc::kAlarm},
+    {"/etcdserverpb.Maintenance/Defragment", "/v3/maintenance/defragment", kOperate,
+     Rpc::kDefragment},
+    {"/etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate", kUser, Rpc::kAuthenticate},
+    {"/etcdserverpb.Auth/AuthStatus", "/v3/auth/status", kUser, Rpc::kAuthStatus},
+    {"/version", "", kNothing, Rpc::kVersion},
+    {"/health (etcd)", "", kNothing, Rpc::kHealth},
+    {"other (etcd)", "", kNothing, Rpc::kUnimplemented},
+});
+// Their kinds follow those of the routes above and of unknown targets.
+constexpr std::size_t kFirstEtcdKind = (kRoutes.size() + 1) * kMethods.size();
+
+// Returns the path as the table has it; nullopt if it is not a path of the gateway.
+std::optional<std::string> gateway_path_of(std::string_view path) {
+  for (const std::string_view version : {"/v3/", "/v3beta/", "/v3alpha/"}) {
+    if (!path.starts_with(version)) continue;
+    path.remove_prefix(version.size());
+    // Older clients know the routes of leases under this name.
+    if (path.starts_with("kv/lease/")) path.remove_prefix(3);
+    return "/v3/" + std::string(path);
+  }
+  return std::nullopt;
+}
+
+// Returns null if the request is for anchor's own API.
+const EtcdRoute* etcd_route_of(const io::HttpRequest& request) {
+  if (request.kind) {
+    return *request.kind < kFirstEtcdKind ? nullptr : &kEtcdRoutes[*request.kind - kFirstEtcdKind];
+  }
+  if (!request.grpc && !request.etcd_port && !request.target.starts_with("/v")) return nullptr;
+  const auto find = [](const auto& wanted, auto field) {
+    return std::ranges::find(kEtcdRoutes.begin(), &kEtcdRoutes.back(), wanted, field);
+  };
+  const std::string_view path = request.target.substr(0, request.target.find('?'));
+  if (request.grpc || path == "/version") return find(path, &EtcdRoute::path);
+  if (request.etcd_port && path == "/health") return find(Rpc::kHealth, &EtcdRoute::method);
+  const auto gateway_path = gateway_path_of(path);
+  return gateway_path ? find(*gateway_path, &EtcdRoute::gateway_path) : nullptr;
+}
+
+bool fits(const Route& route, std::string_view path) {
+  const std::size_t brace = route.pattern.find('{');
+  if (brace == std::string_view::npos) return path == route.pattern;
+  const std::string_view ending = route.pattern.substr(route.pattern.find('}') + 1);
+  if (!path.starts_with(route.pattern.substr(0, brace))) return false;
+  // A second pair of braces ends its pattern.
+  if (ending.ends_with('}')) return path.substr(brace).contains(ending.substr(0, ending.find('{')));
+  return path.substr(brace).ends_with(ending);
+}
+
+// Returns null if the target has no route.
+const Route* find_route(std::string_view target) {
+  if (target == kServer.pattern) return &kServer;
+  const std::string_view path = target.substr(0, target.find('?'));
+  const auto found =
+      std::ranges::find_if(kRoutes, [&](const Route& route) { return fits(route, path); });
+  return found == kRoutes.end() ? nullptr : &*found;
+}
+
+// Avoids the search if the request's kind is known.
+const Route* route_of(const io::HttpRequest& request) {
+  const std::size_t place = request.kind ? *request.kind / kMethods.size() : kRoutes.size();
+  if (place > kRoutes.size()) return nullptr;
+  return place < kRoutes.size() ? &kRoutes[place] : find_route(request.target);
+}
+
+HttpResponse refused(const ApiError& error, const Route* route, const io::HttpRequest& request) {
+  if (const auto method = etcd_method_of(request))
+    return etcd::render_refusal(*method, request, error);
+  if (route != nullptr && route->rules.administers) return render_admin_error(error);
+  return render_error(error, error_style(request));
+}
+
+HttpResponse not_allowed(const Route& route, const io::HttpRequest& request) {
+  std::string allowed;
+  for (const HttpMethod method : kMethods) {
+    if ((route.methods & set_of(method)) == 0) continue;
+    if (!allowed.empty()) allowed += ", ";
+    allowed += io::method_name(method);
+  }
+  HttpResponse response = refused(method_not_allowed(allowed), &route, request);
+  response.add_header("Allow", allowed);
+  return response;
+}
+
+std::optional<ApiError> check_parameters(const Route& route, const HttpTarget& target) {
+  if (route.rules.parameter == kAnyParameter) return std::nullopt;
+  for (const QueryParameter& parameter : target.parameters) {
+    if (!route.rules.parameter.empty() && parameter.name == route.rules.parameter) continue;
+    return bad_parameter("the parameter " + in_quotes(parameter.text) + " is unknown");
+  }
+  return std::nullopt;
+}
+
+// Returns what is wrong with the headers that describe a body; nullopt if nothing is. A value is
+// stored as it is sent, and returned without the client's headers. So a part must not replace a
+// whole value, and a compressed value must not be taken for the original.
+std::optional<ApiError> check_content(const io::HttpRequest& request) {
+  if (request.header("Content-Range")) {
+    return bad_request(
+        "Content-Range is not supported: values are written as a whole, not in parts; nothing was "
+        "applied. Send the whole value without this header");
+  }
+  const auto coding = request.header("Content-Encoding");
+  if (!coding || coding->empty() || io::equals_ignoring_case(*coding, "identity")) {
+    return std::nullopt;
+  }
+  return unsupported_content("Content-Encoding " + in_quotes(*coding) +
+                             " is not supported: readers would get the value without that header. "
+                             "Send it uncompressed, or without the header to store these bytes");
+}
+
+Parsed parse(const Route& route, const io::HttpRequest& request) {
+  const auto target = parse_target(request.target);
+  if (!target) return std::unexpected(target.error());
+  if (auto error = check_parameters(route, *target)) return std::unexpected(*std::move(error));
+  const MethodSet method = set_of(request.method);
+  if ((route.rules.with_body & method) == 0 && !request.body.empty()) {
+    return std::unexpected(bad_request("this request must not have a body"));
+  }
+  if ((route.rules.with_body & (kPut | kPost) & method) != 0) {
+    if (auto error = check_content(request)) return std::unexpected(*std::move(error));
+  }
+  if ((route.rules.with_session & method) == 0) {
+    const auto session = session_write_of(request);
+    if (!session) return std::unexpected(session.error());
+    if (*session) return std::unexpected(bad_request("Anchor-Session is for writes of keys"));
+  }
+  return route.parse(request, *target);
+}
+
+}  // namespace
+
+std::optional<etcd::Method> etcd_method_of(const io::HttpRequest& request) {
+  const EtcdRoute* route = etcd_route_of(request);
+  return route == nullptr ? std::nullopt : std::optional(route->method);
+}
+
+ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& origins) {
+  const Route* route = route_of(request);
+  if (const auto error = origins.refuse(request)) return refused(*error, route, request);
+  if (auto preflight = origins.answer_preflight(request)) return *std::move(preflight);
+  if (const auto method = etcd_method_of(request)) {
+    auto parsed = etcd::parse_request(*method, request);
+    return parsed ? ParsedRequest(*std::move(parsed)) : std::move(parsed.error());
+  }
+  if (route == nullptr) return refused(route_not_found(), nullptr, request);
+  if ((route->methods & set_of(request.method)) == 0) return not_allowed(*route, request);
+  Parsed parsed = parse(*route, request);
+  if (!parsed) return refused(parsed.error(), route, request);
+  return *std::move(parsed);
+}
+
+Needs needs_of(const io::HttpRequest& request) {
+  // No route has such a method, and browsers send their preflights without credentials.
+  if (request.method == HttpMethod::kOther) return Needs::kNothing;
+  if (const EtcdRoute* route = etcd_route_of(request)) return route->needs;
+  const Route* route = route_of(request);
+  return route == nullptr ? Needs::kUser : route->needs;
+}
+
+kv::Right right_for(Needs needs) {
+  switch (needs) {
+    case Needs::kNothing:
+    case Needs::kAnyone:
+    case Needs::kUser:
+    case Needs::kKeys:
+    case Needs::kOwner:
+      return kv::Right::kUser;
+    case Needs::kMonitor:
+      return kv::Right::kMonitor;
+    case Needs::kOperate:
+      return kv::Right::kOperate;
+    case Needs::kBackup:
+      return kv::Right::kBackup;
+    case Needs::kUnspecified:
+    case Needs::kRoot:
+    case Needs::kRootEvenIfOff:
+      break;
+  }
+  return kv::Right::kRoot;
+}
+
+bool is_answered_when_full(const io::HttpRequest& request) {
+  if (etcd_method_of(request) == Rpc::kHealth) return true;
+  const Route* route = route_of(request);
+  return route != nullptr && route->rules.answered_when_full;
+}
+
+io::HttpOverlap overlap_of(const io::HttpRequest& request) {
+  const MethodSet method = set_of(request.method);
+  if ((kReads & method) != 0) return io::HttpOverlap::kReads;
+  const Route* route = route_of(request);
+  const bool writes_keys = route != nullptr && (route->rules.with_session & method) != 0;
+  return writes_keys ? io::HttpOverlap::kWrites : io::HttpOverlap::kNone;
+}
+
+// The kind combines the positions of the route and of the method.
+std::size_t kind_of(const io::HttpRequest& request) {
+  if (const EtcdRoute* route = etcd_route_of(request)) {
+    return kFirstEtcdKind + (route - kEtcdRoutes.data());
+  }
+  const Route* route = route_of(request);
+  const bool other = route == nullptr || route == &kServer;
+  const std::size_t place = other ? kRoutes.size() : route - kRoutes.data();
+  return place * kMethods.size() + static_cast<std::size_t>(request.method);
+}
+
+etcd::Method etcd_method_of_kind(std::size_t kind) {
+  return kEtcdRoutes[kind - kFirstEtcdKind].method;
+}
+
+std::vector<RequestKind> request_kinds() {
+  std::vector<RequestKind> kinds;
+  for (std::size_t i = 0; i <= kRoutes.size(); ++i) {
+    const Route route =
+        i < kRoutes.size() ? kRoutes[i] : Route{"other", kNone, Needs::kUser, nullptr};
+    for (const HttpMethod method : kMethods) {
+      // The routes that write keys are those that allow sessions.
+      const bool of_keys = (route.rules.with_session & set_of(method)) != 0;
+      const bool reads = (kReads & set_of(method)) != 0;
+      kinds.push_back({.route = route.pattern,
+                       .method = io::method_name(method),
+                       .reads_keys = of_keys && reads,
+                       .writes_keys = of_keys && !reads,
+                       .allowed = (route.methods & set_of(method)) != 0,
+                       .needs = route.needs});
+    }
+  }
+  for (const EtcdRoute& route : kEtcdRoutes) {
+    const Rpc method = route.method;
+    kinds.push_back(
+        {.route = route.path,
+         .method = method == Rpc::kVersion || method == Rpc::kHealth ? "GET" : "POST",
+         .reads_keys = method == Rpc::kRange,
+         .writes_keys = method == Rpc::kPut || method == Rpc::kDeleteRange || method == Rpc::kTxn,
+         .allowed = method != Rpc::kUnimplemented,
+         .needs = route.needs,
+         .of_etcd = true});
+  }
+  return kinds;
+}
+
+HttpResponse render_refusal(const io::HttpRefusal& refusal, const io::HttpRequest* partial) {
+  ApiError error = refused_by_http(refusal);
+  // Values have a lower limit than bodies in general.
+  if (refusal.status == 413 && partial != nullptr && partial->target.starts_with("/kv/")) {
+    error = value_too_large();
+  }
+  if (partial == nullptr) return render_error(error, ErrorStyle::kLine);
+  return refused(error, find_route(partial->target), *partial);
+}
+
+HttpResponse render_refusal(const ApiError& error, const io::HttpRequest& request) {
+  return refused(error, route_of(request), request);
+}
+
+}  // namespace anchor::server
