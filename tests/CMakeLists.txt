@@ -45,14 +45,14 @@ anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)
 find_package(yaml-cpp REQUIRED)
 anchor_tests(cluster FOLDERS cluster
   LIBRARIES anchor_client_api anchor_cli yaml-cpp)
-file(GLOB harness CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cluster/*.cc)
-list(FILTER harness EXCLUDE REGEX "_(test|preload)\\.cc$")
+file(GLOB harness CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cluster/harness/*.cc)
+list(FILTER harness EXCLUDE REGEX "_preload\\.cc$")
 target_sources(tests_cluster PRIVATE ${harness} chaos/host.cc)
 # Slows down the disk writes of a process that preloads it.
-add_library(slow_disk MODULE cluster/slow_disk_preload.cc)
+add_library(slow_disk MODULE cluster/harness/slow_disk_preload.cc)
 target_link_libraries(slow_disk PRIVATE anchor_warnings)
 set_target_properties(slow_disk PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-add_library(slept_clock MODULE cluster/slept_clock_preload.cc)
+add_library(slept_clock MODULE cluster/harness/slept_clock_preload.cc)
 add_dependencies(tests_cluster anchor anchorctl slow_disk slept_clock)
 add_subdirectory(chaos)
 # Builds the simulator once more, so no other test runs beside it.

@@ -17,7 +17,7 @@ target_link_libraries(bench_watch_load PRIVATE CLI11::CLI11 anchor_warnings)
 
 # Measures a cluster of real processes. Uses the harness of tests/cluster.
 file(GLOB sources CONFIGURE_DEPENDS cluster/*.cc)
-set(harness ${PROJECT_SOURCE_DIR}/tests/cluster)
+set(harness ${PROJECT_SOURCE_DIR}/tests/cluster/harness)
 add_executable(bench_cluster EXCLUDE_FROM_ALL ${sources}
   ${harness}/connection.cc ${harness}/http_client.cc ${harness}/process.cc)
 target_link_libraries(bench_cluster

@@ -3,7 +3,7 @@ find_package(CLI11 REQUIRED)
 # The program `chaos` tests real servers under faults. It uses the harness of tests/cluster.
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
-set(harness ${PROJECT_SOURCE_DIR}/tests/cluster)
+set(harness ${PROJECT_SOURCE_DIR}/tests/cluster/harness)
 add_executable(chaos ${sources}
   ${harness}/connection.cc ${harness}/http_client.cc ${harness}/process.cc
   ${harness}/slow_disk.cc)

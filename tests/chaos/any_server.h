@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "tests/chaos/chaos_history.h"
-#include "tests/cluster/http_client.h"
+#include "tests/cluster/harness/http_client.h"
 
 namespace anchor::chaos {
 

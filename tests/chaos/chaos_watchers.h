@@ -12,7 +12,7 @@
 #include "tests/chaos/chaos_event_stream.h"
 #include "tests/chaos/host.h"
 #include "tests/chaos/watch_history.h"
-#include "tests/cluster/connection.h"
+#include "tests/cluster/harness/connection.h"
 
 namespace anchor::chaos {
 

@@ -13,7 +13,7 @@
 #include "tests/chaos/chaos_history.h"
 #include "tests/chaos/host.h"
 #include "tests/chaos/requests.h"
-#include "tests/cluster/http_client.h"
+#include "tests/cluster/harness/http_client.h"
 
 namespace anchor::chaos {
 

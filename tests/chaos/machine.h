@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "tests/chaos/host.h"
-#include "tests/cluster/http_client.h"
-#include "tests/cluster/process.h"
-#include "tests/cluster/slow_disk.h"
+#include "tests/cluster/harness/http_client.h"
+#include "tests/cluster/harness/process.h"
+#include "tests/cluster/harness/slow_disk.h"
 
 namespace anchor::chaos {
 

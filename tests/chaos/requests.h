@@ -7,7 +7,7 @@
 
 #include "io/http/http_message.h"
 #include "tests/chaos/chaos_history.h"
-#include "tests/cluster/http_client.h"
+#include "tests/cluster/harness/http_client.h"
 
 namespace anchor::chaos {
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "tests/chaos/host.h"
-#include "tests/cluster/eventually.h"
+#include "tests/cluster/harness/eventually.h"
 
 namespace anchor::chaos {
 

@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "tests/cluster/test_certificates.h"
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/test_certificates.h"
+#include "tests/cluster/harness/test_users.h"
 
 // The promises of docs/operate/access-control.md. rights_test.cc tests the rights of each route.
 namespace anchor::cluster::access_control_test {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "tests/cli/run_cli.h"
-#include "tests/cluster/test_cluster.h"
-#include "tests/cluster/window.h"
+#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/window.h"
 
 // anchorctl with real servers that use TLS and access control.
 namespace anchor::cluster::anchorctl_access_test {

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "tests/cluster/test_cluster.h"
-#include "tests/cluster/window.h"
+#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/window.h"
 #include "tests/paths.h"
 
 // The program anchorctl, with a cluster of real servers.

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "core/storage/snapshot_codec.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 // POST /snapshot and GET /backup.
 namespace anchor::cluster::backup_test {

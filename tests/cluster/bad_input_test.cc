@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster::bad_input_test {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "io/system/find_program.h"
 #include "tests/cli/fake_node.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 // Pages in a real browser, headless Chromium: EventSource, and requests from other origins.
 namespace anchor::cluster::browser_test {

@@ -6,9 +6,9 @@
 #include <stdexcept>
 #include <thread>
 
-#include "tests/cluster/test_certificates.h"
-#include "tests/cluster/test_cluster.h"
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/test_certificates.h"
+#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/test_users.h"
 
 // The library anchor::client with real servers.
 namespace anchor::client::client_library_test {

@@ -4,8 +4,8 @@
 #include <fstream>
 #include <string>
 
-#include "tests/cluster/test_cluster.h"
-#include "tests/cluster/window.h"
+#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/window.h"
 #include "tests/paths.h"
 
 // Completion of anchorctl commands in real shells.

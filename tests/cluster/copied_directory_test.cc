@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster::copied_directory_test {
 namespace {

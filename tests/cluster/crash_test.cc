@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/load.h"
-#include "tests/cluster/test_cluster.h"
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/load.h"
+#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/test_users.h"
 
 namespace anchor::cluster::crash_test {
 namespace {

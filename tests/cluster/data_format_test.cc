@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "tests/cluster/data_sample.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/data_sample.h"
+#include "tests/cluster/harness/test_cluster.h"
 #include "tests/paths.h"
 
 namespace anchor::cluster::data_format_test {

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "tests/cli/run_cli.h"
-#include "tests/cluster/process.h"
-#include "tests/cluster/window.h"
+#include "tests/cluster/harness/process.h"
+#include "tests/cluster/harness/window.h"
 #include "tests/io/temporary_directory.h"
 #include "tests/paths.h"
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 // The verdict that servers and anchorctl share, and the routes of the console.
 namespace anchor::cluster::diagnosis_test {

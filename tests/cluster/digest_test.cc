@@ -11,7 +11,7 @@
 #include "core/storage/snapshot_directory.h"
 #include "core/storage/snapshot_save.h"
 #include "io/storage/disk_snapshot_files.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster::digest_test {
 namespace {

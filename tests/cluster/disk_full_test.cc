@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "tests/cluster/test_cluster.h"
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/test_users.h"
 #include "tests/io/small_disk.h"
 
 namespace anchor::cluster::disk_full_test {

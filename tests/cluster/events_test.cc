@@ -5,8 +5,8 @@
 #include <set>
 #include <string>
 
-#include "tests/cluster/process.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/process.h"
+#include "tests/cluster/harness/test_cluster.h"
 #include "tests/paths.h"
 
 // anchorctl events -f, with real servers.

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "tests/cli/run_cli.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster::exactly_once_test {
 namespace {

@@ -4,7 +4,7 @@
 #include <fstream>
 #include <string>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster::exit_code_test {
 namespace {

@@ -3,8 +3,8 @@
 #include <set>
 #include <string>
 
-#include "tests/cluster/test_cluster.h"
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/test_users.h"
 
 namespace anchor::cluster::founding_test {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/test_cluster.h"
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/test_users.h"
 
 namespace anchor::cluster::io_threads_test {
 namespace {

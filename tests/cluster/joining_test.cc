@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/membership_changes.h"
+#include "tests/cluster/harness/membership_changes.h"
 
 namespace anchor::cluster::joining_test {
 namespace {

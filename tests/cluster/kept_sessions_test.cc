@@ -6,7 +6,7 @@
 
 #include "cli/http/kept_sessions.h"
 #include "tests/cli/run_cli.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 // Sessions that one `anchorctl` process keeps for the next, with real servers.
 namespace anchor::cluster::kept_sessions_test {

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster::keys_test {
 namespace {

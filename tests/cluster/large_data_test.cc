@@ -9,7 +9,7 @@
 #include <string>
 
 #include "io/system/control_groups.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 // Real servers whose log or data is larger than the memory that they have for it.
 namespace anchor::cluster::large_data_test {

@@ -6,7 +6,7 @@
 #include <string>
 #include <thread>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 // Leases and their keys, on a cluster of real servers.
 namespace anchor::cluster::lease_test {

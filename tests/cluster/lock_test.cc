@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 // Locks on a cluster of real servers.
 namespace anchor::cluster::lock_test {

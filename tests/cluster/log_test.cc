@@ -7,7 +7,7 @@
 #include <sstream>
 #include <string>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster::log_test {
 namespace {

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "tests/chaos/host.h"
-#include "tests/cluster/eventually.h"
-#include "tests/cluster/http_client.h"
-#include "tests/cluster/process.h"
+#include "tests/cluster/harness/eventually.h"
+#include "tests/cluster/harness/http_client.h"
+#include "tests/cluster/harness/process.h"
 #include "tests/io/temporary_directory.h"
 
 // Clients whose machine loses power or its network: no packet closes their connections.

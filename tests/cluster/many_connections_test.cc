@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster::many_connections_test {
 namespace {

@@ -11,8 +11,8 @@
 #include <string>
 #include <string_view>
 
-#include "tests/cluster/test_certificates.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_certificates.h"
+#include "tests/cluster/harness/test_cluster.h"
 #include "tests/paths.h"
 
 // GET /metrics: each metric changes with what it measures.

@@ -10,7 +10,7 @@
 #include "io/storage/file.h"
 #include "io/storage/offline_directory.h"
 #include "tests/cli/run_cli.h"
-#include "tests/cluster/membership_changes.h"
+#include "tests/cluster/harness/membership_changes.h"
 
 namespace anchor::cluster::moving_data_test {
 namespace {

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "core/storage/snapshot_codec.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster::no_quorum_test {
 namespace {

@@ -16,11 +16,11 @@
 #include <utility>
 #include <vector>
 
-#include "tests/cluster/api_document.h"
-#include "tests/cluster/openapi_exchanges.h"
-#include "tests/cluster/test_certificates.h"
-#include "tests/cluster/test_cluster.h"
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/api_document.h"
+#include "tests/cluster/harness/openapi_exchanges.h"
+#include "tests/cluster/harness/test_certificates.h"
+#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/test_users.h"
 #include "tests/paths.h"
 
 // Compares docs/reference/openapi.yaml with real servers: they must return every status that is

@@ -3,7 +3,7 @@
 #include <deque>
 #include <string>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster::pause_test {
 namespace {

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 // Debian's Prometheus and promtool, which `./dev test` installs, read the metrics of real servers.
 namespace anchor::cluster::prometheus_test {

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 // Reads of every consistency level, on every node: linearizable, lease, stale.
 namespace anchor::cluster::reads_test {

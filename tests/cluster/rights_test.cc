@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/api_document.h"
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/api_document.h"
+#include "tests/cluster/harness/test_users.h"
 #include "tests/paths.h"
 
 // Sends every operation of docs/reference/openapi.yaml with every right, and without valid

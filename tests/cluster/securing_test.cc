@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/steady_clients.h"
-#include "tests/cluster/test_certificates.h"
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/steady_clients.h"
+#include "tests/cluster/harness/test_certificates.h"
+#include "tests/cluster/harness/test_users.h"
 
 // Follows docs/operate/tls.md and docs/operate/access-control.md with a cluster whose clients write
 // all the time.

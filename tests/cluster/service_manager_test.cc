@@ -9,7 +9,7 @@
 #include <string>
 
 #include "cli/process/child_process.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 // What a server sends to NOTIFY_SOCKET.
 namespace anchor::cluster::service_manager_test {

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 #include "tests/paths.h"
 
 namespace anchor::cluster::shutdown_test {

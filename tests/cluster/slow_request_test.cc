@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster::slow_request_test {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "tests/cli/run_cli.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 // anchorctl snapshot, with real servers.
 namespace anchor::cluster::snapshot_test {

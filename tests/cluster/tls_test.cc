@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/test_certificates.h"
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/test_certificates.h"
+#include "tests/cluster/harness/test_users.h"
 
 // What servers with TLS accept and refuse (docs/operate/tls.md). A server logs at most 20 refused
 // connections in 10 s, so no test causes more.

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 #include "tests/paths.h"
 
 // anchor --tui in a terminal. A script takes the place of `anchorctl top`. It only records how it

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/membership_changes.h"
+#include "tests/cluster/harness/membership_changes.h"
 
 // Servers whose flags stay the same, as in a systemd unit or compose file, while the cluster
 // changes.

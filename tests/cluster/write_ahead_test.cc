@@ -6,8 +6,8 @@
 
 #include "io/storage/file.h"
 #include "io/storage/offline_directory.h"
-#include "tests/cluster/test_cluster.h"
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/test_users.h"
 
 // A single server at feature level 3, so that no other server can restore lost data.
 namespace anchor::cluster::write_ahead_test {

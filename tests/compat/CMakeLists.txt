@@ -1,5 +1,5 @@
 # Tests a released server and this one in one cluster. Only `./dev compat` builds it.
-set(harness ${PROJECT_SOURCE_DIR}/tests/cluster)
+set(harness ${PROJECT_SOURCE_DIR}/tests/cluster/harness)
 add_executable(compat EXCLUDE_FROM_ALL compat.cc
   ${harness}/steady_clients.cc ${harness}/test_users.cc
   ${harness}/test_cluster.cc ${harness}/connection.cc ${harness}/data_sample.cc

@@ -6,10 +6,10 @@
 #include <fstream>
 #include <string>
 
-#include "tests/cluster/data_sample.h"
-#include "tests/cluster/steady_clients.h"
-#include "tests/cluster/test_cluster.h"
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/data_sample.h"
+#include "tests/cluster/harness/steady_clients.h"
+#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/test_users.h"
 #include "tests/paths.h"
 
 // Tests that a released server and this one work together (docs/reference/data-format.md).

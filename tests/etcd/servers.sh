@@ -6,8 +6,8 @@
 # anchor's server N is at $network.N, and etcd, a single server, at $network.7.
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-# shellcheck source=../cluster/tls_cluster.sh
-source "$here/../cluster/tls_cluster.sh"
+# shellcheck source=../cluster/harness/tls_cluster.sh
+source "$here/../cluster/harness/tls_cluster.sh"
 unset ANCHOR_TLS_CA "${!ETCD@}"
 readonly http_port=23001 peer_port=23002 etcd_port=23379
 export ANCHOR_ENDPOINTS=$network.1:$http_port,$network.2:$http_port,$network.3:$http_port

@@ -6,7 +6,7 @@
 #include <thread>
 #include <vector>
 
-#include "tests/cluster/eventually.h"
+#include "tests/cluster/harness/eventually.h"
 #include "tests/io/http_server_fixture.h"
 
 // The server under load: many clients, long pipelines, and clients that do not read their answers.

@@ -7,8 +7,8 @@
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=../cluster/tls_cluster.sh
-source "$root/tests/cluster/tls_cluster.sh"
+# shellcheck source=../cluster/harness/tls_cluster.sh
+source "$root/tests/cluster/harness/tls_cluster.sh"
 readonly deploy=$root/server/deploy/monitoring prometheus=$network.10:9091
 
 # Runs the blocks of a manual page that are marked as `sh`.

@@ -7,8 +7,8 @@
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=../cluster/tls_cluster.sh
-source "$root/tests/cluster/tls_cluster.sh"
+# shellcheck source=../cluster/harness/tls_cluster.sh
+source "$root/tests/cluster/harness/tls_cluster.sh"
 readonly site=https://anchor.example.com
 declare -A address=([nginx]=$network.11 [haproxy]=$network.12 [caddy]=$network.13)
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "tests/bench/cluster/exchange.h"
-#include "tests/cluster/eventually.h"
+#include "tests/cluster/harness/eventually.h"
 
 namespace anchor::bench {
 namespace {

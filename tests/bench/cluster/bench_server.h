@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "tests/cluster/http_client.h"
-#include "tests/cluster/process.h"
+#include "tests/cluster/harness/http_client.h"
+#include "tests/cluster/harness/process.h"
 
 namespace anchor::bench {
 

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "tests/cluster/http_client.h"
+#include "tests/cluster/harness/http_client.h"
 
 namespace anchor::bench {
 

@@ -6,7 +6,7 @@
 #include "tests/bench/cluster/local_cluster.h"
 #include "tests/bench/cluster/measurements.h"
 #include "tests/bench/cluster/verification.h"
-#include "tests/cluster/eventually.h"
+#include "tests/cluster/harness/eventually.h"
 
 namespace anchor::bench {
 namespace {

@@ -7,7 +7,7 @@
 #include "tests/bench/cluster/local_cluster.h"
 #include "tests/bench/cluster/measurements.h"
 #include "tests/bench/cluster/usage.h"
-#include "tests/cluster/eventually.h"
+#include "tests/cluster/harness/eventually.h"
 
 namespace anchor::bench {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "tests/bench/cluster/figures.h"
-#include "tests/cluster/eventually.h"
+#include "tests/cluster/harness/eventually.h"
 
 namespace anchor::bench {
 

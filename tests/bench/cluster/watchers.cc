@@ -9,7 +9,7 @@
 #include "tests/bench/cluster/local_cluster.h"
 #include "tests/bench/cluster/measurements.h"
 #include "tests/bench/cluster/usage.h"
-#include "tests/cluster/connection.h"
+#include "tests/cluster/harness/connection.h"
 
 namespace anchor::bench {
 namespace {

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "io/net/reserved_port.h"
-#include "tests/cluster/http_client.h"
-#include "tests/cluster/process.h"
-#include "tests/cluster/slow_disk.h"
+#include "tests/cluster/harness/http_client.h"
+#include "tests/cluster/harness/process.h"
+#include "tests/cluster/harness/slow_disk.h"
 #include "tests/paths.h"
 
 namespace anchor::cluster {

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "tests/cluster/slow_disk_state.h"
+#include "tests/cluster/harness/slow_disk_state.h"
 
 namespace {
 

@@ -2,8 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "tests/cluster/http_client.h"
-#include "tests/cluster/test_node.h"
+#include "tests/cluster/harness/http_client.h"
+#include "tests/cluster/harness/test_node.h"
 
 namespace anchor::cluster {
 

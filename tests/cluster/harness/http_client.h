@@ -11,7 +11,7 @@
 
 #include "core/base/result.h"
 #include "io/http/http_client_codec.h"
-#include "tests/cluster/connection.h"
+#include "tests/cluster/harness/connection.h"
 
 namespace anchor::cluster {
 

@@ -1,4 +1,4 @@
-#include "tests/cluster/process.h"
+#include "tests/cluster/harness/process.h"
 
 #include <fcntl.h>
 #include <poll.h>

@@ -7,7 +7,7 @@
 
 #include "core/base/result.h"
 #include "io/tls/tls_engine.h"
-#include "tests/cluster/eventually.h"
+#include "tests/cluster/harness/eventually.h"
 
 namespace anchor::cluster {
 

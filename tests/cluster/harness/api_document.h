@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "io/http/http_message.h"
-#include "tests/cluster/http_client.h"
-#include "tests/cluster/json_schema.h"
+#include "tests/cluster/harness/http_client.h"
+#include "tests/cluster/harness/json_schema.h"
 
 namespace anchor::cluster {
 

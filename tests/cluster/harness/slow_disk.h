@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "tests/cluster/slow_disk_state.h"
+#include "tests/cluster/harness/slow_disk_state.h"
 
 namespace anchor::cluster {
 

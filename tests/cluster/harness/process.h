@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/eventually.h"
+#include "tests/cluster/harness/eventually.h"
 #include "tests/paths.h"
 
 namespace anchor::cluster {

@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 // Users and their requests. A `request` is a method and a target: "GET /kv/a".
 namespace anchor::cluster {

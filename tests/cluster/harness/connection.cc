@@ -1,4 +1,4 @@
-#include "tests/cluster/connection.h"
+#include "tests/cluster/harness/connection.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

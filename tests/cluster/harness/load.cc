@@ -1,4 +1,4 @@
-#include "tests/cluster/load.h"
+#include "tests/cluster/harness/load.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "tests/cluster/http_client.h"
+#include "tests/cluster/harness/http_client.h"
 
 #include <memory>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 #include <algorithm>
 #include <set>

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/eventually.h"
-#include "tests/cluster/test_node.h"
+#include "tests/cluster/harness/eventually.h"
+#include "tests/cluster/harness/test_node.h"
 #include "tests/io/temporary_directory.h"
 
 namespace anchor::cluster {

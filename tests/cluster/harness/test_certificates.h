@@ -6,7 +6,7 @@
 
 #include "io/tls/certificates.h"
 #include "io/tls/tls_engine.h"
-#include "tests/cluster/test_node.h"
+#include "tests/cluster/harness/test_node.h"
 
 namespace anchor::cluster {
 

@@ -1,4 +1,4 @@
-#include "tests/cluster/test_certificates.h"
+#include "tests/cluster/harness/test_certificates.h"
 
 #include <filesystem>
 #include <fstream>

@@ -1,4 +1,4 @@
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/test_users.h"
 
 #include <gtest/gtest.h>
 

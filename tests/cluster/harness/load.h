@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster {
 

@@ -7,7 +7,7 @@
 #include <thread>
 #include <vector>
 
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/load.h"
-#include "tests/cluster/test_cluster.h"
+#include "tests/cluster/harness/load.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster {
 

@@ -1,4 +1,4 @@
-#include "tests/cluster/slow_disk.h"
+#include "tests/cluster/harness/slow_disk.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>

@@ -1,4 +1,4 @@
-#include "tests/cluster/window.h"
+#include "tests/cluster/harness/window.h"
 
 #include <fcntl.h>
 #include <spawn.h>

@@ -1,4 +1,4 @@
-#include "tests/cluster/test_node.h"
+#include "tests/cluster/harness/test_node.h"
 
 #include <algorithm>
 #include <csignal>

@@ -1,4 +1,4 @@
-#include "tests/cluster/json_schema.h"
+#include "tests/cluster/harness/json_schema.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "tests/cluster/api_document.h"
+#include "tests/cluster/harness/api_document.h"
 
 #include <fnmatch.h>
 #include <yaml-cpp/yaml.h>

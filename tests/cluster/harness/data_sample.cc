@@ -1,4 +1,4 @@
-#include "tests/cluster/data_sample.h"
+#include "tests/cluster/harness/data_sample.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "tests/cluster/test_users.h"
+#include "tests/cluster/harness/test_users.h"
 
 namespace anchor::cluster {
 namespace {

@@ -1,4 +1,4 @@
-#include "tests/cluster/openapi_exchanges.h"
+#include "tests/cluster/harness/openapi_exchanges.h"
 
 namespace anchor::cluster {
 namespace {

@@ -1,4 +1,4 @@
-#include "tests/cluster/steady_clients.h"
+#include "tests/cluster/harness/steady_clients.h"
 
 #include <gtest/gtest.h>
 

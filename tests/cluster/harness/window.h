@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/eventually.h"
+#include "tests/cluster/harness/eventually.h"
 #include "tests/io/temporary_directory.h"
 
 namespace anchor::cluster {
