@@ -63,9 +63,10 @@ start() {
 cat <<'END'
 # An operator's day
 
-This page shows the usual commands for a cluster and their output, from one run of
-`tests/docs/day.sh`. All servers run on one machine. On several machines, also set `--listen` and
-`--advertise`; see [Setting up a cluster](operating.md#setting-up-a-cluster).
+This page shows the usual commands for a cluster, with examples of their output. All servers run on
+one machine. On several machines, also set `--listen` and `--advertise`; see
+[Setting up a cluster](operating.md#setting-up-a-cluster). The times and rates are only examples:
+[Performance](../reference/performance.md) has the measurements.
 END
 
 say "## Create a cluster" \
@@ -92,7 +93,9 @@ run "began=\$(anchorctl put jobs/1 begun)" \
 say "## Show the settings"
 run "anchorctl settings"
 
-say "## Replace a server" "n4 replaces n2. Add the new server first, then remove the old one."
+say "## Replace a server" \
+  "n4 replaces n2. n2 still works, so n4 is added first. A server that has failed is
+[removed first](operating.md#replacing-a-server)."
 run "anchorctl member add n4 localhost:9004" "$(start n4 "--peers $peers ")"
 until_true bash -c 'anchorctl member list | grep "^n4 " | grep -qv Learner'
 run "anchorctl member list" "anchorctl member remove n2" "kill \$n2; wait \$n2"

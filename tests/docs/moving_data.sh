@@ -43,7 +43,7 @@ follow() {
 start_over() {
   stop_servers
   cd "$(mktemp -d -p "$scratch")"
-  export ANCHOR_ENDPOINTS=$DB1:10001,$DB2:10001,$DB3:10001
+  export ANCHOR_ENDPOINTS=$DB1:8001,$DB2:8001,$DB3:8001
 }
 
 # change_etcd FIRST STEP LAST FORMAT: runs one operation for each number, in one transaction.
