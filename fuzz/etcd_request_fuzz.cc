@@ -38,7 +38,8 @@ void run(const pb::TxnRequest& request, std::uint64_t level) {
   ANCHOR_ASSERT(kv::decode_command(entry).value() == kv::Command(transaction));
   const kv::CommandResult result =
       kv::only_reads(transaction) ? store.evaluate(transaction, {}) : store.apply(entry);
-  ANCHOR_ASSERT(level < kv::kEtcdLevel || !std::holds_alternative<kv::InvalidCommand>(result));
+  ANCHOR_ASSERT(!kv::level_has(level, kv::Capability::kExtendedCommands) ||
+                !std::holds_alternative<kv::InvalidCommand>(result));
   ANCHOR_ASSERT(store.digest() == store.recomputed_digest());
   const auto* done = std::get_if<kv::TransactionDone>(&result);
   // The JSON of a larger response could exceed the limits for a request.
@@ -51,7 +52,7 @@ void run(const pb::TxnRequest& request, std::uint64_t level) {
 void parse(std::string_view input, Form form) {
   if (pb::TxnRequest request; !decode(input, form, request)) {
     run(request, 1);
-    run(request, kv::kEtcdLevel);
+    run(request, kv::level_of(kv::Capability::kExtendedCommands));
   }
   pb::WatchRequest watch;
   for (const Bytes& object : split_json_objects(Bytes::copy_of(input))) {

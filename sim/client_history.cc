@@ -186,11 +186,9 @@ void History::check_evaluated(const Operation& operation, const kv::CommandResul
   for (; !explains(point); point = point.previous()) {
     check_linearizable(point > raft::Index(), what + ": no committed state produces its answer");
   }
-  if (request->consistency == Consistency::kStale) {
-    ++stale_reads_;
-  } else if (request->consistency == Consistency::kLease) {
+  if (request->consistency == Consistency::kLease) {
     check(point >= operation.after, "lease-read", what + " without a valid lease");
-  } else {
+  } else if (request->consistency != Consistency::kStale) {
     check_recent(operation, point, what);
   }
 }
@@ -250,7 +248,6 @@ void History::check_point(const Operation& operation, const Told& told, Instant 
     return check_recent(operation, point, what);
   }
 
-  ++stale_reads_;
   if (told.age) check_age(cluster_, point, *told.age, drift_ppm_, now, what);
   const auto longest = request.max_staleness;
   if (longest && (!told.age || *told.age > *longest)) check_recent(operation, point, what);

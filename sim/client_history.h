@@ -42,8 +42,6 @@ class History {
   std::size_t operation_count() const { return operations_.size(); }
   std::uint64_t write_count() const { return writes_; }
   std::uint64_t read_count() const { return reads_; }
-  // Returns the number of reads that were allowed to be stale. read_count() includes them.
-  std::uint64_t stale_read_count() const { return stale_reads_; }
   std::uint64_t refused_count() const { return refused_; }
   std::uint64_t unknown_count() const { return unknown_; }
 
@@ -85,7 +83,6 @@ class History {
   std::map<std::pair<kv::SessionId, std::uint64_t>, kv::CommandResult> first_answers_;
   std::uint64_t writes_ = 0;
   std::uint64_t reads_ = 0;
-  std::uint64_t stale_reads_ = 0;
   std::uint64_t refused_ = 0;
   std::uint64_t unknown_ = 0;
 };

@@ -128,7 +128,8 @@ void Disk::write(const raft::PersistBatch& batch) {
   if (batch.member_records) image_.member_records = *batch.member_records;
   if (batch.contradicted) image_.contradicted = *batch.contradicted;
   if (batch.features) image_.features = *batch.features;
-  if (image_.features.level >= kv::kLongLogLevel) image_.discarded = compact_to_;
+  if (kv::level_has(image_.features.level, kv::Capability::kLongLog))
+    image_.discarded = compact_to_;
   if (batch.commit_index) {
     image_.commit_index = *batch.commit_index;
     image_.commit_index_bytes =

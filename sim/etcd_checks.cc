@@ -53,7 +53,7 @@ void EtcdChecks::count(const kv::Command& command, const kv::CommandResult& resu
                        const kv::Store& store) {
   using enum EtcdCounts::Case;
   auto& of = counts_.of;
-  const bool reached = store.settings().feature_level >= kv::kEtcdLevel;
+  const bool reached = store.settings().has(kv::Capability::kExtendedCommands);
   of[kRuns] = reached ? 1 : 0;
   if (const auto* granted = std::get_if<kv::LeaseGranted>(&result)) {
     if (!granted_.insert(granted->id).second) ++of[kReusedIds];

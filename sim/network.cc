@@ -103,7 +103,6 @@ Bytes Network::corrupted(const Bytes& frame, std::size_t of) {
 
 void Network::partition(std::size_t node) {
   heal();
-  partitioned_ = true;
   ++counts_.partitions;
   const auto pick = [&] {
     return static_cast<std::size_t>(choices_.below(nodes_, Stream::kFault));
@@ -145,7 +144,6 @@ void Network::partition(std::size_t node) {
 
 void Network::heal() {
   for (Link& each : links_) each.cut = false;
-  partitioned_ = false;
 }
 
 void Network::heal_within(const std::vector<bool>& core) {

@@ -74,7 +74,6 @@ class Network {
   // that is `node`.
   void partition(std::size_t node);
   void heal();
-  bool partitioned() const { return partitioned_; }
   bool connected(std::size_t from, std::size_t to) const {
     return !link(from, to).cut && !link(to, from).cut;
   }
@@ -107,7 +106,6 @@ class Network {
   Choices& choices_;
   FaultCounts& counts_;
   std::vector<Link> links_;
-  bool partitioned_ = false;
 };
 
 }  // namespace anchor::sim

@@ -86,7 +86,8 @@ void Users::start() {
 
 void Users::reach_etcd_level() {
   if (stopped_ || cluster_.checker().model().settings().feature_level == kv::kFeatureLevel) return;
-  raise_level(draw(2) == 0 ? kv::kFeatureLevel : kv::kWriteAheadLevel + draw(2));
+  raise_level(draw(2) == 0 ? kv::kFeatureLevel
+                           : kv::level_of(kv::Capability::kWriteAheadFile) + draw(2));
   cluster_.after(choices_.between(0us, 300ms, Stream::kAccess), [this] { reach_etcd_level(); });
 }
 
@@ -105,7 +106,7 @@ std::optional<std::size_t> Users::choose_node() {
 void Users::act() {
   constexpr Duration kSoon = 200ms;
   if (cluster_.checker().model().settings().feature_level < 2) {
-    raise_level(kv::kAccessControlLevel);
+    raise_level(kv::level_of(kv::Capability::kAccessControl));
     return later(kSoon);
   }
   const auto node = choose_node();
@@ -127,7 +128,7 @@ void Users::raise_level(std::uint64_t level) {
   if (!node) return;
   cluster_.connect_to(*node);
   // A change before the level is raised must have no effect.
-  if (level == kv::kAccessControlLevel && draw(8) == 0) {
+  if (level == kv::level_of(kv::Capability::kAccessControl) && draw(8) == 0) {
     cluster_.submit(*node, kv::Command(any_change()));
   }
   cluster_.submit(*node, kv::Command(kv::ChangeSettings{{{"feature_level", level}}}), root());

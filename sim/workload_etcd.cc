@@ -42,7 +42,7 @@ std::optional<ClientRequestBody> Workload::use_etcd(Client& client, std::size_t 
 }
 
 bool Workload::has_etcd_level() const {
-  return cluster_.checker().model().settings().feature_level >= kv::kEtcdLevel;
+  return cluster_.checker().model().settings().has(kv::Capability::kExtendedCommands);
 }
 
 // Returns a recent revision, which may be compacted, or sometimes a future one.

@@ -135,13 +135,6 @@ void Area::write_left_of(int row, int column, std::string_view text, Style style
   write(row, column - width_of(text), text, style);
 }
 
-void Area::restyle(int row, void (*change)(Style&)) const {
-  if (row < 0 || row >= size_.rows) return;
-  for (int column = 0; column < size_.columns; ++column) {
-    change(frame_->at(row_ + row, column_ + column).style);
-  }
-}
-
 void Area::clear() const {
   const std::string blanks(static_cast<std::size_t>(size_.columns), ' ');
   for (int row = 0; row < size_.rows; ++row) write(row, 0, blanks);

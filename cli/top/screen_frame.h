@@ -94,8 +94,6 @@ class Area {
   int write(int row, int column, std::string_view text, Style style = {}) const;
   // Writes text that ends before `column`.
   void write_left_of(int row, int column, std::string_view text, Style style = {}) const;
-  // Changes the style of a row but keeps its text: a selected row keeps its colours.
-  void restyle(int row, void (*change)(Style&)) const;
   void clear() const;
 
  private:

@@ -60,7 +60,7 @@ bool may_grow(const CommandBody& body) {
          std::holds_alternative<GrantLease>(body);
 }
 
-bool needs_etcd_level(const CommandBody& body) {
+bool is_extended(const CommandBody& body) {
   if (const auto* transaction = std::get_if<Transaction>(&body)) return is_extended(*transaction);
   if (const auto* grant = std::get_if<GrantLease>(&body)) return grant->id != LeaseId();
   return std::holds_alternative<Compact>(body) || std::holds_alternative<LogIn>(body);

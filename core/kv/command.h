@@ -70,7 +70,7 @@ struct DeleteRange {
 
 struct GrantLease {
   Duration ttl{};
-  // Zero: the store assigns the id. Any other needs kEtcdLevel.
+  // Zero: the store assigns the id. Any other needs Capability::kExtendedCommands.
   LeaseId id{};
 
   friend bool operator==(const GrantLease&, const GrantLease&) = default;
@@ -95,7 +95,8 @@ struct ExpireLeases {
   friend bool operator==(const ExpireLeases&, const ExpireLeases&) = default;
 };
 
-// Drops the history before a revision. Its state and its changes stay. Needs kEtcdLevel.
+// Drops the history before a revision. Its state and its changes stay. Needs
+// Capability::kExtendedCommands.
 struct Compact {
   Revision revision;
 
@@ -155,8 +156,9 @@ using CommandBody =
 // Returns whether the command may increase the amount of data that clients store.
 bool may_grow(const CommandBody& body);
 
-// Returns whether the command has parts that only kEtcdLevel knows. Below that level it is invalid.
-bool needs_etcd_level(const CommandBody& body);
+// Returns whether the command has parts that only Capability::kExtendedCommands knows. Without it
+// the command is invalid.
+bool is_extended(const CommandBody& body);
 
 // Makes a write part of a session. It runs if `sequence` is the session's last number plus one. If
 // the last number is repeated, the first answer is returned; any other number is out of order.
@@ -267,7 +269,7 @@ struct LoggedIn {
   std::uint64_t number = 0;
 };
 
-// The state does not allow a command of kEtcdLevel. Nothing was changed.
+// The state does not allow a command of Capability::kExtendedCommands. Nothing was changed.
 struct Unmet {
   enum class Reason : std::uint8_t { kKeyMissing, kCompacted, kFutureRevision, kLeaseExists };
   Reason reason{};

@@ -16,19 +16,21 @@ std::string place_of(LeaseId id, std::string_view key) {
   return place.append(key);
 }
 
-}  // namespace
-
-LeaseId Leases::grant(Duration ttl, bool of_key, UserId owner) {
+std::string lease_record(Duration ttl, bool of_key) {
   std::string value;
   append_number(value, static_cast<std::uint64_t>(ttl.count()));
   value.push_back(of_key ? '\1' : '\0');
-  return LeaseId(table_.add(value, owner));
+  return value;
+}
+
+}  // namespace
+
+LeaseId Leases::grant(Duration ttl, bool of_key, UserId owner) {
+  return LeaseId(table_.add(lease_record(ttl, of_key), owner));
 }
 
 void Leases::grant_with_id(LeaseId id, Duration ttl, UserId owner) {
-  std::string value;
-  append_number(value, static_cast<std::uint64_t>(ttl.count()));
-  value.push_back('\0');
+  std::string value = lease_record(ttl, false);
   append_number(value, table_.take_number());
   table_.set(id.value(), value, {owner});
 }

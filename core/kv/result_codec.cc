@@ -304,7 +304,7 @@ Result<CommandResult> read_access_result(proto::CommandResult::Reader from) {
   return failure("this version does not support this kind of refusal");
 }
 
-// Requires: `from` is an answer that only commands of kEtcdLevel have.
+// Requires: `from` is an answer that only commands of Capability::kExtendedCommands have.
 Result<CommandResult> read_extended_result(proto::CommandResult::Reader from) {
   if (from.isCompactionDone()) return CompactionDone{Revision(from.getCompactionDone())};
   if (from.isLoggedIn()) return LoggedIn{from.getLoggedIn()};

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "core/kv/capabilities.h"
 
 namespace anchor::kv {
 
@@ -25,6 +26,8 @@ struct Settings {
   // The newest level of commands that may be proposed. All members must know this level.
   std::uint64_t feature_level = 1;
 
+  bool has(Capability capability) const { return level_has(feature_level, capability); }
+
   friend bool operator==(const Settings&, const Settings&) = default;
 };
 
@@ -34,17 +37,6 @@ struct Setting {
   std::uint64_t least;
   std::uint64_t most;
 };
-
-// The newest level that this version knows.
-inline constexpr std::uint64_t kFeatureLevel = 5;
-// The level that users and roles need.
-inline constexpr std::uint64_t kAccessControlLevel = 2;
-// The level from which a data directory has a write-ahead file.
-inline constexpr std::uint64_t kWriteAheadLevel = 3;
-// The level of the commands that only etcd's clients need (docs/use/etcd.md).
-inline constexpr std::uint64_t kEtcdLevel = 4;
-// The level from which a log may be as large as the state. Older servers load all of it.
-inline constexpr std::uint64_t kLongLogLevel = 5;
 
 // All settings, in the order in which they are shown and stored.
 inline constexpr auto kSettings = std::to_array<Setting>({

@@ -92,7 +92,9 @@ CommandResult Store::apply(const Command& command) {
 
 std::optional<CommandResult> Store::refuse(const Command& command) const {
   // Servers that know only a lower level give the same answer.
-  if (!has_etcd_level() && needs_etcd_level(command.body)) return InvalidCommand{};
+  if (!settings_.has(Capability::kExtendedCommands) && is_extended(command.body)) {
+    return InvalidCommand{};
+  }
   if (auto denied = check_rights(command)) return *std::move(denied);
   return std::nullopt;
 }
@@ -192,8 +194,8 @@ CommandResult Store::change_settings(const ChangeSettings& command) {
 // etcd's clients often watch from the current revision, so its changes stay, however large they
 // are.
 void Store::limit_history() {
-  const bool keeps_newest =
-      has_etcd_level() && settings_.history_revisions > 0 && settings_.history_bytes > 0;
+  const bool keeps_newest = settings_.has(Capability::kKeepsNewestRevision) &&
+                            settings_.history_revisions > 0 && settings_.history_bytes > 0;
   history_.compact(settings_.history_revisions, settings_.history_bytes, keeps_newest);
 }
 
@@ -215,7 +217,7 @@ CommandResult Store::log_in(const LogIn& command, const Caller& caller) {
 
 CommandResult Store::change_access(const ChangeAccess& command) {
   // Servers that know only a lower level give the same answer.
-  if (settings_.feature_level < kAccessControlLevel) return InvalidCommand{};
+  if (!settings_.has(Capability::kAccessControl)) return InvalidCommand{};
   auto changed = access_.apply(command);
   if (!changed) return std::move(changed.error());
   return *std::move(changed);
@@ -258,7 +260,8 @@ std::optional<CommandResult> Store::run_slice(const RevokeLease& command, Writin
 // that have ended.
 std::optional<CommandResult> Store::run_slice(const ExpireLeases& command, Writing& writing,
                                               Work& work) {
-  const bool checks_serials = has_etcd_level() && command.granted_before != LeaseId();
+  const bool checks_serials =
+      settings_.has(Capability::kLeaseSerials) && command.granted_before != LeaseId();
   for (const LeaseId id : command.leases) {
     const auto lease = leases_.find(id);
     if (!lease || (checks_serials && lease->serial >= command.granted_before)) continue;

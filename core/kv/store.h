@@ -92,7 +92,7 @@ class Store {
   std::uint64_t snapshot_bytes() const {
     constexpr std::uint64_t kBeside = 128;  // for each change, beyond its size in the history
     constexpr std::uint64_t kBesideUndo = 72;
-    const std::uint64_t history = has_etcd_level()
+    const std::uint64_t history = settings_.has(Capability::kUndoHistory)
                                       ? history_.undo_bytes() + kBesideUndo * history_.size()
                                       : history_.size_bytes() + kBeside * history_.size();
     return size_bytes() + history + logins_.table().size_bytes();
@@ -126,7 +126,6 @@ class Store {
   class Writing;
   class TransactionRun;
 
-  bool has_etcd_level() const { return settings_.feature_level >= kEtcdLevel; }
   std::optional<Denied> check_rights(const Transaction& transaction, const Caller& caller) const;
   // Applies the settings' limits to the history.
   void limit_history();
@@ -137,7 +136,7 @@ class Store {
   std::optional<CommandResult> answer_from_session(const SessionWrite& write,
                                                    const CommandBody& body) const;
   Caller caller_of(const Command& command) const {
-    return settings_.feature_level >= kAccessControlLevel ? command.caller : Caller();
+    return settings_.has(Capability::kAccessControl) ? command.caller : Caller();
   }
   void record_in_session(const SessionWrite& write, const CommandResult& result,
                          const Caller& caller);

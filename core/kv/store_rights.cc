@@ -126,7 +126,7 @@ std::optional<Denied> Store::check_rights(const Transaction& transaction,
 std::optional<Denied> Store::check_rights(const Command& command) const {
   if (!access_.enabled()) {
     const auto* change = std::get_if<ChangeAccess>(&command.body);
-    if (change == nullptr || settings_.feature_level < kAccessControlLevel) return std::nullopt;
+    if (change == nullptr || !settings_.has(Capability::kAccessControl)) return std::nullopt;
     return access_.check(command.caller, *change);
   }
   RightsCheck check{*this, command.caller};

@@ -205,7 +205,8 @@ Store::Growth Store::growth_in_session(const std::vector<Operation>& operations,
 // --- Running a transaction ---------------------------------------------------------------------
 
 std::optional<CommandResult> Store::TransactionRun::advance(Work& work) {
-  if (!std::exchange(begun_, true) && !fault_in(transaction_, store_.has_etcd_level()).empty()) {
+  if (!std::exchange(begun_, true) &&
+      !fault_in(transaction_, store_.settings().has(Capability::kExtendedCommands)).empty()) {
     return InvalidCommand{};
   }
   if (!room_) {

@@ -17,7 +17,7 @@ namespace anchor::kv {
 // otherwise those in `failure`. They run in order at one revision, and each sees the effects of
 // those before it. All comparisons, nested ones too, see the state before the first operation.
 //
-// Parts that are marked "extended" need kEtcdLevel.
+// Parts that are marked "extended" need Capability::kExtendedCommands.
 
 enum class CompareTarget : std::uint8_t {
   kVersion,
@@ -102,7 +102,8 @@ bool returns_items(const Transaction& transaction);
 
 // Maximum length of each of the three lists.
 inline constexpr std::size_t kTransactionOperations = 128;
-// From kEtcdLevel on: maximum length of a list, number of elements in all lists, and depth.
+// With Capability::kExtendedCommands: maximum length of a list, number of elements in all lists,
+// and depth.
 inline constexpr std::size_t kExtendedOperations = 256;
 inline constexpr std::size_t kExtendedElements = 4096;
 inline constexpr std::size_t kTransactionDepth = 16;
@@ -142,7 +143,8 @@ struct NestedResult {
 using OperationResult = std::variant<PutResult, DeleteResult, GetResult, ViewResult, NestedResult>;
 
 // Returns what is wrong with the transaction, for the client; empty if it is valid. `extended`
-// selects the rules of kEtcdLevel, which also allow larger values and deletes that overlap.
+// selects the rules of Capability::kExtendedCommands, which also allow larger values and deletes
+// that overlap.
 std::string fault_in(const Transaction& transaction, bool extended = false);
 // Does the same for a transaction with the limits of level 1, whose elements may be extended.
 std::string fault_in_flat(const Transaction& transaction);

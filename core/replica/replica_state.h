@@ -39,8 +39,8 @@ struct ReplicaOptions {
   std::size_t leases_per_step = 1000;
   // A snapshot is taken after this many bytes of entries.
   std::uint64_t snapshot_bytes = 64 << 20;
-  // From kv::kLongLogLevel on, the snapshot of a larger state waits for up to this many bytes of
-  // entries (SnapshotSchedule).
+  // With kv::Capability::kLongLog, the snapshot of a larger state waits for up to this many bytes
+  // of entries (SnapshotSchedule).
   std::uint64_t long_log_bytes = 0;
   // Maximum size of this server's state and of a leader's snapshot together. Above it, the state is
   // dropped before the snapshot is loaded.

@@ -20,7 +20,7 @@ bool changes_settings_soon(const ReplicaState& replica) {
 
 bool has_long_log(const ReplicaState& replica) {
   return replica.options.long_log_bytes > replica.options.snapshot_bytes &&
-         replica.store.settings().feature_level >= kv::kLongLogLevel;
+         replica.store.settings().has(kv::Capability::kLongLog);
 }
 
 // Returns the space that entries take on the disk, where each large one gets whole pages.

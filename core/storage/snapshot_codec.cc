@@ -91,7 +91,7 @@ std::optional<Bytes> SnapshotWriter::block() {
   SnapshotBlock block{.ordinal = block_count_};
   if (item_.valid()) {
     block.content = SnapshotItems{take_items(item_)};
-  } else if (change_ < history.size() && store_.settings().feature_level >= kv::kEtcdLevel) {
+  } else if (change_ < history.size() && store_.settings().has(kv::Capability::kUndoHistory)) {
     block.content = SnapshotUndos{take_changes(kv::Undo::of)};
   } else if (change_ < history.size()) {
     block.content = SnapshotChanges{take_changes(+[](const kv::Change& change) { return change; })};

@@ -60,9 +60,9 @@ struct ContentWriter {
 };
 
 std::uint32_t snapshot_format_at(std::uint64_t feature_level) {
-  if (feature_level >= kv::kEtcdLevel) return codec::kSnapshotFormat;
-  return feature_level >= kv::kAccessControlLevel ? codec::kAccessSnapshotFormat
-                                                  : codec::kFirstSnapshotFormat;
+  if (kv::level_has(feature_level, kv::Capability::kUndoHistory)) return codec::kSnapshotFormat;
+  return kv::level_has(feature_level, kv::Capability::kAccessControl) ? codec::kAccessSnapshotFormat
+                                                                      : codec::kFirstSnapshotFormat;
 }
 
 struct PartWriter {

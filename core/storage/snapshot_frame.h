@@ -32,7 +32,7 @@ struct SnapshotItems {
 struct SnapshotChanges {
   std::vector<kv::Change> changes{};
 };
-// From kv::kEtcdLevel on, in place of the changes.
+// With kv::Capability::kUndoHistory, in place of the changes.
 struct SnapshotUndos {
   std::vector<kv::Undo> undos{};
 };

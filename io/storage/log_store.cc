@@ -391,7 +391,7 @@ Result<void> LogStore::store_move(const WriteAheadFile::Move& move) {
 // Creates, replaces or removes the write-ahead file if its size is far from what suits the disk.
 // The format number is durable by now, so versions that would ignore the file refuse the directory.
 Result<void> LogStore::fit_write_ahead_file() {
-  if (format_ < kv::kWriteAheadLevel) return {};
+  if (!kv::level_has(format_, kv::Capability::kWriteAheadFile)) return {};
   const Result<VolumeBytes> volume = volume_of(directory_);
   // Commits work with any file, and without one.
   if (!volume) return {};

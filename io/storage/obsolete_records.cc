@@ -12,13 +12,14 @@ Result<void> ObsoleteRecords::add_all(const LmdbTransaction& transaction, raft::
                                       std::uint64_t format) {
   add(index);
   // Records after the snapshot were not committed, so they are few.
-  return db::truncate(transaction.bucket(db::kLogs),
-                      format >= kv::kLongLogLevel ? index.next() : raft::Index());
+  return db::truncate(transaction.bucket(db::kLogs), kv::level_has(format, kv::Capability::kLongLog)
+                                                         ? index.next()
+                                                         : raft::Index());
 }
 
 Result<void> ObsoleteRecords::remove_some(const LmdbTransaction& transaction, std::uint64_t format,
                                           Appended appended) {
-  if (format >= kv::kLongLogLevel && stored_ < last_) {
+  if (kv::level_has(format, kv::Capability::kLongLog) && stored_ < last_) {
     const Bytes record = storage::encode_commit_index(cluster_id_, last_);
     Result<void> done =
         transaction.bucket(db::kStable).put(as_bytes(db::kDiscardedKey), record.view());

@@ -29,7 +29,7 @@ class ObsoleteRecords {
   raft::Index last() const { return last_; }
   void add(raft::Index last) { last_ = std::max(last_, last); }
   // Gives up all records, for a snapshot at `index` that they do not lead to. Formats before
-  // kv::kLongLogLevel allow no gap in the log, so there they are all removed now.
+  // kv::Capability::kLongLog allow no gap in the log, so there they are all removed now.
   Result<void> add_all(const LmdbTransaction& transaction, raft::Index index, std::uint64_t format);
 
   // Removes a part, and notes which records are obsolete if the format allows that.

@@ -60,7 +60,7 @@ struct OutcomeRenderer {
   io::HttpResponse operator()(const kv::InvalidCommand&) const {
     // The route has checked everything else about the settings.
     if (options.changes_settings) return error(feature_level_lowered());
-    if (options.needs_etcd_level) return error(etcd_level_needed());
+    if (options.is_extended) return error(extended_commands_needed());
     return error(options.access ? feature_level_too_low() : command_refused());
   }
   io::HttpResponse operator()(const kv::Denied& denied) const {
@@ -110,9 +110,8 @@ struct OutcomeRenderer {
 
 ReplicaRequest json_write(kv::CommandBody body, const std::optional<kv::SessionWrite>& session) {
   ReplicaRequest request;
-  request.answer = {.writes = true,
-                    .error_style = ErrorStyle::kJson,
-                    .needs_etcd_level = kv::needs_etcd_level(body)};
+  request.answer = {
+      .writes = true, .error_style = ErrorStyle::kJson, .is_extended = kv::is_extended(body)};
   request.body = kv::Command(std::move(body), session);
   return request;
 }

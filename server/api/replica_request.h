@@ -43,8 +43,8 @@ struct AnswerOptions {
   // (key_routes.cc).
   bool compares_tags = false;
   bool changes_settings = false;
-  bool needs_etcd_level = false;  // the command is invalid below kv::kEtcdLevel
-  kv::LeaseId lease{};            // the one asked about, or the one that such a write gives the key
+  bool is_extended = false;  // the command is invalid without kv::Capability::kExtendedCommands
+  kv::LeaseId lease{};       // the one asked about, or the one that such a write gives the key
   PageOptions page{};
   std::shared_ptr<const AccessAnswer> access{};
 };

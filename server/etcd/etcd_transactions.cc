@@ -321,7 +321,9 @@ std::expected<Translated, Status> translate(const pb::TxnRequest& request,
     }
     return std::unexpected(Status{Code::kInvalidArgument, std::move(fault)});
   }
-  if (feature_level >= kv::kEtcdLevel || kv::only_reads(transaction)) return translated;
+  if (kv::level_has(feature_level, kv::Capability::kExtendedCommands) ||
+      kv::only_reads(transaction))
+    return translated;
   kv::Transaction simple = transaction_of(request, false);
   // This server may only lag behind a change of the level, so the store refuses the others.
   if (kv::fault_in(simple).empty()) return Translated{std::move(simple), false};

@@ -21,8 +21,8 @@ struct Translated {
   // Whether key-values are returned as views. Otherwise all results together have at most 2 MiB.
   bool uses_views = true;
 };
-// Returns the transaction, or what is wrong with it. Below kv::kEtcdLevel it is expressed with the
-// commands of the first level if possible.
+// Returns the transaction, or what is wrong with it. Without kv::Capability::kExtendedCommands it
+// is expressed with the commands of the first level if possible.
 std::expected<Translated, Status> translate(const pb::TxnRequest& request,
                                             std::uint64_t feature_level);
 // Returns whether the request may be answered from this server's state, which has `revision`. A

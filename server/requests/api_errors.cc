@@ -309,7 +309,7 @@ ApiError state_unmet(kv::Unmet::Reason reason) {
   }
   return command_refused();
 }
-ApiError etcd_level_needed() {
+ApiError extended_commands_needed() {
   return {.status = 409,
           .code = "feature_level",
           .message =

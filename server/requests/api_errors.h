@@ -99,7 +99,7 @@ ApiError condition_failed(kv::Revision current);
 ApiError revision_compacted(kv::Revision oldest);
 ApiError revision_in_future(kv::Revision current);
 ApiError state_unmet(kv::Unmet::Reason reason);
-ApiError etcd_level_needed();
+ApiError extended_commands_needed();
 ApiError lease_not_found();
 ApiError too_many_leases();
 ApiError lock_held();

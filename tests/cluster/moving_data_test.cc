@@ -297,7 +297,8 @@ TEST_F(MovingData, ExportAndImportKeepWhatOnlyClientsOfEtcdWrite) {
   const std::string id = std::to_string(lease.value());
   const std::string large(kv::kLargeValueBytes, '\1');
   kv::Store store;
-  store.apply(kv::ChangeSettings{{{"feature_level", kv::kEtcdLevel}}});
+  store.apply(
+      kv::ChangeSettings{{{"feature_level", kv::level_of(kv::Capability::kExtendedCommands)}}});
   store.apply(kv::GrantLease{std::chrono::hours(1), lease});
   const raft::Member member{.id = raft::ServerId(first_.id()),
                             .incarnation = {},

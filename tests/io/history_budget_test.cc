@@ -14,7 +14,8 @@ namespace {
 constexpr std::uint64_t kMiB = 1 << 20;
 constexpr std::uint64_t kPlenty = std::uint64_t{1} << 40;
 
-kv::Settings settings_of(const HistoryBudget& budget, std::uint64_t level = kv::kEtcdLevel) {
+kv::Settings settings_of(const HistoryBudget& budget,
+                         std::uint64_t level = kv::level_of(kv::Capability::kUndoHistory)) {
   kv::Settings settings;
   EXPECT_TRUE(kv::change(settings, budget.first_settings(level)));
   return settings;
@@ -23,7 +24,7 @@ kv::Settings settings_of(const HistoryBudget& budget, std::uint64_t level = kv::
 TEST(HistoryBudget, KeepsTenMinutesOnLargeMachine) {
   const HistoryBudget budget(kPlenty, kPlenty, {});
   EXPECT_EQ(settings_of(budget), (kv::Settings{600'000, 1024 * kMiB}));
-  EXPECT_EQ(settings_of(budget, kv::kEtcdLevel - 1), kv::Settings());
+  EXPECT_EQ(settings_of(budget, kv::level_of(kv::Capability::kUndoHistory) - 1), kv::Settings());
 }
 
 TEST(HistoryBudget, ShrinksWithMemoryDiskAndQuota) {
@@ -42,9 +43,10 @@ TEST(HistoryBudget, QuotaFollowsFromMemoryUnlessChosen) {
   const auto quota = [](std::vector<kv::SettingValue> chosen, std::uint64_t level) {
     return settings_of(HistoryBudget(65'536 * kMiB, kPlenty, std::move(chosen)), level).quota_bytes;
   };
-  EXPECT_EQ(quota({}, kv::kLongLogLevel), 32'768 * kMiB);
-  EXPECT_EQ(quota({{"quota_bytes", kMiB}}, kv::kLongLogLevel), kMiB);
-  EXPECT_EQ(quota({}, kv::kLongLogLevel - 1), kv::Settings().quota_bytes);
+  EXPECT_EQ(quota({}, kv::level_of(kv::Capability::kQuotaFromMemory)), 32'768 * kMiB);
+  EXPECT_EQ(quota({{"quota_bytes", kMiB}}, kv::level_of(kv::Capability::kQuotaFromMemory)), kMiB);
+  EXPECT_EQ(quota({}, kv::level_of(kv::Capability::kQuotaFromMemory) - 1),
+            kv::Settings().quota_bytes);
 }
 
 TEST(HistoryBudget, ChosenLimitsWin) {

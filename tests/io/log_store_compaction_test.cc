@@ -126,10 +126,11 @@ TEST(LogStoreCompaction, RemovesWholeOldLogWhenSnapshotReplacesIt) {
 
 TEST(LogStoreCompaction, LongLogIsRemovedInStepsWhenSnapshotReplacesIt) {
   Member member;
-  ASSERT_TRUE(member.commit({.id = {},
-                             .hard_state = term_of(5),
-                             .entries = entries_of(1, 3000, 5),
-                             .features = raft::FeatureNote{kv::kLongLogLevel}}));
+  ASSERT_TRUE(
+      member.commit({.id = {},
+                     .hard_state = term_of(5),
+                     .entries = entries_of(1, 3000, 5),
+                     .features = raft::FeatureNote{kv::level_of(kv::Capability::kLongLog)}}));
   member.save_snapshot(position(4000, 6));
   ASSERT_TRUE(member.commit({.id = {},
                              .hard_state = term_of(6),
@@ -151,7 +152,8 @@ TEST(LogStoreCompaction, LongLogIsRemovedInStepsWhenSnapshotReplacesIt) {
 // Batches of every size, so that some go to the write-ahead file and some past it.
 TEST(LogStoreCompaction, ReadsEveryEntryBeforeTail) {
   Member member;
-  ASSERT_TRUE(member.commit({.id = {}, .features = raft::FeatureNote{kv::kLongLogLevel}}));
+  ASSERT_TRUE(member.commit(
+      {.id = {}, .features = raft::FeatureNote{kv::level_of(kv::Capability::kLongLog)}}));
   const raft::Command large{Bytes::copy_of(std::string(20'000, 'v'))};
   const std::uint64_t tail = (LogStore::kTailBytes / large.payload.size()) + 1;
   std::vector<raft::Entry> all;

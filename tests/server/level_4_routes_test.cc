@@ -11,7 +11,10 @@ namespace {
 
 class Level4Routes : public testing::Test {
  protected:
-  Level4Routes() { store_.apply(kv::ChangeSettings{{{"feature_level", kv::kEtcdLevel}}}); }
+  Level4Routes() {
+    store_.apply(
+        kv::ChangeSettings{{{"feature_level", kv::level_of(kv::Capability::kExtendedCommands)}}});
+  }
 
   HttpResponse send(HttpMethod method, const std::string& target, const std::string& body,
                     const Headers& headers = {}) {

@@ -34,7 +34,8 @@ TEST(CompactRoute, NeedsRevisionAndFeatureLevel4) {
                   WriteApplied{store.apply(std::get<kv::Command>(parse_kv(kPost, target).body))});
   };
   expect_error(compact("/compact?revision=1"), 409, "feature_level");
-  store.apply(kv::ChangeSettings{{{"feature_level", kv::kEtcdLevel}}});
+  store.apply(
+      kv::ChangeSettings{{{"feature_level", kv::level_of(kv::Capability::kExtendedCommands)}}});
   EXPECT_EQ(body_of(compact("/compact?revision=1")), "{\"revision\":1}\n");
   expect_error(compact("/compact?revision=1"), 410, "compacted");
   expect_error(compact("/compact?revision=2"), 400, "bad_parameter");

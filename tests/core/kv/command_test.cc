@@ -118,7 +118,7 @@ TEST(CommandCodec, EtcdLevelMatchesGoldenFiles) {
 }
 
 // Sessions store answers, so their bytes are in digests and snapshots. The golden file has those
-// of the versions before kEtcdLevel.
+// of the versions before Capability::kExtendedCommands.
 TEST(CommandCodec, ResultOfPlainTransactionMatchesGoldenFile) {
   const TransactionDone done{Revision(8),
                              true,

@@ -49,7 +49,7 @@ inline LeaseId draw_lease() {
   return LeaseId(draw_one_of<std::uint64_t>({0, 0, 0, 0, 1, 2, 3, UINT64_MAX}));
 }
 
-// With `extended`, these functions also draw what needs kEtcdLevel.
+// With `extended`, these functions also draw what needs Capability::kExtendedCommands.
 inline Compare draw_compare(bool extended) {
   Compare compare{.key = draw_key(),
                   .target = static_cast<CompareTarget>(draw_below(extended ? 7 : 6)),
@@ -161,13 +161,15 @@ inline Command draw_command() {
   return command;
 }
 
-// Half of the sequences raise the feature level to kEtcdLevel near their beginning.
+// Half of the sequences raise the feature level to Capability::kExtendedCommands near their
+// beginning.
 inline std::vector<Command> draw_commands() {
   auto commands = *rc::gen::scale(
       2.0, rc::gen::container<std::vector<Command>>(rc::gen::exec([] { return draw_command(); })));
   if (draw_flag()) {
     const auto at = static_cast<std::ptrdiff_t>(draw_below(commands.size() / 4 + 1));
-    commands.emplace(commands.begin() + at, ChangeSettings{{{"feature_level", kEtcdLevel}}});
+    commands.emplace(commands.begin() + at,
+                     ChangeSettings{{{"feature_level", level_of(Capability::kExtendedCommands)}}});
   }
   return commands;
 }

@@ -12,7 +12,8 @@
 #include "tests/core/kv/sample_users.h"
 #include "tests/core/storage/snapshots.h"
 
-// The store's commands of kEtcdLevel. tests/sim/model_test.cc compares them with the data model.
+// The store's commands of Capability::kExtendedCommands. tests/sim/model_test.cc compares them with
+// the data model.
 namespace anchor::kv::etcd_level_test {
 namespace {
 
@@ -89,7 +90,8 @@ TEST(BelowEtcdLevel, NewCommandsAreInvalidEvenForCallersWithoutRights) {
       Compact{Revision(1)},
       LogIn{token_hash('t'), 1, 2}};
   Store store = with_users();
-  store.apply(by(kAdmin, ChangeSettings{{{"feature_level", kEtcdLevel - 1}}}));
+  store.apply(
+      by(kAdmin, ChangeSettings{{{"feature_level", level_of(Capability::kExtendedCommands) - 1}}}));
   Store raised = at_etcd_level(store);
   for (const Command& command : commands) {
     EXPECT_TRUE(is<InvalidCommand>(store.apply(command)));

@@ -25,12 +25,13 @@ inline Command by(const Caller& caller, Command command) {
 }
 
 inline Command raise_level() {
-  return ChangeSettings{{{"feature_level", kAccessControlLevel}}};
+  return ChangeSettings{{{"feature_level", level_of(Capability::kAccessControl)}}};
 }
 
 inline Store at_etcd_level(Store store = {}) {
-  store.apply(by(kAdmin, ChangeSettings{{{"feature_level", kEtcdLevel}}}));
-  ANCHOR_ASSERT(store.settings().feature_level == kEtcdLevel);
+  store.apply(
+      by(kAdmin, ChangeSettings{{{"feature_level", level_of(Capability::kExtendedCommands)}}}));
+  ANCHOR_ASSERT(store.settings().feature_level == level_of(Capability::kExtendedCommands));
   return store;
 }
 

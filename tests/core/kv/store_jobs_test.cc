@@ -30,7 +30,7 @@ void put_keys(Store& store, const std::string& prefix, int count, LeaseId lease 
 // Returns a store with a session, and 1000 keys of lease 1.
 Store large_store() {
   Store store;
-  store.apply(ChangeSettings{{{"feature_level", kEtcdLevel}}});
+  store.apply(ChangeSettings{{{"feature_level", level_of(Capability::kExtendedCommands)}}});
   store.apply(OpenSession{});
   store.apply(GrantLease{60s});
   put_keys(store, "a", 1000, LeaseId(1));

@@ -169,7 +169,8 @@ int writes_between_snapshots(Servers servers, const std::string& value = kValue)
 }
 
 TEST(LongLog, IsCutWhenItIsAboutAsLargeAsState) {
-  const int writes = writes_between_snapshots(filled(kv::kLongLogLevel, 1 << 30));
+  const int writes =
+      writes_between_snapshots(filled(kv::level_of(kv::Capability::kLongLog), 1 << 30));
   EXPECT_GE(writes, 100);
   EXPECT_LE(writes, 130);
 }
@@ -177,20 +178,24 @@ TEST(LongLog, IsCutWhenItIsAboutAsLargeAsState) {
 // Each of these entries takes two pages, and the state has about a million bytes.
 TEST(LongLog, IsCutEarlierIfEntriesWasteSpace) {
   const std::string value(4100, 'v');
-  EXPECT_NEAR(writes_between_snapshots(filled(kv::kLongLogLevel, 1 << 30), value),
-              1'500'000 / 8192.0, 3);
+  EXPECT_NEAR(
+      writes_between_snapshots(filled(kv::level_of(kv::Capability::kLongLog), 1 << 30), value),
+      1'500'000 / 8192.0, 3);
 }
 
 TEST(LongLog, IsCutEarlierOnSmallVolume) {
-  EXPECT_EQ(writes_between_snapshots(filled(kv::kLongLogLevel, 20 * kValue.size())), 20);
+  EXPECT_EQ(
+      writes_between_snapshots(filled(kv::level_of(kv::Capability::kLongLog), 20 * kValue.size())),
+      20);
 }
 
 TEST(LongLog, NeedsItsFeatureLevel) {
-  EXPECT_EQ(writes_between_snapshots(filled(kv::kLongLogLevel - 1, 1 << 30)), 5);
+  EXPECT_EQ(writes_between_snapshots(filled(kv::level_of(kv::Capability::kLongLog) - 1, 1 << 30)),
+            5);
 }
 
 TEST(LongLog, DeletingAllKeysDoesNotStopWrites) {
-  Servers servers = filled(kv::kLongLogLevel, 1 << 30);
+  Servers servers = filled(kv::level_of(kv::Capability::kLongLog), 1 << 30);
   ASSERT_GT(servers[1].replica().raft().log().bytes(), 40 * kValue.size());
   servers[1].ask(kv::DeleteRange{{.start = "", .end = {}}}, 10s);
   servers.settle();

@@ -16,16 +16,17 @@ constexpr kv::LeaseId kId(1);
 
 const kv::Transaction kPutAndView{{}, {kv::PutOperation{"b", {}}, kv::ViewOperation{}}, {}};
 
-// Three servers at kEtcdLevel, of which n1 leads.
+// Three servers at Capability::kExtendedCommands, of which n1 leads.
 class EtcdRequests : public testing::Test {
  protected:
   EtcdRequests() {
     for (const int number : {2, 3}) {
       raft::ServerStart start = servers_[number].replica().raft().state().start;
-      start.feature_level = kv::kEtcdLevel;
+      start.feature_level = kv::level_of(kv::Capability::kExtendedCommands);
       servers_[1].step({PeerConnected{start}});
     }
-    commit(kv::ChangeSettings{{{"feature_level", kv::kEtcdLevel}}});
+    commit(
+        kv::ChangeSettings{{{"feature_level", kv::level_of(kv::Capability::kExtendedCommands)}}});
   }
   RequestId send(int number, kv::Command command) {
     return servers_[number].ask(std::move(command), 10s);

@@ -403,7 +403,8 @@ RC_GTEST_PROP(Watches, FindTheirKeysInLargeRevisions, ()) {
   const auto below = [](int bound) { return *rc::gen::resize(100, rc::gen::inRange(0, bound)); };
   const auto key = [&] { return std::to_string(below(600)); };
   kv::Store store;
-  store.apply(kv::ChangeSettings{{{"feature_level", kv::kEtcdLevel}}});
+  store.apply(
+      kv::ChangeSettings{{{"feature_level", kv::level_of(kv::Capability::kExtendedCommands)}}});
   for (int i = 0; i < 600; ++i) put(store, std::to_string(i));
   const kv::Revision from = store.revision().next();
   Watches watches(1 + below(5));

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+
+namespace anchor::kv {
+
+// The newest feature level that this version knows.
+inline constexpr std::uint64_t kFeatureLevel = 5;
+
+// What a cluster may do only from some feature level on, because older servers cannot.
+enum class Capability : std::uint8_t {
+  // Users and roles.
+  kAccessControl,
+  // A data directory has a write-ahead file.
+  kWriteAheadFile,
+  // The commands, and the parts of transactions, that etcd's clients need (docs/use/etcd.md).
+  kExtendedCommands,
+  // Values of up to kLargeValueBytes.
+  kLargeValues,
+  // The expiry of a lease spares a newer one with the same id.
+  kLeaseSerials,
+  // The history keeps the newest revision, however large it is.
+  kKeepsNewestRevision,
+  // Snapshots store the history as undo records, which are small enough for a long history.
+  kUndoHistory,
+  // A log may be as large as the state. Older servers would load all of it.
+  kLongLog,
+  // A new cluster's quota follows from the memory of its servers.
+  kQuotaFromMemory,
+};
+
+// Returns the first level with the capability. The result is frozen once a release has that level.
+constexpr std::uint64_t level_of(Capability capability) {
+  switch (capability) {
+    case Capability::kAccessControl:
+      return 2;
+    case Capability::kWriteAheadFile:
+      return 3;
+    case Capability::kExtendedCommands:
+    case Capability::kLargeValues:
+    case Capability::kLeaseSerials:
+    case Capability::kKeepsNewestRevision:
+    case Capability::kUndoHistory:
+      return 4;
+    case Capability::kLongLog:
+    case Capability::kQuotaFromMemory:
+      break;
+  }
+  return 5;
+}
+
+constexpr bool level_has(std::uint64_t level, Capability capability) {
+  return level >= level_of(capability);
+}
+
+}  // namespace anchor::kv
