@@ -3,7 +3,7 @@
 
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
-#include "core/discovery/successor.h"
+#include "core/raft/successor.h"
 #include "io/net/server_name.h"
 #include "server/discovery/lone_server.h"
 #include "server/process/descriptors.h"

@@ -6,7 +6,7 @@
 
 #include "cli/data/new_directory.h"
 #include "cli/http/answer.h"
-#include "core/discovery/successor.h"
+#include "core/raft/successor.h"
 #include "io/net/host_port.h"
 #include "io/net/server_name.h"
 #include "io/storage/offline_directory.h"

@@ -10,7 +10,7 @@
 #include "cli/http/endpoint.h"
 #include "cli/input.h"
 #include "cli/verbs/verbs.h"
-#include "core/discovery/successor.h"
+#include "core/raft/successor.h"
 #include "io/storage/offline_directory.h"
 
 namespace anchor::cli {

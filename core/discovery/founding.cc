@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "core/discovery/successor.h"
+#include "core/raft/successor.h"
 
 namespace anchor {
 namespace {

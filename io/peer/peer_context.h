@@ -76,7 +76,7 @@ struct PeerRefusal {
   std::optional<raft::Index> removed_at{};
   // The sender may not act as this member (core/raft/member_records.h).
   std::optional<raft::StartRefusal::Kind> start{};
-  // This cluster has replaced the sender's (core/discovery/successor.h).
+  // This cluster has replaced the sender's (core/raft/successor.h).
   bool replaced = false;
 };
 

@@ -1,4 +1,4 @@
-#include "core/discovery/successor.h"
+#include "core/raft/successor.h"
 
 #include <gtest/gtest.h>
 
