@@ -15,14 +15,19 @@ namespace anchor::io {
 // Each gRPC message begins with a flag for compression and its length in four bytes.
 inline constexpr std::size_t kGrpcPrefixBytes = 5;
 
-// The status codes that the transport sends by itself.
+// The status codes of gRPC that anchor sends.
 enum class GrpcCode : std::uint8_t {
+  kInvalidArgument = 3,
   kDeadlineExceeded = 4,
+  kNotFound = 5,
+  kPermissionDenied = 7,
   kResourceExhausted = 8,
   kFailedPrecondition = 9,
+  kOutOfRange = 11,
   kUnimplemented = 12,
   kInternal = 13,
   kUnavailable = 14,
+  kUnauthenticated = 16,
 };
 
 // Why the transport ends a call. The handler is told `http`; the client gets its message.

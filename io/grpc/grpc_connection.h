@@ -12,11 +12,10 @@
 
 #include "core/base/time.h"
 #include "io/grpc/grpc_codec.h"
+#include "io/grpc/http2_session.h"
 #include "io/http/http_connection.h"
 #include "io/http/http_message.h"
 #include "io/http/http_output.h"
-
-struct nghttp2_session;
 
 namespace anchor::io {
 
@@ -26,17 +25,20 @@ inline constexpr std::string_view kHttp2PrefaceLine = "PRI * HTTP/2.0";
 // A connection that carries gRPC calls over HTTP/2, without its socket: it takes and returns bytes,
 // and gets the time as an argument. Functions without a comment are as in HttpConnection.
 //
-// nghttp2's callbacks and the functions that answer a call only record what has happened.
+// The session's events and the functions that answer a call only record what has happened.
 // take_waiting() acts on it, so the handler may call any function at any time.
 //
 // The connection's receive window is returned immediately, so that no stream can stall another.
 // Memory is bounded by the streams' windows of 64 KiB. A larger message gets more window when it is
 // its turn, which bounds the bytes of such messages too.
-class GrpcConnection {
+//
+// The class has many fields because they are the queues and sums that one call moves through, and
+// that bound the memory together.
+class GrpcConnection final : private Http2Session::Events {
  public:
   // Both references must outlive the connection.
   GrpcConnection(std::uint64_t id, const HttpLimits& limits, HttpHandler& handler, Instant now);
-  ~GrpcConnection();
+  ~GrpcConnection() override;
   GrpcConnection(const GrpcConnection&) = delete;
   GrpcConnection& operator=(const GrpcConnection&) = delete;
 
@@ -65,14 +67,16 @@ class GrpcConnection {
   void set_status(std::uint64_t stream, GrpcStatus&& status);
 
   // Returns whether take_waiting() has something to do.
-  bool has_waiting() const { return !busy_ && (unserialised_ || !changed_.empty()); }
+  bool has_waiting() const { return !busy_ && (session_.unserialised() || !changed_.empty()); }
   // Passes calls and messages to the handler, serialises answers, and destroys the parts of closed
   // streams. No effect if it is called from the handler.
   void take_waiting(Instant now);
 
-  bool reads() const { return !session_ || output_.size_bytes() < 2 * limits_.output_bytes; }
-  bool has_output() const { return !output_.empty(); }
-  std::size_t held_bytes() const { return held_bytes_ + output_.size_bytes(); }
+  bool reads() const {
+    return !session_.open() || session_.output().size_bytes() < 2 * limits_.output_bytes;
+  }
+  bool has_output() const { return !session_.output().empty(); }
+  std::size_t held_bytes() const { return held_bytes_ + session_.output().size_bytes(); }
   // Returns whether an answer has room for its next part. Other output need not wait for the part.
   bool part_due() const;
   // Makes a part for the answer that has waited longest. No effect unless part_due().
@@ -81,26 +85,27 @@ class GrpcConnection {
   bool broken() const { return broken_; }
   void take_output(Instant now, HttpOutput& output);
   void written(Instant now);
-  bool finished() const { return !session_ && output_.empty() && !write_began_; }
+  bool finished() const { return !session_.open() && !has_output() && !write_began_; }
   bool expire(Instant now);
 
  private:
-  struct Call;
-  // The callbacks of nghttp2.
-  struct Callbacks;
-  struct SessionDeleter {
-    void operator()(nghttp2_session* session) const;
-  };
+  using Call = GrpcCall;
   // Room for messages that are larger than a stream's window.
   struct LargeMessages {
     std::size_t reserved_bytes = 0;
     std::deque<Call*> waiting{};
   };
-  enum class Leaving : std::uint8_t { kNo, kAnnounced, kFinal };
+
+  // Http2Session::Events:
+  Call* on_request(std::int32_t stream) override;
+  void on_header(Call& call, std::string_view name, std::string_view value) override;
+  void on_data(Call& call, std::string_view bytes) override;
+  void on_frame(Call& call, bool ends_head, bool ends_input) override;
+  void on_window(Call& call) override { schedule_part(call); }
+  void on_data_sent(Call& call) override;
+  void on_closed(Call& call) override { mark_closed(call); }
 
   // The life of a call.
-  void open_call(std::int32_t stream);
-  Call* find_open(std::int32_t stream) const;
   Call* find(std::uint64_t stream) const;
   void mark_changed(Call& call);
   void count_held(Call& call);
@@ -134,8 +139,6 @@ class GrpcConnection {
   void serialise();
 
   // The end of the connection.
-  void announce_leaving();
-  void finish_leaving();
   bool expire_calls();
   void expire_call(Call& call);
 
@@ -161,27 +164,17 @@ class GrpcConnection {
   std::size_t unanswered_bytes_ = 0;  // of the requests that the handler has
   std::size_t unread_bytes_ = 0;      // of answers that have an end
 
-  // Null when the last frame is serialised.
-  std::unique_ptr<nghttp2_session, SessionDeleter> session_;
-  HttpOutput output_;
-  bool unserialised_ = true;
-  bool windows_changed_ = false;  // the client's settings may have opened any stream's window
+  Http2Session session_;  // ends when the last frame is serialised
   // A whole answer has used room that a part was waiting for.
   bool parts_overtaken_ = false;
   bool busy_ = false;  // the handler or a parts function may be running
   bool awaits_admission_ = false;
-  bool greeted_ = false;  // the client's settings have arrived
   bool broken_ = false;
   bool surplus_ = false;
   bool one_request_ = false;
   bool etcd_port_ = false;
   std::optional<GrpcRefusal> rejection_;
-  // The cost of the frames that have achieved nothing since waste_since_.
-  std::size_t waste_ = 0;
-  Instant waste_since_;
 
-  Leaving leaving_ = Leaving::kNo;
-  Instant leaving_since_{};
   Instant idle_since_;
   std::optional<Instant> draining_since_;
   std::optional<Instant> write_began_;

@@ -6,23 +6,12 @@
 #include <string>
 
 #include "core/replica/replica_io.h"
+#include "io/grpc/grpc_codec.h"
 #include "server/etcd/etcd_request.h"
 
 namespace anchor::etcd {
 
-// gRPC's status codes.
-enum class Code : std::uint8_t {
-  kInvalidArgument = 3,
-  kNotFound = 5,
-  kPermissionDenied = 7,
-  kResourceExhausted = 8,
-  kFailedPrecondition = 9,
-  kOutOfRange = 11,
-  kUnimplemented = 12,
-  kInternal = 13,
-  kUnavailable = 14,
-  kUnauthenticated = 16,
-};
+using Code = io::GrpcCode;
 
 struct Status {
   Code code = Code::kInternal;
