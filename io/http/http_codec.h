@@ -42,7 +42,7 @@ using HttpParsed = std::variant<HttpNeedsMore, HttpExpectsContinue, HttpRequest,
 // differently. anchor itself splits the head into lines and parses the request line, which keeps
 // out folded headers, other protocols and other versions; llhttp then parses the headers of a
 // complete head and frames the body. Does no I/O, so that it behaves the same for a socket, a test
-// and a fuzzer.
+// and a fuzzer. Its many fields are the state of the one request that is being parsed.
 class HttpCodec {
  public:
   // `limits` must outlive the codec.

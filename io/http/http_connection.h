@@ -96,6 +96,9 @@ class HttpHandler {
 // An HTTP connection without its socket: it takes and returns bytes, and gets the time as an
 // argument. Requests may be answered in any order; the answers leave in the order of the requests
 // (RFC 9112, 9.3.2). What it holds is bounded: at the limit, reads() is false.
+//
+// The class has many fields because input, answers and time limits all depend on one queue of
+// requests.
 class HttpConnection {
  public:
   // All references must outlive the connection. `common_lines` are header lines for every response.

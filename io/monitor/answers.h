@@ -35,6 +35,7 @@ struct Peer {
   std::optional<Replication> replication{};
 };
 
+// The answer to GET /status. It has many fields because it is a plain record of that answer.
 struct Status {
   std::string id{};
   std::string role{};  // "Leader", "Follower", "Candidate" or "Learner"

@@ -47,4 +47,10 @@ Result<std::string> parse_dialled_address(std::string_view text) {
   return address;
 }
 
+bool is_srv_name(std::string_view text) {
+  return text.starts_with('_') && text.contains("._tcp.") && !text.ends_with("._tcp.") &&
+         text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") ==
+             std::string_view::npos;
+}
+
 }  // namespace anchor::io

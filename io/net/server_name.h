@@ -14,4 +14,7 @@ Result<void> check_dialled_address(std::string_view text);
 // it is stored.
 Result<std::string> parse_dialled_address(std::string_view text);
 
+// Returns whether the text has the form "_service._tcp.domain" (RFC 2782), in lower case.
+bool is_srv_name(std::string_view text);
+
 }  // namespace anchor::io

@@ -46,7 +46,8 @@ UvSocketPointer accept_socket(uv_loop_t* loop, const TcpAccept& accept, HandleCo
 
 // A connected TCP socket as a stream of KJ. All output of a turn of the loop leaves in one write at
 // its end. Since KJ waits for each write before it makes the next, a write counts as done when its
-// bytes are in memory, up to a limit.
+// bytes are in memory, up to a limit. Its many fields are the state of both directions, which TLS
+// couples.
 class KjStream final : public kj::AsyncIoStream, private Flushable {
  public:
   // Requires: the socket is connected.

@@ -19,7 +19,8 @@ constexpr std::uint64_t kSweepsPerCheck = 4;
 
 }  // namespace
 
-// Exists until libuv has closed its handle.
+// Exists until libuv has closed its handle. It has many fields because it is a plain record of a
+// socket, its TLS, its protocol, and its places in the server's queues.
 struct HttpServer::Connection {
   Connection(HttpServer& owner, std::uint64_t connection_id)
       : server(owner),

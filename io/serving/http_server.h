@@ -83,6 +83,9 @@ class HttpResponder {
 // An HTTP server over TCP on a libuv loop. Everything happens on the loop's thread. All answers of
 // a turn of the loop leave in one write per connection. A connection that begins with the preface
 // of HTTP/2 carries gRPC calls.
+//
+// The class has many fields because it also holds the buffers and budgets that all connections
+// share in a turn, so that a request allocates nothing.
 class HttpServer final : public HttpResponder {
  public:
   // `loop` and `handler` must outlive the server.

@@ -1,0 +1,54 @@
+#include "io/loop/loop_handles.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+
+namespace anchor::io {
+namespace {
+
+// Rounds up, so that a timer is not early.
+std::uint64_t timer_ms(Duration duration) {
+  return std::chrono::ceil<std::chrono::milliseconds>(std::max(duration, Duration())).count();
+}
+
+}  // namespace
+
+EventLoop::EventLoop() {
+  ANCHOR_ASSERT(uv_loop_init(&loop_) == 0);
+}
+
+// Handles finish closing only while the loop runs.
+EventLoop::~EventLoop() {
+  run();
+  ANCHOR_ASSERT(uv_loop_close(&loop_) == 0);
+}
+
+Instant loop_time(const uv_loop_t* loop) {
+  return Instant(std::chrono::milliseconds(uv_now(loop)));
+}
+
+void Timer::start(Duration delay, Duration interval) {
+  uv_timer_start(handle(), call, timer_ms(delay), timer_ms(interval));
+}
+
+void Timer::start_from_now(Duration delay) {
+  uv_update_time(handle()->loop);
+  start(delay);
+}
+
+SignalWatcher::SignalWatcher(uv_loop_t* loop, int signal, std::function<void()> callback)
+    : OwnedHandle(loop, uv_signal_init, std::move(callback)) {
+  uv_signal_start(handle(), [](uv_signal_t* received, int) { call(received); }, signal);
+}
+
+void close_parts(const std::vector<ClosePart>& parts, std::function<void()> closed) {
+  const auto count = [left = std::make_shared<std::size_t>(parts.size()),
+                      closed = std::move(closed)] {
+    if (--*left == 0) closed();
+  };
+  for (const ClosePart& close : parts) close(count);
+}
+
+}  // namespace anchor::io
