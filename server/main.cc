@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include <csignal>
 #include <iostream>
 #include <string>
 #include <string_view>
@@ -10,7 +9,6 @@
 #include <vector>
 
 #include "io/storage/file.h"
-#include "io/system/controlling_terminal.h"
 #include "server/discovery/start_up.h"
 #include "server/node/replica_sizes.h"
 #include "server/options/options.h"
@@ -23,6 +21,7 @@ extern char** environ;
 
 #ifdef ANCHOR_JEMALLOC
 #include <jemalloc/jemalloc.h>
+#include "server/process/signals.h"
 
 // Unused memory returns to the system within ten seconds: a history that is compacted every few
 // seconds would otherwise be faulted in again each time. Huge pages save most of the other page
@@ -61,22 +60,6 @@ int ends(const anchor::server::Exit& exit, const anchor::server::Options& option
   return exit.code;
 }
 
-// Returns whether this process was started in a terminal and without nohup, and so ends with it.
-bool ends_with_terminal() {
-  struct sigaction hangup{};
-  ::sigaction(SIGHUP, nullptr, &hangup);
-  return hangup.sa_handler != SIG_IGN && anchor::io::has_controlling_terminal() == true;
-}
-
-// Blocks SIGHUP until the server handles it. By default, the signal would end a service that is
-// asked to reload.
-void hold_back_hangups() {
-  sigset_t hangup{};
-  ::sigemptyset(&hangup);
-  ::sigaddset(&hangup, SIGHUP);
-  ::pthread_sigmask(SIG_BLOCK, &hangup, nullptr);
-}
-
 // Starts the thread that returns memory while the server is idle. It would not survive the fork for
 // --tui. If it cannot start, memory returns with later allocations.
 void start_allocator_thread() {
@@ -88,9 +71,9 @@ void start_allocator_thread() {
 
 int run(anchor::server::Options options, const anchor::server::RunHooks& hooks) {
   namespace server = anchor::server;
-  hold_back_hangups();
+  server::hold_back_hangups();
   start_allocator_thread();
-  options.ends_with_terminal = ends_with_terminal();
+  options.ends_with_terminal = server::ends_with_terminal();
   server::MemoryWatch memory([&options](const std::string& message) {
     ::_exit(ends({server::kExitOutOfMemory, "anchor: " + message + "\n"}, options));
   });
@@ -107,8 +90,11 @@ int run(anchor::server::Options options, const anchor::server::RunHooks& hooks) 
   for (const std::string& name : options.unknown_variables) {
     log.warn(name + " in the environment is not an option: see anchor --help");
   }
-  server::Server process(options, std::move(*begun), *std::move(certificates), memory, log);
-  return process.run(hooks.listening);
+  const bool ran = server::Server(options, std::move(*begun), *std::move(certificates), memory, log)
+                       .run(hooks.listening);
+  if (!ran) return server::kExitFailed;
+  log.info("stopped");
+  return 0;
 }
 
 }  // namespace

@@ -61,10 +61,6 @@ class Replica {
   bool rights_known() const { return features_.rights_known(state_); }
   // Returns whether a snapshot of this replica's state is being saved.
   bool saves_snapshot() const { return snapshots_.saving(); }
-  // Returns the current state to save as a snapshot. If saving `Output::snapshot_save` has failed,
-  // perhaps for lack of disk space, the caller may save this state instead at any later time.
-  // Requires: serves().
-  SnapshotSave state_to_save() { return snapshots_.state_to_save(state_); }
 
  private:
   void take(const PeerMessage& input);
@@ -81,6 +77,7 @@ class Replica {
   void take(const EntriesRead& input) { state_.raft.entries_read(input.read, input.entries); }
   void take(const Stopping& /*input*/) { state_.raft.store_commit_index(); }
   void take(const SnapshotAsked& /*input*/) { snapshots_.request(); }
+  void take(const SnapshotRetry& /*input*/) { snapshots_.retry(); }
   void take(const SnapshotSaved& input);
   void take(const SnapshotWritten& input);
   void take(const SnapshotReceived& input);

@@ -125,6 +125,9 @@ struct Stopping {};
 // An operator requests a snapshot of the current state. If a snapshot is being saved, the requested
 // one follows it.
 struct SnapshotAsked {};
+// The last `Output::snapshot_save` was not saved, perhaps for lack of disk space, and another try
+// may succeed now. The replica returns its current state, as soon as it serves.
+struct SnapshotRetry {};
 
 // The snapshot requested by `Output::snapshot_save` is durable.
 struct SnapshotSaved {
@@ -142,10 +145,10 @@ struct SnapshotReceived {
   kv::Store store;
 };
 
-using Input =
-    std::variant<PeerMessage, ClientRequest, ClientGone, Persisted, PeerUnreachable, PeerConnected,
-                 PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom, EntriesRead, Stopping,
-                 SnapshotAsked, SnapshotSaved, SnapshotWritten, SnapshotReceived, ClusterReplaced>;
+using Input = std::variant<PeerMessage, ClientRequest, ClientGone, Persisted, PeerUnreachable,
+                           PeerConnected, PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom,
+                           EntriesRead, Stopping, SnapshotAsked, SnapshotSaved, SnapshotWritten,
+                           SnapshotReceived, ClusterReplaced, SnapshotRetry>;
 
 // --- Output -----------------------------------------------------------------------------------
 

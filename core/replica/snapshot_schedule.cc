@@ -105,6 +105,7 @@ bool SnapshotSchedule::log_is_long_enough(const ReplicaState& replica) const {
 // Before the first entry is applied there is no state to save, and no configuration to save with
 // it.
 std::optional<SnapshotSave> SnapshotSchedule::take_due(ReplicaState& replica) {
+  if (replica.serves() && std::exchange(retries_, false)) return state_to_save(replica);
   if (saving_ || !replica.serves() || replica.applied_index == raft::Index()) return std::nullopt;
   const bool requested = std::exchange(requested_, false);
   const bool wanted = replica.raft.take_snapshot_wanted() || requested || frees_space(replica);

@@ -32,6 +32,8 @@ class SnapshotSchedule {
   }
   // Call when an operator requests a snapshot.
   void request() { requested_ = true; }
+  // Call when the snapshot that take_due() has returned was not saved. It then returns a new one.
+  void retry() { retries_ = saving_; }
   // Call when the snapshot that take_due() has returned is durable.
   void saved(Instant now);
   // Call when another server's snapshot has replaced the state.
@@ -43,8 +45,6 @@ class SnapshotSchedule {
   bool saving() const { return saving_; }
   // Returns the snapshot to save now; nullopt if none is due.
   std::optional<SnapshotSave> take_due(ReplicaState& replica);
-  // Returns the current state, to be saved as the newest snapshot.
-  SnapshotSave state_to_save(const ReplicaState& replica);
 
  private:
   // The log's growth is measured in periods that are as long as the last save took.
@@ -54,6 +54,7 @@ class SnapshotSchedule {
     std::uint64_t previous_bytes = 0;
   };
 
+  SnapshotSave state_to_save(const ReplicaState& replica);
   bool log_is_long_enough(const ReplicaState& replica) const;
   bool frees_space(const ReplicaState& replica) const;
   std::uint64_t deferred_bytes(const ReplicaState& replica) const;
@@ -67,6 +68,7 @@ class SnapshotSchedule {
   // log, so it must not lower the log's limit.
   std::uint64_t largest_bytes_;
   bool saving_ = false;
+  bool retries_ = false;
   Instant save_begun_{};
   std::optional<Duration> save_time_;  // nullopt before this process has saved a snapshot
   Period period_;

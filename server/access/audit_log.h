@@ -1,14 +1,12 @@
 #pragma once
 
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 
-#include "server/clients/client_port.h"
 #include "server/process/server_log.h"
 #include "server/requests/api_errors.h"
-#include "server/routes/routes.h"
+#include "server/requests/responder.h"
 
 namespace anchor::server {
 
@@ -22,7 +20,7 @@ class AuditLog {
   };
 
   // Both must outlive this object.
-  AuditLog(Log& log, const ClientPort& http) : log_(log), http_(http) {}
+  AuditLog(Log& log, const Responder& http) : log_(log), http_(http) {}
 
   // Call when credentials were accepted. Logs a credential once in five minutes.
   void authenticated(const Who& who, std::uint64_t credential, std::string_view kind);
@@ -40,7 +38,7 @@ class AuditLog {
   Fields fields_of(const Subject& subject, const Who& who) const;
 
   Log& log_;
-  const ClientPort& http_;
+  const Responder& http_;
   Instant now_{};
   Subject logins_{"login", {10, 10s}};
   Subject refusals_{"access_refused", {10, 10s}};
@@ -49,9 +47,5 @@ class AuditLog {
   std::set<std::uint64_t> logged_in_;
   Instant period_began_{};
 };
-
-// Returns what the audit log adds to the method and path of an administrative request, which may be
-// nothing. Returns nullopt for other requests.
-std::optional<std::string> administrative_details(const ParsedRequest& request);
 
 }  // namespace anchor::server

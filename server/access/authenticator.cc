@@ -3,7 +3,6 @@
 #include "core/base/text.h"
 #include "io/tls/secrets.h"
 #include "server/process/system.h"
-#include "server/routes/routes.h"
 
 namespace anchor::server {
 namespace {
@@ -20,7 +19,7 @@ void Authenticator::turn(Instant now) {
   if (version == rights_version_ && now - expired_at_ < kAdmissionLifetime) return;
   rights_version_ = version;
   expired_at_ = now;
-  http_.expire_admissions();
+  handlers_.expire_admissions();
 }
 
 void Authenticator::decide(Attempt attempt) {
@@ -28,9 +27,9 @@ void Authenticator::decide(Attempt attempt) {
   const Verdict verdict = judge(attempt);
   if (const auto* error = std::get_if<ApiError>(&verdict)) {
     audit_.refused({attempt.connection, attempt.user}, *error);
-    http_.admit(attempt.connection, std::unexpected(*error));
+    handlers_.admit(attempt.connection, std::unexpected(*error));
   } else if (const auto* caller = std::get_if<Caller>(&verdict)) {
-    http_.admit(attempt.connection, *caller);
+    handlers_.admit(attempt.connection, *caller);
   }
 }
 

@@ -5,11 +5,14 @@
 #include <variant>
 #include <vector>
 
+#include <functional>
 #include "core/base/caller.h"
+#include "server/access/admission.h"
 #include "server/access/audit_log.h"
 #include "server/access/passwords.h"
-#include "server/clients/client_port.h"
 #include "server/node/node.h"
+#include "server/options/options.h"
+#include "server/requests/responder.h"
 
 namespace anchor::server {
 
@@ -26,15 +29,27 @@ inline constexpr Caller kUnrecognisedCaller{.credential = 1};
 // verified, the request stays in its connection, which keeps the order of pipelined requests.
 class Authenticator {
  public:
+  struct Handlers {
+    // Continues with the request that waits in this connection.
+    std::function<void(std::uint64_t connection, Admission&&)> admit;
+    // Makes each connection authenticate its next request again.
+    std::function<void()> expire_admissions;
+  };
+
   // All references must outlive this object.
-  Authenticator(ClientPort& http, Passwords& passwords, AuditLog& audit, ClientAuth client_auth)
-      : http_(http), passwords_(passwords), audit_(audit), client_auth_(client_auth) {}
+  Authenticator(const Responder& http, Passwords& passwords, AuditLog& audit,
+                ClientAuth client_auth, Handlers handlers)
+      : http_(http),
+        passwords_(passwords),
+        audit_(audit),
+        client_auth_(client_auth),
+        handlers_(std::move(handlers)) {}
 
   void set_node(Node& node) {
     node_ = &node;
-    http_.expire_admissions();
+    handlers_.expire_admissions();
   }
-  // Passes the result to ClientPort::admit(), during this call or later.
+  // Passes the result to Handlers::admit, during this call or later.
   void authenticate(AdmissionRequest&& request) { decide({std::move(request)}); }
   // Expires the admissions that connections reuse, if they may be outdated. Call after each step,
   // before its answers are sent.
@@ -75,10 +90,11 @@ class Authenticator {
   bool catches_up(Attempt& attempt);
   void begin_catching_up();
 
-  ClientPort& http_;
+  const Responder& http_;
   Passwords& passwords_;
   AuditLog& audit_;
   const ClientAuth client_auth_;
+  const Handlers handlers_;
   Node* node_ = nullptr;
   GuessLimit guesses_;
   // One read serves all requests that arrived before it, so strangers cannot overload the replica.

@@ -4,7 +4,7 @@
 
 #include "core/base/text.h"
 #include "io/net/host_port.h"
-#include "server/node/node_log.h"
+#include "server/process/log_events.h"
 
 namespace anchor::server {
 

@@ -4,8 +4,7 @@
 #include <array>
 
 #include "core/base/text.h"
-#include "server/requests/request_parts.h"
-#include "server/routes/routes.h"
+#include "io/http/http_message.h"
 
 namespace anchor::server {
 namespace {
@@ -41,13 +40,6 @@ std::optional<LoginToken> LoginToken::parse(std::string_view token) {
       dot == std::string_view::npos ? std::nullopt : parse_number(token.substr(dot + 1));
   if (!number) return std::nullopt;
   return LoginToken{token.substr(0, dot), *number};
-}
-
-Result<std::optional<std::string>> authorization_of(const io::HttpRequest& request) {
-  if (const auto method = etcd_method_of(request)) return etcd::authorization_of(*method, request);
-  const auto header = single_header(request, "Authorization");
-  if (!header) return failure(header.error().message);
-  return std::optional<std::string>(*header);
 }
 
 Result<Credentials> parse_authorization(std::string_view header) {

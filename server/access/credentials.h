@@ -7,7 +7,6 @@
 #include <variant>
 
 #include "core/base/result.h"
-#include "io/http/http_message.h"
 
 namespace anchor::server {
 
@@ -33,11 +32,8 @@ struct LoginToken {
   std::string text() const { return std::string(secret) + "." + std::to_string(number); }
 };
 
-// Returns the request's Authorization header, or its equivalent in etcd's API; nullopt if it has
-// none, and an error if it has several.
-Result<std::optional<std::string>> authorization_of(const io::HttpRequest& request);
-// Parses that header (RFC 6750, RFC 7617), into which a token then points. An error never quotes
-// it.
+// Parses an Authorization header (RFC 6750, RFC 7617), into which a token then points. An error
+// never quotes it.
 Result<Credentials> parse_authorization(std::string_view header);
 
 // Returns whether the text can be sent as a bearer token.

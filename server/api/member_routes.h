@@ -9,6 +9,7 @@
 #include "core/raft/admin.h"
 #include "core/replica/replica_io.h"
 #include "io/http/http_message.h"
+#include "server/node/node_status.h"
 #include "server/requests/api_errors.h"
 #include "server/requests/request_parts.h"
 
@@ -26,33 +27,6 @@ std::expected<raft::AdminRequest, ApiError> parse_transfer(const io::HttpRequest
 
 // GET /members.
 struct MembersRequest {};
-
-// The content of its answer, which the node fills in.
-struct ClusterMembers {
-  struct Member {
-    std::string id{};
-    std::string address{};
-    std::string http_address{};
-    bool learner = false;
-    bool leader = false;
-  };
-  // A change of the members that is still in progress.
-  struct Change {
-    std::string kind{};
-    std::string phase{};
-    // The member that changes, if it is only one.
-    std::optional<std::string> id{};
-    // How far a learner has caught up, from 0 to 1. Known only to the leader.
-    std::optional<double> progress{};
-  };
-
-  std::uint64_t cluster_id = 0;
-  std::vector<Member> members{};
-  std::optional<Change> change{};
-  // While the voters change, each decision needs a majority of both sets. Otherwise both are empty.
-  std::vector<std::string> old_voters{};
-  std::vector<std::string> new_voters{};
-};
 
 io::HttpResponse render_members(const ClusterMembers& members);
 

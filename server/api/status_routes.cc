@@ -154,4 +154,12 @@ io::HttpResponse render_health(const std::vector<HealthCheck>& checks,
   return response;
 }
 
+io::HttpResponse render_metrics(const Metrics& metrics) {
+  io::HttpResponse response;
+  response.add_header("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
+  response.add_header("Cache-Control", "no-store");
+  response.body = metrics.text();
+  return response;
+}
+
 }  // namespace anchor::server

@@ -1,8 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <expected>
-#include <optional>
 #include <string>
 
 #include "core/base/caller.h"
@@ -10,16 +8,6 @@
 #include "server/routes/routes.h"
 
 namespace anchor::server {
-
-// What authentication needs to know about the next request of a connection.
-struct AdmissionRequest {
-  std::uint64_t connection = 0;
-  Needs needs{};
-  // The value of the Authorization header; an error if the header is repeated.
-  Result<std::optional<std::string>> authorization{};
-};
-// The caller of that request, or why the request is refused.
-using Admission = std::expected<Caller, ApiError>;
 
 // The work for clients that needs the server's state. Every function is called on the main loop.
 class ClientHandler {
@@ -42,7 +30,7 @@ class ClientHandler {
   virtual void lock_abandoned(io::HttpTicket ticket) = 0;
   // A lock was acquired with this lease, but its client cannot be reached.
   virtual void lock_undelivered(kv::LeaseId lease) = 0;
-  // A client was told that its write was rejected, or has an unknown outcome.
+  // A client was told that its write has failed, although the replica had a result for it.
   virtual void write_failed() = 0;
   // A request took at least ClientPort::Options::slow_request.
   virtual void answered_slowly(const io::HttpAnswered& request, Duration took) = 0;

@@ -5,9 +5,9 @@
 
 #include "io/serving/http_part_release.h"
 #include "io/tls/secrets.h"
-#include "server/access/audit_log.h"
-#include "server/access/credentials.h"
+#include "server/node/node_requests.h"
 #include "server/requests/request_parts.h"
+#include "server/routes/audited_requests.h"
 
 namespace anchor::server {
 namespace {
@@ -165,7 +165,8 @@ void ClientLoop::answer(io::HttpTicket ticket, const Outcome& outcome,
                          render_error(lock_client_unreachable(), options.error_style, leader_));
   }
   io::HttpResponse response = render(outcome, options, leader_);
-  if (options.writes && (response.status == 429 || response.status >= 500)) {
+  if (options.writes && !has_no_result(outcome) &&
+      (response.status == 429 || response.status >= 500)) {
     side_.to_main().call(&ClientHandler::write_failed, &context_.handler);
   }
   respond(ticket, std::move(response));

@@ -14,6 +14,7 @@
 #include "io/loop/side_loop.h"
 #include "io/serving/http_server.h"
 #include "server/clients/client_handler.h"
+#include "server/requests/responder.h"
 #include "server/routes/request_times.h"
 
 namespace anchor::server {
@@ -48,8 +49,9 @@ class ClientLoop final : public io::HttpHandler {
   // Continues with the request that waits for this admission.
   void take_admission(std::uint64_t connection, Admission&& admission);
   void answer(io::HttpTicket ticket, const Outcome& outcome, const AnswerOptions& options);
-  using Render = std::move_only_function<io::HttpResponse()>;
-  void respond_with(io::HttpTicket ticket, Render&& render) { respond(ticket, render()); }
+  void respond_with(io::HttpTicket ticket, Responder::Render&& render) {
+    respond(ticket, render());
+  }
   void set_leader(const std::optional<LeaderInfo>& leader) { leader_ = leader; }
 
  private:

@@ -113,7 +113,7 @@ void ClientPort::respond(io::HttpTicket ticket, io::HttpResponse&& response) {
   lane.call_http(&io::HttpServer::respond, ticket, std::move(response));
 }
 
-void ClientPort::respond_with(io::HttpTicket ticket, ClientLoop::Render&& render) {
+void ClientPort::respond_with(io::HttpTicket ticket, Render&& render) {
   lane_of(ticket.connection).call(&ClientLoop::respond_with, ticket, std::move(render));
 }
 

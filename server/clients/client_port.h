@@ -11,17 +11,17 @@
 #include <string>
 #include <vector>
 
-#include "io/http/http_sections.h"
 #include "io/net/tcp_listener.h"
 #include "io/serving/http_server.h"
 #include "server/clients/client_loop.h"
+#include "server/requests/responder.h"
 
 namespace anchor::server {
 
 // The HTTP port as the main loop sees it. Accepts connections, assigns each to a ClientLoop, and
 // passes answers to that loop (docs/internals/decisions/0029-io-threads-serve-the-clients.md). Call
 // every function but crowded() on the main loop.
-class ClientPort final : public io::HttpResponder {
+class ClientPort final : public Responder {
  public:
   struct Options {
     // Zero: the only ClientLoop runs on the main loop.
@@ -42,12 +42,8 @@ class ClientPort final : public io::HttpResponder {
   Result<void> listen(const std::string& host, std::uint16_t port, bool etcd_port = false);
   // Sets how new connections use TLS.
   void set_tls(const io::TlsPolicy& policy);
-  // Returns the client of a connection; null if the connection is closed.
-  const io::HttpPeer* peer_of(std::uint64_t connection) const;
   // Returns up to `limit` hosts that have plain connections.
   std::set<std::string> plain_hosts(std::size_t limit) const;
-  // Returns whether clients read their answers too slowly. If so, do not make large answers.
-  bool crowded() const { return group_.held_bytes >= options_.held_bytes; }
   // Calls `read` with the statistics of all requests. The I/O threads may have to wait meanwhile.
   void read_times(const std::function<void(const RequestTimes&)>& read);
 
@@ -56,16 +52,16 @@ class ClientPort final : public io::HttpResponder {
   // Makes each connection authenticate its next request again.
   void expire_admissions() { ++context_.admission_epoch; }
 
-  // The parts of such a response are made on the main loop.
+  // Responder:
+  const io::HttpPeer* peer_of(std::uint64_t connection) const override;
+  bool crowded() const override { return group_.held_bytes >= options_.held_bytes; }
   void respond(io::HttpTicket ticket, io::HttpResponse&& response) override;
-  // The response is rendered on the connection's thread, and so are its parts.
-  void respond_with(io::HttpTicket ticket, ClientLoop::Render&& render);
-  // The main loop chooses the sections of the body, and the connection's thread makes their parts.
-  void respond(io::HttpTicket ticket, io::HttpResponse&& head, io::HttpSections&& body);
+  void respond_with(io::HttpTicket ticket, Render&& render) override;
+  void respond(io::HttpTicket ticket, io::HttpResponse&& head, io::HttpSections&& body) override;
   void resume(io::HttpTicket ticket) override;
-  // For gRPC streams, as in io::HttpServer.
-  void message_taken(io::HttpTicket ticket);
-  void set_status(io::HttpTicket ticket, io::GrpcStatus status);
+  void message_taken(io::HttpTicket ticket) override;
+  void set_status(io::HttpTicket ticket, io::GrpcStatus status) override;
+
   // Answers with an outcome, which is rendered on the connection's thread.
   void answer(io::HttpTicket ticket, Outcome&& outcome, AnswerOptions&& options);
   // Sets the leader that later calls of answer() name in errors.

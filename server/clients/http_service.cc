@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "server/node/node_metrics.h"
 #include "server/options/version.h"
 #include "server/process/system.h"
 
@@ -11,30 +12,40 @@ namespace anchor::server {
 
 HttpService::HttpService(uv_loop_t* loop, const ClientPort::Options& port_options,
                          const Options& options, std::string id, Log& log, Handlers handlers)
-    : id_(std::move(id)),
+    : loop_(loop),
+      id_(std::move(id)),
       serves_console_(!options.no_console),
       started_(boottime_now()),
       log_(log),
       handlers_(std::move(handlers)),
       http_(loop, port_options, *this),
       passwords_(loop),
-      authenticator_(http_, passwords_, audit_, options.tls.client_auth) {
-  events_.emplace(log_.events(), http_);
+      authenticator_(http_, passwords_, audit_, options.tls.client_auth,
+                     {.admit = std::bind_front(&ClientPort::admit, &http_),
+                      .expire_admissions = [this] { http_.expire_admissions(); }}) {
   etcd_.emplace(loop, http_,
                 etcd::Service::Handlers{.health = handlers_.health,
                                         .denied = std::bind_front(&HttpService::deny, this)});
 }
 
+HttpService::MemberParts::MemberParts(HttpService& service, Node& node,
+                                      io::PeerTransport& transport)
+    : pump(node.store()),
+      watches(service.loop_, pump, service.http_),
+      snapshots(service.loop_, node, service.log_),
+      calls(node, service.http_, watches, snapshots, std::bind_front(&HttpService::deny, &service)),
+      monitor(node, transport, std::bind_front(&HttpService::report, &service)) {}
+
 void HttpService::set_node(Node& node, io::PeerTransport& transport) {
   node_ = &node;
   authenticator_.set_node(node);
-  etcd_->set_node(node);
-  monitor_.emplace(node, transport, std::bind_front(&HttpService::report, this));
+  member_.emplace(*this, node, transport);
+  etcd_->set_node(node, member_->pump);
 }
 
 std::optional<monitor::Diagnosis> HttpService::diagnosis() const {
   if (!is_member()) return std::nullopt;
-  return monitor::diagnose(monitor_->cluster());
+  return monitor::diagnose(member_->monitor.cluster());
 }
 
 io::PeerReport HttpService::report(std::uint64_t from_event) {
@@ -47,7 +58,7 @@ io::PeerReport HttpService::report(std::uint64_t from_event) {
   };
   const io::HttpResponse readiness = render_health(handlers_.health(), {});
   return {.status = body(render_status(status())),
-          .members = is_member() ? body(render_members(node_->members())) : "",
+          .members = is_member() ? body(render_members(members_of(*node_))) : "",
           .readiness = readiness.status == 200 ? "" : body(readiness),
           .events = body(render_events(events, {.from = events.next_id() - count}))};
 }
@@ -56,17 +67,34 @@ void HttpService::turn(Instant now) {
   audit_.turn(now);
   slow_requests_.turn(now);
   authenticator_.turn(now);
-  if (node_ != nullptr) events_->check_rights(node_->access());
-  events_->turn(now);
+  if (node_ != nullptr) events_.check_rights(node_->access());
+  events_.turn(now);
   etcd_->turn(now);
+  if (member_) {
+    member_->snapshots.turn();
+    member_->pump.turn();
+    // A state that may be wrong is not shown to clients.
+    node_->serves() ? member_->watches.send_changes() : member_->watches.end();
+  }
   http_.flush();
 }
 
 void HttpService::begin_drain() {
   draining_ = true;
   http_.begin_drain();
-  events_->end();
+  events_.end();
   etcd_->begin_drain();
+  if (member_) member_->calls.end_waits();
+}
+
+void HttpService::close(std::function<void()> closed) {
+  passwords_.stop();
+  etcd_->stop();
+  if (!member_) return http_.close(std::move(closed));
+  member_->watches.stop();
+  io::close_parts({[this](auto done) { member_->snapshots.close(std::move(done)); },
+                   [this](auto done) { http_.close(std::move(done)); }},
+                  std::move(closed));
 }
 
 void HttpService::handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by) {
@@ -106,21 +134,25 @@ void HttpService::answer(ReplicaRequest&& request, io::HttpTicket ticket) {
   if (request.answer.large && http_.crowded()) {
     return http_.respond(ticket, render_error(clients_too_slow(), request.answer.error_style));
   }
-  node_->take(std::move(request), ticket, caller_);
+  member_->calls.take(std::move(request), ticket, caller_);
 }
 
 void HttpService::answer(const WatchRequest& request, io::HttpTicket ticket) {
   auto error = takes_no_requests();
   if (!error && !node_->serves()) error = state_distrusted();
   if (!error && http_.crowded()) error = clients_too_slow();
-  if (!error) return node_->take(request, ticket, caller_);
+  if (!error) return member_->calls.take(request, ticket, caller_);
   http_.respond(ticket, render_error(*error, request.error_style, leader()));
 }
 
 // Servers that are not in a cluster have events, too.
 void HttpService::answer(const EventsRequest& request, io::HttpTicket ticket) {
   if (request.as_list) return http_.respond(ticket, render_events(log_.events(), request));
-  if (!draining_ && !http_.crowded()) return events_->open(request, ticket, caller_);
+  if (!draining_ && !http_.crowded()) {
+    auto subscription = std::make_unique<EventFeed::Subscription>(
+        events_, request.from, caller_, [this, ticket] { http_.resume(ticket); });
+    return http_.respond(ticket, render_event_stream(std::move(subscription)));
+  }
   http_.respond(
       ticket, render_error(draining_ ? shutting_down() : clients_too_slow(), request.error_style));
 }
@@ -129,17 +161,7 @@ void HttpService::answer(const raft::AdminRequest& request, io::HttpTicket ticke
   if (const auto error = takes_no_requests()) {
     return http_.respond(ticket, render_admin_error(*error, leader()));
   }
-  node_->submit(request, caller_, [this, request, ticket, by = caller_](const Outcome& outcome) {
-    if (const kv::Denied* denied = denial_in(outcome)) {
-      return http_.respond(ticket, render_admin_error(deny(ticket, by, *denied)));
-    }
-    auto known = leader();
-    if (const auto* done = std::get_if<AdminDone>(&outcome)) {
-      const auto* to = std::get_if<raft::LeadershipTransferred>(&done->answer);
-      if (to != nullptr) known = node_->address_of(to->leader);
-    }
-    http_.respond(ticket, render_admin(request, outcome, known));
-  });
+  member_->calls.take(request, ticket, caller_);
 }
 
 // A removed server does not know the current members.
@@ -149,13 +171,13 @@ io::HttpResponse HttpService::not_a_member() const {
 }
 
 void HttpService::answer(MembersRequest /*request*/, io::HttpTicket ticket) {
-  http_.respond(ticket, is_member() ? render_members(node_->members()) : not_a_member());
+  http_.respond(ticket, is_member() ? render_members(members_of(*node_)) : not_a_member());
 }
 
 void HttpService::answer(ClusterRequest request, io::HttpTicket ticket) {
   if (!is_member()) return http_.respond(ticket, not_a_member());
-  http_.respond(ticket, render_cluster(request, monitor_->cluster(), monitor_->history(),
-                                       monitor::present_moment()));
+  http_.respond(ticket, render_cluster(request, member_->monitor.cluster(),
+                                       member_->monitor.history(), monitor::present_moment()));
 }
 
 void HttpService::answer(const ConsoleRequest& request, io::HttpTicket ticket) {
@@ -170,7 +192,7 @@ NodeStatus HttpService::status() {
                                 .p99_us = static_cast<std::uint64_t>(answered.p99().count())};
   };
   NodeStatus status =
-      node_ != nullptr ? node_->status() : NodeStatus{.node_id = id_, .version = version()};
+      node_ != nullptr ? status_of(*node_) : NodeStatus{.node_id = id_, .version = version()};
   http_.read_times([&](const RequestTimes& times) {
     status.writes = summary(times.writes());
     status.reads = summary(times.reads());
@@ -203,19 +225,19 @@ void HttpService::answer(const HealthRequest& request, io::HttpTicket ticket) {
 void HttpService::answer(MetricsRequest /*request*/, io::HttpTicket ticket) {
   Metrics metrics;
   if (node_ != nullptr) {
-    node_->collect(metrics, etcd_->watch_count());
+    collect_metrics(*node_, member_->pump.size(), metrics);
   } else {
-    Node::collect_leadership(metrics, /*has_leader=*/false, /*is_leader=*/false);
+    collect_metrics_without_node(metrics);
   }
   http_.read_times([&](const RequestTimes& times) { times.collect(metrics); });
   handlers_.collect(metrics);
-  http_.respond(ticket, metrics.render());
+  http_.respond(ticket, render_metrics(metrics));
 }
 
 void HttpService::answer(const SnapshotRequest& request, io::HttpTicket ticket) {
   auto error = takes_no_requests();
   if (!error && request.wants_file && http_.crowded()) error = clients_too_slow();
-  if (!error) return node_->take(request, ticket, caller_);
+  if (!error) return member_->calls.take(request, ticket, caller_);
   http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
 }
 
@@ -225,13 +247,13 @@ void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
   };
   if (const auto error = takes_no_requests()) return fail(*error);
   if (request.needs_secure_peers && !node_->access().enabled()) {
-    const std::vector<raft::ServerId> insecure = node_->insecure_members();
+    const std::vector<raft::ServerId> insecure = node_->peers().insecure_members();
     if (!insecure.empty()) return fail(insecure_peers(insecure));
   }
   const auto propose = [this, request, ticket, fail,
                         by = caller_](const Result<std::string>& password_hash) {
     if (!password_hash) return fail(passwords_busy());
-    node_->take(with_secrets(request, *password_hash), ticket, by);
+    member_->calls.take(with_secrets(request, *password_hash), ticket, by);
   };
   if (!request.password) return propose("");
   if (!passwords_.hash(*request.password, propose)) fail(passwords_busy());

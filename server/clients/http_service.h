@@ -13,6 +13,7 @@
 #include "server/api/event_routes.h"
 #include "server/clients/client_port.h"
 #include "server/clients/cluster_monitor.h"
+#include "server/clients/replica_calls.h"
 #include "server/clients/slow_request_log.h"
 #include "server/etcd/etcd_service.h"
 #include "server/node/node.h"
@@ -42,26 +43,32 @@ class HttpService final : public ClientHandler {
   void set_node(Node& node, io::PeerTransport& transport);
   // Call once in each ClusterMonitor::kTickInterval.
   void tick() {
-    if (is_member()) monitor_->tick();
+    if (is_member()) member_->monitor.tick();
   }
   // Returns the state of the cluster; nullopt unless this server is a member of one.
   std::optional<monitor::Diagnosis> diagnosis() const;
-  // Logs that the replica has refused a request, and returns the error for the client.
-  ApiError deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied);
   // Sends the output of a turn of the loop.
   void turn(Instant now);
   // Returns whether turn() has left work for the next turn.
-  bool has_work() const { return http_.has_parts_due() || etcd_->has_work(); }
-  // Refuses new requests, and ends the streams of events. Each answer closes its connection.
+  bool has_work() const { return http_.has_parts_due() || (member_ && member_->pump.has_work()); }
+  // Refuses new requests, and ends streams and waits. Each answer closes its connection.
   void begin_drain();
-  // Aborts all connections. Calls `closed` when the loop holds no handle of the HTTP server.
-  void close(std::function<void()> closed) {
-    passwords_.stop();
-    etcd_->stop();
-    http_.close(std::move(closed));
-  }
+  // Aborts all connections. Calls `closed` when no thread works for this object. Requires: the node
+  // is closed.
+  void close(std::function<void()> closed);
 
  private:
+  // The parts that exist together with the node.
+  struct MemberParts {
+    MemberParts(HttpService& service, Node& node, io::PeerTransport& transport);
+
+    WatchPump pump;
+    WatchStreams watches;
+    SnapshotRequests snapshots;
+    ReplicaCalls calls;
+    ClusterMonitor monitor;
+  };
+
   // ClientHandler:
   void authenticate(AdmissionRequest&& request) override {
     authenticator_.authenticate(std::move(request));
@@ -74,10 +81,10 @@ class HttpService final : public ClientHandler {
   }
   void stream_ended(io::HttpTicket ticket) override { etcd_->end_messages(ticket); }
   void lock_abandoned(io::HttpTicket ticket) override {
-    if (node_ != nullptr) node_->abandon(ticket);
+    if (member_) member_->calls.abandon(ticket);
   }
-  void lock_undelivered(kv::LeaseId lease) override { node_->end_lease(lease); }
-  void write_failed() override { node_->count_failed_write(); }
+  void lock_undelivered(kv::LeaseId lease) override { member_->calls.end_lease(lease); }
+  void write_failed() override { node_->requests().count_failed_write(); }
   void answered_slowly(const io::HttpAnswered& request, Duration took) override {
     slow_requests_.add(request, took, http_.peer_of(request.connection));
   }
@@ -100,6 +107,8 @@ class HttpService final : public ClientHandler {
     etcd_->handle(request, ticket, caller_);
   }
   void answer(io::HttpResponse response, io::HttpTicket ticket);
+  // Logs that the replica has refused a request, and returns the error for the client.
+  ApiError deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied);
   NodeStatus status();
   io::PeerReport report(std::uint64_t from_event);
   bool is_member() const { return node_ != nullptr && !node_->removed(); }
@@ -107,16 +116,17 @@ class HttpService final : public ClientHandler {
   std::optional<ApiError> takes_no_requests() const;
   std::optional<LeaderInfo> leader() const { return node_ ? node_->leader() : std::nullopt; }
 
+  uv_loop_t* const loop_;
   const std::string id_;
   const bool serves_console_;
   const Instant started_;
   Log& log_;
   const Handlers handlers_;
   Node* node_ = nullptr;
-  std::optional<ClusterMonitor> monitor_;  // exists together with the node
   bool draining_ = false;
-  // Both outlive the answers that http_ holds.
-  std::optional<EventStreams> events_;
+  // These three outlive the answers that http_ holds.
+  std::optional<MemberParts> member_;
+  EventFeed events_{log_.events()};
   std::optional<etcd::Service> etcd_;
   ClientPort http_;
   Passwords passwords_;

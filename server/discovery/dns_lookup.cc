@@ -31,12 +31,6 @@ std::optional<io::HostPort> srv_target(const ns_msg& message, const ns_rr& recor
 
 }  // namespace
 
-bool is_srv_name(std::string_view text) {
-  return text.starts_with('_') && text.contains("._tcp.") && !text.ends_with("._tcp.") &&
-         text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") ==
-             std::string_view::npos;
-}
-
 Result<std::vector<io::HostPort>> look_up_srv(const std::string& name) {
   std::vector<unsigned char> answer(NS_MAXMSG);
   // In glibc, each thread has its own resolver state.

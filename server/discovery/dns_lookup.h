@@ -10,9 +10,6 @@
 // Lookups with the system's resolver. They block, and may run on any thread.
 namespace anchor::server {
 
-// Returns whether the text has the form "_service._tcp.domain" (RFC 2782), in lower case.
-bool is_srv_name(std::string_view text);
-
 // Returns the targets of a name's SRV records, at least one. Ignores priorities and weights.
 Result<std::vector<io::HostPort>> look_up_srv(const std::string& name);
 

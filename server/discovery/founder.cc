@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "core/codec/founding_codec.h"
-#include "io/loop/uv_support.h"
 #include "server/process/system.h"
 
 namespace anchor::server {
@@ -27,14 +26,8 @@ Founder::Founder(uv_loop_t* loop, FoundCluster beginning, const io::DataDirector
       directory_(directory),
       transport_(transport),
       log_(log),
-      handlers_(std::move(handlers)) {
-  ANCHOR_ASSERT(uv_timer_init(loop, &timer_) == 0);
-  timer_.data = this;
-}
-
-Founder::~Founder() {
-  ANCHOR_ASSERT(!open_handle_);
-}
+      handlers_(std::move(handlers)),
+      timer_(loop, [this] { step(); }) {}
 
 void Founder::start() {
   step();
@@ -45,9 +38,7 @@ void Founder::step() {
   follow_names();
   carry_out(founding_.step(boottime_now()));
   if (over_) return;
-  uv_timer_start(
-      &timer_, [](uv_timer_t* timer) { static_cast<Founder*>(timer->data)->step(); },
-      ceil_ms(founding_.deadline() - boottime_now()), 0);
+  timer_.start(founding_.deadline() - boottime_now());
 }
 
 // Passes on what DNS says now. Holds the bootstrap back while any of those servers could belong to
@@ -100,8 +91,9 @@ void Founder::carry_out(Founding::Output output) {
 
 void Founder::call(const Founding::Call& call) {
   transport_.call_found(call.address, codec::encode_founding_request(call.request),
-                        kFoundingTimeout, [this, call](const Result<Bytes>& answer) {
-                          if (!over_) take_answer(call, answer);
+                        kFoundingTimeout,
+                        [this, call, alive = std::weak_ptr(alive_)](const Result<Bytes>& answer) {
+                          if (!alive.expired() && !over_) take_answer(call, answer);
                         });
 }
 
@@ -137,10 +129,9 @@ void Founder::warn_once(const std::string& address, const std::string& failure) 
     log_.warn("bootstrap: " + failure);
 }
 
-void Founder::close() {
+void Founder::stop() {
   over_ = true;
-  uv_close(io::as_uv_handle(timer_),
-           [](uv_handle_t* handle) { static_cast<Founder*>(handle->data)->open_handle_ = false; });
+  timer_.stop();
 }
 
 }  // namespace anchor::server

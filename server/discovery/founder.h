@@ -8,7 +8,9 @@
 #include <set>
 #include <string>
 
+#include <memory>
 #include "core/discovery/founding.h"
+#include "io/loop/loop_handles.h"
 #include "io/peer/peer_transport.h"
 #include "io/storage/data_directory.h"
 #include "server/discovery/peer_names.h"
@@ -35,16 +37,13 @@ class Founder {
   // All references must outlive the founder.
   Founder(uv_loop_t* loop, FoundCluster beginning, const io::DataDirectory& directory,
           io::PeerTransport& transport, Log& log, Handlers handlers);
-  // Requires: the loop has turned since close(). The transport, which may still deliver answers to
-  // the founder, is closed.
-  ~Founder();
   Founder(const Founder&) = delete;
   Founder& operator=(const Founder&) = delete;
 
   void start();
   Bytes answer(const Bytes& request);
   // Stops asking peers, and refuses their questions.
-  void close();
+  void stop();
 
  private:
   void step();
@@ -73,9 +72,10 @@ class Founder {
   Handlers handlers_;
   // The last failure of each address, until it answers. Repeated failures are logged once.
   std::map<std::string, std::string> last_failures_;
-  uv_timer_t timer_{};
+  io::Timer timer_;
   bool over_ = false;
-  bool open_handle_ = true;
+  // Answers may arrive after this object is destroyed. Their callbacks check this pointer.
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
 }  // namespace anchor::server

@@ -2,9 +2,7 @@
 
 #include <utility>
 
-#include "core/base/assert.h"
 #include "core/codec/joining_codec.h"
-#include "io/loop/uv_support.h"
 #include "server/process/system.h"
 
 namespace anchor::server {
@@ -24,30 +22,18 @@ Joiner::Joiner(uv_loop_t* loop, Joining::Options options, std::string purpose,
       purpose_(std::move(purpose)),
       transport_(transport),
       log_(log),
-      handlers_(std::move(handlers)) {
-  ANCHOR_ASSERT(uv_timer_init(loop, &timer_) == 0);
-  timer_.data = this;
-}
-
-Joiner::~Joiner() {
-  ANCHOR_ASSERT(!open_handle_);
-}
+      handlers_(std::move(handlers)),
+      timer_(loop, [this] { step(); }) {}
 
 void Joiner::step() {
   if (over_ || !joining_.deadline()) return;
   names_.refresh(boottime_now());
   std::vector<std::string> addresses = names_.addresses();
-  if (addresses.empty()) return step_after(kAddressPoll);
+  if (addresses.empty()) return timer_.start(kAddressPoll);
   joining_.set_peers(std::move(addresses));
   carry_out(joining_.step(boottime_now()));
   const auto deadline = joining_.deadline();
-  if (!over_ && deadline) step_after(*deadline - boottime_now());
-}
-
-void Joiner::step_after(Duration delay) {
-  uv_timer_start(
-      &timer_, [](uv_timer_t* timer) { static_cast<Joiner*>(timer->data)->step(); }, ceil_ms(delay),
-      0);
+  if (!over_ && deadline) timer_.start(*deadline - boottime_now());
 }
 
 void Joiner::ask(const Joining::Call& call) {
@@ -56,7 +42,8 @@ void Joiner::ask(const Joining::Call& call) {
   }
   transport_.call_join(
       call.address, codec::encode_join_request(call.request), kJoiningTimeout,
-      [this, address = call.address](const Result<Bytes>& answer) {
+      [this, address = call.address, alive = std::weak_ptr(alive_)](const Result<Bytes>& answer) {
+        if (alive.expired()) return;
         if (!answer) return take_answer(std::unexpected(answer.error()));
         auto reply = codec::decode_join_reply(*answer);
         if (reply) return take_answer(*reply);
@@ -78,11 +65,9 @@ void Joiner::carry_out(Joining::Output output) {
   if (output.rejected) handlers_.rejected(*output.rejected);
 }
 
-void Joiner::close() {
+void Joiner::stop() {
   over_ = true;
-  if (uv_is_closing(io::as_uv_handle(timer_)) != 0) return;
-  uv_close(io::as_uv_handle(timer_),
-           [](uv_handle_t* handle) { static_cast<Joiner*>(handle->data)->open_handle_ = false; });
+  timer_.stop();
 }
 
 }  // namespace anchor::server

@@ -5,7 +5,9 @@
 #include <functional>
 #include <string>
 
+#include <memory>
 #include "core/discovery/joining.h"
+#include "io/loop/loop_handles.h"
 #include "io/peer/peer_transport.h"
 #include "server/discovery/peer_names.h"
 #include "server/process/server_log.h"
@@ -24,26 +26,23 @@ class Joiner {
     // after this call.
     std::function<void(const Joined&)> joined;
     std::function<void(const std::string& why)> rejected;
-    // Asks this server's own replica. Needed only if kSelf is in the list.
+    // Asks this server's own replica. Needed only if kSelf is in the list. Must not answer after
+    // the joiner is destroyed.
     std::function<void(JoinRequest, std::function<void(JoinReply)>)> ask_self{};
   };
 
   // `purpose` begins each line in the log. All references must outlive the joiner.
   Joiner(uv_loop_t* loop, Joining::Options options, std::string purpose,
          io::PeerTransport& transport, Log& log, Handlers handlers);
-  // Requires: the loop has turned since close(), and neither the transport nor the replica will
-  // deliver another answer to the joiner.
-  ~Joiner();
   Joiner(const Joiner&) = delete;
   Joiner& operator=(const Joiner&) = delete;
 
   void start() { step(); }
   // Stops asking.
-  void close();
+  void stop();
 
  private:
   void step();
-  void step_after(Duration delay);
   void ask(const Joining::Call& call);
   void take_answer(const Result<JoinReply>& reply);
   void carry_out(Joining::Output output);
@@ -54,9 +53,10 @@ class Joiner {
   io::PeerTransport& transport_;
   Log& log_;
   Handlers handlers_;
-  uv_timer_t timer_{};
+  io::Timer timer_;
   bool over_ = false;
-  bool open_handle_ = true;
+  // Answers may arrive after this object is destroyed. Their callbacks check this pointer.
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
 }  // namespace anchor::server

@@ -2,9 +2,7 @@
 
 #include <utility>
 
-#include "core/base/assert.h"
 #include "core/codec/founding_codec.h"
-#include "io/loop/uv_support.h"
 #include "io/net/pinned_address.h"
 #include "server/process/system.h"
 
@@ -21,16 +19,9 @@ PeerFinder::PeerFinder(uv_loop_t* loop, PeerSearch::Options options, PeerNames n
     : search_(std::move(options)),
       names_(std::move(names)),
       transport_(transport),
-      handlers_(std::move(handlers)) {
-  ANCHOR_ASSERT(uv_timer_init(loop, &timer_) == 0);
-  timer_.data = this;
-  uv_timer_start(
-      &timer_, [](uv_timer_t* timer) { static_cast<PeerFinder*>(timer->data)->step(); }, 0,
-      ceil_ms(kStepInterval));
-}
-
-PeerFinder::~PeerFinder() {
-  ANCHOR_ASSERT(!open_handle_);
+      handlers_(std::move(handlers)),
+      timer_(loop, [this] { step(); }) {
+  timer_.start(0ms, kStepInterval);
 }
 
 void PeerFinder::step() {
@@ -53,11 +44,9 @@ void PeerFinder::ask(const std::string& address) {
                         });
 }
 
-void PeerFinder::close() {
+void PeerFinder::stop() {
   over_ = true;
-  uv_close(io::as_uv_handle(timer_), [](uv_handle_t* handle) {
-    static_cast<PeerFinder*>(handle->data)->open_handle_ = false;
-  });
+  timer_.stop();
 }
 
 }  // namespace anchor::server

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "core/discovery/peer_search.h"
+#include "io/loop/loop_handles.h"
 #include "io/peer/peer_transport.h"
 #include "server/discovery/peer_names.h"
 
@@ -24,12 +25,12 @@ class PeerFinder {
   // All references must outlive the finder.
   PeerFinder(uv_loop_t* loop, PeerSearch::Options options, PeerNames names,
              io::PeerTransport& transport, Handlers handlers);
-  // Requires: the loop has turned since close(), and the transport is closed.
-  ~PeerFinder();
+  // Requires: the transport is closed.
+  ~PeerFinder() = default;
   PeerFinder(const PeerFinder&) = delete;
   PeerFinder& operator=(const PeerFinder&) = delete;
 
-  void close();
+  void stop();
 
  private:
   void step();
@@ -39,9 +40,8 @@ class PeerFinder {
   PeerNames names_;
   io::PeerTransport& transport_;
   Handlers handlers_;
-  uv_timer_t timer_{};
+  io::Timer timer_;
   bool over_ = false;
-  bool open_handle_ = true;
 };
 
 }  // namespace anchor::server

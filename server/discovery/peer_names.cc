@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "io/net/pinned_address.h"
+#include "io/net/server_name.h"
 #include "io/net/socket_address.h"
 #include "server/discovery/dns_lookup.h"
 
@@ -47,8 +48,8 @@ PeerNames::PeerNames(const std::vector<std::string>& entries, Log& log) : log_(l
   for (const std::string& text : entries) {
     const auto address = io::parse_host_port(text);
     Entry entry{.text = text,
-                .is_name = is_srv_name(text) || (address && !io::numeric_address(*address))};
-    if (!is_srv_name(text)) entry.servers = {{text}, 1};
+                .is_name = io::is_srv_name(text) || (address && !io::numeric_address(*address))};
+    if (!io::is_srv_name(text)) entry.servers = {{text}, 1};
     entry.looked_up = entry.found = !entry.is_name;
     entries_.push_back(std::move(entry));
   }

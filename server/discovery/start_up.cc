@@ -9,6 +9,7 @@
 #include "core/kv/command.h"
 #include "core/raft/configuration.h"
 #include "server/access/certificate_files.h"
+#include "server/process/log_events.h"
 #include "server/process/system.h"
 
 namespace anchor::server {
@@ -220,6 +221,46 @@ Result<io::OpenedLogStore> store_joiner(const io::DataDirectory& directory, cons
     return std::unexpected(removed.error());
   }
   return opened;
+}
+
+Result<void> forget_other_histories(const Options& options, io::OpenedLogStore& opened, Log& log) {
+  if (!options.accept_older_copies && !options.forget_contradiction) return {};
+  raft::Recovered& recovered = opened.recovered;
+  recovered.member_records.clear();
+  if (options.forget_contradiction) recovered.contradicted = false;
+  log.warn(std::string(options.forget_contradiction ? "--forget-contradiction"
+                                                    : "--accept-older-copies") +
+           " turns off a protection against lost writes: remove it before the next start");
+  const raft::PersistBatch batch{
+      .id = {}, .member_records = recovered.member_records, .contradicted = recovered.contradicted};
+  return opened.store->commit(std::span(&batch, 1));
+}
+
+void log_recovery(const io::OpenedLogStore& opened, Log& log) {
+  const auto& recovered = opened.recovered;
+  Fields fields;
+  fields.add("boot", recovered.boot.value());
+  fields.add("term", recovered.hard_state.term.value());
+  fields.add("entries", recovered.last_index() - recovered.base.index);
+  if (!recovered.snapshots.empty()) {
+    fields.add("snapshot", recovered.snapshots.back().position.index.value());
+  }
+  log.info("member of a cluster", fields);
+  for (const storage::DamagedSnapshot& damaged : opened.damaged_snapshots) {
+    log.warn("a snapshot is damaged; using an older one: " + damaged.name + ": " + damaged.reason);
+  }
+  if (opened.failed_commit) {
+    log.warn(
+        "the last write to raft.db before this start failed: check the disk; no acknowledged "
+        "write is lost");
+  }
+  if (recovered.contradicted) {
+    log.error(
+        "not serving: before this start, a leader's log contradicted writes that this server has "
+        "committed. " +
+            std::string(raft::kContradictionAdvice),
+        Fields().add("event", log_event::kHistoryContradicts));
+  }
 }
 
 }  // namespace anchor::server

@@ -12,16 +12,9 @@
 #include "io/storage/data_directory.h"
 #include "io/storage/log_store.h"
 #include "server/options/options.h"
+#include "server/process/exit_codes.h"
 
 namespace anchor::server {
-
-// Exit codes of the process.
-inline constexpr int kExitFailed = 1;
-inline constexpr int kExitUsage = 2;
-inline constexpr int kExitStorage = 10;
-inline constexpr int kExitIdentity = 11;
-inline constexpr int kExitMemory = 12;
-inline constexpr int kExitOutOfMemory = 13;
 
 // How a server begins (see the table in docs/internals/architecture.md).
 struct ResumeMember {
@@ -62,5 +55,10 @@ Result<io::OpenedLogStore> store_founder(const io::DataDirectory& directory, con
                                          const FoundingProposal& proposal);
 // Makes the directory that of a member. Requires: the cluster has admitted this server.
 Result<io::OpenedLogStore> store_joiner(const io::DataDirectory& directory, const Joined& joined);
+
+// Carries out --accept-older-copies and --forget-contradiction.
+Result<void> forget_other_histories(const Options& options, io::OpenedLogStore& opened, Log& log);
+// Logs what the server has found in its data directory.
+void log_recovery(const io::OpenedLogStore& opened, Log& log);
 
 }  // namespace anchor::server

@@ -14,6 +14,7 @@
 #include "io/loop/work_lane.h"
 #include "server/etcd/etcd_ranges.h"
 #include "server/node/node.h"
+#include "server/requests/responder.h"
 
 namespace anchor::etcd {
 
@@ -33,7 +34,7 @@ std::uint64_t member_id_of(std::string_view name);
 class Calls {
  public:
   // `http` must outlive all calls of this object's functions.
-  Calls(uv_loop_t* loop, server::ClientPort& http, Deny deny)
+  Calls(uv_loop_t* loop, server::Responder& http, Deny deny)
       : http_(http), deny_(std::move(deny)), lane_(loop), events_lane_(loop) {}
 
   void set_node(server::Node& node);
@@ -41,7 +42,7 @@ class Calls {
   // Requires for these and all further functions but fail(): has_node().
   server::Node& node() const { return *node_; }
   const kv::Store& store() const { return node_->store(); }
-  server::ClientPort& http() const { return http_; }
+  server::Responder& http() const { return http_; }
 
   // Returns the newest revision that this server has applied or told a client. A follower answers a
   // write before it applies it, but etcd's clients expect to see their writes on the same server.
@@ -92,7 +93,7 @@ class Calls {
   // Runs on the thread of the connection.
   io::HttpResponse render(Form form, std::expected<Encoded, Status> response);
 
-  server::ClientPort& http_;
+  server::Responder& http_;
   const Deny deny_;
   server::Node* node_ = nullptr;
   std::uint64_t member_id_ = 0;

@@ -29,7 +29,7 @@ bool out_of_space(const Calls& calls) {
 }
 
 void answer_members(Calls& calls, const Call& call, const std::string& scheme) {
-  std::vector<server::ClusterMembers::Member> members = calls.node().members().members;
+  std::vector<server::ClusterMembers::Member> members = server::members_of(calls.node()).members;
   std::ranges::sort(members, {}, [](const auto& member) { return member_id_of(member.id); });
   pb::MemberListResponse response;
   *response.mutable_header() = calls.header({});
@@ -67,7 +67,7 @@ void status(Calls& calls, const Call& call) {
   response.set_dbsizeinuse(response.dbsize());
   response.set_raftindex(raft.commit_index().value());
   response.set_raftterm(raft.term().value());
-  response.set_raftappliedindex(calls.node().applied_index().value());
+  response.set_raftappliedindex(calls.node().replica().applied_index().value());
   response.set_islearner(!raft.state().is_voter());
   if (const auto leader = raft.leader()) {
     response.set_leader(member_id_of(leader->peer.id.name()));

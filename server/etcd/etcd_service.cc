@@ -10,7 +10,7 @@
 namespace anchor::etcd {
 
 struct Service::Parts {
-  Parts(uv_loop_t* loop, server::ClientPort& http, Handlers handlers)
+  Parts(uv_loop_t* loop, server::Responder& http, Handlers handlers)
       : health(std::move(handlers.health)), calls(loop, http, std::move(handlers.denied)) {}
 
   // Returns why this server answers no calls now; nullopt if it does.
@@ -27,18 +27,19 @@ struct Service::Parts {
   std::function<std::vector<server::HealthCheck>()> health;
   Calls calls;
   Streams streams{calls};
-  WatchService watches{calls, streams};
+  std::optional<WatchService> watches;  // exists together with the node
   bool draining = false;
   Instant next_leader_check{};
 };
 
-Service::Service(uv_loop_t* loop, server::ClientPort& http, Handlers handlers)
+Service::Service(uv_loop_t* loop, server::Responder& http, Handlers handlers)
     : parts_(std::make_unique<Parts>(loop, http, std::move(handlers))) {}
 
 Service::~Service() = default;
 
-void Service::set_node(server::Node& node) {
+void Service::set_node(server::Node& node, server::WatchPump& pump) {
   parts_->calls.set_node(node);
+  parts_->watches.emplace(parts_->calls, parts_->streams, pump);
 }
 
 void Service::handle(const Request& request, io::HttpTicket ticket, const Caller& caller) {
@@ -69,7 +70,7 @@ void Service::Parts::dispatch(const Call& call, const Request& request) {
     case Method::kCompact:
       return compact(calls, call, request);
     case Method::kWatch:
-      return watches.open(call, request);
+      return watches->open(call, request);
     case Method::kLeaseGrant:
       return lease_grant(calls, call, request);
     case Method::kLeaseRevoke:
@@ -121,15 +122,7 @@ void Service::turn(Instant now) {
     if (parts.calls.node().no_leader()) parts.streams.fail_all(no_leader(), true);
   }
   parts.streams.check_callers();
-  parts.watches.turn(now);
-}
-
-bool Service::has_work() const {
-  return parts_->watches.has_work();
-}
-
-std::size_t Service::watch_count() const {
-  return parts_->watches.size();
+  parts.watches->turn(now);
 }
 
 void Service::begin_drain() {

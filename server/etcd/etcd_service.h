@@ -8,6 +8,8 @@
 
 #include "server/etcd/etcd_request.h"
 #include "server/node/node.h"
+#include "server/requests/responder.h"
+#include "server/streams/watch_pump.h"
 
 namespace anchor::etcd {
 
@@ -23,21 +25,19 @@ class Service {
   };
 
   // This object must outlive the answers that `http` holds.
-  Service(uv_loop_t* loop, server::ClientPort& http, Handlers handlers);
+  Service(uv_loop_t* loop, server::Responder& http, Handlers handlers);
   ~Service();
 
-  void set_node(server::Node& node);
+  // Both must outlive all calls, and `pump` also the answers.
+  void set_node(server::Node& node, server::WatchPump& pump);
   // Answers a call, now or later.
   void handle(const Request& request, io::HttpTicket ticket, const Caller& caller);
   // Take the next message of a gRPC stream, and the end of its messages.
   void take_message(io::HttpTicket ticket, Decoded message);
   void end_messages(io::HttpTicket ticket);
 
-  // Call in each turn of the loop, after the replica's step.
+  // Call in each turn of the loop, after the replica's step and before the pump's turn.
   void turn(Instant now);
-  // Returns whether turn() has left work for the next turn.
-  bool has_work() const;
-  std::size_t watch_count() const;
 
   // Ends all streams and refuses new ones: their clients should use another server.
   void begin_drain();

@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include <deque>
+#include <unordered_map>
 #include "server/etcd/etcd_events.h"
 
 namespace anchor::etcd {
@@ -13,8 +15,6 @@ namespace {
 constexpr std::int64_t kNoWatch = -1;
 // Approximate size of the events in a response, unless one revision has more.
 constexpr std::size_t kEventBytes = 1 << 20;
-// The same for the events that a watch holds while its client has no room.
-constexpr std::size_t kHeldEventBytes = 4 << 10;
 constexpr std::size_t kMostWatches = 1'000'000;
 
 // Larger responses are prepared on a worker thread.
@@ -24,22 +24,35 @@ constexpr std::size_t kLargeResponseBytes = 4 << 20;
 
 // --- One stream ---------------------------------------------------------------------------------
 
-class WatchService::WatchStream final : public Stream {
+class WatchService::WatchStream final : public Stream, private server::WatchPump::Reader {
  public:
   WatchStream(WatchService& service, const Call& call, bool needs_leader)
-      : Stream(service.streams_, call, needs_leader), service_(service) {}
+      : Stream(service.streams_, call, needs_leader), service_(service), pump_(service.pump_) {
+    service_.open_.insert(this);
+  }
   ~WatchStream() override {
     while (!ids_.empty()) close(ids_.begin()->first);
+    service_.open_.erase(this);
   }
 
-  // Call when a watch of this stream has changed its state.
-  void changed(WatchId id, Watch::State from, Watch::State to) {
-    busy_count_ += (to != Watch::State::kIdle) - (from != Watch::State::kIdle);
-    if (to == Watch::State::kReady) ready_.push_back(id);
-    if (to == Watch::State::kReady || (progress_requested_ && busy_count_ == 0)) wake();
+  // Reports the revision to the watches that ask for it, and had no event since the last call.
+  void notify_progress() {
+    for (auto& [id, watch] : watches_) {
+      if (!watch.notifies_progress || !std::exchange(watch.was_quiet, true)) continue;
+      if (pump_.state(WatchId(id)) == State::kIdle && has_begun(watch)) pump_.wake(WatchId(id));
+    }
   }
 
  private:
+  using State = server::WatchPump::State;
+  struct Watch {
+    std::int64_t name = 0;  // its watch_id
+    kv::Revision from{};
+    bool previous = false;
+    bool fragments = false;
+    bool notifies_progress = false;
+    bool was_quiet = true;  // since the last interval began
+  };
   // Whole revisions of one watch. No other response may come between their fragments.
   struct Batch {
     pb::WatchResponse head;
@@ -53,6 +66,12 @@ class WatchService::WatchStream final : public Stream {
     }
   };
 
+  void changed(WatchId id, State from, State to) override {
+    busy_count_ += (to != State::kIdle) - (from != State::kIdle);
+    if (to == State::kReady) ready_.push_back(id);
+    if (to == State::kReady || (progress_requested_ && busy_count_ == 0)) wake();
+  }
+
   void take(Decoded message) override {
     inbox_.push_back(std::move(message));
     wake();
@@ -62,7 +81,7 @@ class WatchService::WatchStream final : public Stream {
   bool done() const override { return call_.form == Form::kJson && ids_.empty() && inbox_.empty(); }
 
   std::optional<StreamResponse> next_response() override {
-    service_.notice_changes();
+    pump_.notice_changes();
     while (!response_ && !preparing_ && !failed()) {
       if (batch_) {
         send_next_events();
@@ -71,7 +90,8 @@ class WatchService::WatchStream final : public Stream {
       } else if (!ready_.empty()) {
         const WatchId id = ready_.front();
         ready_.pop_front();
-        if (Watch* watch = service_.find(id)) serve(id, *watch);
+        const auto found = watches_.find(id.value());
+        if (found != watches_.end()) serve(id, found->second);
       } else if (progress_requested_ && has_sent_all()) {
         progress_requested_ = false;
         send(response_for(kNoWatch));
@@ -83,11 +103,12 @@ class WatchService::WatchStream final : public Stream {
   }
 
   // Progress must not move the position of a watch back that begins in the future.
+  bool has_begun(const Watch& watch) const {
+    return watch.from <= calls_.store().revision().next();
+  }
   bool has_sent_all() const {
-    const auto has_begun = [this](const auto& named) {
-      return service_.find(named.second)->from <= calls_.store().revision().next();
-    };
-    return busy_count_ == 0 && std::ranges::all_of(ids_, has_begun);
+    const auto begun = [this](const auto& each) { return has_begun(each.second); };
+    return busy_count_ == 0 && std::ranges::all_of(watches_, begun);
   }
 
   pb::WatchResponse response_for(std::int64_t name) {
@@ -130,7 +151,7 @@ class WatchService::WatchStream final : public Stream {
     if (name != 0 && ids_.contains(name)) {
       return "mvcc: duplicate watch ID provided on the WatchStream";
     }
-    return service_.size() < kMostWatches ? "" : "this server has a million watches already";
+    return service_.watch_count_ < kMostWatches ? "" : "this server has a million watches already";
   }
 
   // The right may be newer than this server's state.
@@ -174,21 +195,19 @@ class WatchService::WatchStream final : public Stream {
         request.start_revision() == 0
             ? calls_.known_revision().next()
             : kv::Revision(std::max<std::int64_t>(request.start_revision(), 1));
-    const WatchId id = service_.positions_.open(std::move(keys), from, call_.caller);
+    const WatchId id = pump_.open({.keys = std::move(keys),
+                                   .from = from,
+                                   .caller = call_.caller,
+                                   .reads_ahead = true,
+                                   .outdated = from < calls_.store().compaction()},
+                                  *this);
     ids_.emplace(name, id);
-    Watch& watch = service_.watches_[id.value()] = {.stream = this,
-                                                    .name = name,
-                                                    .from = from,
-                                                    .previous = request.prev_kv(),
-                                                    .fragments = request.fragment(),
-                                                    .notifies_progress = request.progress_notify(),
-                                                    .more = true};
-    if (from < calls_.store().compaction()) {
-      watch.compacted_before = calls_.store().history().compacted().next();
-    } else if (from > calls_.store().revision()) {
-      service_.read(id, watch);  // finds nothing, and saves a turn
-    }
-    service_.settle(id, watch);
+    watches_[id.value()] = {.name = name,
+                            .from = from,
+                            .previous = request.prev_kv(),
+                            .fragments = request.fragment(),
+                            .notifies_progress = request.progress_notify()};
+    ++service_.watch_count_;
     return name;
   }
 
@@ -200,32 +219,34 @@ class WatchService::WatchStream final : public Stream {
 
   void close(std::int64_t name) {
     const WatchId id = ids_.extract(name).mapped();
-    busy_count_ -= service_.find(id)->state != Watch::State::kIdle;
-    service_.positions_.close(id);
-    service_.watches_.erase(id.value());
+    busy_count_ -= pump_.state(id) != State::kIdle;
+    pump_.close(id);
+    watches_.erase(id.value());
+    --service_.watch_count_;
   }
 
   // --- Events ---
 
   void serve(WatchId id, Watch& watch) {
     // A client resumes after the revision of its last event, so a revision is never split.
-    if (watch.more && !watch.ends()) service_.read(id, watch, true);
+    server::WatchPump::Taken taken = pump_.take(id, kEventBytes, /*whole_revisions=*/true);
     pb::WatchResponse response = response_for(watch.name);
-    if (watch.ends()) {
-      response.set_compact_revision(static_cast<std::int64_t>(watch.compacted_before.value()));
-      if (watch.denied)
-        response.set_cancel_reason(cancel_reason(calls_.status_of(call_, *watch.denied)));
+    if (const auto* denied = std::get_if<kv::Denied>(&taken)) {
+      response.set_cancel_reason(cancel_reason(calls_.status_of(call_, *denied)));
       return cancel(std::move(response));
     }
-    if (!watch.events.empty() || !watch.rest.empty()) {
+    if (const auto* resync = std::get_if<Watches::Resync>(&taken)) {
+      response.set_compact_revision(static_cast<std::int64_t>(resync->compacted.next().value()));
+      return cancel(std::move(response));
+    }
+    auto& [events, revision, more, rest] = std::get<Watches::Events>(taken);
+    if (!events.empty() || !rest.empty()) {
       watch.was_quiet = false;
-      batch_.emplace(std::move(response),
-                     EventQueue(std::exchange(watch.events, {}), std::exchange(watch.rest, {})),
+      batch_.emplace(std::move(response), EventQueue(std::move(events), std::move(rest)),
                      watch.previous, watch.fragments);
-    } else if (!watch.more) {
+    } else if (!more) {
       send(std::move(response));  // the watch was ready only to report its progress
     }
-    service_.settle(id, watch);
   }
 
   // Sends the batch, or its next fragment.
@@ -265,13 +286,15 @@ class WatchService::WatchStream final : public Stream {
   }
 
   WatchService& service_;
+  server::WatchPump& pump_;
   std::deque<Decoded> inbox_;
   // For the first request in the inbox.
   enum class Rights : std::uint8_t { kMayBeOld, kAwaited, kCurrent } rights_{};
   std::optional<Batch> batch_;
   bool preparing_ = false;
   std::optional<StreamResponse> response_;
-  std::map<std::int64_t, WatchId> ids_;  // by name
+  std::map<std::int64_t, WatchId> ids_;               // by name
+  std::unordered_map<std::uint64_t, Watch> watches_;  // by WatchId
   std::int64_t next_name_ = 0;
   std::deque<WatchId> ready_;
   std::ptrdiff_t busy_count_ = 0;  // watches that are not idle
@@ -284,76 +307,11 @@ void WatchService::open(const Call& call, const Request& request) {
   streams_.open(std::make_shared<WatchStream>(*this, call, request.needs_leader), request);
 }
 
-WatchService::Watch* WatchService::find(WatchId id) {
-  const auto found = watches_.find(id.value());
-  return found == watches_.end() ? nullptr : &found->second;
-}
-
 void WatchService::turn(Instant now) {
-  // In examined changes; a few milliseconds.
-  constexpr std::size_t kCostPerTurn = 64 << 10;
-  notice_changes();
-  for (std::size_t cost = 0; cost < kCostPerTurn && !searching_.empty();) {
-    const WatchId id = searching_.front();
-    searching_.pop_front();
-    Watch* watch = find(id);
-    if (watch == nullptr) continue;
-    cost += read(id, *watch);
-    settle(id, *watch);
-  }
   if (now < next_progress_) return;
   next_progress_ = now + kProgressInterval;
-  notify_progress();
-}
-
-void WatchService::notice_changes() {
-  for (const WatchId id : positions_.notice(calls_.store())) {
-    Watch& watch = *find(id);
-    watch.more = true;
-    if (watch.state == Watch::State::kIdle) settle(id, watch);
-  }
-}
-
-std::size_t WatchService::read(WatchId id, Watch& watch, bool to_send) {
-  constexpr std::size_t kCostPerRead = 4;
-  auto found =
-      positions_.read(id, calls_.store(), to_send ? kEventBytes : kHeldEventBytes, to_send);
-  if (auto* denied = std::get_if<kv::Denied>(&found)) {
-    watch.denied = std::move(*denied);
-    return kCostPerRead;
-  }
-  if (const auto* resync = std::get_if<Watches::Resync>(&found)) {
-    watch.compacted_before = resync->compacted.next();
-    return kCostPerRead;
-  }
-  auto& [events, revision, more, rest] = std::get<Watches::Events>(found);
-  const std::size_t cost =
-      kCostPerRead + (more && events.empty() ? kChangesPerRead : events.size());
-  watch.more = more;
-  watch.rest = std::move(rest);
-  if (watch.events.empty()) {
-    watch.events = std::move(events);
-  } else {
-    std::ranges::move(events, std::back_inserter(watch.events));
-  }
-  return cost;
-}
-
-void WatchService::settle(WatchId id, Watch& watch) {
-  Watch::State state = watch.more ? Watch::State::kSearching : Watch::State::kIdle;
-  if (watch.ends() || !watch.events.empty()) state = Watch::State::kReady;
-  if (state == Watch::State::kSearching) searching_.push_back(id);
-  watch.stream->changed(id, std::exchange(watch.state, state), state);
-}
-
-void WatchService::notify_progress() {
-  for (auto& [id, watch] : watches_) {
-    if (!watch.notifies_progress || !std::exchange(watch.was_quiet, true)) continue;
-    if (watch.state != Watch::State::kIdle || watch.from > calls_.store().revision().next())
-      continue;
-    watch.state = Watch::State::kReady;
-    watch.stream->changed(WatchId(id), Watch::State::kIdle, watch.state);
-  }
+  pump_.notice_changes();
+  for (WatchStream* stream : open_) stream->notify_progress();
 }
 
 }  // namespace anchor::etcd

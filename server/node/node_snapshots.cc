@@ -14,27 +14,28 @@ constexpr Duration kPause = 5s;
 }  // namespace
 
 NodeSnapshots::NodeSnapshots(uv_loop_t* loop, const io::SnapshotFiles& files,
-                             std::uint64_t disk_reserve_bytes, Replica& replica,
-                             io::HttpResponder& http, Log& log, Handlers handlers)
-    : disk_reserve_bytes_(disk_reserve_bytes),
+                             const Options& options, const Replica& replica, Log& log,
+                             Handlers handlers)
+    : disk_reserve_bytes_(options.disk_reserve_bytes),
       replica_(replica),
       log_(log),
       handlers_(std::move(handlers)),
+      files_(files.of_the_same_directory()),
       worker_(loop, files, replica.raft().state().cluster_id, worker_handlers()),
-      requests_(loop, files, replica, http, log,
-                {.ask = [this] { handlers_.input(SnapshotAsked{}); },
-                 .has_room = [this] { return writing() || has_room(); },
-                 .fails = [this] { return postponed_ && postponed_->failed; }}) {}
+      scrub_timer_(loop, [this] { worker_.scrub(replica_.store()); }) {
+  scrub_timer_.start(options.scrub_interval, options.scrub_interval);
+}
 
 void NodeSnapshots::carry_out(Output& output) {
   worker_.need_space(replica_.raft().state().short_of_disk);
   if (output.snapshot_save) {
     if (has_room()) {
+      postponed_.reset();
       handlers_.begun();
       worker_.save(std::move(*output.snapshot_save));
     } else {
       log_.warn("not enough disk space for a snapshot; will retry");
-      postpone({.until = boottime_now(), .failed = false});
+      postponed_ = {.until = boottime_now(), .failed = false};
     }
   }
   for (raft::SnapshotChunk& chunk : output.snapshot_chunks) worker_.read(std::move(chunk));
@@ -42,21 +43,10 @@ void NodeSnapshots::carry_out(Output& output) {
   if (output.snapshots_kept) worker_.keep(std::move(*output.snapshots_kept));
 }
 
-// Informs the clients that wait for the snapshot. The replica still waits for it: if it were told,
-// it would not begin another one.
-void NodeSnapshots::postpone(Postponed postponed) {
-  postponed_ = postponed;
-  requests_.turn();
-}
-
-// Saves the current state, which may be much smaller than the postponed one: that may be why there
-// is room now.
+// The current state may be much smaller than the postponed one: that may be why there is room now.
 void NodeSnapshots::retry_postponed() {
   if (!postponed_ || boottime_now() < postponed_->until) return;
-  if (!replica_.serves() || !has_room()) return;
-  postponed_.reset();
-  handlers_.begun();
-  worker_.save(replica_.state_to_save());
+  if (replica_.serves() && has_room()) handlers_.input(SnapshotRetry{});
 }
 
 io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
@@ -69,7 +59,7 @@ io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
           .not_saved =
               [this](const Error& error) {
                 log_.warn("cannot save a snapshot; will retry: " + error.message);
-                postpone({.until = boottime_now() + kPause, .failed = true});
+                postponed_ = {.until = boottime_now() + kPause, .failed = true};
               },
           .written = give,
           .received = give,
@@ -91,8 +81,8 @@ bool NodeSnapshots::has_room() const {
 }
 
 void NodeSnapshots::close(std::function<void()> closed) {
-  worker_.close(
-      [this, closed = std::move(closed)]() mutable { requests_.close(std::move(closed)); });
+  scrub_timer_.stop();
+  worker_.close(std::move(closed));
 }
 
 }  // namespace anchor::server

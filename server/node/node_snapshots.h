@@ -8,10 +8,9 @@
 
 #include "core/base/time.h"
 #include "core/replica/replica.h"
-#include "io/serving/http_server.h"
+#include "io/loop/loop_handles.h"
 #include "io/storage/disk_reserve.h"
 #include "io/storage/snapshot_worker.h"
-#include "server/api/snapshot_routes.h"
 #include "server/process/server_log.h"
 
 namespace anchor::server {
@@ -21,6 +20,11 @@ namespace anchor::server {
 // later.
 class NodeSnapshots {
  public:
+  struct Options {
+    std::uint64_t disk_reserve_bytes = 0;
+    // Interval at which the state is checked against its digest, to detect damaged memory.
+    Duration scrub_interval{};
+  };
   struct Handlers {
     // Passes an input to the replica.
     std::function<void(Input)> input;
@@ -38,23 +42,24 @@ class NodeSnapshots {
   };
 
   // All references must outlive this object, except `files`.
-  NodeSnapshots(uv_loop_t* loop, const io::SnapshotFiles& files, std::uint64_t disk_reserve_bytes,
-                Replica& replica, io::HttpResponder& http, Log& log, Handlers handlers);
+  NodeSnapshots(uv_loop_t* loop, const io::SnapshotFiles& files, const Options& options,
+                const Replica& replica, Log& log, Handlers handlers);
 
   // Carries out the part of the output that concerns snapshots.
   void carry_out(Output& output);
   // See io::SnapshotWorker for these two.
   void abandon_save() { worker_.abandon_save(); }
   void hurry(bool now) { worker_.hurry(now); }
-  // Saves a postponed snapshot if that is possible now. Call several times a second.
+  // Asks the replica for its state if a postponed snapshot can be saved now. Call several times a
+  // second.
   void retry_postponed();
-  // Checks the state in memory against its digest.
-  void scrub() { worker_.scrub(replica_.store()); }
   // Returns whether a snapshot is being written, and not postponed.
   bool writing() const { return replica_.saves_snapshot() && !postponed_; }
-
-  // The requests of clients for snapshots.
-  SnapshotRequests& requests() { return requests_; }
+  // Returns whether the disk has room for another snapshot.
+  bool has_room() const;
+  // Returns whether the snapshot in progress could not be saved, although there was room.
+  bool fails() const { return postponed_ && postponed_->failed; }
+  const io::SnapshotFiles& files() const { return files_; }
 
   // Calls `closed` when no thread works for this object.
   void close(std::function<void()> closed);
@@ -67,15 +72,14 @@ class NodeSnapshots {
   };
 
   io::SnapshotWorker::Handlers worker_handlers();
-  bool has_room() const;
-  void postpone(Postponed postponed);
 
   const std::uint64_t disk_reserve_bytes_;
-  Replica& replica_;
+  const Replica& replica_;
   Log& log_;
   const Handlers handlers_;
+  const io::SnapshotFiles files_;
   io::SnapshotWorker worker_;
-  SnapshotRequests requests_;
+  io::Timer scrub_timer_;
   std::optional<Postponed> postponed_{};
 };
 

@@ -8,9 +8,8 @@
 #include "core/base/text.h"
 #include "io/net/host_port.h"
 #include "io/net/server_name.h"
-#include "server/discovery/dns_lookup.h"
+#include "server/options/origin_list.h"
 #include "server/options/usable_cores.h"
-#include "server/requests/web_origins.h"
 
 namespace anchor::server {
 namespace {
@@ -123,10 +122,10 @@ Result<void> set_list(std::vector<std::string>& target, std::string_view list,
 
 Result<void> set_peers(Options& options, std::string_view text) {
   return set_list(options.peers, text, [](std::string_view item) -> Result<std::string> {
-    if (std::string name = lower_case(unquoted(item)); is_srv_name(name)) return name;
+    if (std::string name = lower_case(unquoted(item)); io::is_srv_name(name)) return name;
     const auto address = io::parse_written_address(item);
     if (!address) return std::unexpected(address.error());
-    if (is_srv_name(address->host))
+    if (io::is_srv_name(address->host))
       return failure("an SRV name has no port: give " + address->host);
     return io::to_text(*address);
   });

@@ -33,7 +33,7 @@ struct TlsOptions {
 };
 
 // The options of `anchor`. Flags override environment variables, which override the configuration
-// file, which overrides the defaults.
+// file, which overrides the defaults. There is one field for each option.
 struct Options {
   // Default: the id stored in the data directory, or else the host's name.
   std::string id;

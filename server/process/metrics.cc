@@ -61,12 +61,8 @@ Metrics::Samples Metrics::begin(prometheus::MetricType type, std::string_view na
   return Samples(families_.back());
 }
 
-io::HttpResponse Metrics::render() const {
-  io::HttpResponse response;
-  response.add_header("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
-  response.add_header("Cache-Control", "no-store");
-  response.body = prometheus::TextSerializer().Serialize(families_);
-  return response;
+std::string Metrics::text() const {
+  return prometheus::TextSerializer().Serialize(families_);
 }
 
 }  // namespace anchor::server

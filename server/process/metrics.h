@@ -8,16 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include "io/http/http_message.h"
 #include "io/monitor/duration_histogram.h"
 
 namespace anchor::server {
 
-// GET /metrics.
-struct MetricsRequest {};
-
-// Builds its answer. Counters that are plain numbers are collected when a client
-// asks. Metrics appear in the order in which they are added.
+// Builds the text for Prometheus. Counters that are plain numbers are collected when a client asks.
+// Metrics appear in the order in which they are added.
 class Metrics {
  public:
   using Labels = std::vector<std::pair<std::string, std::string>>;
@@ -39,7 +35,7 @@ class Metrics {
   Samples counter(std::string_view name, std::string_view meaning);
   Samples histogram(std::string_view name, std::string_view meaning);
 
-  io::HttpResponse render() const;
+  std::string text() const;
 
  private:
   Samples begin(prometheus::MetricType type, std::string_view name, std::string_view meaning);

@@ -19,7 +19,7 @@
 #include "io/net/host_port.h"
 #include "io/system/controlling_terminal.h"
 #include "io/system/find_program.h"
-#include "server/discovery/start_up.h"
+#include "server/process/exit_codes.h"
 
 namespace anchor::server {
 namespace {

@@ -11,16 +11,9 @@
 #include "core/replica/replica_io.h"
 #include "io/http/http_message.h"
 #include "io/http/json_bytes.h"
+#include "server/node/node_status.h"
 
 namespace anchor::server {
-
-// The leader, as far as this node knows.
-struct LeaderInfo {
-  std::string id;
-  std::string http_address;  // host:port
-
-  friend bool operator==(const LeaderInfo&, const LeaderInfo&) = default;
-};
 
 // The form in which a client wants errors: one line, or JSON. An EventSource, which is a browser's
 // client for streams, gets JSON too, except for 503: it never retries after an error. So it gets an

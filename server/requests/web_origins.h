@@ -40,7 +40,4 @@ class WebOrigins {
   std::string own_host_;
 };
 
-// Parses the value of --cors-origin, such as "http://host:port,https://host".
-Result<void> set_web_origins(std::vector<std::string>& origins, std::string_view list);
-
 }  // namespace anchor::server

@@ -320,26 +320,11 @@ Needs needs_of(const io::HttpRequest& request) {
   return route == nullptr ? Needs::kUser : route->needs;
 }
 
-kv::Right right_for(Needs needs) {
-  switch (needs) {
-    case Needs::kNothing:
-    case Needs::kAnyone:
-    case Needs::kUser:
-    case Needs::kKeys:
-    case Needs::kOwner:
-      return kv::Right::kUser;
-    case Needs::kMonitor:
-      return kv::Right::kMonitor;
-    case Needs::kOperate:
-      return kv::Right::kOperate;
-    case Needs::kBackup:
-      return kv::Right::kBackup;
-    case Needs::kUnspecified:
-    case Needs::kRoot:
-    case Needs::kRootEvenIfOff:
-      break;
-  }
-  return kv::Right::kRoot;
+Result<std::optional<std::string>> authorization_of(const io::HttpRequest& request) {
+  if (const auto method = etcd_method_of(request)) return etcd::authorization_of(*method, request);
+  const auto header = single_header(request, "Authorization");
+  if (!header) return failure(header.error().message);
+  return std::optional<std::string>(*header);
 }
 
 bool is_answered_when_full(const io::HttpRequest& request) {

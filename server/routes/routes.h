@@ -8,6 +8,7 @@
 
 #include "core/raft/admin.h"
 #include "io/http/http_message.h"
+#include "server/access/admission.h"
 #include "server/api/access_routes.h"
 #include "server/api/console_routes.h"
 #include "server/api/event_routes.h"
@@ -18,7 +19,6 @@
 #include "server/api/status_routes.h"
 #include "server/api/watch_routes.h"
 #include "server/etcd/etcd_request.h"
-#include "server/process/metrics.h"
 #include "server/requests/web_origins.h"
 
 namespace anchor::server {
@@ -30,23 +30,10 @@ using ParsedRequest =
                  StatusRequest, SettingsRequest, HealthRequest, MetricsRequest, SnapshotRequest,
                  AccessRequest, ClusterRequest, ConsoleRequest, etcd::Request, io::HttpResponse>;
 
-// What a route requires of its caller while access control is on.
-enum class Needs : std::uint8_t {
-  kUnspecified,  // a mistake in the table of routes
-  kNothing,
-  kAnyone,  // no user, but a client certificate if the server requires one
-  kUser,
-  kKeys,   // a user with the rights on the request's keys, which the replica checks
-  kOwner,  // the user who owns the session or lease, which the replica checks
-  kMonitor,
-  kOperate,
-  kBackup,
-  kRoot,
-  kRootEvenIfOff,
-};
 Needs needs_of(const io::HttpRequest& request);
-// Returns the right that is checked when the request arrives.
-kv::Right right_for(Needs needs);
+// Returns the request's Authorization header, or its equivalent in etcd's API; nullopt if it has
+// none, and an error if it has several.
+Result<std::optional<std::string>> authorization_of(const io::HttpRequest& request);
 
 // Returns the method of etcd's API that the request is for; nullopt if it is for anchor's own API.
 std::optional<etcd::Method> etcd_method_of(const io::HttpRequest& request);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "server/options/origin_list.h"
 #include "tests/server/routes_fixture.h"
 
 namespace anchor::server::web_origins_test {

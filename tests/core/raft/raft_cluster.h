@@ -93,6 +93,7 @@ struct Start {
   std::uint64_t seed = 1;
   // The start number of the first process. Zero: processes have no start numbers.
   std::uint64_t start_number = 0;
+  ClusterId cluster_id{1};
 };
 
 // One server with a simulated disk and clock.
@@ -101,7 +102,7 @@ class Server {
   explicit Server(const Start& start)
       : options_(start.options),
         seed_(start.seed),
-        disk_{.cluster_id = ClusterId(1),
+        disk_{.cluster_id = start.cluster_id,
               .self = {id_of(start.self), start.incarnation},
               .boot = Boot(1),
               .hard_state = {start.term, start.vote, start.longest_promise},

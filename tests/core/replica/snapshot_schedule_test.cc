@@ -95,6 +95,21 @@ TEST(ReplicaSnapshots, AreTakenOnRequest) {
   EXPECT_FALSE(servers[1].take_snapshot_save());
 }
 
+TEST(ReplicaSnapshots, AreRetriedWithCurrentState) {
+  Servers servers = with_leader();
+  servers[1].step({SnapshotAsked{}});
+  ASSERT_TRUE(servers[1].take_snapshot_save());
+  write(servers, "a");
+  servers[1].step({SnapshotRetry{}, SnapshotRetry{}});
+  const auto again = servers[1].take_snapshot_save();
+  ASSERT_TRUE(again);
+  EXPECT_TRUE(again->store.find("a"));
+  servers[1].step({});
+  EXPECT_FALSE(servers[1].take_snapshot_save());
+  servers[1].step({SnapshotSaved{file_of(*again)}, SnapshotRetry{}});
+  EXPECT_FALSE(servers[1].take_snapshot_save());
+}
+
 // Before that there is no configuration to save in the snapshot.
 TEST(ReplicaSnapshots, AreNotTakenBeforeAnythingIsApplied) {
   Servers servers(3);

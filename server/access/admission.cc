@@ -1,0 +1,27 @@
+#include "server/access/admission.h"
+
+namespace anchor::server {
+
+kv::Right right_for(Needs needs) {
+  switch (needs) {
+    case Needs::kNothing:
+    case Needs::kAnyone:
+    case Needs::kUser:
+    case Needs::kKeys:
+    case Needs::kOwner:
+      return kv::Right::kUser;
+    case Needs::kMonitor:
+      return kv::Right::kMonitor;
+    case Needs::kOperate:
+      return kv::Right::kOperate;
+    case Needs::kBackup:
+      return kv::Right::kBackup;
+    case Needs::kUnspecified:
+    case Needs::kRoot:
+    case Needs::kRootEvenIfOff:
+      break;
+  }
+  return kv::Right::kRoot;
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+
+#include "core/base/caller.h"
+#include "core/base/result.h"
+#include "core/kv/access.h"
+#include "server/requests/api_errors.h"
+
+namespace anchor::server {
+
+// What a route requires of its caller while access control is on.
+enum class Needs : std::uint8_t {
+  kUnspecified,  // a mistake in the table of routes
+  kNothing,
+  kAnyone,  // no user, but a client certificate if the server requires one
+  kUser,
+  kKeys,   // a user with the rights on the request's keys, which the replica checks
+  kOwner,  // the user who owns the session or lease, which the replica checks
+  kMonitor,
+  kOperate,
+  kBackup,
+  kRoot,
+  kRootEvenIfOff,
+};
+// Returns the right that is checked when the request arrives.
+kv::Right right_for(Needs needs);
+
+// What authentication needs to know about the next request of a connection.
+struct AdmissionRequest {
+  std::uint64_t connection = 0;
+  Needs needs{};
+  // The value of the Authorization header; an error if the header is repeated.
+  Result<std::optional<std::string>> authorization{};
+};
+// The caller of that request, or why the request is refused.
+using Admission = std::expected<Caller, ApiError>;
+
+}  // namespace anchor::server

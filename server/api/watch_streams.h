@@ -1,0 +1,69 @@
+#pragma once
+
+#include <uv.h>
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "io/loop/loop_handles.h"
+#include "io/serving/http_server.h"
+#include "server/api/watch_routes.h"
+#include "server/streams/watch_pump.h"
+
+namespace anchor::server {
+
+// The answers to GET /watch, each without an end. Events are taken from the pump when the client
+// has taken those before, so only data on its way to the socket is buffered.
+class WatchStreams {
+ public:
+  // Maximum time without output on a stream: after that, it sends a heartbeat.
+  static constexpr Duration kHeartbeatInterval = 10s;
+
+  // `pump` must outlive this object, which must outlive the answers that `http` holds.
+  WatchStreams(uv_loop_t* loop, WatchPump& pump, io::HttpResponder& http);
+
+  // Answers the request with a stream of changes from revision `from` on.
+  void open(const WatchRequest& request, kv::Revision from, io::HttpTicket ticket,
+            const Caller& caller);
+  // Call after WatchPump::turn(). After many streams had events, the next events wait for a moment,
+  // so that they share a write on each socket.
+  void send_changes();
+  // Ends all open streams. Clients reconnect here or elsewhere with the last id that they saw.
+  void end();
+  // Stops the timers, so that the loop can end.
+  void stop();
+
+ private:
+  // The body of one answer. Its destructor closes the watch.
+  class Stream;
+  // Events with their text. Streams of the same keys mostly read the same events, one after
+  // another.
+  struct Rendered {
+    std::vector<Watches::Event> events{};
+    bool previous = false;
+    std::string text{};
+  };
+
+  const std::string& text_of(std::vector<Watches::Event> events, bool previous);
+  // Sends heartbeats on some of the silent streams. Each stream gets its turn.
+  void send_heartbeats();
+
+  WatchPump& pump_;
+  io::HttpResponder& http_;
+  std::map<WatchId, Stream*> streams_;
+  Rendered last_;
+  // Streams with new events, which are sent when no pause is in progress.
+  std::vector<io::HttpTicket> due_;
+  Instant pause_ends_{};
+  io::Timer pause_timer_;  // only causes a turn of the loop
+
+  io::Timer heartbeat_timer_;
+  // Within the current kHeartbeatInterval: the number of calls of send_heartbeats(), and the last
+  // stream that had its turn.
+  std::size_t ticks_ = 0;
+  WatchId last_served_;
+};
+
+}  // namespace anchor::server

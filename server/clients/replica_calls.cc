@@ -1,0 +1,104 @@
+#include "server/clients/replica_calls.h"
+
+#include <utility>
+#include <variant>
+
+#include "server/api/member_routes.h"
+#include "server/api/snapshot_routes.h"
+
+namespace anchor::server {
+
+void ReplicaCalls::take(ReplicaRequest&& request, io::HttpTicket ticket, const Caller& caller) {
+  if (request.redirect_target && !node_.raft().is_leader()) {
+    const bool uses_tls = http_.peer_of(ticket.connection)->uses_tls;
+    return http_.respond(ticket, render_redirect(request, node_.leader(), uses_tls));
+  }
+  const bool locks = std::holds_alternative<AcquireLock>(request.body);
+  const bool writes = request.answer.writes;
+  const RequestId id = node_.requests().submit(
+      std::visit([](auto& body) { return RequestBody(std::move(body)); }, request.body), caller,
+      [this, ticket, caller, locks,
+       options = std::move(request.answer)](Outcome&& outcome) mutable {
+        if (locks) locking_.erase(ticket);
+        const auto* lock = std::get_if<LockAnswer>(&outcome);
+        const bool held = lock != nullptr && std::holds_alternative<LockBusy>(*lock);
+        if (refuses(ticket, caller, outcome, options.error_style, held)) return;
+        http_.answer(ticket, std::move(outcome), std::move(options));
+      },
+      writes);
+  if (locks) locking_.emplace(ticket, id);
+}
+
+// A watch without a start revision begins after the revision that a read finds now. A watch that
+// seems forbidden reads first too, since the right may be new.
+void ReplicaCalls::take(const WatchRequest& request, io::HttpTicket ticket, const Caller& caller) {
+  if (request.from && !node_.access().check(caller, kv::Right::kRead, request.keys.range())) {
+    return watches_.open(request, *request.from, ticket, caller);
+  }
+  node_.submit(Read{.of = request.keys.range()}, caller,
+               [this, request, ticket, caller](Outcome&& outcome) {
+                 if (refuses(ticket, caller, outcome, request.error_style, true)) return;
+                 if (const auto* read = std::get_if<RangeRead>(&outcome)) {
+                   return watches_.open(request, request.from.value_or(read->revision.next()),
+                                        ticket, caller);
+                 }
+                 http_.answer(ticket, std::move(outcome), {.error_style = request.error_style});
+               });
+}
+
+// Reads first: then this server has everything that was acknowledged before, on any server. Without
+// a quorum the read fails, and the snapshot has what this server knows.
+void ReplicaCalls::take(const SnapshotRequest& request, io::HttpTicket ticket,
+                        const Caller& caller) {
+  node_.catch_up([this, request, ticket, caller](bool /*caught_up*/) {
+    const auto answer = [this, request, ticket](const SnapshotRequests::Answer& snapshot) {
+      http_.respond(ticket, render_snapshot(request, snapshot));
+    };
+    if (const auto denied = node_.access().check(caller, request.right())) {
+      return answer(std::unexpected(deny_(ticket, caller, *denied)));
+    }
+    snapshots_.take({request, caller, answer, [this, ticket] { http_.resume(ticket); }});
+  });
+}
+
+void ReplicaCalls::take(const raft::AdminRequest& request, io::HttpTicket ticket,
+                        const Caller& caller) {
+  node_.submit(request, caller, [this, request, ticket, caller](const Outcome& outcome) {
+    if (const kv::Denied* denied = denial_in(outcome)) {
+      return http_.respond(ticket, render_admin_error(deny_(ticket, caller, *denied)));
+    }
+    auto known = node_.leader();
+    if (const auto* done = std::get_if<AdminDone>(&outcome)) {
+      const auto* to = std::get_if<raft::LeadershipTransferred>(&done->answer);
+      if (to != nullptr) known = node_.address_of(to->leader);
+    }
+    http_.respond(ticket, render_admin(request, outcome, known));
+  });
+}
+
+bool ReplicaCalls::refuses(io::HttpTicket ticket, const Caller& caller, const Outcome& outcome,
+                           ErrorStyle style, bool waits) {
+  const kv::Denied* denied = denial_in(outcome);
+  if (denied == nullptr && !(waits && waits_ended_)) return false;
+  const ApiError error = denied != nullptr ? deny_(ticket, caller, *denied) : shutting_down();
+  http_.respond(ticket, render_error(error, style));
+  return true;
+}
+
+void ReplicaCalls::abandon(io::HttpTicket ticket) {
+  const auto locking = locking_.find(ticket);
+  if (locking != locking_.end()) node_.requests().abandon(locking->second);
+}
+
+void ReplicaCalls::end_lease(kv::LeaseId lease) {
+  node_.submit(kv::Command(kv::RevokeLease{lease}), Caller::server(), [](const Outcome&) {});
+}
+
+void ReplicaCalls::end_waits() {
+  watches_.end();
+  snapshots_.end();
+  waits_ended_ = true;
+  for (const auto& [ticket, id] : locking_) node_.requests().abandon(id);
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "server/api/replica_request.h"
+#include "server/api/watch_streams.h"
+#include "server/clients/client_port.h"
+#include "server/node/node.h"
+#include "server/streams/snapshot_requests.h"
+
+namespace anchor::server {
+
+// Passes the requests of anchor's own API to the node, and their outcomes to the clients.
+class ReplicaCalls {
+ public:
+  // Logs that a caller lacks a right, and returns the error for it.
+  using Deny = std::function<ApiError(io::HttpTicket, const Caller&, const kv::Denied&)>;
+
+  // All references must outlive all calls.
+  ReplicaCalls(Node& node, ClientPort& http, WatchStreams& watches, SnapshotRequests& snapshots,
+               Deny deny)
+      : node_(node),
+        http_(http),
+        watches_(watches),
+        snapshots_(snapshots),
+        deny_(std::move(deny)) {}
+
+  // Each of these functions leads to one answer under `ticket`.
+  void take(ReplicaRequest&& request, io::HttpTicket ticket, const Caller& caller);
+  void take(const WatchRequest& request, io::HttpTicket ticket, const Caller& caller);
+  void take(const SnapshotRequest& request, io::HttpTicket ticket, const Caller& caller);
+  void take(const raft::AdminRequest& request, io::HttpTicket ticket, const Caller& caller);
+
+  // Gives up the wait for a lock, if the request is one, since its client has disconnected.
+  void abandon(io::HttpTicket ticket);
+  // Revokes the lease of a lock, so that the next client in the queue gets it. If that fails, the
+  // lease expires by itself.
+  void end_lease(kv::LeaseId lease);
+  // Ends all watches and all waits for locks and snapshots: clients should use another server.
+  void end_waits();
+
+ private:
+  // Answers and returns true if the caller lacks a right, or if the client `waits`, for a lock or
+  // for events, on a server that shuts down.
+  bool refuses(io::HttpTicket ticket, const Caller& caller, const Outcome& outcome,
+               ErrorStyle style, bool waits);
+
+  Node& node_;
+  ClientPort& http_;
+  WatchStreams& watches_;
+  SnapshotRequests& snapshots_;
+  const Deny deny_;
+  // Requests that may wait for a lock.
+  std::map<io::HttpTicket, RequestId> locking_;
+  bool waits_ended_ = false;
+};
+
+}  // namespace anchor::server

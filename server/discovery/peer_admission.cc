@@ -1,0 +1,280 @@
+#include "server/discovery/peer_admission.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/codec/founding_codec.h"
+#include "core/codec/joining_codec.h"
+#include "core/raft/peer_checks.h"
+#include "io/net/server_name.h"
+#include "server/discovery/lone_server.h"
+#include "server/process/exit_codes.h"
+
+namespace anchor::server {
+namespace {
+
+// The index of the entry with a cluster's first configuration.
+constexpr raft::Index kFounding{1};
+
+// After a crash, the connection of the previous process may seem open for up to this time.
+constexpr Duration kDuplicatePatience = 10s;
+// Longer than it takes to connect again: without a refusal for this time, the duplicate is gone.
+constexpr Duration kDuplicateForgotten = 2s;
+
+// How long a member of a replaced cluster stays up, so that /readyz can tell the reason.
+constexpr Duration kReplacedExitDelay = 10s;
+
+// How long a stranger counts after its last connection, and the interval of log lines about them.
+constexpr Duration kStrangerPeriod = 60s;
+
+// Returns the answer to a server that asks to join.
+std::variant<raft::AdminAnswer, NotNow> as_join_answer(const Outcome& outcome) {
+  if (const auto* done = std::get_if<AdminDone>(&outcome)) return done->answer;
+  const auto* refused = std::get_if<NotApplied>(&outcome);
+  if (refused == nullptr) return NotNow{"the leader was lost before it answered"};
+  return NotNow{refused->reason == Refusal::kNoLeader ? "the cluster has no leader"
+                                                      : "the cluster is overloaded"};
+}
+
+// Checks what another server says about itself: all members would store and use its addresses.
+Result<void> check_addresses(const raft::AdminRequest& request) {
+  const auto check = [](const auto& asks) {
+    auto sound = io::check_dialled_address(asks.address);
+    return sound ? io::check_dialled_address(asks.http_address) : sound;
+  };
+  const auto* add = std::get_if<raft::AddServer>(&request);
+  if (add == nullptr) return check(std::get<raft::MoveServer>(request));
+  auto sound = io::check_server_id(add->id.name());
+  return sound ? check(*add) : sound;
+}
+
+}  // namespace
+
+PeerAdmission::PeerAdmission(const uv_loop_t* loop, const Options& options, std::string id,
+                             Log& log, ConnectionLog& connections, Handlers handlers)
+    : loop_(loop),
+      options_(options),
+      id_(std::move(id)),
+      log_(log),
+      connections_(connections),
+      handlers_(std::move(handlers)),
+      strangers_(1, kStrangerPeriod) {}
+
+void PeerAdmission::turn() {
+  if (replaced_ && now() >= replaced_->exit_at) exit_with(log_, kExitIdentity, replaced_->advice);
+}
+
+void PeerAdmission::amend(HealthCheck& member) const {
+  if (replaced_) member.failure = replaced_->advice;
+  if (member.failure) return;
+  member.failure = lone_server_warning(options_, node_->raft().configuration());
+  const bool claimed = stranger_ && now() - stranger_->last < kStrangerPeriod;
+  if (!member.failure && claimed) member.failure = stranger_->advice;
+  member.bearable = true;
+}
+
+// --- Connections --------------------------------------------------------------------------------
+
+// Ignores messages while another process runs as this member. So this process neither votes nor
+// acknowledges entries.
+void PeerAdmission::on_message(raft::Message message) {
+  if (duplicate_ && now() - duplicate_->last < kDuplicateForgotten) return;
+  if (node_ != nullptr) node_->take_message(std::move(message));
+}
+
+void PeerAdmission::on_connect_failed(const raft::ServerId& peer, const Error& error) {
+  warn_once(peer, error.message);
+}
+
+void PeerAdmission::on_peer_unreachable(const raft::ServerId& peer) {
+  last_troubles_.erase(peer);
+  log_.warn("lost the connection to " + peer.name());
+  if (node_ != nullptr) node_->take(PeerUnreachable{peer});
+}
+
+std::optional<io::PeerRefusal> PeerAdmission::refuse(const io::PeerHello& hello,
+                                                     const raft::ServerId& receiver) {
+  if (node_ == nullptr) return io::PeerRefusal{id_ + " is not in a cluster yet"};
+  const std::string& peer = hello.peer.id.name();
+  const auto decided = raft::refuse_hello(node_->raft(), hello.cluster_id, receiver, hello.start());
+  if (!decided) {
+    // This server may have to connect to the address. Older versions do not send it.
+    if (hello.address.empty() || io::check_dialled_address(hello.address)) return std::nullopt;
+    return io::PeerRefusal{peer + " advertises an address to which other servers cannot connect"};
+  }
+  io::PeerRefusal refusal{decided->reason};
+  const std::string refused = "refused a process of " + peer + " at " + hello.address;
+  switch (decided->kind) {
+    using enum raft::HelloRefusal::Kind;
+    case kReplaced:
+      refusal.replaced = true;
+      if (!strangers_.admits(now())) break;
+      log_.warn("refused " + peer + " at " + hello.address +
+                ", a member of the cluster that this one has replaced: stop it, and let it join "
+                "with an empty directory");
+      break;
+    case kOtherCluster:
+      note_stranger(hello);
+      break;
+    case kRemoved:
+      refusal.removed_at = raft::removed_at(node_->raft(), hello.peer);
+      break;
+    case kOutdated:
+      refusal.start = raft::StartRefusal::Kind::kOutdated;
+      warn_once(hello.peer.id,
+                refused + ", which has an older copy of its data directory: " + refusal.reason);
+      break;
+    case kDuplicate:
+      refusal.start = raft::StartRefusal::Kind::kDuplicate;
+      warn_once(hello.peer.id, refused + ": " + refusal.reason);
+      break;
+    case kWrongReceiver:
+    case kRejoined:
+      break;
+  }
+  return refusal;
+}
+
+void PeerAdmission::note_stranger(const io::PeerHello& hello) {
+  const raft::Raft& raft = node_->raft();
+  const std::string problem =
+      hello.peer.id.name() + " belongs to another cluster, which lists " + id_ + " as a member";
+  // That member has probably lost its disk, and was started without --peers. If this server holds
+  // no data, nothing is lost by ending it, and clients cannot mistake it for that member.
+  const bool founded_by_mistake = raft.configuration().members.size() == 1 &&
+                                  raft.log().configuration_index() == kFounding &&
+                                  !options_.bootstrap_expect && !node_->held_data();
+  if (founded_by_mistake) {
+    exit_with(log_, kExitIdentity,
+              problem + ", but this data directory does not belong to that member. Remove " + id_ +
+                  " from that cluster, then let it join again with an empty directory");
+  }
+  // Check the address, since operators may copy it into a command.
+  if (io::check_server_id(hello.peer.id.name()) && io::check_dialled_address(hello.address)) {
+    stranger_ = {.advice = problem + ": run 'anchorctl member remove " + id_ +
+                           "' there. If this server should belong to that cluster, then " +
+                           how_to_change_cluster(options_, hello.address),
+                 .last = now()};
+    if (strangers_.admits(now())) log_.warn(stranger_->advice);
+  }
+}
+
+void PeerAdmission::on_removed(const io::PeerHello& peer, raft::Index configuration_index) {
+  if (node_ != nullptr) node_->take_removal(peer, configuration_index);
+}
+
+void PeerAdmission::on_connected(const io::PeerHello& hello) {
+  if (node_ != nullptr) node_->take(PeerConnected{hello.start()});
+}
+
+void PeerAdmission::on_disconnected(const io::PeerHello& hello) {
+  if (node_ != nullptr) node_->take(PeerDisconnected{hello.start()});
+}
+
+void PeerAdmission::on_start_refused(const io::PeerHello& peer, raft::StartRefusal refusal) {
+  const std::string who = peer.peer.id.name();
+  const bool outdated = refusal.kind == raft::StartRefusal::Kind::kOutdated;
+  if (outdated && !node_->raft().must_stop(peer.peer)) {
+    node_->take(RefusedAsOutdated{});
+    return warn_once(peer.peer.id, who + " refuses this server: " + refusal.reason);
+  }
+  if (outdated) {
+    exit_with(
+        log_, kExitIdentity,
+        options_.dir + " is an older copy of the data directory of " + id_ + ": " + who +
+            " knows that " + id_ + " had newer data (" + refusal.reason +
+            "). With it, acknowledged writes could be lost. If " + id_ +
+            " still runs elsewhere, keep this server stopped. Otherwise put its newest directory "
+            "back; or remove it from the cluster ('anchorctl member remove " +
+            id_ +
+            "'), empty the directory and start the server again with --peers and "
+            "without --bootstrap-expect. If all members were "
+            "restored from copies, stop them all, then start each once with "
+            "--accept-older-copies yes");
+  }
+  if (!duplicate_ || now() - duplicate_->last > kDuplicateForgotten) duplicate_ = {now(), now()};
+  duplicate_->last = now();
+  if (now() - duplicate_->first >= std::max(kDuplicatePatience, 3 * options_.election_timeout)) {
+    exit_with(log_, kExitIdentity,
+              "another process runs as " + id_ + ", and " + who +
+                  " is connected to it: stop one of them. Two servers must never share a "
+                  "data directory or copies of it");
+  }
+  warn_once(peer.peer.id, who + " refuses this process for now: " + refusal.reason);
+}
+
+void PeerAdmission::on_cluster_replaced(const std::string& address) {
+  if (replaced_) return;
+  const std::string cause = "this server's cluster was replaced: " + address +
+                            " belongs to a new cluster that was restored or recovered from it";
+  if (!node_->take_cluster_replaced()) {
+    if (!strangers_.admits(now())) return;
+    return log_.error(cause +
+                      ". This server has had a leader since its start, so both clusters may accept "
+                      "writes: stop one of them");
+  }
+  replaced_ = {.advice = cause + ". To let this server join the new cluster, " +
+                         how_to_change_cluster(options_, address),
+               .exit_at = now() + kReplacedExitDelay};
+  log_.error(replaced_->advice);
+}
+
+void PeerAdmission::on_refused(const raft::ServerId& peer, const std::string& reason) {
+  warn_once(peer, peer.name() + " refuses messages from this server: " + reason);
+}
+
+void PeerAdmission::warn_once(const raft::ServerId& peer, const std::string& trouble) {
+  std::string& last = last_troubles_[peer];
+  if (last == trouble) return;
+  last = trouble;
+  log_.warn(trouble);
+}
+
+// --- Servers that are not members yet -----------------------------------------------------------
+
+Bytes PeerAdmission::on_founding_message(const Bytes& message) {
+  if (node_ == nullptr) return handlers_.answer_founder(message);
+  const auto request = codec::decode_founding_request(message);
+  if (!request) {
+    return codec::encode_founding_reply(FoundingRefused{"not a request of the bootstrap protocol"});
+  }
+  const raft::State& state = node_->raft().state();
+  return codec::encode_founding_reply(
+      answer_as_member(state.cluster_id, state.self.id, node_->raft().configuration(), *request));
+}
+
+void PeerAdmission::on_join_message(const Bytes& message, std::function<void(Bytes)> reply) {
+  const auto answer = [reply = std::move(reply)](const JoinReply& answered) {
+    reply(codec::encode_join_reply(answered));
+  };
+  auto request = codec::decode_join_request(message);
+  if (!request) return answer({{}, NotNow{request.error().message}});
+  if (node_ == nullptr) return answer({{}, NotNow{id_ + " is not in a cluster yet"}});
+  if (handlers_.shuts_down()) {
+    return answer({node_->raft().state().cluster_id, NotNow{id_ + " is shutting down"}});
+  }
+  take_join(std::move(*request), answer);
+}
+
+void PeerAdmission::take_join(JoinRequest request, std::function<void(JoinReply)> answered) {
+  const raft::State& state = node_->raft().state();
+  const auto not_now = [&](const std::string& reason) {
+    answered({state.cluster_id, NotNow{state.self.id.name() + " " + reason}});
+  };
+  // The id and the incarnation of another cluster's member mean nothing here.
+  const bool any = request.cluster_id == raft::ClusterId() &&
+                   std::holds_alternative<raft::AddServer>(request.request);
+  if (!any && request.cluster_id != state.cluster_id) return not_now("belongs to another cluster");
+  if (const auto sound = check_addresses(request.request); !sound) {
+    return not_now("does not accept this address: " + sound.error().message);
+  }
+  if (node_->removed()) return not_now("was removed from its cluster");
+  node_->submit(std::move(request.request), Caller::server(),
+                [this, cluster_id = state.cluster_id,
+                 answered = std::move(answered)](const Outcome& outcome) {
+                  answered({cluster_id, as_join_answer(outcome),
+                            node_->access().enabled() || !node_->rights_known()});
+                });
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,101 @@
+#pragma once
+
+#include <uv.h>
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "core/discovery/joining.h"
+#include "io/peer/peer_transport.h"
+#include "server/node/node.h"
+#include "server/options/options.h"
+#include "server/process/connection_log.h"
+#include "server/process/server_log.h"
+
+namespace anchor::server {
+
+// Receives what other servers send. Lets in the members of this server's cluster
+// (core/raft/peer_checks.h), and passes their messages to the node. Tells the operator about
+// refusals in both directions, and ends a process that must not act as its member.
+class PeerAdmission final : public io::PeerTransportHandler {
+ public:
+  struct Handlers {
+    // Answers a message of the bootstrap protocol while there is no node.
+    std::function<Bytes(const Bytes&)> answer_founder;
+    std::function<bool()> shuts_down;
+  };
+
+  // All references must outlive this object.
+  PeerAdmission(const uv_loop_t* loop, const Options& options, std::string id, Log& log,
+                ConnectionLog& connections, Handlers handlers);
+
+  // Call when this server has become a member. `node` must outlive all calls.
+  void set_node(Node& node) { node_ = &node; }
+  // Takes a request to join the cluster or to register a new address. Calls `answered` once:
+  // immediately if the request is refused, otherwise in a later turn. Requires: there is a node.
+  void take_join(JoinRequest request, std::function<void(JoinReply)> answered);
+  // Adds to the node's check "member" what this server has learned from other clusters.
+  void amend(HealthCheck& member) const;
+  // Call in each turn of the loop.
+  void turn();
+
+  // io::PeerTransportHandler:
+  void on_message(raft::Message message) override;
+  void on_accept_failed(const Error& error) override { connections_.accept_failed(error); }
+  void on_connect_failed(const raft::ServerId& peer, const Error& error) override;
+  void on_peer_unreachable(const raft::ServerId& peer) override;
+  std::optional<io::PeerRefusal> refuse(const io::PeerHello& hello,
+                                        const raft::ServerId& receiver) override;
+  void on_connected(const io::PeerHello& hello) override;
+  void on_disconnected(const io::PeerHello& hello) override;
+  void on_start_refused(const io::PeerHello& peer, raft::StartRefusal refusal) override;
+  void on_refused(const raft::ServerId& peer, const std::string& reason) override;
+  void on_removed(const io::PeerHello& peer, raft::Index configuration_index) override;
+  void on_cluster_replaced(const std::string& address) override;
+  void on_cut_off(const std::string& address, const std::string& reason) override {
+    connections_.cut_off(address, reason);
+  }
+  Bytes on_founding_message(const Bytes& message) override;
+  void on_join_message(const Bytes& message, std::function<void(Bytes)> reply) override;
+
+ private:
+  // When a member first and last refused this process because another one runs with its id.
+  struct DuplicateSeen {
+    Instant first;
+    Instant last;
+  };
+  // The newest connection from a member of another cluster that takes this server for one of its
+  // members: what the operator should do about it, and when it was made.
+  struct StrangerSeen {
+    std::string advice;
+    Instant last;
+  };
+  // This server has stopped taking part, because another cluster has replaced its own.
+  struct Replaced {
+    std::string advice;
+    Instant exit_at;
+  };
+
+  Instant now() const { return io::loop_time(loop_); }
+  // Reports a member of another cluster that takes this server for one of its members.
+  void note_stranger(const io::PeerHello& hello);
+  void warn_once(const raft::ServerId& peer, const std::string& trouble);
+
+  const uv_loop_t* const loop_;
+  const Options& options_;
+  const std::string id_;
+  Log& log_;
+  ConnectionLog& connections_;
+  const Handlers handlers_;
+  Node* node_ = nullptr;
+  LogLimit strangers_;
+  std::optional<DuplicateSeen> duplicate_;
+  std::optional<StrangerSeen> stranger_;
+  std::optional<Replaced> replaced_;
+  // The last problem logged for each peer. A retry that fails for the same reason is not logged.
+  std::map<raft::ServerId, std::string> last_troubles_;
+};
+
+}  // namespace anchor::server

@@ -1,0 +1,25 @@
+#include "server/node/node_memory.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace anchor::server {
+
+MemoryRoom NodeMemory::update() {
+  const kv::Store& store = replica_.store();
+  const auto& receiving = replica_.raft().state().receiving;
+  watch_.expect(std::max(store.snapshot_bytes(), receiving ? receiving->size_bytes : 0),
+                store.settings().quota_bytes, store.tree().size());
+  return std::exchange(room_, watch_.room());
+}
+
+SaveMemory::Remedy NodeMemory::save_remedy() const {
+  // Measuring takes a system call.
+  if (room_ != MemoryRoom::kShort) return SaveMemory::Remedy::kNone;
+  return save_.remedy(watch_.budget(), {.resident_bytes = watch_.resident_bytes(),
+                                        .memory_room = room_,
+                                        .log_room = raft::room_of_log(replica_.raft().state()),
+                                        .leads = replica_.raft().is_leader()});
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,83 @@
+#include "server/process/signals.h"
+
+#include <unistd.h>
+
+#include <csignal>
+#include <utility>
+
+#include "io/system/controlling_terminal.h"
+#include "server/process/service_manager.h"
+
+namespace anchor::server {
+namespace {
+
+// Maximum time between SIGHUP from a terminal and the end of that terminal.
+constexpr Duration kTerminalCloses = 500ms;
+
+void mask_hangups(int how) {
+  sigset_t hangup{};
+  ::sigemptyset(&hangup);
+  ::sigaddset(&hangup, SIGHUP);
+  ::pthread_sigmask(how, &hangup, nullptr);
+}
+
+}  // namespace
+
+bool ends_with_terminal() {
+  struct sigaction hangup{};
+  ::sigaction(SIGHUP, nullptr, &hangup);
+  return hangup.sa_handler != SIG_IGN && io::has_controlling_terminal() == true;
+}
+
+void hold_back_hangups() {
+  mask_hangups(SIG_BLOCK);
+}
+
+Signals::Signals(uv_loop_t* loop, bool ends_with_terminal, Log& log, Handlers handlers)
+    : ends_with_terminal_(ends_with_terminal),
+      log_(log),
+      handlers_(std::move(handlers)),
+      terminate_(loop, SIGTERM, [this] { on_terminate(SIGTERM); }),
+      interrupt_(loop, SIGINT, [this] { on_terminate(SIGINT); }),
+      hangup_(loop, SIGHUP, [this] { on_hangup(); }),
+      after_hangup_(loop, [this] { end_or_reload(); }) {
+  std::signal(SIGPIPE, SIG_IGN);
+  // A write beyond the limit on file sizes then fails like any other write.
+  std::signal(SIGXFSZ, SIG_IGN);
+  // If a SIGHUP arrived while the data was read, it is delivered now.
+  mask_hangups(SIG_UNBLOCK);
+}
+
+void Signals::on_terminate(int signal) {
+  if (shuts_down_) {
+    log_.warn("stopped immediately by a second signal");
+    log_.flush();
+    ::_exit(128 + signal);
+  }
+  log_.info("shutting down");
+  shut_down();
+}
+
+// A terminal that closes sends more than one SIGHUP.
+void Signals::on_hangup() {
+  if (!shuts_down_) after_hangup_.start(ends_with_terminal_ ? kTerminalCloses : Duration());
+}
+
+void Signals::end_or_reload() {
+  if (ends_with_terminal_ && io::has_controlling_terminal() == false) {
+    log_.info("shutting down: the terminal of this server has closed");
+    return shut_down();
+  }
+  ServiceManager::reloading();
+  handlers_.reload();
+  ServiceManager::ready();
+}
+
+void Signals::shut_down() {
+  shuts_down_ = true;
+  after_hangup_.stop();
+  ServiceManager::stopping();
+  handlers_.shut_down();
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <uv.h>
+
+#include <functional>
+
+#include "io/loop/loop_handles.h"
+#include "server/process/server_log.h"
+
+namespace anchor::server {
+
+// Returns whether this process was started in a terminal and without nohup, and so ends with it.
+bool ends_with_terminal();
+
+// Blocks SIGHUP until there is a Signals. By default, the signal would end a service that is asked
+// to reload.
+void hold_back_hangups();
+
+// Handles the signals of a running server. SIGTERM and SIGINT shut it down, and a second one ends
+// it immediately. SIGHUP asks a service to reload, or says that the terminal has closed.
+class Signals {
+ public:
+  struct Handlers {
+    std::function<void()> reload;
+    // Called at most once. No handler is called after it.
+    std::function<void()> shut_down;
+  };
+
+  Signals(uv_loop_t* loop, bool ends_with_terminal, Log& log, Handlers handlers);
+
+ private:
+  void on_terminate(int signal);
+  void on_hangup();
+  void end_or_reload();
+  void shut_down();
+
+  const bool ends_with_terminal_;
+  Log& log_;
+  const Handlers handlers_;
+  io::SignalWatcher terminate_;
+  io::SignalWatcher interrupt_;
+  io::SignalWatcher hangup_;
+  io::Timer after_hangup_;
+  bool shuts_down_ = false;
+};
+
+}  // namespace anchor::server

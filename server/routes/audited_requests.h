@@ -1,0 +1,14 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "server/routes/routes.h"
+
+namespace anchor::server {
+
+// Returns what the audit log adds to the method and path of an administrative request, which may be
+// nothing. Returns nullopt for other requests.
+std::optional<std::string> administrative_details(const ParsedRequest& request);
+
+}  // namespace anchor::server

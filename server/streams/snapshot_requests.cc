@@ -1,0 +1,123 @@
+#include "server/streams/snapshot_requests.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace anchor::server {
+
+// --- Downloads ----------------------------------------------------------------------------------
+
+SnapshotRequests::Download::Download(SnapshotRequests& owner,
+                                     std::shared_ptr<const io::Backup> backup, const Caller& caller,
+                                     std::function<void()> wake)
+    : owner_(owner), backup_(std::move(backup)), caller_(caller), wake_(std::move(wake)) {}
+
+std::optional<std::string> SnapshotRequests::Download::next() {
+  if (failed_ || owner_.node_.access().check(caller_, kv::Right::kBackup)) return std::nullopt;
+  if (piece_.empty() && reading_) return "";
+  std::string part = std::exchange(piece_, {});
+  read();
+  return part;
+}
+
+void SnapshotRequests::Download::read() {
+  constexpr std::size_t kPieceBytes = 256 << 10;
+  if (offset_ == summary().file.size_bytes) return;
+  reading_ = true;
+  owner_.backups_.read(
+      backup_, offset_, kPieceBytes,
+      [self = shared_from_this()](Result<std::string> piece) { self->take(std::move(piece)); });
+}
+
+void SnapshotRequests::Download::take(Result<std::string> piece) {
+  reading_ = false;
+  failed_ = !piece || piece->empty();
+  if (!piece) owner_.log_.error("a backup was interrupted: " + piece.error().message);
+  if (!failed_) piece_ = *std::move(piece);
+  offset_ += piece_.size();
+  wake_();
+}
+
+// --- Requests -----------------------------------------------------------------------------------
+
+void SnapshotRequests::take(Client client) {
+  const Waiting waiting{std::move(client), node_.raft().commit_index()};
+  if (ended_) return refuse(waiting, shutting_down());
+
+  const bool busy = node_.replica().saves_snapshot() || !waiting_.empty();
+  if (busy && !waiting.request.wants_file) {
+    return refuse(waiting, obstacle().value_or(snapshot_in_progress()));
+  }
+  waiting_.push_back(waiting);
+  turn();
+}
+
+void SnapshotRequests::turn() {
+  if (waiting_.empty()) return;
+  if (!node_.replica().serves()) return refuse_all(state_distrusted());
+  const std::vector<raft::SnapshotFile>& files = node_.raft().state().snapshots;
+  if (!files.empty()) {
+    const raft::LogPosition newest = files.back().position;
+    const auto served = std::ranges::partition(
+        waiting_, [&](const Waiting& each) { return each.committed > newest.index; });
+    for (const Waiting& each : served) open(each, newest);
+    waiting_.erase(served.begin(), served.end());
+  }
+  if (waiting_.empty()) return;
+  if (node_.raft().commit_index() == raft::Index()) return refuse_all(nothing_committed());
+  if (const auto error = obstacle()) return refuse_all(*error);
+  // After a start, the log is applied in many steps. A snapshot before the last one is too old.
+  const raft::Index wanted = std::ranges::max(waiting_, {}, &Waiting::committed).committed;
+  if (!node_.replica().saves_snapshot() && node_.replica().applied_index() >= wanted)
+    node_.take(SnapshotAsked{});
+}
+
+void SnapshotRequests::open(const Waiting& waiting, raft::LogPosition position) {
+  backups_.open(position, [this, waiting](Result<io::SnapshotBackups::Opened> result) {
+    if (result) return opened(waiting, *result);
+    log_.error("cannot read a snapshot; taking a new one: " + result.error().message);
+    node_.take(SnapshotAsked{});
+    refuse(waiting, snapshot_unreadable());
+  });
+}
+
+void SnapshotRequests::opened(const Waiting& waiting, const io::SnapshotBackups::Opened& opened) {
+  if (const auto* backup = std::get_if<std::shared_ptr<const io::Backup>>(&opened)) {
+    return answer(waiting, *backup);
+  }
+  if (const auto* damaged = std::get_if<storage::DamagedSnapshot>(&opened)) {
+    log_.error("the snapshot " + damaged->name +
+               " is damaged; taking a new one: " + damaged->reason + "; check the disk");
+    node_.take(SnapshotAsked{});
+    return refuse(waiting, snapshot_unreadable());
+  }
+  // A newer snapshot has replaced this one.
+  waiting_.push_back(waiting);
+  turn();
+}
+
+// The rights may have changed while the request waited.
+void SnapshotRequests::answer(const Waiting& waiting, std::shared_ptr<const io::Backup> backup) {
+  if (const auto denied = node_.access().check(waiting.caller, waiting.request.right())) {
+    return refuse(waiting, access_denied(*denied));
+  }
+  waiting.answered(
+      std::make_shared<Download>(*this, std::move(backup), waiting.caller, waiting.wake));
+}
+
+std::optional<ApiError> SnapshotRequests::obstacle() const {
+  const NodeSnapshots& snapshots = node_.snapshots();
+  if (!snapshots.writing() && !snapshots.has_room()) return no_room_for_snapshot();
+  return snapshots.fails() ? std::optional(snapshot_not_saved()) : std::nullopt;
+}
+
+void SnapshotRequests::refuse_all(const ApiError& error) {
+  for (const Waiting& waiting : std::exchange(waiting_, {})) refuse(waiting, error);
+}
+
+void SnapshotRequests::end() {
+  ended_ = true;
+  refuse_all(shutting_down());
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,86 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <unordered_map>
+#include <variant>
+
+#include "core/kv/store.h"
+#include "core/replica/watches.h"
+
+namespace anchor::server {
+
+// The watches of both APIs: finds those that have something to send, and tells their readers. A
+// reader takes the events when its client has room for them.
+class WatchPump {
+ public:
+  enum class State : std::uint8_t {
+    kIdle,       // has returned everything up to the store's revision
+    kSearching,  // turn() looks for its next events
+    kReady,      // take() may return events, or the end of the watch
+  };
+  class Reader {
+   public:
+    virtual ~Reader() = default;
+    // Called during the pump's functions, also with equal states. Must not call the pump.
+    virtual void changed(WatchId id, State from, State to) = 0;
+  };
+  struct Wanted {
+    WatchedKeys keys;
+    kv::Revision from;
+    Caller caller;
+    // The watch holds the first few events that were not taken, and is ready only when it has some.
+    // So it ends because of a compaction only if that has reached events which are unread.
+    bool reads_ahead = false;
+    // The watch ends as if `from` had been compacted.
+    bool outdated = false;
+  };
+  // After Resync or Denied, the watch must be closed.
+  using Taken = std::variant<Watches::Events, Watches::Resync, kv::Denied>;
+
+  // `store` must outlive all calls but close().
+  explicit WatchPump(const kv::Store& store) : store_(store) {}
+
+  const kv::Store& store() const { return store_; }
+  // `reader` must live until close().
+  WatchId open(Wanted wanted, Reader& reader);
+  void close(WatchId id);
+  std::size_t size() const { return watches_.size(); }
+  State state(WatchId id) const { return watches_.at(id.value()).state; }
+
+  // Returns the next events, as Watches::read() does.
+  Taken take(WatchId id, std::size_t bytes_most, bool whole_revisions);
+  // Makes a watch ready without events, for a reader that has something else to say.
+  // Requires: the watch is idle.
+  void wake(WatchId id);
+
+  // Tells the readers about new changes of the store.
+  void notice_changes();
+  // Does the same, and searches for events, up to a limit. Call in each turn of the loop.
+  void turn();
+  // Returns whether turn() has left work for the next turn.
+  bool has_work() const { return !searching_.empty(); }
+
+ private:
+  struct Watch {
+    Reader* reader = nullptr;
+    bool reads_ahead = false;
+    State state = State::kIdle;
+    // What was read and not taken: events, of which `more` may follow, or the end.
+    Taken held = Watches::Events{.more = true};
+  };
+
+  // Adds the next events to those that the watch holds. Returns the cost.
+  std::size_t read(WatchId id, Watch& watch, std::size_t bytes_most, bool whole_revisions);
+  // Puts the watch into the state that fits what it holds.
+  void settle(WatchId id, Watch& watch);
+
+  static constexpr std::size_t kChangesPerRead = 4096;
+  const kv::Store& store_;
+  Watches positions_{kChangesPerRead};
+  std::unordered_map<std::uint64_t, Watch> watches_;  // by WatchId
+  std::deque<WatchId> searching_;
+};
+
+}  // namespace anchor::server
