@@ -41,6 +41,48 @@ const std::vector<Part> kParts{
     {"cli", core_and({"proto", "io"})},
 };
 
+// The folders of io and of server, each with the others of the same part that it may include. Each
+// names only earlier ones, so there is no cycle. The files in server/ itself may include all.
+const std::vector<Part> kLayers{
+    {"io/system", {}},
+    {"io/text", {}},
+    {"io/loop", {}},
+    {"io/net", {"io/loop"}},
+    {"io/tls", {"io/net"}},
+    {"io/monitor", {"io/net", "io/text"}},
+    {"io/storage", {"io/loop", "io/monitor", "io/system"}},
+    {"io/peer", {"io/loop", "io/monitor", "io/net", "io/tls"}},
+    {"io/http", {"io/loop"}},
+    {"io/grpc", {"io/http", "io/loop"}},
+    {"io/serving", {"io/grpc", "io/http", "io/loop", "io/net", "io/tls"}},
+
+    {"server/console", {}},
+    {"server/options", {}},
+    {"server/process", {"server/options"}},
+    {"server/node", {"server/options", "server/process"}},
+    {"server/requests", {"server/node", "server/options"}},
+    {"server/access", {"server/node", "server/options", "server/process", "server/requests"}},
+    {"server/discovery", {"server/access", "server/node", "server/options", "server/process"}},
+    {"server/streams", {"server/node", "server/process", "server/requests"}},
+    {"server/api",
+     {"server/access", "server/console", "server/node", "server/options", "server/process",
+      "server/requests", "server/streams"}},
+    {"server/etcd",
+     {"server/access", "server/node", "server/process", "server/requests", "server/streams"}},
+    {"server/routes",
+     {"server/access", "server/api", "server/etcd", "server/options", "server/process",
+      "server/requests"}},
+    {"server/clients",
+     {"server/access", "server/api", "server/etcd", "server/node", "server/options",
+      "server/process", "server/requests", "server/routes", "server/streams"}},
+};
+// The only files that lie directly in one of those parts.
+const std::vector<std::string_view> kWiring{"server/main.cc", "server/server.cc",
+                                            "server/server.h"};
+// The protocols of clients, which the folders below server/requests do not know.
+const Folders kClientProtocols{"io/grpc", "io/http", "io/serving"};
+const Folders kWithoutClients{"server/node", "server/options", "server/process"};
+
 // A library, by the start of its headers' names, and the parts that may include it. The first match
 // counts: `core` may use Cap'n Proto's data types, but not its RPC.
 struct Library {
@@ -79,14 +121,36 @@ bool contains(const Folders& folders, std::string_view folder) {
   return std::ranges::find(folders, folder) != folders.end();
 }
 
-// Returns null for tests and fuzz, which may include anything.
-const Part* part_of(std::string_view path) {
-  for (const Part& part : kParts) {
+// Returns null if the path is in none of the parts.
+const Part* find_part(const std::vector<Part>& parts, std::string_view path) {
+  for (const Part& part : parts) {
     if (path.starts_with(part.folder) && path.substr(part.folder.size()).starts_with('/')) {
       return &part;
     }
   }
   return nullptr;
+}
+
+// Returns null for tests and fuzz, which may include anything.
+const Part* part_of(std::string_view path) {
+  return find_part(kParts, path);
+}
+
+// Returns why the file may not include this header of io or server, or "" if it may.
+std::string layer_objection(std::string_view path, std::string_view header) {
+  const Part* layer = find_part(kLayers, path);
+  if (layer == nullptr) return {};
+  const std::string_view included_path = header.substr(1, header.size() - 2);
+  const std::string refusal = std::string(layer->folder) + " may not depend on ";
+  if (contains(kWiring, included_path)) return refusal + std::string(included_path);
+  const Part* included = find_part(kLayers, included_path);
+  if (included == nullptr || included == layer) return {};
+  // The order is checked too, so that no entry of the table can close a cycle.
+  const bool allowed = part_of(path) == part_of(included_path)
+                           ? included < layer && contains(layer->may_include, included->folder)
+                           : !contains(kWithoutClients, layer->folder) ||
+                                 !contains(kClientProtocols, included->folder);
+  return allowed ? "" : refusal + std::string(included->folder);
 }
 
 // Returns why this part may not include this header, or "" if it may.
@@ -160,6 +224,17 @@ void check_header_names(const Tree& tree, Findings& findings) {
 
 }  // namespace
 
+Findings check_layers(const Tree& tree) {
+  Findings findings;
+  for (const Source& source : tree) {
+    const bool layered = source.path.starts_with("io/") || source.path.starts_with("server/");
+    if (!layered || !source.is_cpp() || contains(kWiring, source.path)) continue;
+    if (find_part(kLayers, source.path) != nullptr) continue;
+    findings.push_back({source.path, 0, "is in no folder of kLayers in tests/tidy/includes.cc"});
+  }
+  return findings;
+}
+
 Findings check_includes(const Tree& tree, Exceptions& exceptions) {
   Findings findings;
   check_header_names(tree, findings);
@@ -172,7 +247,8 @@ Findings check_includes(const Tree& tree, Exceptions& exceptions) {
     for (std::size_t i = 0; i < code.size(); ++i) {
       const std::string header = included_by(code[i], text[i]);
       if (header.empty()) continue;
-      const std::string why = objection(*part, header);
+      std::string why = objection(*part, header);
+      if (why.empty()) why = layer_objection(source.path, header);
       if (why.empty() || exceptions.allow(source.path, header)) continue;
       findings.push_back({source.path, i + 1, why});
     }

@@ -40,6 +40,9 @@ Findings check_purity(const Tree& tree, Exceptions& exceptions);
 // includes its own header first, and that no two headers share a name.
 Findings check_includes(const Tree& tree, Exceptions& exceptions);
 
+// Checks that each source file of io and server is in a folder whose includes are checked.
+Findings check_layers(const Tree& tree);
+
 // Returns the header that this line includes, with its marks: `<vector>` or
 // `"core/replica/replica.h"`. Returns "" if the line is not an #include. `code_line` is the line in
 // Source::code, `text_line` the same line in Source::text.

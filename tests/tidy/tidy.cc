@@ -25,6 +25,7 @@ Findings check(const std::filesystem::path& root) {
   Exceptions exceptions(exceptions_path, read_file(root / exceptions_path), findings);
   append(findings, check_purity(tree, exceptions));
   append(findings, check_includes(tree, exceptions));
+  append(findings, check_layers(tree));
   exceptions.report_unused(findings);
   append(findings, check_shape(tree));
   std::ranges::sort(findings, [](const Finding& a, const Finding& b) {

@@ -127,6 +127,28 @@ TEST(Includes, RefusesDependenciesInWrongDirection) {
   EXPECT_EQ(includes_of("server/a.cc", "cli/http/client.h").size(), 1U);
 }
 
+TEST(Includes, RefusesDependenciesAgainstLayersOfServerAndIo) {
+  const auto includes_of = [](const std::string& path, const std::string& header) {
+    return includes(path, "#include \"" + header + "\"\n");
+  };
+  EXPECT_EQ(includes_of("server/api/a.cc", "server/etcd/b.h"),
+            Lines{"server/api/a.cc:1: server/api may not depend on server/etcd"});
+  EXPECT_EQ(includes_of("server/etcd/a.cc", "server/api/b.h").size(), 1U);
+  EXPECT_EQ(includes_of("server/node/a.cc", "server/requests/b.h").size(), 1U);
+  EXPECT_EQ(includes_of("server/node/a.cc", "io/http/b.h").size(), 1U);
+  EXPECT_EQ(includes_of("server/clients/a.cc", "server/server.h").size(), 1U);
+  EXPECT_EQ(includes_of("io/http/a.cc", "io/grpc/b.h").size(), 1U);
+  EXPECT_EQ(includes_of("server/routes/a.cc", "server/etcd/b.h"), Lines{});
+  EXPECT_EQ(includes_of("server/node/a.cc", "io/storage/b.h"), Lines{});
+}
+
+TEST(Layers, RefusesLooseFilesAndUnknownFolders) {
+  const Tree tree{Source("server/main.cc", ""), Source("server/a.cc", ""), Source("io/net/b.h", ""),
+                  Source("io/other/c.h", "")};
+  const std::string why = ":0: is in no folder of kLayers in tests/tidy/includes.cc";
+  EXPECT_EQ(said(check_layers(tree)), (Lines{"server/a.cc" + why, "io/other/c.h" + why}));
+}
+
 TEST(Includes, AllowsDependenciesOfArchitecture) {
   EXPECT_EQ(includes("core/codec/a.cc",
                      "#include \"core/raft/log.h\"\n#include \"proto/record.capnp.h\"\n"),
