@@ -22,7 +22,7 @@ const page = await browser.newPage({ viewport: CONSOLE, reducedMotion: 'reduce' 
 /** @param {string} name */
 const here = (name) => fileURLToPath(new URL(name, import.meta.url));
 
-/** Writes the SlowDiskState of n3 (tests/cluster/slow_disk_state.h). @param {bigint} ms */
+/** Writes the SlowDiskState of n3 (tests/cluster/harness/slow_disk_state.h). @param {bigint} ms */
 function delaySyncs(ms, flag = 'r+') {
   writeFileSync(SLOW_DISK_FILE, new BigUint64Array([ms * 1000n, 0n]), { flag });
 }
