@@ -41,7 +41,6 @@ KjEventPort::KjEventPort(uv_loop_t* loop)
   uv_timer_init(loop_, &timer_handle_);
   // Waking the loop is enough, because the port drains after every wait.
   uv_async_init(loop_, &wake_, [](uv_async_t*) {});
-  for (int count = 0; count < 5; ++count) open_handles_.add();
 }
 
 KjEventPort::~KjEventPort() noexcept {
@@ -135,6 +134,7 @@ void KjEventPort::close(std::function<void()> closed) {
 
 template <typename Handle>
 void KjEventPort::close_handle(Handle& handle) {
+  open_handles_.add();
   uv_close(as_uv_handle(handle), [](uv_handle_t* closed) {
     static_cast<KjEventPort*>(closed->data)->open_handles_.remove();
   });

@@ -128,7 +128,6 @@ HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHa
   uv_timer_start(
       &sweep_timer_, [](uv_timer_t* timer) { static_cast<HttpServer*>(timer->data)->sweep(); },
       kSweepIntervalMs, kSweepIntervalMs);
-  for (int i = 0; i < 4; ++i) open_handles_.add();
   common_lines_ = date_line();
 }
 
@@ -546,6 +545,7 @@ void HttpServer::close_connection(Connection& connection) {
 
 template <typename Handle>
 void HttpServer::close_handle(Handle& handle) {
+  open_handles_.add();
   uv_close(as_uv_handle(handle), [](uv_handle_t* closed) {
     static_cast<HttpServer*>(closed->data)->open_handles_.remove();
   });
