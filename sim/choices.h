@@ -35,6 +35,7 @@ enum class Stream : std::uint8_t {
   kEtcd,
   kLongLog,
   kSlices,
+  kFailedSaves,
   kCount,
 };
 

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/raft/peer_checks.h"
 #include "sim/cluster.h"
 #include "sim/violation.h"
 
@@ -26,9 +27,17 @@ Cluster::Slot Cluster::route(const Node& sender, const raft::Peer& to) const {
 // from what state the sender started.
 bool Cluster::welcomes(Node& node, const Arrival& arrival) {
   const raft::ServerStart& start = *arrival.sender;
+  const raft::Raft& raft = node.replica->raft();
+  const auto removed_at = raft::removed_at(raft, start.peer);
   const auto accepted = node.accepted.find(start.peer);
-  if (accepted != node.accepted.end() && accepted->second == start.number) return true;
-  const auto refusal = node.replica->raft().refuses(start);
+  if (accepted != node.accepted.end() && accepted->second == start.number) {
+    // A removed member keeps its connection for as long as it still gets answers.
+    if (!removed_at || node.peers.addresses().contains(start.peer.id)) return true;
+    node.accepted.erase(accepted);
+    node.said.erase(start.peer);
+    give(node, PeerDisconnected{start});
+  }
+  const auto refusal = raft::refuse_hello(raft, kClusterId, node.id, start);
   if (!refusal) {
     node.accepted[start.peer] = start.number;
     give(node, PeerConnected{start});
@@ -36,7 +45,15 @@ bool Cluster::welcomes(Node& node, const Arrival& arrival) {
   }
   Node& sender = at(arrival.from);
   const bool runs = sender.up() && *sender.start == start;
-  if (!runs || refusal->kind != raft::StartRefusal::Kind::kOutdated) return false;
+  if (runs && removed_at && network_.connected(node.number, sender.number)) {
+    sender.peers.told_removed(node.id);
+    give(sender, PeerMessage{{.from = node.start->peer,
+                              .from_boot = node.start->boot,
+                              .to = start.peer,
+                              .term = {},
+                              .body = raft::NotMember{*removed_at}}});
+  }
+  if (!runs || refusal->kind != raft::HelloRefusal::Kind::kOutdated) return false;
   // A copy may refuse the other members too, which has no effect on them.
   if (!is_copy(sender)) {
     check(is_copy(node), "refuses-no-newest-directory", node.id.name() + ": " + refusal->reason);

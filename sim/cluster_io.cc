@@ -63,7 +63,11 @@ void Cluster::happen(const LogReadDone& done) {
 void Cluster::work_on_snapshots(Node& node, Output& output) {
   SnapshotDisk& snapshots = node.disk->snapshots();
   if (output.snapshot_save) {
-    snapshots.begin_save(std::move(*output.snapshot_save));
+    const bool fails = !spared(node) && choices_.chance(mix_.faults.failed_save_ppm,
+                                                        Stream::kFailedSaves, node.number);
+    snapshots.begin_save(
+        std::move(*output.snapshot_save),
+        fails ? choices_.below(10, Stream::kFailedSaves, node.number) : UINT64_MAX);
     ++faults_.snapshots_saved;
   }
   for (raft::SnapshotChunk& chunk : output.snapshot_chunks) {
@@ -93,6 +97,12 @@ void Cluster::happen(const SnapshotWork& work) {
   for (SnapshotDisk::Done& done : node.disk->step_snapshots()) {
     if (auto* saved = std::get_if<SnapshotSaved>(&done)) {
       give(node, *saved);
+    } else if (std::holds_alternative<SnapshotDisk::NotSaved>(done)) {
+      ++faults_.saves_failed;
+      after(choices_.between(0ms, 300ms, Stream::kFailedSaves, node.number), [this, work] {
+        if (at(work.node).process_number == work.process_number)
+          give(at(work.node), SnapshotRetry{});
+      });
     } else if (auto* received = std::get_if<SnapshotReceived>(&done)) {
       ++faults_.snapshots_received;
       give(node, std::move(*received));

@@ -141,6 +141,7 @@ Json faults_json(const FaultCounts& faults) {
           {"transfers", faults.transfers},
           {"moves", faults.moves},
           {"snapshots_saved", faults.snapshots_saved},
+          {"saves_failed", faults.saves_failed},
           {"snapshots_received", faults.snapshots_received},
           {"states_dropped", faults.states_dropped},
           {"entries_read", faults.entries_read},

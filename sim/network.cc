@@ -29,6 +29,7 @@ void FaultCounts::add(const FaultCounts& other) {
   transfers += other.transfers;
   moves += other.moves;
   snapshots_saved += other.snapshots_saved;
+  saves_failed += other.saves_failed;
   snapshots_received += other.snapshots_received;
   states_dropped += other.states_dropped;
   entries_read += other.entries_read;

@@ -38,6 +38,7 @@ struct FaultCounts {
   std::uint64_t transfers = 0;
   std::uint64_t moves = 0;
   std::uint64_t snapshots_saved = 0;
+  std::uint64_t saves_failed = 0;
   std::uint64_t snapshots_received = 0;
   std::uint64_t states_dropped = 0;
   // Entries that leaders have read from their disks, and that starts have applied from there.

@@ -66,6 +66,7 @@ void add_snapshots(Mix& mix, Choices& choices) {
   mix.long_log_bytes = one_of({0, 4, 1000}, choices) * mix.snapshot_bytes;
   mix.two_states_bytes = one_of<std::uint64_t>({UINT64_MAX, UINT64_MAX, 0, 20'000}, choices);
   mix.faults.damaged_record_ppm = one_of({0, 0, 10'000, 200'000}, choices);
+  if (choices.below(2, Stream::kFailedSaves) == 0) mix.faults.failed_save_ppm = 300'000;
   if (!coin(choices)) return;
   // With a small limit for the log, snapshots are sent fast. Otherwise the leader would delay
   // writes for as long as it keeps the log for a follower.

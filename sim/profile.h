@@ -64,6 +64,8 @@ struct Faults {
   Duration slow_disk_most{};
   // Probability that a read of old entries finds a damaged record.
   std::uint32_t damaged_record_ppm = 0;
+  // Probability that the saving of a snapshot fails after a few operations.
+  std::uint32_t failed_save_ppm = 0;
   // Maximum clock drift, fast or slow. If `drift_at_bound`, each clock drifts by exactly this much.
   std::uint32_t drift_ppm = 0;
   bool drift_at_bound = false;

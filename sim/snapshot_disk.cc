@@ -23,8 +23,10 @@ SnapshotDisk SnapshotDisk::durable_copy() const {
   return copy;
 }
 
-void SnapshotDisk::begin_save(SnapshotSave request) {
+void SnapshotDisk::begin_save(SnapshotSave request, std::uint64_t fails_after) {
   ANCHOR_ASSERT(!saving_);
+  saving_position_ = request.position;
+  operations_left_ = fails_after;
   saving_.emplace(
       files_,
       storage::SnapshotMeta{.cluster_id = cluster_id_,
@@ -45,7 +47,12 @@ std::uint64_t SnapshotDisk::receive(const raft::InstallSnapshot& part) {
 
 std::vector<SnapshotDisk::Done> SnapshotDisk::step() {
   std::vector<Done> done;
-  if (saving_) {
+  if (saving_ && operations_left_-- == 0) {
+    saving_.reset();
+    // The file may not exist yet, or may have its final name.
+    static_cast<void>(files_.remove(storage::unfinished_snapshot_name(saving_position_)));
+    done.emplace_back(NotSaved{});
+  } else if (saving_) {
     if (const auto file = certain(saving_->step())) {
       saving_.reset();
       durable(file->position);

@@ -12,8 +12,8 @@
 
 namespace anchor::sim {
 
-// A node's snapshots: the production protocol on virtual files, one operation at a time. Operations
-// do not fail. VirtualFiles simulates the effects of a crash.
+// A node's snapshots: the production protocol on virtual files, one operation at a time. Only a
+// save may fail. VirtualFiles simulates the effects of a crash.
 class SnapshotDisk {
  public:
   explicit SnapshotDisk(raft::ClusterId cluster_id) : cluster_id_(cluster_id) {}
@@ -22,8 +22,9 @@ class SnapshotDisk {
   // Returns the position of the newest durable snapshot.
   raft::LogPosition newest() const { return newest_; }
 
-  // Requires: no snapshot is being saved.
-  void begin_save(SnapshotSave request);
+  // The save fails if it needs more operations than `fails_after`. Requires: no snapshot is being
+  // saved.
+  void begin_save(SnapshotSave request, std::uint64_t fails_after = UINT64_MAX);
   // Writes the part if it is the next one. Returns how many bytes of its file have been received. A
   // file that is being verified accepts no more parts.
   std::uint64_t receive(const raft::InstallSnapshot& part);
@@ -31,7 +32,8 @@ class SnapshotDisk {
   struct Damaged {
     raft::SnapshotFile file;
   };
-  using Done = std::variant<SnapshotSaved, SnapshotReceived, Damaged>;
+  struct NotSaved {};
+  using Done = std::variant<SnapshotSaved, NotSaved, SnapshotReceived, Damaged>;
   bool busy() const { return saving_.has_value() || verifying(); }
   // Carries out one operation for each file in progress. Returns what was completed.
   std::vector<Done> step();
@@ -59,6 +61,8 @@ class SnapshotDisk {
   raft::ClusterId cluster_id_;
   VirtualFiles files_;
   std::optional<storage::SnapshotSave> saving_;
+  raft::LogPosition saving_position_;
+  std::uint64_t operations_left_ = 0;  // until the save fails
   std::optional<Receiving> receiving_;
   raft::LogPosition newest_;
 };

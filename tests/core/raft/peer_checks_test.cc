@@ -35,7 +35,7 @@ TEST(PeerChecks, RefuseMemberOfReplacedClusterWhomeverItCalls) {
 TEST(PeerChecks, RefuseMemberOnceItsRemovalIsCommitted) {
   Server leader(Start{});
   make_established_leader(leader);
-  pass(leader, kHeartbeat, {2, 3});
+  pass(leader, Options{}.heartbeat_interval, {2, 3});
   ASSERT_TRUE(leader.change(remove(3)));
   EXPECT_EQ(refusal(leader, peer_of(3)), std::nullopt);
   acknowledge_all(leader, {2});
