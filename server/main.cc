@@ -14,6 +14,7 @@
 #include "server/options/options.h"
 #include "server/process/memory_watch.h"
 #include "server/process/server_log.h"
+#include "server/process/signals.h"
 #include "server/process/tui.h"
 #include "server/server.h"
 
@@ -21,7 +22,6 @@ extern char** environ;
 
 #ifdef ANCHOR_JEMALLOC
 #include <jemalloc/jemalloc.h>
-#include "server/process/signals.h"
 
 // Unused memory returns to the system within ten seconds: a history that is compacted every few
 // seconds would otherwise be faulted in again each time. Huge pages save most of the other page

@@ -60,7 +60,7 @@ Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
                                 .next_session = kv::SessionId(1),
                                 .settings = settings});
   for (auto at = keys_.begin(); at.valid(); at.next()) {
-    if (!settings.has(kv::Capability::kLargeValues) &&
+    if (!settings.has(kv::Capability::kExtendedCommands) &&
         at.item()->value().size() > kv::kValueBytes) {
       return failure("the value of " + in_quotes(at.item()->key()) +
                      " is larger than 1 MiB, which needs feature level 4");

@@ -13,10 +13,9 @@ enum class Capability : std::uint8_t {
   kAccessControl,
   // A data directory has a write-ahead file.
   kWriteAheadFile,
-  // The commands, and the parts of transactions, that etcd's clients need (docs/use/etcd.md).
+  // The commands, the parts of transactions and the larger values that etcd's clients need
+  // (docs/use/etcd.md).
   kExtendedCommands,
-  // Values of up to kLargeValueBytes.
-  kLargeValues,
   // The expiry of a lease spares a newer one with the same id.
   kLeaseSerials,
   // The history keeps the newest revision, however large it is.
@@ -37,7 +36,6 @@ constexpr std::uint64_t level_of(Capability capability) {
     case Capability::kWriteAheadFile:
       return 3;
     case Capability::kExtendedCommands:
-    case Capability::kLargeValues:
     case Capability::kLeaseSerials:
     case Capability::kKeepsNewestRevision:
     case Capability::kUndoHistory:

@@ -11,7 +11,7 @@ namespace anchor::kv {
 // otherwise replicas would diverge.
 inline constexpr std::size_t kKeyBytes = 4096;
 inline constexpr std::size_t kValueBytes = 1 << 20;
-// With Capability::kLargeValues, a transaction may put values of this size.
+// With Capability::kExtendedCommands, a transaction may put values of this size.
 inline constexpr std::size_t kLargeValueBytes = 3 << 19;
 // Bytes counted for an item and for a change in the history, in addition to keys and values.
 inline constexpr std::size_t kItemBytes = 48;

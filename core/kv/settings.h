@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+
 #include "core/kv/capabilities.h"
 
 namespace anchor::kv {

@@ -6,9 +6,9 @@
 #include <uv.h>
 
 #include <functional>
+#include <utility>
 #include <vector>
 
-#include <utility>
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "io/loop/uv_support.h"

@@ -1,11 +1,11 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include <functional>
 #include "core/base/caller.h"
 #include "server/access/admission.h"
 #include "server/access/audit_log.h"

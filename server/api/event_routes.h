@@ -2,9 +2,9 @@
 
 #include <cstdint>
 #include <expected>
+#include <memory>
 #include <optional>
 
-#include <memory>
 #include "io/http/http_message.h"
 #include "server/process/server_log.h"
 #include "server/requests/api_errors.h"

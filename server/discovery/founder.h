@@ -4,11 +4,11 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 
-#include <memory>
 #include "core/discovery/founding.h"
 #include "io/loop/loop_handles.h"
 #include "io/peer/peer_transport.h"

@@ -3,9 +3,9 @@
 #include <uv.h>
 
 #include <functional>
+#include <memory>
 #include <string>
 
-#include <memory>
 #include "core/discovery/joining.h"
 #include "io/loop/loop_handles.h"
 #include "io/peer/peer_transport.h"

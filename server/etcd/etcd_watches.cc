@@ -1,11 +1,11 @@
 #include "server/etcd/etcd_watches.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
+#include <unordered_map>
 #include <utility>
 
-#include <deque>
-#include <unordered_map>
 #include "server/etcd/etcd_events.h"
 
 namespace anchor::etcd {
