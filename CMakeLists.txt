@@ -42,6 +42,8 @@ add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 if(ANCHOR_SANITIZE)
   add_compile_options(
     -fsanitize=${ANCHOR_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
+  # With more optimisation, instrumented code takes much longer to compile.
+  add_compile_options(-O1)
   # The vptr check opens pipes, and reports false errors if no file descriptor is free.
   add_compile_options(-fno-sanitize=vptr)
   add_link_options(-fsanitize=${ANCHOR_SANITIZE})

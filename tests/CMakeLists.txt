@@ -16,9 +16,48 @@ endif()
 target_link_options(anchor_test_options INTERFACE -fuse-ld=gold)
 target_link_libraries(anchor_test_options INTERFACE anchor_warnings)
 
+# `./dev test PATTERN` reads from this file what to build. A line has the name of a test, or the
+# prefix of a program's tests, then the targets, then the program's sources.
+set(needs_file ${PROJECT_BINARY_DIR}/test_needs.tsv)
+file(WRITE ${needs_file} "")
+function(anchor_test_needs name targets)
+  list(JOIN targets " " targets)
+  list(JOIN ARGN "\t" sources)
+  file(APPEND ${needs_file} "${name}\t${targets}\t${sources}\n")
+endfunction()
+
+# Registers the tests of a GoogleTest program. Those that match the filter OTHER_PROGRAMS get the
+# label of that name, so that only `./dev test --all` runs them.
+function(anchor_discover_tests target prefix)
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "OTHER_PROGRAMS" "")
+  set(options TEST_PREFIX ${prefix} DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 300)
+  if(arg_OTHER_PROGRAMS)
+    gtest_discover_tests(${target} TEST_FILTER -${arg_OTHER_PROGRAMS} ${options})
+    gtest_discover_tests(${target} TEST_FILTER ${arg_OTHER_PROGRAMS} ${options}
+      LABELS other_programs)
+  else()
+    gtest_discover_tests(${target} ${options})
+  endif()
+  get_target_property(sources ${target} SOURCES)
+  list(FILTER sources INCLUDE REGEX "_test\\.cc$")
+  list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]")
+  anchor_test_needs(${prefix} ${target} ${sources})
+endfunction()
+
+# Registers a command as a test that NEEDS these targets. No other test runs beside a SERIAL one.
+function(anchor_command_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "SERIAL;OTHER_PROGRAMS" "" "COMMAND;NEEDS")
+  add_test(NAME ${name} COMMAND ${arg_COMMAND})
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900 RUN_SERIAL ${arg_SERIAL})
+  if(arg_OTHER_PROGRAMS)
+    set_tests_properties(${name} PROPERTIES LABELS other_programs)
+  endif()
+  anchor_test_needs(${name} "${arg_NEEDS}")
+endfunction()
+
 # One test program for each folder of the tree that has tests.
 function(anchor_tests name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "FOLDERS;LIBRARIES")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "OTHER_PROGRAMS" "FOLDERS;LIBRARIES")
   set(sources)
   foreach(folder ${arg_FOLDERS})
     file(GLOB found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_test.cc)
@@ -29,8 +68,7 @@ function(anchor_tests name)
     PRIVATE ${arg_LIBRARIES} anchor_test_paths rapidcheck GTest::gtest_main anchor_test_options)
   # Each file has a namespace of its own, so that names do not collide.
   anchor_compile_together(tests_${name})
-  gtest_discover_tests(tests_${name} TEST_PREFIX "${name}." DISCOVERY_TIMEOUT 60
-    PROPERTIES TIMEOUT 300)
+  anchor_discover_tests(tests_${name} ${name}. OTHER_PROGRAMS "${arg_OTHER_PROGRAMS}")
 endfunction()
 
 # The core's storage is tested on the simulator's disk.
@@ -43,7 +81,7 @@ anchor_tests(server FOLDERS server LIBRARIES anchor_server anchor_proto_etcd)
 anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)
 # Real processes of the program `anchor`, on the loopback.
 find_package(yaml-cpp REQUIRED)
-anchor_tests(cluster FOLDERS cluster
+anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*
   LIBRARIES anchor_client_api anchor_cli yaml-cpp)
 file(GLOB harness CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cluster/harness/*.cc)
 list(FILTER harness EXCLUDE REGEX "_preload\\.cc$")
@@ -55,53 +93,47 @@ set_target_properties(slow_disk PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BI
 add_library(slept_clock MODULE cluster/harness/slept_clock_preload.cc)
 add_dependencies(tests_cluster anchor anchorctl slow_disk slept_clock)
 add_subdirectory(chaos)
-# Builds the simulator once more, so no other test runs beside it.
-if(NOT ANCHOR_SANITIZE)
-  add_test(NAME compilers.agree COMMAND ${CMAKE_SOURCE_DIR}/dev compilers 30)
-  set_tests_properties(compilers.agree PROPERTIES TIMEOUT 900 RUN_SERIAL ON)
-endif()
-add_test(NAME docs.paper COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/paper.sh)
-add_test(NAME docs.simulator COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/simulator.sh
-  $<TARGET_FILE:anchor-sim>)
-add_test(NAME docs.http_api
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/http_api.sh $<TARGET_FILE:anchor>)
-add_test(NAME docs.anchorctl
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/http_api.sh $<TARGET_FILE:anchor>
-  docs/reference/anchorctl.md $<TARGET_FILE:anchorctl>)
-# Uses the fixed ports of the manual, so no other test runs beside it.
-add_test(NAME docs.day
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/day.sh ${PROJECT_BINARY_DIR})
-set_tests_properties(docs.day PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 RUN_SERIAL ON)
-add_test(NAME docs.moving_data
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/moving_data.sh ${PROJECT_BINARY_DIR})
-set_tests_properties(docs.moving_data PROPERTIES TIMEOUT 400 RUN_SERIAL ON)
-add_test(NAME docs.options
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/options.sh ${PROJECT_BINARY_DIR})
 
-# Tests with other programs. Each script takes the directory with anchor's programs.
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
+anchor_command_test(mutants.fit COMMAND ${here}/mutants/run.sh --check)
+anchor_command_test(docs.links COMMAND ${here}/docs/links.sh)
+anchor_command_test(docs.paper COMMAND ${here}/paper.sh)
+anchor_command_test(docs.simulator NEEDS anchor-sim
+  COMMAND ${here}/docs/simulator.sh $<TARGET_FILE:anchor-sim>)
+anchor_command_test(docs.http_api NEEDS anchor
+  COMMAND ${here}/docs/http_api.sh $<TARGET_FILE:anchor>)
+anchor_command_test(docs.anchorctl NEEDS anchor anchorctl
+  COMMAND ${here}/docs/http_api.sh $<TARGET_FILE:anchor> docs/reference/anchorctl.md
+  $<TARGET_FILE:anchorctl>)
+
+# Each of these scripts takes the directory with anchor's programs.
 function(anchor_script_test name script)
-  add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${PROJECT_BINARY_DIR})
-  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600)
+  anchor_command_test(${name} ${ARGN} NEEDS anchor anchorctl
+    COMMAND ${here}/${script} ${PROJECT_BINARY_DIR})
 endfunction()
-anchor_script_test(docs.links docs/links.sh)
+# Uses the fixed ports of the manual.
+anchor_script_test(docs.day docs/day.sh SERIAL)
+anchor_script_test(docs.options docs/options.sh)
 anchor_script_test(docs.tutorial docs/tutorial.sh)
-anchor_script_test(monitoring.rules monitoring/rules.sh)
-anchor_script_test(monitoring.scrape monitoring/scrape.sh)
-anchor_script_test(proxies proxies/run.sh)
-anchor_script_test(etcd.etcdctl etcd/etcdctl.sh)
-anchor_script_test(etcd.gateway etcd/gateway.sh)
-anchor_script_test(etcd.go_clients etcd/go_clients.sh)
-anchor_script_test(console.browser console/run.sh)
-set_tests_properties(console.browser PROPERTIES RUN_SERIAL ON)
-anchor_script_test(package.installed_files package/installed_files.sh)
+
+anchor_script_test(docs.moving_data docs/moving_data.sh OTHER_PROGRAMS SERIAL)
+anchor_script_test(monitoring.rules monitoring/rules.sh OTHER_PROGRAMS)
+anchor_script_test(monitoring.scrape monitoring/scrape.sh OTHER_PROGRAMS)
+anchor_script_test(proxies proxies/run.sh OTHER_PROGRAMS NEEDS slow_disk)
+anchor_script_test(etcd.etcdctl etcd/etcdctl.sh OTHER_PROGRAMS)
+anchor_script_test(etcd.gateway etcd/gateway.sh OTHER_PROGRAMS)
+anchor_script_test(etcd.go_clients etcd/go_clients.sh OTHER_PROGRAMS)
+anchor_script_test(console.browser console/run.sh OTHER_PROGRAMS SERIAL NEEDS slow_disk)
+anchor_script_test(package.installed_files package/installed_files.sh OTHER_PROGRAMS NEEDS all)
 if(NOT ANCHOR_SANITIZE)
-  anchor_script_test(package.lintian package/lintian.sh)
-  anchor_script_test(kubernetes kubernetes/run.sh)
-  anchor_script_test(client.example client/run.sh)
-  set_tests_properties(kubernetes client.example PROPERTIES RUN_SERIAL ON)
+  anchor_script_test(package.lintian package/lintian.sh OTHER_PROGRAMS NEEDS all)
+  anchor_script_test(kubernetes kubernetes/run.sh OTHER_PROGRAMS SERIAL)
+  anchor_script_test(client.example client/run.sh OTHER_PROGRAMS SERIAL NEEDS all)
+  # Builds the simulator once more, with clang.
+  anchor_command_test(compilers.agree OTHER_PROGRAMS SERIAL
+    COMMAND ${PROJECT_SOURCE_DIR}/dev compilers 30)
 endif()
 
-add_test(NAME mutants.fit COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.sh --check)
 add_subdirectory(tidy)
 add_subdirectory(bench)
 add_subdirectory(compat)

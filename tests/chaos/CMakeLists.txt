@@ -21,8 +21,7 @@ add_executable(tests_chaos
 target_link_libraries(tests_chaos
   PRIVATE anchor_io nlohmann_json::nlohmann_json GTest::gtest_main anchor_test_options)
 anchor_compile_together(tests_chaos)
-gtest_discover_tests(tests_chaos TEST_PREFIX "chaos." DISCOVERY_TIMEOUT 60)
+anchor_discover_tests(tests_chaos chaos.)
 
-add_test(NAME chaos.short
+anchor_command_test(chaos.short NEEDS chaos
   COMMAND chaos 0.5 --dir ${PROJECT_BINARY_DIR}/chaos-short)
-set_tests_properties(chaos.short PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 300)

@@ -8,7 +8,8 @@
 
 #include "tests/cluster/harness/test_cluster.h"
 
-// Debian's Prometheus and promtool, which `./dev test` installs, read the metrics of real servers.
+// Debian's Prometheus and promtool, which `./dev test --all` installs, read the metrics of real
+// servers.
 namespace anchor::cluster::prometheus_test {
 namespace {
 

@@ -219,7 +219,7 @@ run_etcd3gw() {
 }
 
 require etcd etcdctl jq
-[[ -f $python_tests ]] || fail "python3-etcd3gw is not installed; ./dev test installs it"
+[[ -f $python_tests ]] || fail "python3-etcd3gw is not installed; ./dev etcd installs it"
 start_both
 for group in keys transactions leases errors large_values watches cluster; do
   side_by_side "$group"

@@ -86,7 +86,7 @@ run_access_tests() {
 }
 
 require go etcd
-[[ -d $library ]] || fail "golang-etcd-server-dev is not installed; ./dev test installs it"
+[[ -d $library ]] || fail "golang-etcd-server-dev is not installed; ./dev etcd installs it"
 compile &
 compiler=$!
 start_both --io-threads 0

@@ -7,11 +7,11 @@ anchor_compile_together(anchor_tidy)
 
 add_executable(tidy tidy.cc)
 target_link_libraries(tidy PRIVATE anchor_tidy anchor_warnings)
-add_test(NAME tidy.laws COMMAND tidy ${PROJECT_SOURCE_DIR})
+anchor_command_test(tidy.laws NEEDS tidy COMMAND tidy ${PROJECT_SOURCE_DIR})
 
 add_executable(tests_tidy tidy_test.cc)
 target_link_libraries(tests_tidy PRIVATE anchor_tidy GTest::gtest_main anchor_test_options)
-gtest_discover_tests(tests_tidy TEST_PREFIX "tidy.selftest." DISCOVERY_TIMEOUT 60)
+anchor_discover_tests(tests_tidy tidy.selftest.)
 
 # `./dev lint` builds this. It compiles each header alone, which fails if the header does not
 # include what it uses. Headers that have a source file of the same name are left out: that file
