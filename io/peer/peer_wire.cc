@@ -7,7 +7,7 @@
 #include "core/wire/flat_message.h"
 #include "io/net/host_port.h"
 #include "io/net/pinned_address.h"
-#include "io/net/tcp_dialer.h"
+#include "io/peer/tcp_dialer.h"
 
 namespace anchor::io {
 namespace {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "io/net/socket_address.h"
-#include "io/net/tcp_dialer.h"
 #include "io/net/tcp_listener.h"
+#include "io/peer/tcp_dialer.h"
 #include "tests/io/kj_loop.h"
 
 namespace anchor::io::kj_stream_test {

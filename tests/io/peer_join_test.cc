@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "core/wire/flat_message.h"
-#include "io/net/tcp_dialer.h"
 #include "io/peer/peer_wire.h"
+#include "io/peer/tcp_dialer.h"
 #include "tests/io/peer_nodes.h"
 
 namespace anchor::io::peer_join_test {

@@ -10,8 +10,8 @@
 #include "core/codec/format_versions.h"
 #include "core/codec/message_codec.h"
 #include "core/wire/flat_message.h"
-#include "io/net/tcp_dialer.h"
 #include "io/peer/peer_wire.h"
+#include "io/peer/tcp_dialer.h"
 #include "tests/io/peer_nodes.h"
 
 // Connections that violate the protocol between servers. They are cut off, and peers notice

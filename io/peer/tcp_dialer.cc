@@ -1,4 +1,4 @@
-#include "io/net/tcp_dialer.h"
+#include "io/peer/tcp_dialer.h"
 
 #include <cstring>
 #include <map>
