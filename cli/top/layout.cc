@@ -7,6 +7,7 @@ namespace {
 
 constexpr int kHeadRows = 2;
 constexpr int kFootRows = 1;
+constexpr int kClusterRows = 3;
 
 // Places panels from top to bottom, with shared borders. Two panels can be placed side by side.
 class Stack {
@@ -68,11 +69,11 @@ std::vector<Place> lay_out(const Model& model, Size size) {
   const int most = 2 * size.rows / 5;
   stack.add(Panel::kNodes, 1 + std::clamp(nodes, 1, most));
   stack.add(Panel::kReplication, std::clamp(nodes - 1, 1, most / 2));
-  if (scale_of(size) == Scale::kAll) {
-    const int cluster_columns = std::clamp(size.columns * 2 / 5, 40, 60);
-    const int rows = stack.rows_left(2);
-    stack.add(Panel::kEvents, Panel::kCluster, cluster_columns, (rows + 1) / 2);
-    stack.add(Panel::kKeys, Panel::kValue, cluster_columns, rows / 2);
+  const int list_rows = stack.rows_left(3) - kClusterRows;  // for the events and the keys
+  if (scale_of(size) == Scale::kAll && list_rows >= 2) {
+    stack.add(Panel::kEvents, (list_rows + 1) / 2);
+    stack.add(Panel::kCluster, kClusterRows);
+    stack.add(Panel::kKeys, Panel::kValue, std::clamp(size.columns * 2 / 5, 40, 60), list_rows / 2);
   } else {
     // There is space for only one of the lower panels: the selected one.
     const bool upper = chosen == Panel::kNodes || chosen == Panel::kReplication;

@@ -152,7 +152,7 @@ void describe_cluster(Lines& lines, const Model& model) {
   lines.add(std::string(name_of(diagnosis.health)), {tone_of(diagnosis.health), true});
   for (const Finding& finding : diagnosis.findings) {
     lines.add(finding.text, {finding.tone});
-    if (!finding.next.empty()) lines.add("  " + finding.next, kFaint);
+    if (!finding.next.empty()) lines.add("  " + next_step_on_screen(finding), kFaint);
   }
   lines.add("");
   lines.fact("leader", diagnosis.leader_id);
@@ -248,6 +248,10 @@ std::vector<Line> page_lines(const Model& model, const Page& page, int columns) 
       show_output(lines, model.view.output);
   }
   return lines.finish();
+}
+
+std::string next_step_on_screen(const Finding& finding) {
+  return finding.next.contains("'anchorctl top'") ? "wait until it has caught up" : finding.next;
 }
 
 }  // namespace anchor::cli::top

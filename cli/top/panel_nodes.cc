@@ -43,10 +43,13 @@ int widest(const std::vector<const Node*>& nodes, int least,
   return width;
 }
 
-std::vector<Column> all_columns(const std::vector<const Node*>& nodes) {
+std::vector<Column> all_columns(const Cluster& cluster, const std::vector<const Node*>& nodes) {
   const int name = std::min(widest(nodes, 4, &Node::name), 21);
   const int index = widest(nodes, 7, [](const Node& node) {
     return grouped(node.status ? node.status->commit_index : 0);
+  });
+  const int lag = widest(nodes, 9, [&](const Node& node) {
+    return grouped(match_lag(cluster, node).value_or(0)) + " !";
   });
   std::vector<Column> columns{
       {name, false, 0},  // NODE
@@ -54,7 +57,7 @@ std::vector<Column> all_columns(const std::vector<const Node*>& nodes) {
       {6, true, 1},      // TERM
       {index, true, 2},  // COMMIT
       {index, true, 6},  // APPLIED
-      {9, true, 4},      // MATCH-LAG
+      {lag, true, 4},    // MATCH-LAG
       {8, true, 5},      // LASTCONT
       {8, true, 7},      // FSYNCp99
       {7, false, 8},     // VERSION
@@ -158,7 +161,7 @@ int first_seen(int chosen, int count, int rows) {
 
 void draw_nodes(const Area& area, const Model& model) {
   const auto nodes = shown_nodes(model);
-  const auto columns = fitting(all_columns(nodes), area.columns());
+  const auto columns = fitting(all_columns(model.cluster, nodes), area.columns());
   const int history = total_width(columns);
   const int history_columns = std::min(area.columns() - history - 1, kMostHistory);
   const bool has_history = history_columns >= kLeastHistory - 1;

@@ -130,6 +130,34 @@ TEST(Frames, ShowProgressOfSnapshotToLearner) {
   expect_golden("snapshot-100x30", scene.picture(kFull));
 }
 
+TEST(Frames, DoNotAdviseRunningTop) {
+  Scene scene;
+  scene.cluster[2].lag = 14'549;
+  scene.pass(2);
+  EXPECT_TRUE(scene.picture(kFull).contains("next: wait until it has caught up"));
+  scene.model.view.dialog = Page{.kind = Page::Kind::kCluster};
+  EXPECT_FALSE(scene.picture(kFull).contains("anchorctl top")) << scene.picture(kFull);
+}
+
+TEST(Frames, GiveEventsTheWholeWidth) {
+  Scene scene = healthy_scene();
+  const std::string picture = scene.picture(kFull);
+  for (const char* text :
+       {"snapshot saved index=1200000 bytes=96468992", "92 MiB of 8 GiB", "1d 02h"}) {
+    EXPECT_TRUE(picture.contains(text)) << picture;
+  }
+}
+
+TEST(Frames, ShowOneLowerPanelIfServersTakeMostRows) {
+  Scene scene;
+  for (int i = 4; i <= 12; ++i) scene.cluster.add_member("n" + std::to_string(i), true);
+  scene.pass(2);
+  add_events(scene.model);
+  const std::string picture = scene.picture(kFull);
+  EXPECT_TRUE(picture.contains("elected leader")) << picture;
+  EXPECT_FALSE(picture.contains("5 Keys")) << picture;
+}
+
 TEST(Frames, ShowClusterWithoutLeader) {
   Scene scene = healthy_scene();
   scene.cluster.lead("", 43);
