@@ -1220,7 +1220,7 @@ paths:
     parameters:
       - name: events_after
         in: query
-        description: Leaves out the events up to this serial number.
+        description: Leaves out the events and warnings up to this serial number.
         schema: {$ref: '#/components/schemas/Number'}
     get:
       operationId: getCluster
@@ -3312,7 +3312,7 @@ components:
           description: >-
             The newest 200 events of all servers. Serial numbers hold for one `via` and `boot`.
           type: array
-          items:
+          items: &mergedEvent
             type: object
             properties:
               serial: *count
@@ -3321,6 +3321,10 @@ components:
               node: *text
               message: *text
               fields: *text
+        warnings:
+          description: The newest 100 warnings and errors, including those that are in `events`.
+          type: array
+          items: *mergedEvent
     Status:
       type: object
       required:

@@ -74,17 +74,30 @@ io::Json sample_json(const ChartSample& sample, Instant now) {
           {"match_lag", sample.match_lag}};
 }
 
+io::Json event_json(const monitor::Event& event) {
+  return {{"serial", event.serial}, {"time", event.time},       {"level", event.level},
+          {"node", event.node},     {"message", event.message}, {"fields", event.fields}};
+}
+
 io::Json merged_events_json(const std::vector<monitor::Event>& events, std::uint64_t after) {
   constexpr std::size_t kMostShown = 200;
   io::Json list = io::Json::array();
   for (const monitor::Event& event : std::span(events).last(std::min(events.size(), kMostShown))) {
-    if (event.serial <= after) continue;
-    list.push_back({{"serial", event.serial},
-                    {"time", event.time},
-                    {"level", event.level},
-                    {"node", event.node},
-                    {"message", event.message},
-                    {"fields", event.fields}});
+    if (event.serial > after) list.push_back(event_json(event));
+  }
+  return list;
+}
+
+// Returns the newest warnings and errors, however many routine events have followed them.
+io::Json warnings_json(const std::vector<monitor::Event>& events, std::uint64_t after) {
+  constexpr std::size_t kMostShown = 100;
+  std::vector<const monitor::Event*> warnings;
+  for (const monitor::Event& event : events) {
+    if (event.level == "warn" || event.level == "error") warnings.push_back(&event);
+  }
+  io::Json list = io::Json::array();
+  for (const auto* event : std::span(warnings).last(std::min(warnings.size(), kMostShown))) {
+    if (event->serial > after) list.push_back(event_json(*event));
   }
   return list;
 }
@@ -168,6 +181,7 @@ io::HttpResponse render_cluster(const ClusterRequest& request, const monitor::Cl
   for (const ChartSample& sample : history)
     json["history"].push_back(sample_json(sample, moment.now));
   json["events"] = merged_events_json(cluster.events(), request.events_after);
+  json["warnings"] = warnings_json(cluster.events(), request.events_after);
   io::HttpResponse response = json_answer(json);
   response.add_header("Cache-Control", "no-store");
   return response;

@@ -23,7 +23,7 @@ import { showNoVerdict, showVerdict } from './verdict.js';
  *   voters: number, voters_up: number, findings: {tone: string, text: string, next: string}[],
  *   columns: string[], nodes: Server[], facts: {name: string, text: string}[],
  *   traffic: {name: string, rate: string, p50: string, p99: string}[], history: Sample[],
- *   events: LogEvent[]}} Report
+ *   events: LogEvent[], warnings?: LogEvent[]}} Report
  * @typedef {'waiting' | 'shown' | 'forbidden'} Availability
  */
 

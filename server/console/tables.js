@@ -1,21 +1,39 @@
-// Shows the servers, their replication and the cluster's figures, in the server's words.
+// Shows the servers, their replication and the cluster's figures.
 import { byId, element, pair, setChildren, setText } from './dom.js';
 
 /** @import {Report, Replication} from './cluster.js' */
 
-/** @type {Record<string, string>} */
-const MEANINGS = {
-  COMMIT: 'the last log entry that this server knows to be committed',
-  APPLIED: 'the last log entry that this server has applied to its keys',
-  'MATCH-LAG': 'committed entries that this server has not confirmed to the leader',
-  LASTCONT: 'the time since the leader last heard from this server',
-  FSYNCp99: "the time within which 99% of this server's disk syncs finish",
-  'OPS/s': 'requests for keys that this server answers per second',
+/**
+ * The report has the short names of a terminal. These are the heading and the meaning of each.
+ * @type {Record<string, [string, string?]>}
+ */
+const COLUMNS = {
+  NODE: ['Node'],
+  ROLE: ['Role'],
+  TERM: ['Term'],
+  COMMIT: ['Committed', 'the last log entry that this server knows to be committed'],
+  APPLIED: ['Applied', 'the last log entry that this server has applied to its keys'],
+  'MATCH-LAG': [
+    'Entries behind', 'committed entries that this server has not confirmed to the leader'],
+  LASTCONT: ['Last contact', 'the time since the leader last heard from this server'],
+  FSYNCp99: ['Disk sync', "the time within which 99% of this server's disk syncs finish"],
+  VERSION: ['Version'],
+  'OPS/s': ['Requests/s', 'requests for keys that this server answers per second'],
 };
 
 /** @param {string} name */
 function heading(name) {
-  return element('th', { scope: 'col', ...(name in MEANINGS && { title: MEANINGS[name] }) }, name);
+  const [words, title] = COLUMNS[name] ?? [name];
+  return element('th', { scope: 'col', ...(title && { title }) }, words);
+}
+
+/** Returns a state of replication, such as "PIPELINE 2", in words. @param {string} state */
+function inWords(state) {
+  return state
+    .replace(/^PIPELINE \d+$/, 'replicating')
+    .replace(/^PROBE$/, 'comparing logs')
+    .replace(/^SNAPSHOT$/, 'sending snapshot')
+    .replace(/^SILENT /, 'silent for ');
 }
 
 /** @param {string} id @param {{text: string, tone?: string}[]} cells */
@@ -35,7 +53,7 @@ function replicationRow(id, { state, tone, progress, text }) {
       class: 'bar', 'data-tone': tone, style: `--filled: ${percent}%`,
       role: 'meter', 'aria-label': `progress of ${id}`, 'aria-valuenow': percent,
     }),
-    element('span', { 'data-tone': tone }, state),
+    element('span', { 'data-tone': tone }, inWords(state)),
     element('p', { class: 'faint' }, text));
 }
 

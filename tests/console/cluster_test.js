@@ -99,6 +99,50 @@ test('keeps the selection and announces nothing at a refresh, and pauses', async
   await shows(page, '#facts div', /^keys2$/m);
 });
 
+test('names columns and states in words', async (t) => {
+  const [n1] = await startCluster(t, 3);
+  const page = await openConsole(t, n1);
+  await shows(page, '#columns th', ['Node', 'Role', 'Term', 'Committed', 'Applied',
+    'Entries behind', 'Last contact', 'Disk sync', 'Version', 'Requests/s'].join('\n'));
+  await shows(page, '#replication span', 'replicating\nreplicating');
+});
+
+test('shows a warning before any number of snapshots, and their sizes with units', async (t) => {
+  const [n1, , n3] = await startCluster(t, 3);
+  await eventually(() => n1.ctl('cluster', 'transfer', 'n1'));
+  const report = async () => JSON.parse(await n1.request('GET', 'cluster'));
+  /** @param {{message: string}[]} events */
+  const tellLoss = (events) => events.some(({ message }) => /lost .* to n3/.test(message));
+  await n3.kill();
+  await eventually(async () => assert.ok(tellLoss((await report()).warnings)));
+  while (tellLoss((await report()).events)) {
+    await n1.put('a', 'x'.repeat(4000));
+    await eventually(() => n1.request('POST', 'snapshot'));
+  }
+
+  const page = await openConsole(t, n1);
+  await shows(page, '#events .level', /^(WARN\n)+INFO(\nINFO)*$/);
+  await shows(page, '#events p', /lost the connection to n3/);
+  await shows(page, '#events p', /taken a snapshot at index \d+ of [\d.]+ KiB/);
+  await page.getByLabel('Warnings first').uncheck();
+  await shows(page, '#events .level', /INFO\nWARN/);
+});
+
+test('leaves warnings in order of time after an hour, and adds units to fields', async (t) => {
+  const [server] = await startCluster(t, 1);
+  const page = await openConsole(t, server);
+  const events = [['10:30', 'warn', 'old'], ['11:30', 'error', 'recent'], ['11:45', 'info', '<b>']]
+    .map(([time, level, message], index) => ({
+      serial: index + 1, time: `2100-01-01T${time}:00.000Z`, level, node: 'future', message,
+      fields: 'free_bytes=3221225472',
+    }));
+  const report = JSON.parse(await server.request('GET', 'cluster'));
+  await page.route(/\/cluster\?/, (route) =>
+    route.fulfill({ json: { ...report, time: '2100-01-01T12:00:00.000Z', events } }));
+  await page.getByLabel('Filter events').fill('future GiB');
+  await shows(page, '#events p', 'recent free=3 GiB\n<b> free=3 GiB\nold free=3 GiB');
+});
+
 test('says so while its server is in no cluster', async (t) => {
   const [server] = await planCluster(3);
   t.after(() => server.kill());
