@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the pictures of docs/operate/console.md. Needs chromium, nodejs, npm, tmux, pngquant,
+# Makes the pictures of docs/operate/console.md. Needs chromium, nodejs, npm, pngquant,
 # fonts-inter and fonts-dejavu-core, and in the build directory anchor, anchorctl and
 # libslow_disk.so.
 #

@@ -1,18 +1,16 @@
 // Runs a cluster under load, causes the states that docs/operate/console.md shows, and photographs
-// the console beside `anchorctl top` in each. pictures.sh runs this script.
+// the console in each. pictures.sh runs this script.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { browser, shows } from '../../../tests/console/browser.js';
 import {
-  eventually, launch, planCluster, program, run, scratch, untilReady,
+  eventually, launch, planCluster, program, scratch, untilReady,
 } from '../../../tests/console/servers.js';
 
-const CONSOLE = { width: 960, height: 1064 };
-const TERMINAL = { columns: '100', lines: '58', width: 860 };
-const TMUX = ['-S', join(scratch, 'tmux'), '-f', '/dev/null'];
+const CONSOLE = { width: 1280, height: 900 };
 const SLOW_DISK_FILE = join(scratch, 'slow-disk');
 
 const servers = await planCluster(3);
@@ -29,44 +27,40 @@ function delaySyncs(ms, flag = 'r+') {
 
 const startN3 = () => n3.start({ LD_PRELOAD: program('libslow_disk.so'), SLOW_DISK_FILE });
 
-/** Takes a picture when both screens match `says`. @param {string} name @param {RegExp} says */
-async function photograph(name, says) {
-  const [screenshot, terminal] = await eventually(async () => {
+/** Takes a picture when the page matches `says`. @param {string} name @param {RegExp} says */
+function photograph(name, says) {
+  return eventually(async () => {
     assert.match(await page.innerText('#main'), says);
-    const { stdout } = await run(here('../top/terminal_page.sh'), ['top', ...TMUX]);
-    assert.match(stdout, says);
-    const image = await page.screenshot();
+    await page.screenshot({ path: here(`${name}.png`), fullPage: true });
     assert.match(await page.innerText('#main'), says);
-    return [image.toString('base64'), stdout];
   });
-  const both = await browser.newPage(
-    { viewport: { ...CONSOLE, width: CONSOLE.width + TERMINAL.width } });
-  await both.setContent(`${terminal}<style>pre { margin-left: ${CONSOLE.width}px }</style>
-    <img style="position: fixed; inset: 0" src="data:image/png;base64,${screenshot}">`);
-  await both.screenshot({ path: here(`${name}.png`) });
-  await both.close();
 }
 
 async function photographKeys() {
+  for (const line of readFileSync(here('../top/keys.txt'), 'utf8').trim().split('\n')) {
+    const [key, value] = line.split(/ (.*)/);
+    await n1.put(key, value);
+  }
   const flags = { checkout: { new_flow: true, percent: 25 }, regions: ['eu-west', 'us-east'] };
   await n1.put('config/flags', JSON.stringify(flags, null, 2));
-  for (const name of ['cache/ttl', 'db/pool', 'db/url', 'limits/uploads', 'log/level']) {
-    await n1.put(`config/${name}`, '');
-  }
   const keys = await browser.newPage(
-    { viewport: { width: 1100, height: 620 }, colorScheme: 'dark' });
+    { viewport: { ...CONSOLE, height: 720 }, colorScheme: 'dark' });
   await keys.goto(`${page.url()}#keys?prefix=config/&key=config/flags`);
   await shows(keys, '#edit', 'Edit');
-  await shows(keys, '#key-count', '6');
+  await shows(keys, '#key-count', /[1-9]/);
   await shows(keys, '#health', 'HEALTHY');
   await keys.screenshot({ path: here('keys.png') });
   await keys.close();
 }
 
 async function playScenes() {
-  await sleep(135_000); // fills the charts with steady load
+  await sleep(120_000); // fills the charts with steady load
   await page.goto(`http://${n1.address}/console`);
+  // The servers warned about each other while they started, which is less than an hour ago.
+  await page.getByLabel('Warnings first').uncheck();
+  await sleep(15_000); // loading the page takes processor time from the servers
   await photograph('healthy', /HEALTHY/);
+  await page.getByLabel('Warnings first').check();
   await photographKeys();
 
   delaySyncs(180n);
@@ -74,9 +68,11 @@ async function playScenes() {
   await photograph('slow-disk', /disk of n3 is slow/);
 
   await n3.kill();
-  await sleep(45_000); // until the leader has compacted the entries that n3 lacks
+  await sleep(30_000);
   await photograph('server-down', /n3 does not answer;/);
 
+  await eventually(() => n1.request('POST', 'snapshot')); // compacts the entries that n3 lacks
+  await sleep(3000);
   delaySyncs(60n); // otherwise n3 catches up between two refreshes
   await startN3();
   await photograph('catching-up', /snapshot [1-9]\d%/);
@@ -95,13 +91,10 @@ await eventually(() => n1.ctl('cluster', 'transfer', 'n1'));
 const load = launch('anchorctl', ['--endpoints', n1.address, '--quiet', 'bench', 'mixed',
   '--clients', '16', '--rate', '600', '--ratio', '0.3', '--keys', '20000', '--value-bytes', '4000',
   '--duration', '10m']);
-await run('tmux', [...TMUX, 'new-session', '-d', '-s', 'top', '-x', TERMINAL.columns,
-  '-y', TERMINAL.lines, 'timeout', '--foreground', '10m', 'env', 'LC_ALL=C.UTF-8',
-  program('anchorctl'), 'top', '--endpoints', n1.address]);
 try {
   await playScenes();
 } finally {
   load.kill('SIGKILL');
   await Promise.all(servers.map((server) => server.kill()));
-  await Promise.all([run('tmux', [...TMUX, 'kill-server']), browser.close()]);
+  await browser.close();
 }

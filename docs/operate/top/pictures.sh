@@ -51,13 +51,19 @@ photograph() {
 peers=localhost:$((peer_port + 1)),localhost:$((peer_port + 2)),localhost:$((peer_port + 3))
 for number in 1 2 3; do start "$number" --bootstrap-expect 3 --peers "$peers"; done
 until ctl cluster health 2>/dev/null; do sleep 0.2; done
+while read -r key value; do ctl put "$key" "$value" </dev/null; done <"$pictures/keys.txt"
 "$programs/anchorctl" --endpoints "localhost:$((http_port + 3)),localhost:$((http_port + 2))" \
   bench put --clients 8 --rate 400 --keys 20000 --value-bytes 4000 --duration 5m >/dev/null 2>&1 &
 process[load]=$!
 open large 110 34
 open small 90 26 NO_COLOR=1
 open tiny 44 10
-sleep 15
+sleep 5
+# Shows only the keys of keys.txt, and selects the third.
+for keys in 5 /config/ Enter j j 1; do
+  tmux -L pictures send-keys -t large "$keys"
+  sleep 1.5
+done
 ctl cluster transfer n1
 sleep 5
 ctl cluster transfer n2
