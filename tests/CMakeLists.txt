@@ -26,17 +26,29 @@ function(anchor_test_needs name targets)
   file(APPEND ${needs_file} "${name}\t${targets}\t${sources}\n")
 endfunction()
 
+# `./dev test` gives ctest two slots for each core. A test takes two, but one of a cluster takes
+# one, since it mostly waits. With sanitizers, servers need the whole core.
+set(slots_of_cluster_test 1)
+if(ANCHOR_SANITIZE)
+  set(slots_of_cluster_test 2)
+endif()
+
 # Registers the tests of a GoogleTest program. Those that match the filter OTHER_PROGRAMS get the
 # label of that name, so that only `./dev test --all` runs them.
 function(anchor_discover_tests target prefix)
   cmake_parse_arguments(PARSE_ARGV 2 arg "" "OTHER_PROGRAMS" "")
   set(options TEST_PREFIX ${prefix} DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 300)
+  set(slots 2)
+  if(target STREQUAL tests_cluster)
+    set(slots ${slots_of_cluster_test})
+  endif()
   if(arg_OTHER_PROGRAMS)
-    gtest_discover_tests(${target} TEST_FILTER -${arg_OTHER_PROGRAMS} ${options})
+    gtest_discover_tests(${target} TEST_FILTER -${arg_OTHER_PROGRAMS} ${options}
+      PROCESSORS ${slots})
     gtest_discover_tests(${target} TEST_FILTER ${arg_OTHER_PROGRAMS} ${options}
-      LABELS other_programs)
+      PROCESSORS 2 LABELS other_programs)
   else()
-    gtest_discover_tests(${target} ${options})
+    gtest_discover_tests(${target} ${options} PROCESSORS ${slots})
   endif()
   get_target_property(sources ${target} SOURCES)
   list(FILTER sources INCLUDE REGEX "_test\\.cc$")
@@ -48,7 +60,8 @@ endfunction()
 function(anchor_command_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "SERIAL;OTHER_PROGRAMS" "" "COMMAND;NEEDS")
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
-  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900 RUN_SERIAL ${arg_SERIAL})
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900 PROCESSORS 2
+    RUN_SERIAL ${arg_SERIAL})
   if(arg_OTHER_PROGRAMS)
     set_tests_properties(${name} PROPERTIES LABELS other_programs)
   endif()
@@ -76,6 +89,14 @@ anchor_tests(core FOLDERS core/base core/raft core/kv core/replica core/discover
   core/storage LIBRARIES anchor_sim_lib)
 target_sources(tests_core PRIVATE core/raft/raft_generators.cc core/replica/generators.cc)
 anchor_tests(sim FOLDERS sim LIBRARIES anchor_sim_lib)
+# The linker keeps the first copy of an inline function. With the tests' copies, which are not
+# optimised, simulations would take twice as long.
+foreach(target tests_core tests_sim)
+  target_link_options(${target} PRIVATE
+    LINKER:--whole-archive,$<TARGET_FILE:anchor_sim_lib>,$<TARGET_FILE:anchor_core>
+    LINKER:--no-whole-archive)
+  target_link_libraries(${target} PRIVATE anchor_allocator)
+endforeach()
 anchor_tests(io FOLDERS io LIBRARIES anchor_io)
 anchor_tests(server FOLDERS server LIBRARIES anchor_server anchor_proto_etcd)
 anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)

@@ -25,3 +25,5 @@ anchor_discover_tests(tests_chaos chaos.)
 
 anchor_command_test(chaos.short NEEDS chaos
   COMMAND chaos 0.5 --dir ${PROJECT_BINARY_DIR}/chaos-short)
+# Starts first, so that other tests run beside it.
+set_tests_properties(chaos.short PROPERTIES COST 100)

@@ -122,7 +122,7 @@ TEST(Simulation, DefaultProfileHasEachKindOfFault) {
   for (const std::uint64_t count :
        {faults.lost, faults.duplicated, faults.corrupted, faults.delayed, faults.cut,
         faults.partitions, faults.crowds, faults.resets, faults.crashes, faults.crashes_in_step,
-        faults.pauses, faults.slow_disks, faults.clock_jumps}) {
+        faults.pauses, faults.slow_disks, faults.clock_jumps, faults.saves_failed}) {
     EXPECT_GT(count, 0u);
   }
 }
