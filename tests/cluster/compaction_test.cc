@@ -54,7 +54,13 @@ class Compaction : public Membership {
 
 TEST_F(Compaction, LogAndSnapshotsStayBounded) {
   grow(3);
-  write(2000);
+  // The file keeps its largest size, which must not depend on how long a snapshot takes.
+  for (int written = 200; written <= 2000; written += 200) {
+    write(200);
+    for (std::size_t i = 0; i < 3; ++i) {
+      ASSERT_TRUE(eventually([&] { return log_base(cluster_[i]) > written - 150; }));
+    }
+  }
   for (std::size_t i = 0; i < 3; ++i) {
     EXPECT_TRUE(eventually([&] { return snapshot_count(cluster_[i]) == 2; }));
     // Two megabytes were written, but the log is compacted every 64 KiB.
