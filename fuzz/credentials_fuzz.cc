@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "io/http/http_codec.h"
 #include "server/access/credentials.h"
+#include "server/routes/routes.h"
 
 namespace anchor::server {
 namespace {

@@ -39,7 +39,7 @@ Service::~Service() = default;
 
 void Service::set_node(server::Node& node, server::WatchPump& pump) {
   parts_->calls.set_node(node);
-  parts_->watches.emplace(parts_->calls, parts_->streams, pump);
+  parts_->watches.emplace(parts_->streams, pump);
 }
 
 void Service::handle(const Request& request, io::HttpTicket ticket, const Caller& caller) {

@@ -14,8 +14,7 @@ class WatchService {
   // After this time without events, a watch that has asked for it is told the store's revision.
   static constexpr Duration kProgressInterval = 5s;
 
-  WatchService(Calls& calls, Streams& streams, server::WatchPump& pump)
-      : calls_(calls), streams_(streams), pump_(pump) {}
+  WatchService(Streams& streams, server::WatchPump& pump) : streams_(streams), pump_(pump) {}
 
   void open(const Call& call, const Request& request);
   // Sends the reports of progress that are due. Call in each turn of the loop.
@@ -24,7 +23,6 @@ class WatchService {
  private:
   class WatchStream;
 
-  Calls& calls_;
   Streams& streams_;
   server::WatchPump& pump_;
   std::set<WatchStream*> open_;
