@@ -58,10 +58,13 @@ endfunction()
 
 # Registers a command as a test that NEEDS these targets. No other test runs beside a SERIAL one.
 function(anchor_command_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "SERIAL;OTHER_PROGRAMS" "" "COMMAND;NEEDS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "SERIAL;OTHER_PROGRAMS" "TIMEOUT" "COMMAND;NEEDS")
+  if(NOT arg_TIMEOUT)
+    set(arg_TIMEOUT 600)
+  endif()
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
-  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900 PROCESSORS 2
-    RUN_SERIAL ${arg_SERIAL})
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT ${arg_TIMEOUT}
+    PROCESSORS 2 RUN_SERIAL ${arg_SERIAL})
   if(arg_OTHER_PROGRAMS)
     set_tests_properties(${name} PROPERTIES LABELS other_programs)
   endif()
@@ -133,11 +136,11 @@ function(anchor_script_test name script)
     COMMAND ${here}/${script} ${PROJECT_BINARY_DIR})
 endfunction()
 # Uses the fixed ports of the manual.
-anchor_script_test(docs.day docs/day.sh SERIAL)
+anchor_script_test(docs.day docs/day.sh SERIAL TIMEOUT 120)
 anchor_script_test(docs.options docs/options.sh)
 anchor_script_test(docs.tutorial docs/tutorial.sh)
 
-anchor_script_test(docs.moving_data docs/moving_data.sh OTHER_PROGRAMS SERIAL)
+anchor_script_test(docs.moving_data docs/moving_data.sh OTHER_PROGRAMS SERIAL TIMEOUT 400)
 anchor_script_test(monitoring.rules monitoring/rules.sh OTHER_PROGRAMS)
 anchor_script_test(monitoring.scrape monitoring/scrape.sh OTHER_PROGRAMS)
 anchor_script_test(proxies proxies/run.sh OTHER_PROGRAMS NEEDS slow_disk)
@@ -151,7 +154,7 @@ if(NOT ANCHOR_SANITIZE)
   anchor_script_test(kubernetes kubernetes/run.sh OTHER_PROGRAMS SERIAL)
   anchor_script_test(client.example client/run.sh OTHER_PROGRAMS SERIAL NEEDS all)
   # Builds the simulator once more, with clang.
-  anchor_command_test(compilers.agree OTHER_PROGRAMS SERIAL
+  anchor_command_test(compilers.agree OTHER_PROGRAMS SERIAL TIMEOUT 900
     COMMAND ${PROJECT_SOURCE_DIR}/dev compilers 30)
 endif()
 
