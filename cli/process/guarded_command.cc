@@ -88,8 +88,10 @@ class Guard {
   using Order = GuardedCommand::Order;
 
   // `orders` is a connection to the process that started the guard.
-  Guard(ChildProcess command, Duration grace, int orders)
-      : command_(std::move(command)), grace_(grace), orders_(orders) {}
+  Guard(ChildProcess command, Duration grace, BootClock::time_point end, int orders)
+      : command_(std::move(command)), grace_(grace), orders_(orders) {
+    if (end != BootClock::time_point::max()) run_until(end);
+  }
 
   // Runs until the command has ended or was killed. Returns the exit code.
   int run() {
@@ -127,13 +129,17 @@ class Guard {
  private:
   static constexpr int kKilled = 128 + SIGKILL;
 
+  void run_until(BootClock::time_point end) {
+    end_ = end;
+    timer_.set(end_ - grace_);
+  }
+
   // Carries out an order. Returns false if the process that gives orders has ended.
   bool take_order() {
     Order order{};
     if (::read(orders_, &order, sizeof(order)) != sizeof(order)) return false;
     if (order.kind == Order::Kind::kRunUntil) {
-      end_ = order.end;
-      timer_.set(end_ - grace_);
+      run_until(order.end);
       return true;
     }
     asked_to_end_ |= asks_to_end(order.signal);
@@ -197,8 +203,8 @@ class Guard {
 };
 
 // Runs the guard. If the command cannot be started, writes the reason to `started`.
-[[noreturn]] void guard(const ChildOptions& options, Duration grace, int orders,
-                        Descriptor started) {
+[[noreturn]] void guard(const ChildOptions& options, Duration grace, BootClock::time_point end,
+                        int orders, Descriptor started) {
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   // Renamed so that killing all processes by this program's name or arguments spares the guard,
   // which can then end the command.
@@ -217,7 +223,7 @@ class Guard {
     ::_exit(1);
   }
   started = Descriptor(-1);
-  ::_exit(Guard(*std::move(command), grace, orders).run());
+  ::_exit(Guard(*std::move(command), grace, end, orders).run());
 }
 
 // Returns the two ends of a connection, which other programs do not inherit.
@@ -231,7 +237,8 @@ Result<std::pair<Descriptor, Descriptor>> make_connection() {
 
 }  // namespace
 
-Result<GuardedCommand> GuardedCommand::start(const ChildOptions& options, Duration grace) {
+Result<GuardedCommand> GuardedCommand::start(const ChildOptions& options, Duration grace,
+                                             BootClock::time_point end) {
   auto orders = make_connection();
   if (!orders) return std::unexpected(orders.error());
   auto started = make_connection();
@@ -240,7 +247,7 @@ Result<GuardedCommand> GuardedCommand::start(const ChildOptions& options, Durati
   if (pid < 0) return std::unexpected(io::system_error("cannot start a process", errno));
   if (pid == 0) {
     orders->second = Descriptor(-1);
-    guard(options, grace, orders->first.number(), std::move(started->second));
+    guard(options, grace, end, orders->first.number(), std::move(started->second));
   }
   GuardedCommand command(ChildProcess(pid), std::move(orders->second));
   started->second = Descriptor(-1);

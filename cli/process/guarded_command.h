@@ -16,8 +16,10 @@ namespace anchor::cli {
 class GuardedCommand {
  public:
   // Starts the guard and the command. To end processes, the guard sends SIGTERM, and SIGKILL to
-  // those that still run after `grace`. Requires: this process has no other threads yet.
-  static Result<GuardedCommand> start(const ChildOptions& options, Duration grace);
+  // those that still run after `grace`. `end` is as in run_until(), and holds from the command's
+  // first instruction on. Requires: this process has no other threads yet.
+  static Result<GuardedCommand> start(const ChildOptions& options, Duration grace,
+                                      BootClock::time_point end = BootClock::time_point::max());
 
   // Readable when the command has ended.
   int descriptor() const { return guard_.descriptor(); }
@@ -25,8 +27,7 @@ class GuardedCommand {
   // all processes that the command has started.
   void signal(int number) const;
   // Sets the time at which the guard kills the command; `grace` earlier it asks the command to end.
-  // This works even if this process is stopped by then. Replaces an earlier time. Without a call
-  // there is no time limit.
+  // This works even if this process is stopped by then. Replaces an earlier time.
   void run_until(BootClock::time_point end) const;
 
   // Waits until the command has ended. Returns its exit code or, as shells do, 128 + the number of

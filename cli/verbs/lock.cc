@@ -71,12 +71,11 @@ std::expected<int, Failure> run_while_locked(const ChildOptions& options, LeaseK
   if (interrupted()) return 128 + *signal;
   if (!renewed || !keeper.lasts())
     return std::unexpected(lost(keeper, "the command was not started"));
-  const auto command = GuardedCommand::start(options, grace);
+  const auto command = GuardedCommand::start(options, grace, keeper.lasts_until());
   if (!command) {
     return std::unexpected(Failure{ExitCode::kLocalFile, command.error().message,
                                    "does it exist, and is it in PATH?"});
   }
-  command->run_until(keeper.lasts_until());
   // The thread starts after the fork. Without it, the command ends when the lock expires.
   const auto started = keeper.start();
   std::array<pollfd, 3> events{{{.fd = command->descriptor(), .events = POLLIN, .revents = 0},

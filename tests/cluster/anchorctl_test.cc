@@ -256,6 +256,18 @@ TEST_F(Anchorctl, StoppedLockEndsCommandBeforeNextHolderStarts) {
   }
 }
 
+// The library stops anchorctl as soon as it has started the guard, before it can give any order.
+TEST_F(Anchorctl, LockThatIsStoppedAtOnceEndsCommandBeforeNextHolderStarts) {
+  const auto lock = start({"lock", "job", "--ttl", "2s", "--", "sh", "-c", kWorker},
+                          {"ASAN_OPTIONS=verify_asan_link_order=0",
+                           "LD_PRELOAD=" + program_path("tests/libstop_after_fork.so")});
+  ASSERT_TRUE(prints(1));
+  EXPECT_EQ(start({"lock", "job", "--", "true"})->wait(), Ended{.exit_code = 0});
+  EXPECT_FALSE(runs(lines()[0]));
+  lock->signal(SIGCONT);
+  EXPECT_EQ(lock->wait(), Ended{.exit_code = 1});
+}
+
 TEST_F(Anchorctl, LockEndsCommandWhenMachineWasSuspendedForTooLong) {
   const std::string slept = cluster_.path_of("slept");
   const auto lock = start({"lock", "job", "--ttl", "2s", "--", "sh", "-c", kWorker},
