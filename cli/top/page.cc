@@ -251,7 +251,7 @@ std::vector<Line> page_lines(const Model& model, const Page& page, int columns) 
 }
 
 std::string next_step_on_screen(const Finding& finding) {
-  return finding.next.contains("'anchorctl top'") ? "wait until it has caught up" : finding.next;
+  return finding.catches_up ? "wait until it has caught up" : finding.next;
 }
 
 }  // namespace anchor::cli::top

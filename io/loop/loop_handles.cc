@@ -6,14 +6,10 @@
 #include <memory>
 
 namespace anchor::io {
-namespace {
 
-// Rounds up, so that a timer is not early.
-std::uint64_t timer_ms(Duration duration) {
+std::uint64_t ceil_ms(Duration duration) {
   return std::chrono::ceil<std::chrono::milliseconds>(std::max(duration, Duration())).count();
 }
-
-}  // namespace
 
 EventLoop::EventLoop() {
   ANCHOR_ASSERT(uv_loop_init(&loop_) == 0);
@@ -30,7 +26,7 @@ Instant loop_time(const uv_loop_t* loop) {
 }
 
 void Timer::start(Duration delay, Duration interval) {
-  uv_timer_start(handle(), call, timer_ms(delay), timer_ms(interval));
+  uv_timer_start(handle(), call, ceil_ms(delay), ceil_ms(interval));
 }
 
 void Timer::start_from_now(Duration delay) {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include <cstdint>
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "io/loop/uv_support.h"
@@ -33,6 +34,8 @@ class EventLoop {
 
 // Returns the time at which the loop's current turn began.
 Instant loop_time(const uv_loop_t* loop);
+// Rounds up to milliseconds, so that a wait is not too short. Returns zero if negative.
+std::uint64_t ceil_ms(Duration duration);
 
 // Owns a handle with its callback. The memory is freed when libuv has closed the handle.
 template <typename Handle>

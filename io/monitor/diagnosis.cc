@@ -13,7 +13,6 @@ namespace {
 constexpr std::uint64_t kNearlyFullPercent = 90;
 constexpr const char* kCheckNetwork =
     "check the network between them, and their addresses in 'anchorctl member list'";
-constexpr const char* kWaitForProgress = "wait; 'anchorctl top' shows its progress";
 constexpr const char* kWhenStatesDiffer = "see 'When states differ' in docs/operate/operating.md";
 
 using Names = std::vector<std::string>;
@@ -99,13 +98,18 @@ class Examination {
 
  private:
   // Adds a finding after those that are at least as severe.
-  void add(Tone tone, std::string text, std::string next = "") {
+  void add(Finding found) {
     const auto rank = [](const Finding& finding) {
       return finding.tone == Tone::kBad ? 0 : finding.tone == Tone::kWarning ? 1 : 2;
     };
-    Finding found{tone, std::move(text), std::move(next)};
     const auto place = std::ranges::upper_bound(found_.findings, rank(found), {}, rank);
     found_.findings.insert(place, std::move(found));
+  }
+  void add(Tone tone, std::string text, std::string next = "") {
+    add({tone, std::move(text), std::move(next)});
+  }
+  void add_catching_up(Tone tone, std::string text) {
+    add({tone, std::move(text), "wait; 'anchorctl top' shows its progress", true});
   }
 
   Health basic_health() const {
@@ -356,13 +360,12 @@ class Examination {
     // A learner may lag behind for a while, so that is only information.
     const Tone tone = voter ? Tone::kWarning : Tone::kAccent;
     if (lag >= kMuchLag) {
-      add(tone, node.id + (voter ? "" : ", a learner,") + " is " + grouped(lag) + " entries behind",
-          kWaitForProgress);
+      add_catching_up(tone, node.id + (voter ? "" : ", a learner,") + " is " + grouped(lag) +
+                                " entries behind");
     } else if (!node.not_ready.empty() && takes_part(cluster_, node.id)) {
-      add(tone, node.id + " is not ready: " + node.not_ready,
-          node.not_ready.contains("catching up")
-              ? kWaitForProgress
-              : "see what 'anchorctl events' says about " + node.id);
+      std::string text = node.id + " is not ready: " + node.not_ready;
+      if (node.not_ready.contains("catching up")) return add_catching_up(tone, std::move(text));
+      add(tone, std::move(text), "see what 'anchorctl events' says about " + node.id);
     }
   }
 

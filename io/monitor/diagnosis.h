@@ -27,7 +27,8 @@ Tone tone_of(Health health);
 struct Finding {
   Tone tone = Tone::kWarning;
   std::string text{};
-  std::string next{};  // recommended action; empty if none is needed or it is obvious
+  std::string next{};       // recommended action; empty if none is needed or it is obvious
+  bool catches_up = false;  // the finding is about a node that only needs time
 };
 
 // The state of the cluster, derived from the replies of all nodes.

@@ -9,7 +9,7 @@
 namespace anchor::io {
 namespace {
 
-kj::TimePoint loop_time(uv_loop_t* loop) {
+kj::TimePoint kj_time_of(uv_loop_t* loop) {
   return kj::origin<kj::TimePoint>() + static_cast<std::int64_t>(uv_now(loop)) * kj::MILLISECONDS;
 }
 
@@ -27,7 +27,7 @@ void Flushable::mark_dirty() {
 }
 
 KjEventPort::KjEventPort(uv_loop_t* loop)
-    : loop_(loop), timer_(loop_time(loop)), events_(*this), scope_(events_) {
+    : loop_(loop), timer_(kj_time_of(loop)), events_(*this), scope_(events_) {
   prepare_.data = check_.data = idle_.data = timer_handle_.data = wake_.data = this;
   // Both are needed: work that comes from timers and closed handles is done before the loop waits,
   // and input is handled right after the wait. A timer of 0 ms would delay every hop by a turn.
@@ -48,7 +48,7 @@ KjEventPort::~KjEventPort() noexcept {
 }
 
 kj::Timer& KjEventPort::timer() {
-  timer_.advanceTo(loop_time(loop_));
+  timer_.advanceTo(kj_time_of(loop_));
   return timer_;
 }
 
@@ -113,7 +113,7 @@ void KjEventPort::wake() const {
 void KjEventPort::arm_timer() {
   if (closing_) return;
   // Rounded up; otherwise the loop would spin for the last fraction of a millisecond.
-  KJ_IF_MAYBE (timeout_ms, timer_.timeoutToNextEvent(loop_time(loop_), kj::MILLISECONDS,
+  KJ_IF_MAYBE (timeout_ms, timer_.timeoutToNextEvent(kj_time_of(loop_), kj::MILLISECONDS,
                                                      std::numeric_limits<std::uint32_t>::max())) {
     uv_timer_start(&timer_handle_, [](uv_timer_t*) {}, *timeout_ms, 0);
   } else {

@@ -20,6 +20,7 @@
 #include "io/http/http_connection.h"
 #include "io/http/http_message.h"
 #include "io/http/http_output.h"
+#include "io/loop/loop_handles.h"
 #include "io/loop/uv_support.h"
 #include "io/net/tcp_listener.h"
 #include "io/tls/tls_engine.h"
@@ -142,7 +143,7 @@ class HttpServer final : public HttpResponder {
  private:
   struct Connection;
 
-  Instant now() const { return Instant(std::chrono::milliseconds(uv_now(loop_))); }
+  Instant now() const { return loop_time(loop_); }
   // The precise time of the same clock. The loop's time stands still during a turn, and an answer
   // often takes less than that.
   static Instant exact_now() { return Instant(Duration(uv_hrtime() / 1000)); }

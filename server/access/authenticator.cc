@@ -1,6 +1,7 @@
 #include "server/access/authenticator.h"
 
 #include "core/base/text.h"
+#include "io/loop/loop_handles.h"
 #include "io/tls/secrets.h"
 #include "server/process/system.h"
 
@@ -119,7 +120,7 @@ Authenticator::Verdict Authenticator::by_password(const UserPassword& given, Att
   const std::string& address = http_.peer_of(attempt.connection)->address;
   const Instant now = boottime_now();
   const Duration wait = attempt.counted ? Duration() : guesses_.wait_for(address, now);
-  if (wait > Duration()) return too_many_attempts(ceil_ms(wait));
+  if (wait > Duration()) return too_many_attempts(io::ceil_ms(wait));
   const std::optional<bool> correct = passwords_.recall(given, stored, now);
   if (correct == true) return accept(caller, "password", attempt);
   // A client learns from the delay alone that its guess is wrong, so that is counted now.

@@ -142,7 +142,7 @@ std::expected<ClusterRequest, ApiError> parse_cluster_request(const io::HttpRequ
 
 io::Json diagnosis_json(const monitor::Diagnosis& diagnosis) {
   io::Json findings = io::Json::array();
-  for (const auto& [tone, text, next] : diagnosis.findings) {
+  for (const auto& [tone, text, next, catches_up] : diagnosis.findings) {
     findings.push_back({{"tone", tone_name(tone)}, {"text", text}, {"next", next}});
   }
   return {{"health", monitor::name_of(diagnosis.health)},

@@ -193,16 +193,18 @@ void ClientPort::close(std::function<void()> closed) {
 }
 
 void ClientPort::in_all_lanes(ShutdownStep step, std::function<void()> done) {
-  const auto count = [left = std::make_shared<std::size_t>(lanes_.size()), done = std::move(done)] {
-    if (--*left == 0) done();
-  };
+  std::vector<io::ClosePart> parts;
+  parts.reserve(lanes_.size());
   for (const auto& lane : lanes_) {
-    lane->call_http(step, [&to_main = lane->side.to_main(), count] {
-      to_main.call(count);
-      // A closed server does not flush the channel.
-      to_main.flush();
+    parts.emplace_back([&lane = *lane, step](const std::function<void()>& completed) {
+      lane.call_http(step, [&to_main = lane.side.to_main(), completed] {
+        to_main.call(completed);
+        // A closed server does not flush the channel.
+        to_main.flush();
+      });
     });
   }
+  io::close_parts(parts, std::move(done));
 }
 
 }  // namespace anchor::server

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "io/loop/loop_handles.h"
 #include "server/node/node_metrics.h"
 #include "server/options/version.h"
 #include "server/process/system.h"
@@ -198,7 +199,7 @@ NodeStatus HttpService::status() {
     status.reads = summary(times.reads());
   });
   status.tls = handlers_.tls();
-  status.uptime_ms = ceil_ms(boottime_now() - started_);
+  status.uptime_ms = io::ceil_ms(boottime_now() - started_);
   return status;
 }
 

@@ -14,9 +14,6 @@ namespace anchor::server {
 // Passes the requests of anchor's own API to the node, and their outcomes to the clients.
 class ReplicaCalls {
  public:
-  // Logs that a caller lacks a right, and returns the error for it.
-  using Deny = std::function<ApiError(io::HttpTicket, const Caller&, const kv::Denied&)>;
-
   // All references must outlive all calls.
   ReplicaCalls(Node& node, ClientPort& http, WatchStreams& watches, SnapshotRequests& snapshots,
                Deny deny)

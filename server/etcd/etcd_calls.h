@@ -25,16 +25,13 @@ struct Call {
   Caller caller{};
 };
 
-// Logs that a caller lacks a right, and returns the error for it.
-using Deny = std::function<server::ApiError(io::HttpTicket, const Caller&, const kv::Denied&)>;
-
 // Returns the number that stands for a member in etcd's API. It is never zero.
 std::uint64_t member_id_of(std::string_view name);
 
 class Calls {
  public:
   // `http` must outlive all calls of this object's functions.
-  Calls(uv_loop_t* loop, server::Responder& http, Deny deny)
+  Calls(uv_loop_t* loop, server::Responder& http, server::Deny deny)
       : http_(http), deny_(std::move(deny)), lane_(loop), events_lane_(loop) {}
 
   void set_node(server::Node& node);
@@ -94,7 +91,7 @@ class Calls {
   io::HttpResponse render(Form form, std::expected<Encoded, Status> response);
 
   server::Responder& http_;
-  const Deny deny_;
+  const server::Deny deny_;
   server::Node* node_ = nullptr;
   std::uint64_t member_id_ = 0;
   kv::Revision told_;

@@ -14,10 +14,8 @@ MemoryRoom NodeMemory::update() {
 }
 
 SaveMemory::Remedy NodeMemory::save_remedy() const {
-  // Measuring takes a system call.
   if (room_ != MemoryRoom::kShort) return SaveMemory::Remedy::kNone;
   return save_.remedy(watch_.budget(), {.resident_bytes = watch_.resident_bytes(),
-                                        .memory_room = room_,
                                         .log_room = raft::room_of_log(replica_.raft().state()),
                                         .leads = replica_.raft().is_leader()});
 }

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "io/loop/loop_handles.h"
 #include "server/node/node.h"
 #include "server/options/version.h"
 #include "server/process/system.h"
@@ -92,7 +93,7 @@ NodeStatus::PeerStatus peer_status(const Node& node, const raft::Member& member,
   }
   const raft::Progress& progress = leading->followers.at(member.id);
   peer.match_index = progress.match.value();
-  peer.last_contact_ms = ceil_ms(now - progress.last_heard);
+  peer.last_contact_ms = io::ceil_ms(now - progress.last_heard);
   peer.replication = replication_of(progress, node.raft().state().options.snapshot_chunk_bytes);
   return peer;
 }

@@ -19,7 +19,6 @@ class SaveMemory {
   };
   struct Situation {
     std::uint64_t resident_bytes = 0;
-    MemoryRoom memory_room = MemoryRoom::kAmple;
     raft::LogRoom log_room = raft::LogRoom::kAmple;
     bool leads = false;
   };
@@ -28,9 +27,8 @@ class SaveMemory {
   void begun(std::uint64_t resident_bytes) { resident_before_ = resident_bytes; }
 
   // Only a leader limits its log by refusing writes. If a follower gave up every save, its log
-  // would fill the disk. Requires: a snapshot is being written.
+  // would fill the disk. Requires: a snapshot is being written, and memory is short.
   Remedy remedy(const io::MemoryBudget& budget, const Situation& now) const {
-    if (now.memory_room != MemoryRoom::kShort) return Remedy::kNone;
     if (!now.leads && now.log_room == raft::LogRoom::kNone) return Remedy::kDropEntries;
     const bool too_much = budget.save_takes_too_much(resident_before_, now.resident_bytes);
     return too_much ? Remedy::kGiveUp : Remedy::kNone;

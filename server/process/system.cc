@@ -25,10 +25,4 @@ std::uint64_t fresh_seed() {
   return high << 32 | device();
 }
 
-std::uint64_t ceil_ms(Duration duration) {
-  using std::chrono::milliseconds;
-  return static_cast<std::uint64_t>(
-      std::chrono::ceil<milliseconds>(std::max(duration, Duration())).count());
-}
-
 }  // namespace anchor::server

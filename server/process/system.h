@@ -17,7 +17,4 @@ std::uint64_t unix_seconds();
 // Returns a random number from the kernel.
 std::uint64_t fresh_seed();
 
-// Rounds up to milliseconds. Returns zero if negative.
-std::uint64_t ceil_ms(Duration duration);
-
 }  // namespace anchor::server

@@ -3,10 +3,15 @@
 #include <cstdint>
 #include <functional>
 
+#include "core/base/caller.h"
 #include "io/http/http_sections.h"
 #include "io/serving/http_server.h"
+#include "server/requests/api_errors.h"
 
 namespace anchor::server {
+
+// Logs that a caller lacks a right, and returns the error for it.
+using Deny = std::function<ApiError(io::HttpTicket, const Caller&, const kv::Denied&)>;
 
 // The connections of clients, as the code that answers requests sees them. Call every function but
 // crowded() on the main loop.

@@ -9,8 +9,7 @@ using Remedy = SaveMemory::Remedy;
 constexpr std::uint64_t kPercent = 10 << 20;
 
 Remedy remedy(const SaveMemory& save, std::uint64_t percent, raft::LogRoom log_room, bool leads) {
-  const MemoryRoom room = percent >= 70 ? MemoryRoom::kShort : MemoryRoom::kAmple;
-  return save.remedy(io::MemoryBudget(100 * kPercent), {percent * kPercent, room, log_room, leads});
+  return save.remedy(io::MemoryBudget(100 * kPercent), {percent * kPercent, log_room, leads});
 }
 
 TEST(SaveMemory, GivesUpSaveThatFillsMemory) {
@@ -31,7 +30,7 @@ TEST(SaveMemory, MeasuresEachSaveFromItsOwnStart) {
 TEST(SaveMemory, FollowerWithFullLogFinishesSaveWithoutNewEntries) {
   SaveMemory save;
   save.begun(65 * kPercent);
-  EXPECT_EQ(remedy(save, 66, raft::LogRoom::kNone, false), Remedy::kNone);
+  EXPECT_EQ(remedy(save, 71, raft::LogRoom::kNone, false), Remedy::kDropEntries);
   EXPECT_EQ(remedy(save, 80, raft::LogRoom::kNone, false), Remedy::kDropEntries);
 }
 
