@@ -45,6 +45,7 @@ struct Command {
     grantLeaseWithId @24 :LeaseWithId;
     compact @25 :UInt64;
     logIn @26 :LogIn;
+    renewLogin @27 :LoginRenewal;  # feature level 5
   }
   session @13 :SessionWrite;  # null: none
   caller @22 :Caller;  # null: anonymous
@@ -85,6 +86,11 @@ struct LogIn {
   tokenHash @0 :Data;
   nowS @1 :UInt64;
   expiresS @2 :UInt64;
+}
+
+struct LoginRenewal {
+  logIn @0 :LogIn;
+  number @1 :UInt64;
 }
 
 struct LeaseQuery {
@@ -339,6 +345,8 @@ struct ChangeAccess {
     revokeToken @10 :UInt64;
     recoverRoot @11 :Void;
     switchAccess @12 :Bool;
+    changeOwnPassword @13 :Void;  # feature level 5
+    replaceOwnToken @14 :Void;  # feature level 5
   }
 }
 

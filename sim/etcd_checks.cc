@@ -20,7 +20,10 @@ void EtcdChecks::applied(raft::Index index, const kv::Command& command,
   const bool compacts =
       std::holds_alternative<kv::CompactionDone>(result) && compact->revision != kv::Revision();
   if (!compacts && !std::holds_alternative<kv::LoggedIn>(result)) return;
-  check(store.digest() != digest, compacts ? "compaction-matches-log" : "logins-match-log",
+  // A renewal may leave the expiry as it is.
+  const bool may_renew = !compacts && std::get<kv::LogIn>(command.body).renews != 0;
+  check(store.digest() != digest || may_renew,
+        compacts ? "compaction-matches-log" : "logins-match-log",
         where + " leaves the digest unchanged");
   check_state(index, store);
 }

@@ -24,7 +24,12 @@ kv::CommandResult Model::apply(const Bytes* command, raft::Term term) {
   if (!decoded) return kv::InvalidCommand{};
   const auto* expire = std::get_if<kv::ExpireLeases>(&decoded->body);
   if (expire != nullptr && expire->term != term.value()) return kv::InvalidCommand{};
-  if (std::holds_alternative<kv::ChangeAccess>(decoded->body) && settings_.feature_level < 2) {
+  const auto* change = std::get_if<kv::ChangeAccess>(&decoded->body);
+  if (change != nullptr && settings_.feature_level < (change->is_of_own_credential() ? 5 : 2)) {
+    return kv::InvalidCommand{};
+  }
+  const auto* login = std::get_if<kv::LogIn>(&decoded->body);
+  if (login != nullptr && login->renews != 0 && settings_.feature_level < 5) {
     return kv::InvalidCommand{};
   }
   if (!has_etcd_level() && is_of_etcd_level(decoded->body)) return kv::InvalidCommand{};
@@ -32,7 +37,7 @@ kv::CommandResult Model::apply(const Bytes* command, raft::Term term) {
   user_ = rights(now()).enabled ? decoded->caller.user : UserId();
   writer_ = settings_.feature_level > 1 ? decoded->caller.user : UserId();
   if (decoded->session) return run_in_session(*decoded->session, decoded->body);
-  const auto* login = std::get_if<kv::LogIn>(&decoded->body);
+  if (change != nullptr) return change_access(*change, decoded->caller);
   return login != nullptr ? log_in(*login, decoded->caller) : run(decoded->body);
 }
 
@@ -50,7 +55,6 @@ kv::CommandResult Model::run(const kv::CommandBody& body) {
     return kv::SettingsChanged{settings_};
   }
   if (const auto* command = std::get_if<kv::Compact>(&body)) return compact(*command);
-  if (const auto* command = std::get_if<kv::ChangeAccess>(&body)) return change_access(*command);
   if (const auto* command = std::get_if<kv::GrantLease>(&body)) return grant(*command);
   if (const auto* command = std::get_if<kv::RevokeLease>(&body)) return revoke(*command);
   if (const auto* command = std::get_if<kv::ExpireLeases>(&body)) return expire(*command);

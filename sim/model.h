@@ -128,7 +128,7 @@ class Model {
 
   // Returns whether the caller may use the command's session and leases, and see a stored answer.
   bool owners_allow(const kv::Command& command) const;
-  kv::CommandResult change_access(const kv::ChangeAccess& change);
+  kv::CommandResult change_access(const kv::ChangeAccess& change, const Caller& caller);
   kv::CommandResult log_in(const kv::LogIn& login, const Caller& caller);
   kv::CommandResult run(const kv::CommandBody& body);
   kv::CommandResult run_in_session(const kv::SessionWrite& write, const kv::CommandBody& body);

@@ -48,9 +48,12 @@ std::vector<kv::LeaseId> leases_used(const kv::CommandBody& body) {
 
 }  // namespace
 
-kv::CommandResult Model::change_access(const kv::ChangeAccess& change) {
+kv::CommandResult Model::change_access(const kv::ChangeAccess& change, const Caller& caller) {
+  if (change.adds_name_with_colon() && settings_.feature_level < 5) {
+    return kv::ChangeRefused{kv::ChangeRefused::Reason::kInvalid};
+  }
   Rights changed = rights(now());
-  kv::CommandResult result = changed.apply(change);
+  kv::CommandResult result = changed.apply(change, caller);
   if (std::holds_alternative<kv::AccessChanged>(result)) {
     rights_[now()] = std::move(changed);
     states_.back().rights_changed = now();
@@ -63,8 +66,21 @@ kv::CommandResult Model::log_in(const kv::LogIn& login, const Caller& caller) {
   if (login.token_hash.size() != kv::kTokenHashBytes) return kv::InvalidCommand{};
   if (!rights(now()).knows(caller)) return kv::Denied{};
   Logins changed = logins(now());
+  const bool renewable = settings_.feature_level >= 5;
+  if (login.renews != 0) {
+    const auto found = changed.find(login.renews);
+    if (found == changed.end()) return kv::Denied{};
+    auto& [hash, expires_s, owner] = found->second;
+    if (hash != login.token_hash || expires_s <= login.now_s || owner != caller)
+      return kv::Denied{};
+    expires_s = std::max(expires_s, login.expires_s);
+    logins_[now()] = std::move(changed);
+    return kv::LoggedIn{login.renews};
+  }
+  const auto rank = [renewable](const auto& each) { return renewable ? each.second.expires_s : 0; };
   for (int dropped = 0; dropped < 16 && !changed.empty(); ++dropped) {
-    if (changed.begin()->second.expires_s <= login.now_s) changed.erase(changed.begin());
+    const auto first = std::ranges::min_element(changed, {}, rank);
+    if (first->second.expires_s <= login.now_s) changed.erase(first);
   }
   changed[++login_count_] = {login.token_hash, login.expires_s, caller};
   logins_[now()] = std::move(changed);

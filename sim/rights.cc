@@ -43,6 +43,7 @@ struct RightsEditor {
   using Refused = std::optional<Reason>;
 
   Rights rights;
+  Caller caller;
   kv::AccessChanged answer{};
 
   Refused operator()(const kv::SetRole& set) {
@@ -106,6 +107,20 @@ struct RightsEditor {
     rights.enabled = switches.enabled;
     return {};
   }
+  Refused operator()(const kv::ChangeOwnPassword& change) {
+    for (const auto& [name, user] : rights.users) {
+      if (user.password != caller.credential || change.hash.empty()) continue;
+      return (*this)(kv::ChangeUser{name, std::nullopt, change.hash});
+    }
+    return Reason::kInvalid;
+  }
+  Refused operator()(const kv::ReplaceOwnToken& replace) {
+    for (auto& [name, user] : rights.users) {
+      if (user.tokens.erase(caller.credential) > 0)
+        return (*this)(kv::AddToken{name, replace.hash});
+    }
+    return Reason::kInvalid;
+  }
 
   // Names the user in the answer, and returns it; null if it does not exist.
   Rights::User* find(const std::string& name) {
@@ -152,8 +167,8 @@ bool same_elements(const std::vector<T>& a, const std::vector<T>& b) {
 
 }  // namespace
 
-kv::CommandResult Rights::apply(const kv::ChangeAccess& command) {
-  RightsEditor editor{*this};
+kv::CommandResult Rights::apply(const kv::ChangeAccess& command, const Caller& caller) {
+  RightsEditor editor{*this, caller};
   if (const auto reason = std::visit(editor, command.change)) return kv::ChangeRefused{*reason};
   if (oldest_root(editor.rights).empty() && !oldest_root(*this).empty()) {
     return kv::ChangeRefused{kv::ChangeRefused::Reason::kLastRoot};
@@ -210,6 +225,7 @@ bool Rights::allows_end(const Caller& caller, UserId owner) const {
 bool Rights::allows(const kv::Command& command) const {
   const Caller& caller = command.caller;
   if (const auto* change = std::get_if<kv::ChangeAccess>(&command.body)) {
+    if (change->is_of_own_credential()) return knows(caller);
     if (*change != kv::ChangeAccess{kv::SwitchAccess{true}}) return allows(caller, Right::kRoot);
     return has_right(*this, authenticated(*this, caller), Right::kRoot);
   }

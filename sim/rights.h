@@ -22,7 +22,7 @@ struct Rights {
   };
 
   // Makes the change, or refuses it without a message. Does not check rights.
-  kv::CommandResult apply(const kv::ChangeAccess& command);
+  kv::CommandResult apply(const kv::ChangeAccess& command, const Caller& caller);
 
   // Returns whether the caller has a current credential, even if access control is off.
   bool knows(const Caller& caller) const;

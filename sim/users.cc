@@ -116,10 +116,31 @@ void Users::act() {
     for (const auto& change : missing) cluster_.submit(*node, kv::Command(change), root());
     return later(rights().enabled ? 2 * mix_.access_changes_every : kSoon);
   }
+  if (draw(4) == 0) use_own_credential(*node);
+  // This user normally lacks the right.
+  if (draw(8) == 0)
+    cluster_.administer(*node, raft::TransferLeadership{}, [](const Outcome*) {}, caller_for(0));
   const Caller caller = draw(10) == 0 ? caller_for(0) : root();
   cluster_.submit(*node, kv::Command(any_change()), caller);
   if (draw(4) == 0) cluster_.submit(*node, Read{AccessState()}, caller);
   later(mix_.access_changes_every);
+}
+
+void Users::use_own_credential(std::size_t node) {
+  const Caller caller = caller_for(draw(kUserCount));
+  const Model::Logins& logins =
+      cluster_.checker().model().logins(cluster_.checker().commit_index());
+  if (!logins.empty() && draw(2) == 0) {
+    const auto& [number, login] =
+        *std::next(logins.begin(), static_cast<std::ptrdiff_t>(draw(logins.size())));
+    const auto& [hash, expires_s, owner] = login;
+    const kv::LogIn renewal{hash, expires_s - draw(2), expires_s - 1 + draw(5), number};
+    cluster_.submit(node, kv::Command(renewal), draw(4) == 0 ? caller : owner);
+  } else if (draw(2) == 0) {
+    cluster_.submit(node, kv::Command(kv::ChangeAccess{kv::ChangeOwnPassword{"password"}}), caller);
+  } else {
+    cluster_.submit(node, kv::Command(kv::ChangeAccess{kv::ReplaceOwnToken{new_hash()}}), caller);
+  }
 }
 
 void Users::raise_level(std::uint64_t level) {
@@ -159,7 +180,7 @@ kv::ChangeAccess Users::any_change() {
   const std::string user = user_name(draw(kUserCount));
   std::vector<std::string> names = usual_role_names();
   const kv::Role role = usual_roles()[draw(names.size())];
-  switch (draw(12)) {
+  switch (draw(13)) {
     case 0:
     case 1:
       return {kv::RemoveUser{draw(8) == 0 ? "admin" : user}};
@@ -179,6 +200,8 @@ kv::ChangeAccess Users::any_change() {
       return {kv::RecoverRoot{new_hash()}};
     case 9:
       return {kv::SwitchAccess{false}};
+    case 10:
+      return {kv::AddUser{"system:" + user}};
     default:
       return {kv::RevokeToken{user, log_in(rights(), user).credential}};
   }

@@ -43,6 +43,8 @@ class Users {
   // Returns changes that lead to the usual users and roles, with access control on.
   std::vector<kv::ChangeAccess> repairs();
   kv::ChangeAccess any_change();
+  // Renews a login, or replaces the caller's password or token.
+  void use_own_credential(std::size_t node);
   kv::Role narrowed(kv::Role role);
   // Returns the user with one of its credentials; an anonymous caller if it does not exist.
   Caller log_in(const Rights& in, const std::string& name);

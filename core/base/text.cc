@@ -33,8 +33,7 @@ constexpr std::array kSizeUnits = std::to_array<SizeUnit>({{"TiB", std::uint64_t
                                                            {"GiB", 1 << 30},
                                                            {"MiB", 1 << 20},
                                                            {"KiB", 1 << 10},
-                                                           {"", 1},
-                                                           {"B", 1}});
+                                                           {"", 1}});
 
 std::string quoted(std::string_view text) {
   return "'" + std::string(text) + "'";
@@ -55,6 +54,19 @@ std::optional<Duration> times(std::string_view number, Duration unit) {
   fraction.resize(kFractionDigits, '0');
   const auto millionths = static_cast<Duration::rep>(*parse_number(fraction));
   return product + unit * millionths / 1'000'000;
+}
+
+// Takes "gib" and "gi" for powers of 1,024, and "gb" for those of 1,000. A lone "g" is refused,
+// since programs disagree about it.
+std::optional<std::uint64_t> bytes_of_unit(std::string_view name) {
+  if (name.empty() || name == "b") return 1;
+  const std::size_t power = std::string_view("kmgt").find(name.front());
+  name.remove_prefix(1);
+  if (power == std::string_view::npos || (name != "b" && name != "i" && name != "ib"))
+    return std::nullopt;
+  std::uint64_t bytes = 1;
+  for (std::size_t i = 0; i <= power; ++i) bytes *= name == "b" ? 1000 : 1024;
+  return bytes;
 }
 
 // "4KiB", in the largest unit of which it is a whole number.
@@ -146,7 +158,14 @@ std::string base64(ByteView bytes) {
   return text;
 }
 
+std::string without_line_breaks(std::string_view text) {
+  std::string joined(text);
+  std::erase_if(joined, [](char c) { return c == '\n' || c == '\r'; });
+  return joined;
+}
+
 std::optional<std::string> base64_decoded(std::string_view text) {
+  if (text.contains('\n') || text.contains('\r')) return base64_decoded(without_line_breaks(text));
   if (text.size() % 4 != 0) return std::nullopt;
   std::string_view digits = text;
   for (int padding = 0; padding < 2 && digits.ends_with('='); ++padding) digits.remove_suffix(1);
@@ -200,11 +219,13 @@ Result<std::uint64_t> parse_number(std::string_view text, std::uint64_t low, std
 Result<std::uint64_t> parse_size(std::string_view text) {
   const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
   const auto number = parse_number(text.substr(0, digits));
-  const auto* unit = std::ranges::find(kSizeUnits, text.substr(digits), &SizeUnit::name);
-  if (!number || unit == kSizeUnits.end() || *number > UINT64_MAX / unit->bytes) {
+  std::string_view name = text.substr(digits);
+  if (name.size() > 1 && name.front() == ' ') name.remove_prefix(1);
+  const auto unit = bytes_of_unit(lower_case(name));
+  if (!number || !unit || *number > UINT64_MAX / *unit) {
     return failure(quoted(text) + " is not a size such as 64MiB, 512KiB or 4096");
   }
-  return *number * unit->bytes;
+  return *number * *unit;
 }
 
 Result<std::uint64_t> parse_size(std::string_view text, std::uint64_t low, std::uint64_t high) {

@@ -29,7 +29,9 @@ std::string lower_case(std::string_view text);
 
 // Returns the bytes in base64 with padding (RFC 4648, section 4).
 std::string base64(ByteView bytes);
+std::string without_line_breaks(std::string_view text);
 // Returns nullopt if `text` is not valid output of base64().
+// Line breaks are ignored, since many encoders add them.
 std::optional<std::string> base64_decoded(std::string_view text);
 
 // Returns two lower-case hexadecimal digits for each byte.

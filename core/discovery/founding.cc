@@ -225,8 +225,10 @@ void Founding::take_member(const AlreadyMember& member, const std::string& addre
                       " as a member, but this directory does not hold that member's data. The "
                       "member may have voted: remove it from the cluster, then let it join again";
   } else {
-    output.rejected =
-        there + " already; to join it, start with --peers and without " + "--bootstrap-expect";
+    output.rejected = there +
+                      " already; to join it, start with --peers and without --bootstrap-expect, or "
+                      "first run 'anchorctl member add " +
+                      options_.self.id.name() + " " + options_.self.address + "' there";
   }
 }
 

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/text.h"
 #include "core/raft/configuration.h"
+#include "core/raft/successor.h"
 
 namespace anchor {
 namespace {
@@ -88,6 +89,8 @@ void Joining::take_answer(const JoinReply& reply, Output& output) {
   }
   // A server that asks members of two clusters could join both, so it keeps to the first to answer.
   if (cluster_id == raft::ClusterId()) cluster_id = reply.cluster_id;
+  // Only the cluster that has replaced that one takes its place.
+  if (adds() && is_successor(reply.cluster_id, cluster_id)) cluster_id = reply.cluster_id;
   if (cluster_id != reply.cluster_id) {
     return note(address + " belongs to cluster " + hex16(reply.cluster_id.value()) +
                     ", but another server that was asked belongs to " + hex16(cluster_id.value()) +

@@ -141,6 +141,7 @@ std::optional<Denied> Access::check_end(const Caller& caller, UserId owner) cons
 
 // Only a caller who could switch access control off again may switch it on.
 std::optional<Denied> Access::check(const Caller& caller, const ChangeAccess& command) const {
+  if (command.is_of_own_credential()) return require(caller, Right::kUser);
   const auto* switches = std::get_if<SwitchAccess>(&command.change);
   const bool enables = switches != nullptr && switches->enabled;
   return enables ? require(caller, Right::kRoot) : check(caller, Right::kRoot);

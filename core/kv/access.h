@@ -68,8 +68,10 @@ inline constexpr std::size_t kMaxRoleBytes = 16 << 10;
 inline constexpr std::size_t kTokenHashBytes = 32;
 inline constexpr std::size_t kMaxPasswordHashBytes = 256;
 
-// Returns whether the text may be the name of a user or a role.
+// Returns whether the text may be the name of a role.
 bool valid_name(std::string_view name);
+// Returns whether it may be the name of a user. A ':' needs Capability::kColonInNames.
+bool valid_user_name(std::string_view name);
 
 // Compares two hashes, in the same time wherever they differ. Requires: they have the same size.
 bool same_hash(std::string_view a, std::string_view b);
@@ -134,9 +136,32 @@ struct SwitchAccess {
   friend bool operator==(const SwitchAccess&, const SwitchAccess&) = default;
 };
 
+// Replaces the password that the caller has presented.
+struct ChangeOwnPassword {
+  std::string hash;
+  friend bool operator==(const ChangeOwnPassword&, const ChangeOwnPassword&) = default;
+};
+
+// Replaces the token that the caller has presented.
+struct ReplaceOwnToken {
+  std::string hash;
+  friend bool operator==(const ReplaceOwnToken&, const ReplaceOwnToken&) = default;
+};
+
 struct ChangeAccess {
+  // Such a change needs Capability::kOwnCredentials, and no right.
+  bool is_of_own_credential() const {
+    return std::holds_alternative<ChangeOwnPassword>(change) ||
+           std::holds_alternative<ReplaceOwnToken>(change);
+  }
+  // Such a change needs Capability::kColonInNames.
+  bool adds_name_with_colon() const {
+    const auto* add = std::get_if<AddUser>(&change);
+    return add != nullptr && add->name.contains(':');
+  }
+
   std::variant<SetRole, RemoveRole, AddUser, ChangeUser, RemoveUser, AddToken, RevokeToken,
-               RecoverRoot, SwitchAccess>
+               RecoverRoot, SwitchAccess, ChangeOwnPassword, ReplaceOwnToken>
       change;
   friend bool operator==(const ChangeAccess&, const ChangeAccess&) = default;
 };
@@ -206,8 +231,10 @@ class Access {
   std::optional<Denied> check_end(const Caller& caller, UserId owner) const;
   std::optional<Denied> check(const Caller& caller, const ChangeAccess& command) const;
 
-  // Makes the change completely or not at all. Does not check rights.
-  std::expected<AccessChanged, ChangeRefused> apply(const ChangeAccess& command);
+  // Makes the change completely or not at all. Does not check rights. Only changes of its own
+  // credential depend on the caller.
+  std::expected<AccessChanged, ChangeRefused> apply(const ChangeAccess& command,
+                                                    const Caller& caller = {});
 
   // The state as items, for snapshots and digests. Empty until the first change.
   const Tree& records() const { return tables_->records; }

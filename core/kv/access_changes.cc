@@ -61,10 +61,17 @@ bool valid_name(std::string_view name) {
          std::ranges::all_of(name, allowed);
 }
 
+bool valid_user_name(std::string_view name) {
+  std::string plain(name);
+  std::ranges::replace(plain, ':', '.');
+  return valid_name(plain);
+}
+
 // After a refusal the copy may be inconsistent, and must be discarded.
 class Access::Editor {
  public:
-  explicit Editor(const Access& from) : tables_(*from.tables_) {}
+  explicit Editor(const Access& from, const Caller& caller = {})
+      : tables_(*from.tables_), caller_(from.user_of(caller)), presented_(caller.credential) {}
 
   Edited operator()(const SetRole& set) { return put(set.role); }
 
@@ -134,6 +141,24 @@ class Access::Editor {
     return AccessChanged();
   }
 
+  Edited operator()(const ChangeOwnPassword& change) {
+    const bool presented =
+        caller_ != nullptr && caller_->password && caller_->password->number == presented_;
+    if (!presented || change.hash.empty()) {
+      return declined(Reason::kInvalid, "only the old password can be replaced by a new one");
+    }
+    return (*this)(ChangeUser{caller_->name, std::nullopt, change.hash});
+  }
+
+  Edited operator()(const ReplaceOwnToken& replace) {
+    if (caller_ == nullptr || !(*this)(RevokeToken{caller_->name, presented_})) {
+      return declined(Reason::kInvalid,
+                      "only a token can replace itself; a password, a login or a certificate "
+                      "cannot create one");
+    }
+    return (*this)(AddToken{caller_->name, replace.hash});
+  }
+
   // Adds a record from a snapshot. Returns whether it is valid.
   bool restore(const Item& record) {
     const Bytes value = Bytes::copy_of(record.value());
@@ -195,7 +220,7 @@ class Access::Editor {
     const auto malformed = [](const Credential& token) {
       return token.hash.size() != kTokenHashBytes;
     };
-    if (!valid_name(user.name) || std::ranges::any_of(user.tokens, malformed) ||
+    if (!valid_user_name(user.name) || std::ranges::any_of(user.tokens, malformed) ||
         (user.password && user.password->hash.size() > kMaxPasswordHashBytes)) {
       return declined(Reason::kInvalid, "the user's name or one of its credentials is invalid");
     }
@@ -256,10 +281,13 @@ class Access::Editor {
   }
 
   Tables tables_;
+  const User* caller_;  // in the original; null if unknown
+  std::uint64_t presented_;
 };
 
-std::expected<AccessChanged, ChangeRefused> Access::apply(const ChangeAccess& command) {
-  Editor editor(*this);
+std::expected<AccessChanged, ChangeRefused> Access::apply(const ChangeAccess& command,
+                                                          const Caller& caller) {
+  Editor editor(*this, caller);
   Edited done = std::visit(editor, command.change);
   if (!done) return done;
   auto changed = std::move(editor).finish(1);

@@ -70,6 +70,14 @@ struct AccessChangeWriter {
     to.setTokenHash(wire::as_data(recover.token_hash));
   }
   void operator()(const SwitchAccess& switches) { to.setSwitchAccess(switches.enabled); }
+  void operator()(const ChangeOwnPassword& change) {
+    to.setChangeOwnPassword();
+    to.setPasswordHash(wire::as_data(change.hash));
+  }
+  void operator()(const ReplaceOwnToken& replace) {
+    to.setReplaceOwnToken();
+    to.setTokenHash(wire::as_data(replace.hash));
+  }
 };
 
 // --- From bytes ---------------------------------------------------------------------------------
@@ -150,6 +158,10 @@ Result<ChangeAccess> read_access_change(proto::ChangeAccess::Reader from) {
       return ChangeAccess{RecoverRoot{token}};
     case proto::ChangeAccess::SWITCH_ACCESS:
       return ChangeAccess{SwitchAccess{from.getSwitchAccess()}};
+    case proto::ChangeAccess::CHANGE_OWN_PASSWORD:
+      return ChangeAccess{ChangeOwnPassword{password}};
+    case proto::ChangeAccess::REPLACE_OWN_TOKEN:
+      return ChangeAccess{ReplaceOwnToken{token}};
   }
   return failure("this version does not support this kind of change of users or roles");
 }

@@ -26,6 +26,12 @@ enum class Capability : std::uint8_t {
   kLongLog,
   // A new cluster's quota follows from the memory of its servers.
   kQuotaFromMemory,
+  // A login that is in use is renewed, and the one that expires first makes room for a new one.
+  kRenewedLogins,
+  // Users change their own password, and a token replaces itself.
+  kOwnCredentials,
+  // The name of a user may contain ':'.
+  kColonInNames,
 };
 
 // Returns the first level with the capability. The result is frozen once a release has that level.
@@ -42,6 +48,9 @@ constexpr std::uint64_t level_of(Capability capability) {
       return 4;
     case Capability::kLongLog:
     case Capability::kQuotaFromMemory:
+    case Capability::kRenewedLogins:
+    case Capability::kOwnCredentials:
+    case Capability::kColonInNames:
       break;
   }
   return 5;

@@ -49,7 +49,9 @@ struct CommandSize {
   std::size_t operator()(const CheckDigest&) const { return 0; }
   std::size_t operator()(const JudgeDigest&) const { return 32; }
   std::size_t operator()(const Compact&) const { return 0; }
-  std::size_t operator()(const LogIn& login) const { return 32 + login.token_hash.size(); }
+  std::size_t operator()(const LogIn& login) const {
+    return (login.renews != 0 ? 48 : 32) + login.token_hash.size();
+  }
 };
 
 }  // namespace

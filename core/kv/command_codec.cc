@@ -124,7 +124,8 @@ struct CommandWriter {
   }
   void operator()(const Compact& compact) { builder.setCompact(compact.revision.value()); }
   void operator()(const LogIn& login) {
-    auto to = builder.initLogIn();
+    if (login.renews != 0) builder.initRenewLogin().setNumber(login.renews);
+    auto to = login.renews != 0 ? builder.getRenewLogin().initLogIn() : builder.initLogIn();
     to.setTokenHash(wire::as_data(login.token_hash));
     to.setNowS(login.now_s);
     to.setExpiresS(login.expires_s);
@@ -360,6 +361,15 @@ Result<CommandBody> read_judge_digest(proto::DigestCheck::Reader from) {
   return failure("this version does not support this kind of digest verdict");
 }
 
+LogIn read_login(proto::LogIn::Reader from, std::uint64_t renews) {
+  return {as_string(from.getTokenHash()), from.getNowS(), from.getExpiresS(), renews};
+}
+
+Result<CommandBody> read_login_renewal(proto::LoginRenewal::Reader from) {
+  if (from.getNumber() == 0) return failure("the renewal names no login");
+  return read_login(from.getLogIn(), from.getNumber());
+}
+
 Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) {
   switch (from.which()) {
     case proto::Command::PUT:
@@ -376,10 +386,10 @@ Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) 
       return read_any_transaction(from, buffer);
     case proto::Command::COMPACT:
       return Compact{Revision(from.getCompact())};
-    case proto::Command::LOG_IN: {
-      const auto login = from.getLogIn();
-      return LogIn{as_string(login.getTokenHash()), login.getNowS(), login.getExpiresS()};
-    }
+    case proto::Command::LOG_IN:
+      return read_login(from.getLogIn(), 0);
+    case proto::Command::RENEW_LOGIN:
+      return read_login_renewal(from.getRenewLogin());
     case proto::Command::GRANT_LEASE_WITH_ID:
       return read_lease_with_id(from.getGrantLeaseWithId());
     case proto::Command::GRANT_LEASE_US:

@@ -95,6 +95,15 @@ std::optional<CommandResult> Store::refuse(const Command& command) const {
   if (!settings_.has(Capability::kExtendedCommands) && is_extended(command.body)) {
     return InvalidCommand{};
   }
+  const auto* change = std::get_if<ChangeAccess>(&command.body);
+  if (change != nullptr && change->is_of_own_credential() &&
+      !settings_.has(Capability::kOwnCredentials)) {
+    return InvalidCommand{};
+  }
+  const auto* login = std::get_if<LogIn>(&command.body);
+  if (login != nullptr && login->renews != 0 && !settings_.has(Capability::kRenewedLogins)) {
+    return InvalidCommand{};
+  }
   if (auto denied = check_rights(command)) return *std::move(denied);
   return std::nullopt;
 }
@@ -126,7 +135,9 @@ CommandResult Store::run(const CommandBody& body, const Caller& caller) {
     CommandResult operator()(const ChangeSettings& command) {
       return store.change_settings(command);
     }
-    CommandResult operator()(const ChangeAccess& command) { return store.change_access(command); }
+    CommandResult operator()(const ChangeAccess& command) {
+      return store.change_access(command, caller);
+    }
     CommandResult operator()(const CheckDigest& command) { return store.check_digest(command); }
     CommandResult operator()(const JudgeDigest& command) { return store.judge_digest(command); }
     CommandResult operator()(const Compact& command) { return store.compact(command); }
@@ -212,13 +223,23 @@ CommandResult Store::compact(const Compact& command) {
 CommandResult Store::log_in(const LogIn& command, const Caller& caller) {
   if (command.token_hash.size() != kTokenHashBytes) return InvalidCommand{};
   if (access_.user_of(caller) == nullptr) return Denied();
-  return LoggedIn{logins_.add(command, caller)};
+  if (!settings_.has(Capability::kRenewedLogins)) {
+    return LoggedIn{logins_.add(command, caller, Logins::Order::kByAge)};
+  }
+  if (command.renews == 0) return LoggedIn{logins_.add(command, caller, Logins::Order::kByExpiry)};
+  if (!logins_.renew(command, caller)) return Denied();
+  return LoggedIn{command.renews};
 }
 
-CommandResult Store::change_access(const ChangeAccess& command) {
+CommandResult Store::change_access(const ChangeAccess& command, const Caller& caller) {
   // Servers that know only a lower level give the same answer.
   if (!settings_.has(Capability::kAccessControl)) return InvalidCommand{};
-  auto changed = access_.apply(command);
+  if (command.adds_name_with_colon() && !settings_.has(Capability::kColonInNames)) {
+    return ChangeRefused{ChangeRefused::Reason::kInvalid,
+                         "a name with ':' needs feature level 5: upgrade all servers, then run "
+                         "'anchorctl settings feature_level=5', which cannot be undone"};
+  }
+  auto changed = access_.apply(command, caller);
   if (!changed) return std::move(changed.error());
   return *std::move(changed);
 }

@@ -166,7 +166,7 @@ class Store {
   CommandResult close_session(const CloseSession& command);
   CommandResult expire_sessions(const ExpireSessions& command);
   CommandResult change_settings(const ChangeSettings& command);
-  CommandResult change_access(const ChangeAccess& command);
+  CommandResult change_access(const ChangeAccess& command, const Caller& caller);
   CommandResult compact(const Compact& command);
   CommandResult log_in(const LogIn& command, const Caller& caller);
   CommandResult check_digest(const CheckDigest& command);

@@ -48,7 +48,7 @@ TEST(Simulation, TraceDoesNotChangeRun) {
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
   constexpr std::array<std::uint64_t, 5> kHashes = {0x99de6c6b0fc9050f, 0xd89301c9366a5138,
-                                                    0xda25fe89929239c8, 0x079448a1686ce8c8,
+                                                    0x42e679fe44ce9b9a, 0x606308b1dd2a9cb2,
                                                     0xa85db5a18edb2604};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;

@@ -47,8 +47,12 @@ RC_GTEST_PROP(Base64, RoundTrips, (const std::string& bytes)) {
   RC_ASSERT(base64_decoded(base64(as_bytes(bytes))) == bytes);
 }
 
+TEST(Base64, IgnoresLineBreaks) {
+  EXPECT_EQ(base64_decoded("Zm9v\r\nYg\n==\n"), "foob");
+}
+
 TEST(Base64, RefusesInvalidAndNonCanonicalText) {
-  for (const char* text : {"Zm8", "Zm*=", "====", "Z===", "Zg==Zg==", "Zg=a", "Zg==\n"}) {
+  for (const char* text : {"Zm8", "Zm*=", "====", "Z===", "Zg==Zg==", "Zg=a", "Zg== "}) {
     EXPECT_EQ(base64_decoded(text), std::nullopt) << text;
   }
   // The unused bits before the padding must be zero.
@@ -150,9 +154,16 @@ TEST(ParseSize, AcceptsWholeNumberWithUnit) {
   EXPECT_EQ(parse_size("1B"), 1U);
   EXPECT_EQ(parse_size("2KiB"), 2048U);
   EXPECT_EQ(parse_size("1TiB"), std::uint64_t{1} << 40);
-  for (const char* text : {"", "MiB", "-1", "1.5GiB", "1 GiB", "1gib", "16777216TiB"}) {
+  for (const char* text : {"", "MiB", "-1", "1.5GiB", "1G", "1  GiB", "1 ", "16777216TiB"}) {
     EXPECT_EQ(parse_size(text).error().message,
               "'" + std::string(text) + "' is not a size such as 64MiB, 512KiB or 4096");
+  }
+}
+
+TEST(ParseSize, AcceptsUnitsAsPeopleWriteThem) {
+  for (const char* text : {"2 GiB", "2gib", "2Gi"}) EXPECT_EQ(parse_size(text), 2U << 30) << text;
+  for (const char* text : {"2GB", "2 GB", "2gb", "2000MB", "2000000kB"}) {
+    EXPECT_EQ(parse_size(text), 2'000'000'000U) << text;
   }
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/raft/configuration.h"
+#include "core/raft/successor.h"
 
 namespace anchor::joining_test {
 namespace {
@@ -159,6 +160,16 @@ TEST_F(JoiningTest, KeepsToFirstClusterThatAnswers) {
   EXPECT_EQ(request_.cluster_id, kCluster);
   asks();
   EXPECT_TRUE(hears(changed(member("n4", 12, kToken))).joined);
+}
+
+TEST_F(JoiningTest, TurnsToClusterThatHasReplacedFirstOne) {
+  const raft::ClusterId restored = successor_id(kCluster, 1);
+  EXPECT_EQ(notes(not_now("no leader")).size(), 1u);
+  EXPECT_EQ(notes(not_now("another cluster", restored)).size(), 1u);
+  EXPECT_EQ(notes(changed(member("n4", 3, kToken))).size(), 1u);
+  EXPECT_EQ(request_.cluster_id, restored);
+  asks();
+  EXPECT_TRUE(hears(changed(member("n4", 12, kToken), restored)).joined);
 }
 
 TEST_F(JoiningTest, IgnoresAdmissionByServerWithoutCluster) {

@@ -89,10 +89,11 @@ TEST_F(AccessTest, RemovedRoleDoesNotReturnToItsUsers) {
 }
 
 TEST_F(AccessTest, RefusesInvalidChanges) {
-  for (const std::string& name : Names{"", "-a", "a b", "a/b", "a:b", std::string(65, 'a')}) {
+  for (const std::string& name : Names{"", "-a", "a b", "a/b", ":a", std::string(65, 'a')}) {
     EXPECT_EQ(change(AddUser{name}), Reason::kInvalid) << name;
     EXPECT_EQ(change(SetRole{{name}}), Reason::kInvalid) << name;
   }
+  EXPECT_EQ(change(SetRole{{"a:b"}}), Reason::kInvalid);
   EXPECT_EQ(change(AddUser{"0._@-" + std::string(59, 'Z')}), kDone);
   EXPECT_EQ(change(SetRole{{"root"}}), Reason::kInvalid);
   EXPECT_EQ(change(RemoveRole{"root"}), Reason::kInvalid);

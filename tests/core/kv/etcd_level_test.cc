@@ -473,7 +473,8 @@ TEST(LogIn, NeedsValidHashAndUserEvenWithoutAccessControl) {
 TEST(LogIn, ReplacesOldestLoginAtLimit) {
   Logins logins;
   const LogIn login{token_hash('t'), 1, 2};
-  for (std::size_t i = 0; i <= Logins::kMaxCount; ++i) logins.add(login, kAnna);
+  for (std::size_t i = 0; i <= Logins::kMaxCount; ++i)
+    logins.add(login, kAnna, Logins::Order::kByAge);
   EXPECT_EQ(logins.table().size(), Logins::kMaxCount);
   EXPECT_FALSE(logins.find(1, login.token_hash, 1));
   EXPECT_TRUE(logins.find(2, login.token_hash, 1));
@@ -481,7 +482,7 @@ TEST(LogIn, ReplacesOldestLoginAtLimit) {
 
 TEST(LogIn, RestoreRefusesMalformedAndRepeatedRecords) {
   Logins logins;
-  logins.add({token_hash('t'), 1, 2}, kAnna);
+  logins.add({token_hash('t'), 1, 2}, kAnna, Logins::Order::kByAge);
   const ItemRef record = logins.table().tree().begin().item();
   Logins again;
   EXPECT_FALSE(again.restore(Item::create(record->key(), {}, record->fields())));

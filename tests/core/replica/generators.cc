@@ -95,7 +95,7 @@ CommandBody any_body() {
        RevokeLease{any_number<LeaseId>()},
        ExpireLeases{any_number(), any_list(any_number<LeaseId>), any_number<LeaseId>()},
        any_change(), Compact{any_number<Revision>()},
-       LogIn{any_text(), any_number(), any_number()}});
+       LogIn{any_text(), any_number(), any_number(), any_number()}});
 }
 
 Command any_command() {
