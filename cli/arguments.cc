@@ -167,7 +167,15 @@ Argument Arguments::key(std::string& target) {
       .required();
 }
 
-Argument Arguments::access_name(const char* kind, const char* help, std::string& target) {
+Argument Arguments::user_name(const char* kind, const char* help, std::string& target) {
+  const auto take = [&target](const std::string& text) {
+    target = text;
+    return kv::valid_user_name(text) ? Result<void>() : check_access_name(text);
+  };
+  return add("name", kind, help, take).required();
+}
+
+Argument Arguments::role_name(const char* kind, const char* help, std::string& target) {
   const auto take = [&target](const std::string& text) {
     target = text;
     return check_access_name(text);
@@ -187,7 +195,7 @@ Result<void> check_access_name(const std::string& name) {
   if (kv::valid_name(name)) return {};
   return failure(
       "invalid name of a user or role: use 1 to 64 letters, digits and ._@-, beginning with a "
-      "letter or digit");
+      "letter or digit; that of a user may also contain ':'");
 }
 
 std::string Arguments::escaped(std::string word) {

@@ -79,8 +79,9 @@ class Arguments {
 
   // Declares the required positional `key`, which must not be empty.
   Argument key(std::string& target);
-  // Declares the required positional `name`, of a user or a role.
-  Argument access_name(const char* kind, const char* help, std::string& target);
+  // Declare the required positional `name`, of a user or a role.
+  Argument user_name(const char* kind, const char* help, std::string& target);
+  Argument role_name(const char* kind, const char* help, std::string& target);
   // Declares --consistency, for reads.
   Argument consistency(std::string& target);
 

@@ -15,7 +15,9 @@
 #include "core/base/similar_word.h"
 #include "core/base/text.h"
 #include "io/storage/file.h"
+#include "io/text/toml_limit.h"
 #include "io/tls/secrets.h"
+#include "io/tls/tls_engine.h"
 
 namespace anchor::cli {
 namespace {
@@ -87,11 +89,16 @@ Result<OptionSource> read_config(const std::string& path) {
   const auto line_of = [&](const toml::source_region& region) {
     return path + ", line " + std::to_string(region.begin.line);
   };
+  if (const auto flat = io::check_toml_depth(*text); !flat)
+    return failure(path + ": " + flat.error().message);
   OptionSource source;
   try {
     const toml::table table = toml::parse(*text);
     for (const auto& [key, node] : table) {
-      const std::string name(key.str());
+      std::string name(key.str());
+      std::ranges::replace(name, '_', '-');
+      if (source.contains("--" + name))
+        return failure(line_of(key.source()) + ": the option is set twice");
       const auto value = config_value(name, node);
       if (!value) return failure(line_of(key.source()) + ": " + value.error().message);
       source["--" + name] = {*value, line_of(key.source()),
@@ -151,7 +158,9 @@ Result<void> resolve_credentials(const OptionSources& sources, GlobalOptions& op
       return failure(token.origin + " and " + user.origin + ": set a token or a user, not both");
     }
     if (security.user.contains(':')) {
-      return failure(user.origin + ": give only the name; the password belongs in ANCHOR_PASSWORD");
+      return failure(user.origin +
+                     ": give only the name; the password belongs in ANCHOR_PASSWORD. A user whose "
+                     "name has a ':' needs a certificate or a token");
     }
     security.password = variable_in(options.environment, "ANCHOR_PASSWORD");
     break;
@@ -218,6 +227,9 @@ std::expected<void, Failure> prepare_security(Security& security, const Console&
     const auto loaded = load_tls(security);
     if (!loaded) return std::unexpected(Failure{ExitCode::kLocalFile, loaded.error().message});
   }
+  security.prepare_tls = [](void* context) {
+    io::pass_over_expired_authorities(static_cast<SSL_CTX*>(context));
+  };
   if (security.user.empty() || !security.password.empty()) return {};
   auto password = ask_password("password of " + printable(security.user), console,
                                "set ANCHOR_PASSWORD, or use a token");

@@ -68,19 +68,25 @@ ExitCode report(const Failure& failure, const Context& context) {
 
 ExitCode report(const Failure& failure, Console& console, bool quiet) {
   console.error << "anchorctl: " << printable(failure.cause) << "\n";
-  if (!failure.hint.empty() && !quiet) console.error << "hint: " << failure.hint << "\n";
+  if (!failure.hint.empty() && !quiet)
+    console.error << "hint: " << for_terminal(failure.hint) << "\n";
   return failure.code;
 }
 
 void print_note(const std::string& text, const Context& context, const std::string& hint) {
   if (context.options.quiet) return;
   context.console.error << "note: " << printable(text) << "\n";
-  if (!hint.empty()) context.console.error << "hint: " << hint << "\n";
+  if (!hint.empty()) context.console.error << "hint: " << for_terminal(hint) << "\n";
+}
+
+void print_warning(const std::string& text, const Context& context) {
+  context.console.error << "warning: " << printable(text) << "\n";
 }
 
 void print_json(const nlohmann::ordered_json& json, const Context& context) {
-  context.console.out << json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)
-                      << "\n";
+  write_json_text(
+      json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n",
+      context.console);
 }
 
 std::size_t table_width(const std::vector<std::vector<Cell>>& rows) {
@@ -103,19 +109,6 @@ void print_table(const std::vector<std::vector<Cell>>& rows, const Context& cont
     line.erase(line.find_last_not_of(' ') + 1);
     console.out << line << "\n";
   }
-}
-
-std::string printable(std::string_view text) {
-  std::string clean(text);
-  for (std::size_t i = 0; i < clean.size(); ++i) {
-    const auto byte = static_cast<unsigned char>(clean[i]);
-    if (byte < 0x20 || byte == 0x7f) clean[i] = ' ';
-    // Some terminals also interpret U+0080 to U+009F as the start of an escape sequence.
-    if (byte == 0xc2 && i + 1 < clean.size() && static_cast<unsigned char>(clean[i + 1]) < 0xa0) {
-      clean[i] = clean[i + 1] = ' ';
-    }
-  }
-  return clean;
 }
 
 void ProgressBar::draw(std::string_view what, unsigned percent, std::string_view detail) {

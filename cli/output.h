@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cli/context.h"
+#include "cli/escapes.h"
 #include "cli/exit_code.h"
 #include "cli/failure.h"
 #include "core/base/result.h"
@@ -25,6 +26,9 @@ ExitCode report(const Failure& failure, Console& console, bool quiet);
 
 // Prints a note on standard error, unless --quiet is set. `hint` says what the user can do.
 void print_note(const std::string& text, const Context& context, const std::string& hint = "");
+
+// Prints a warning on standard error, even with --quiet.
+void print_warning(const std::string& text, const Context& context);
 
 // Prints the JSON on one line. Invalid UTF-8 is replaced.
 void print_json(const nlohmann::ordered_json& json, const Context& context);
@@ -44,9 +48,6 @@ std::size_t table_width(const std::vector<std::vector<Cell>>& rows);
 
 // Prints the fields of an object that are text or numbers, one per line.
 void print_fields(const nlohmann::ordered_json& fields, const Context& context);
-
-// Returns text of unknown origin without control characters, which could manipulate the terminal.
-std::string printable(std::string_view text);
 
 // Shows the progress of long work in a line of the terminal, which is redrawn and finally erased.
 // Draws nothing without a terminal, with --quiet, or with --debug, whose lines it would overwrite.

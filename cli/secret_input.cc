@@ -98,7 +98,7 @@ std::expected<std::string, Failure> read_password_file(const std::string& path, 
   if (line.empty()) return invalid("is empty");
   // Such characters are invisible, so it is unclear whether they belong to the password.
   if (trimmed(line) != line) return invalid("has white space before or after the password");
-  if (printable(line) != line) return invalid("has a control character");
+  if (has_control_character(line)) return invalid("has a control character");
   return std::string(line);
 }
 

@@ -44,7 +44,7 @@ void check_import(const std::function<Result<void>(KeySet&)>& read) {
 void check(std::string file) {
   if (!Bolt::recognises(file)) {
     std::istringstream text(file);
-    return check_import([&](KeySet& keys) { return read_text_keys(text, "", keys); });
+    return check_import([&](KeySet& keys) { return read_text_keys(text, {}, keys); });
   }
   correct_checksum(file);
   const auto database = Bolt::open(file);

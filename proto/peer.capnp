@@ -59,6 +59,8 @@ interface Peer {
   # AppendEntries in it. `waitedUs` is that time. Older servers ignore `mayWait` and never set it.
   deliver @0 (frames :List(Data), mayWait :Bool) -> (replies :List(Data), waitedUs :UInt64);
 
-  # Returns the bodies of the receiver's /status, /members, /readyz and /events.
-  report @1 (fromEvent :UInt64) -> (status :Text, members :Text, readiness :Text, events :Text);
+  # Returns the bodies of the receiver's /status, /members, /readyz and /events. The passwords are
+  # those of server/access/known_passwords.h.
+  report @1 (fromEvent :UInt64, passwordsDigest :UInt64)
+    -> (status :Text, members :Text, readiness :Text, events :Text, passwords :Data);
 }

@@ -17,6 +17,15 @@
 #include "server/process/system.h"
 
 namespace anchor::server {
+namespace {
+
+constexpr const char* kAcceptsPlain = "--tls-transition accepts plain connections";
+constexpr const char* kEndTransition = "remove it when all servers and clients use TLS";
+constexpr const char* kAccessWithoutTls =
+    "access control is on, but without TLS anyone who reaches the peer port can read and change "
+    "everything";
+
+}  // namespace
 
 Server::Server(const Options& options, StartUp start_up, CertificateFiles certificates,
                MemoryWatch& memory, Log& log)
@@ -72,7 +81,8 @@ HttpService::Handlers Server::client_handlers() {
   };
   return {.health = [this] { return health(); },
           .collect = collect,
-          .tls = [this] { return tls_status(); }};
+          .tls = [this] { return tls_status(); },
+          .warnings = [this] { return warnings(); }};
 }
 
 // --- Running ------------------------------------------------------------------------------------
@@ -183,6 +193,26 @@ std::vector<HealthCheck> Server::health() const {
   return checks;
 }
 
+std::vector<monitor::Warning> Server::warnings() const {
+  std::vector<monitor::Warning> all = certificates_.warnings();
+  if (auto shortage = connection_log_.lasting_shortage()) all.push_back({*std::move(shortage)});
+  if (options_.tls.transition) all.push_back({kAcceptsPlain, kEndTransition, true});
+  const auto* member = std::get_if<AsMember>(&phase_);
+  if (member == nullptr || !member->addresses) return all;
+  if (auto doubt = admission_.doubt_about_cluster()) all.push_back({*std::move(doubt)});
+  if (!member->addresses->refusal().empty()) {
+    all.push_back({member->addresses->refusal(), "correct its --advertise and --http-advertise"});
+  }
+  if (member->node->snapshots().fails()) {
+    all.push_back({"cannot save a snapshot, so its log grows",
+                   "check its disk; 'anchorctl events' has the error"});
+  }
+  if (member->node->access().enabled() && !options_.tls.enabled()) {
+    all.push_back({kAccessWithoutTls, "set up TLS: see docs/operate/tls.md", true});
+  }
+  return all;
+}
+
 // --- Phases -------------------------------------------------------------------------------------
 
 void Server::become_founder(FoundCluster beginning) {
@@ -226,9 +256,7 @@ Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
   }
   log_recovery(opened, log_);
   if (opened.recovered.features.access_index != raft::Index() && !options_.tls.enabled()) {
-    log_.warn(
-        "access control is on, but without TLS anyone who reaches the peer port can read and "
-        "change everything");
+    log_.warn(kAccessWithoutTls);
   }
   const Node::Options options{
       .replica = fitting_replica_options(options_, opened.recovered.features.level,
@@ -294,10 +322,7 @@ void Server::watch_certificates() {
   if (!options_.tls.enabled()) return;
   use_certificates();
   certificates_.warn_of_missing_hosts(log_);
-  if (options_.tls.transition)
-    log_.warn(
-        "--tls-transition accepts plain connections: remove it when all servers and clients use "
-        "TLS");
+  if (options_.tls.transition) log_.warn(std::string(kAcceptsPlain) + ": " + kEndTransition);
   certificate_timer_.start(0ms, CertificateFiles::kCheckInterval);
 }
 

@@ -69,6 +69,7 @@ class Server {
   bool turn();
   void tick();
   std::vector<HealthCheck> health() const;
+  std::vector<monitor::Warning> warnings() const;
 
   // --- Phases ---
   void become_founder(FoundCluster beginning);

@@ -105,7 +105,7 @@ anchor_tests(server FOLDERS server LIBRARIES anchor_server anchor_proto_etcd)
 anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)
 # Real processes of the program `anchor`, on the loopback.
 find_package(yaml-cpp REQUIRED)
-anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*
+anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*:*/Disaster.*
   LIBRARIES anchor_client_api anchor_cli yaml-cpp)
 file(GLOB harness CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cluster/harness/*.cc)
 list(FILTER harness EXCLUDE REGEX "_preload\\.cc$")
@@ -116,7 +116,8 @@ target_link_libraries(slow_disk PRIVATE anchor_warnings)
 set_target_properties(slow_disk PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 add_library(slept_clock MODULE cluster/harness/slept_clock_preload.cc)
 add_library(stop_after_fork MODULE cluster/harness/stop_after_fork_preload.cc)
-add_dependencies(tests_cluster anchor anchorctl slow_disk slept_clock stop_after_fork)
+add_library(name_server MODULE cluster/harness/name_server_preload.cc)
+add_dependencies(tests_cluster anchor anchorctl slow_disk slept_clock stop_after_fork name_server)
 add_subdirectory(chaos)
 
 set(here ${CMAKE_CURRENT_SOURCE_DIR})

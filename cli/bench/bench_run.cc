@@ -14,6 +14,7 @@
 #include "cli/bench/bench_connection.h"
 #include "cli/bench/bench_workload.h"
 #include "cli/connection_options.h"
+#include "cli/http/host_names.h"
 #include "cli/http/verdict.h"
 #include "core/base/assert.h"
 #include "io/loop/uv_support.h"
@@ -420,13 +421,17 @@ void BenchRun::report_connection(const Lane& lane, std::string_view state) const
   reports_.connection(line);
 }
 
-std::expected<BenchEndpoint, Failure> resolve(uv_loop_t* loop, const std::string& endpoint) {
+std::expected<BenchEndpoint, Failure> resolve(const std::string& endpoint, Duration timeout) {
   const auto parts = io::parse_host_port(endpoint);
   ANCHOR_ASSERT(parts.has_value());  // checked when the command line was parsed
-  const auto address = io::resolve_now(loop, *parts);
+  auto address = io::numeric_address(*parts);
+  if (!address) {
+    const auto ips = host_names().wait_for(parts->host, timeout);
+    if (ips && *ips) address = io::numeric_address({(*ips)->front(), parts->port});
+  }
   if (!address) {
     return std::unexpected(
-        Failure{ExitCode::kUnreachable, endpoint + ": " + address.error().message});
+        Failure{ExitCode::kUnreachable, endpoint + ": " + host_names().trouble(parts->host)});
   }
   return BenchEndpoint{.host = endpoint, .address = *address, .certified_host = parts->host};
 }
@@ -441,7 +446,7 @@ std::expected<BenchResult, Failure> run_bench_load(const GlobalOptions& options,
   const auto run = [&]() -> std::expected<BenchResult, Failure> {
     std::vector<BenchEndpoint> endpoints;
     for (const std::string& endpoint : options.endpoints) {
-      auto resolved = resolve(&loop, endpoint);
+      auto resolved = resolve(endpoint, options.timeout);
       if (!resolved) return std::unexpected(std::move(resolved.error()));
       endpoints.push_back(std::move(*resolved));
     }

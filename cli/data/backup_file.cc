@@ -4,32 +4,55 @@
 #include <filesystem>
 #include <fstream>
 
+#include "cli/data/bolt.h"
+#include "cli/data/unpacked_input.h"
 #include "cli/input.h"
+#include "core/codec/frame.h"
 
 namespace anchor::cli {
 namespace {
 
+// Returns the failure for a file that does not begin with a valid frame.
+Failure not_a_snapshot(const std::string& name, std::string_view start) {
+  const auto is = [&](const std::string& what, const char* hint = "") {
+    return Failure{ExitCode::kLocalFile, name + " is " + what, hint};
+  };
+  if (start.empty()) return is("empty", "use another backup");
+  if (const auto wrapping = describe_wrapping(start))
+    return is(*wrapping, "anchorctl itself unpacks only gzip and zstd; '-' reads from a pipe");
+  if (Bolt::recognises(start))
+    return is("a database of etcd or another program, not a snapshot of anchor",
+              "'anchorctl import' reads it");
+  if (!start.contains('\0'))
+    return is(
+        "text, not a snapshot",
+        "'anchorctl import' reads exported keys; a failed download may hold an error message");
+  return {ExitCode::kLocalFile, name + " does not begin like a snapshot of anchor",
+          "if it is encrypted or packed, undo that first; otherwise use another backup"};
+}
+
 std::expected<storage::Snapshot, Failure> read_snapshot(std::istream& from, const std::string& name,
                                                         std::uint64_t size_bytes,
                                                         ProgressBar& bar) {
-  constexpr std::size_t kPieceBytes = 1 << 20;
+  UnpackedInput input(from);
+  const std::string start(input.peek());
   storage::SnapshotReader reader;
   codec::FrameGatherer frames(storage::kSnapshotFrameBytes);
   std::uint64_t read_bytes = 0;
   std::uint64_t sound_bytes = 0;  // the total size of valid frames
   const auto damaged = [&](const std::string& reason) {
-    return std::unexpected(
-        Failure{ExitCode::kLocalFile,
-                name + ": damaged, or not a snapshot, from byte " + std::to_string(sound_bytes) +
-                    " on: " + reason,
-                "use another backup, or make one with 'anchorctl snapshot save'"});
+    constexpr const char* kHint = "use another backup, or make one with 'anchorctl snapshot save'";
+    if (input.error())
+      return std::unexpected(Failure{ExitCode::kLocalFile, name + ": " + input.error()->message});
+    if (sound_bytes == 0 && !starts_with_frame(start))
+      return std::unexpected(not_a_snapshot(name, start));
+    return std::unexpected(Failure{ExitCode::kLocalFile,
+                                   name + ": damaged, or not a snapshot, from byte " +
+                                       std::to_string(sound_bytes) + " on: " + reason,
+                                   kHint});
   };
-  std::string piece(kPieceBytes, '\0');
-  while (from) {
-    from.read(piece.data(), std::ssize(piece));
-    // A directory can be opened, but reading it fails.
-    if (from.bad()) return std::unexpected(unreadable(name, errno));
-    ByteView rest = as_bytes(std::string_view(piece).substr(0, std::size_t(from.gcount())));
+  for (std::string_view piece = input.take(); !piece.empty(); piece = input.take()) {
+    ByteView rest = as_bytes(piece);
     read_bytes += rest.size();
     while (!rest.empty()) {
       const auto frame = frames.take(rest);
@@ -40,15 +63,23 @@ std::expected<storage::Snapshot, Failure> read_snapshot(std::istream& from, cons
       }
       sound_bytes += (*frame)->size();
     }
-    bar.draw_bytes("verify", read_bytes, size_bytes);
+    bar.draw_bytes("verify", input.source_bytes(), size_bytes);
   }
-  if (sound_bytes != read_bytes) return damaged("the data ends in the middle of a frame");
+  if (input.error() || sound_bytes != read_bytes)
+    return damaged("the data ends in the middle of a frame");
   auto snapshot = reader.finish();
   if (!snapshot) return damaged(snapshot.error().message);
   return *std::move(snapshot);
 }
 
 }  // namespace
+
+// A snapshot of anchor starts with a small frame.
+bool starts_with_frame(std::string_view bytes) {
+  if (bytes.size() < codec::kFrameHeaderBytes) return false;
+  const std::uint64_t size = codec::stated_frame_bytes(as_bytes(bytes));
+  return size <= kv::kValueBytes && codec::open_frame(Bytes::copy_of(bytes.substr(0, size)));
+}
 
 std::expected<storage::Snapshot, Failure> load_snapshot(const std::string& path,
                                                         const Context& context) {

@@ -2,14 +2,18 @@
 
 #include <expected>
 #include <string>
+#include <string_view>
 
 #include "cli/output.h"
 #include "core/storage/snapshot_codec.h"
 
 namespace anchor::cli {
 
-// Reads and verifies a snapshot file; "-" is standard input. Builds the complete state, so it needs
-// as much memory as a server.
+// Returns whether a file with this beginning is a snapshot, which may be damaged further on.
+bool starts_with_frame(std::string_view bytes);
+
+// Reads and verifies a snapshot file, which may be compressed; "-" is standard input. Builds the
+// complete state, so it needs as much memory as a server.
 std::expected<storage::Snapshot, Failure> load_snapshot(const std::string& path,
                                                         const Context& context);
 

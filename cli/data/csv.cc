@@ -98,10 +98,19 @@ Result<char> find_separator(std::string_view start) {
                  "; add a header line, such as key" + best.back() + "value");
 }
 
+// After '+', '-' or '@', a function needs '(', and a link to a program or file '|' or '!'.
+bool needs_guard(std::string_view cell) {
+  cell.remove_prefix(std::min(cell.find_first_not_of('\''), cell.size()));
+  // Some spreadsheets skip these.
+  cell.remove_prefix(std::min(cell.find_first_not_of("\t\r"), cell.size()));
+  if (cell.empty() || cell.front() == '=') return !cell.empty();
+  return std::string_view("+-@").contains(cell.front()) && cell.find_first_of("(|!") != cell.npos;
+}
+
 // Turns rows into keys. The first row that is not empty determines the columns.
 class CsvKeys {
  public:
-  explicit CsvKeys(KeySet& keys) : keys_(keys) {}
+  CsvKeys(KeySet& keys, bool exact) : keys_(keys), exact_(exact) {}
 
   Result<void> add(const CsvRow& row) {
     if (used_width(row) == 0 || (row.size() == 1 && trimmed(row[0]).empty())) return {};
@@ -136,10 +145,17 @@ class CsvKeys {
       keys_.note("a row begins with '#', and is imported as a key: CSV has no comments");
     if (value.contains('\r'))
       keys_.note("a value has carriage returns (Windows line ends), which are kept");
-    return keys_.add(key, value);
+    return keys_.add(unguarded(key), unguarded(value));
   }
 
  private:
+  std::string_view unguarded(std::string_view cell) {
+    if (exact_ || !cell.starts_with('\'') || !needs_guard(cell)) return cell;
+    keys_.note(
+        "removed the apostrophe that keeps a spreadsheet from running a cell; --exact keeps it");
+    return cell.substr(1);
+  }
+
   Result<void> check_header(const CsvRow& row) {
     if (columns_.count > 2) keys_.note("ignored the columns other than 'key' and 'value'");
     const auto padded = [&](std::size_t column) { return trimmed(row[column]) != row[column]; };
@@ -150,6 +166,7 @@ class CsvKeys {
   }
 
   KeySet& keys_;
+  const bool exact_;
   bool begun_ = false;
   CsvColumns columns_;
 };
@@ -167,12 +184,16 @@ void append_csv_field(std::string& text, std::string_view field) {
 
 }  // namespace
 
-Result<void> read_csv(TextInput& text, KeySet& keys) {
+std::optional<std::string> guard_formula(std::string_view cell) {
+  return needs_guard(cell) ? std::optional("'" + std::string(cell)) : std::nullopt;
+}
+
+Result<void> read_csv(TextInput& text, bool exact, KeySet& keys) {
   const std::string_view start = text.peek();
   const Result<char> separator =
       start.starts_with("sep=") && start.size() > 4 ? start[4] : find_separator(start);
   if (!separator) return std::unexpected(separator.error());
-  CsvKeys rows(keys);
+  CsvKeys rows(keys, exact);
   while (text.sgetc() != kEndOfText) {
     const std::uint64_t line = text.line();
     const Result<CsvRow> row = read_csv_row(text, *separator);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -10,7 +11,12 @@ namespace anchor::cli {
 
 // Reads keys from CSV (RFC 4180) with commas, semicolons, tabs or bars, and any line ends. A header
 // names the columns "key" and "value"; without one there must be exactly these two.
-Result<void> read_csv(TextInput& text, KeySet& keys);
+// Unless `exact`, removes the apostrophes that guard_formula() has added.
+Result<void> read_csv(TextInput& text, bool exact, KeySet& keys);
+
+// Returns the cell with an apostrophe in front if a spreadsheet would run it, or if it has
+// apostrophes before such a text. So the change can be undone. Nullopt if it needs none.
+std::optional<std::string> guard_formula(std::string_view cell);
 
 void append_csv_row(std::string& text, std::string_view key, std::string_view value);
 

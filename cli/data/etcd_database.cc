@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <map>
+#include <string>
 
 #include "cli/data/protobuf.h"
+#include "core/base/text.h"
 
 namespace anchor::cli {
 namespace {
@@ -71,6 +73,31 @@ struct EtcdState {
   }
 };
 
+Result<void> note_what_stays(const Bolt& database, KeySet& keys) {
+  std::string left = "the history of the keys, the members";
+  for (const auto& [bucket, name] :
+       {std::pair("authUsers", " user"), std::pair("authRoles", " role"),
+        std::pair("alarm", " alarm")}) {
+    std::uint64_t count = 0;
+    auto read = database.for_each(bucket, [&](std::string_view, std::string_view) -> Result<void> {
+      ++count;
+      return {};
+    });
+    if (!read) return read;
+    if (count > 0) left += ", " + grouped(count) + name + (count > 1 ? "s" : "");
+  }
+  keys.note("not imported from etcd: " + left);
+  return database.for_each(
+      "auth", [&](std::string_view name, std::string_view value) -> Result<void> {
+        if (name == "authEnabled" && value == "\x01") {
+          keys.note(
+              "etcd had authentication switched on, but its users and rights do not protect these "
+              "keys in anchor; create them with 'anchorctl role set' and 'user add'");
+        }
+        return {};
+      });
+}
+
 }  // namespace
 
 Result<void> verify_etcd_file(std::string_view bytes, KeySet& keys) {
@@ -96,7 +123,7 @@ Result<void> read_etcd(const Bolt& database, KeySet& keys) {
   for (const auto& [key, record] : state.newest) {
     if (read) read = state.add_key(*read_protobuf(record));
   }
-  return read;
+  return read ? note_what_stays(database, keys) : read;
 }
 
 }  // namespace anchor::cli

@@ -1,17 +1,22 @@
 #include "cli/data/import_sources.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <utility>
 
+#include "cli/data/backup_file.h"
 #include "cli/data/etcd_database.h"
 #include "cli/data/hashicorp_log.h"
 #include "cli/data/key_files.h"
 #include "cli/data/text_formats.h"
+#include "cli/data/unpacked_input.h"
+#include "cli/process/descriptor.h"
 #include "core/base/text.h"
-#include "core/codec/frame.h"
 
 namespace anchor::cli {
 namespace {
@@ -39,13 +44,6 @@ Result<std::string> format_of(const Bolt& database) {
   return failure("a bbolt database of an unknown program");
 }
 
-// A snapshot of anchor starts with a small frame.
-bool starts_with_frame(std::string_view bytes) {
-  if (bytes.size() < codec::kFrameHeaderBytes) return false;
-  const std::uint64_t size = codec::stated_frame_bytes(as_bytes(bytes));
-  return size <= kv::kValueBytes && codec::open_frame(Bytes::copy_of(bytes.substr(0, size)));
-}
-
 std::unexpected<Error> own_data(const std::string& path) {
   return failure(
       "this is anchor's own data. Use 'anchorctl export --from " + path +
@@ -57,10 +55,11 @@ class SourceReader {
   SourceReader(const ImportSources& sources, KeySet& keys)
       : sources_(sources), format_(sources.format), keys_(keys) {}
 
-  Result<void> read_stream(std::istream& stream) {
-    if (!format_.empty() && !wants_text())
-      return failure("the format " + format_ + " cannot be read from a pipe; name its path");
-    return read_text_keys(stream, format_, keys_);
+  // `path` is empty for a pipe.
+  Result<void> read_stream(std::istream& stream, const std::filesystem::path& path = {}) {
+    UnpackedInput input(stream);
+    const Result<void> read = read_unpacked(input, path);
+    return input.error() ? std::unexpected(*input.error()) : read;
   }
 
   Result<void> read_path(const std::filesystem::path& path) {
@@ -71,12 +70,13 @@ class SourceReader {
       const auto bytes = map(path);
       if (!bytes) return std::unexpected(bytes.error());
       if (starts_with_frame(*bytes)) return own_data(path);
-      if (!format_.empty() || Bolt::recognises(*bytes)) return read_database(path, *bytes);
+      const bool database = !format_.empty() || Bolt::recognises(*bytes);
+      if (database && !is_packed(*bytes)) return read_database(path, *bytes);
       files_.pop_back();
     }
     std::ifstream file(path, std::ios::binary);
     if (!file) return std::unexpected(io::system_error("cannot open", errno));
-    return read_stream(file);
+    return read_stream(file, is_plain_file(path) ? path : "");
   }
 
   // The servers of the Go implementation are read together, after all other sources.
@@ -86,7 +86,47 @@ class SourceReader {
   }
 
  private:
-  bool wants_text() const { return format_ == "jsonl" || format_ == "csv" || format_ == "consul"; }
+  bool wants_text() const {
+    return format_ == "jsonl" || format_ == "csv" || format_ == "consul" || format_ == "etcd-json";
+  }
+
+  Result<void> read_unpacked(UnpackedInput& input, const std::filesystem::path& path) {
+    const std::string_view start = input.peek();
+    if (const auto wrapping = describe_wrapping(start)) return failure("the file is " + *wrapping);
+    if (starts_with_frame(start)) return own_data(path.empty() ? "FILE" : path);
+    const bool database = format_.empty() ? Bolt::recognises(start) : !wants_text();
+    if (database && !path.empty()) {
+      const auto bytes = map_unpacked(input);
+      return bytes ? read_database(path, *bytes) : std::unexpected(bytes.error());
+    }
+    if (database && !format_.empty())
+      return failure("the format " + format_ + " cannot be read from a pipe; name its path");
+    std::istream text(&input);
+    return read_text_keys(text, {format_, sources_.exact}, keys_);
+  }
+
+  // A database is read in any order, so it is unpacked into a temporary file without a name.
+  Result<std::string_view> map_unpacked(UnpackedInput& input) {
+    const char* const chosen = std::getenv("TMPDIR");
+    const std::string directory = chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp";
+    std::string name = directory + "/anchorctl-XXXXXX";
+    const auto failed = [&] {
+      const int reason = errno;
+      return std::unexpected(
+          io::system_error("cannot unpack it in " + directory + " (TMPDIR)", reason));
+    };
+    const Descriptor file(::mkostemp(name.data(), O_CLOEXEC));
+    if (file.number() < 0) return failed();
+    ::unlink(name.c_str());
+    for (std::string_view rest = input.take(); !rest.empty();
+         rest = rest.empty() ? input.take() : rest) {
+      const ssize_t written = ::write(file.number(), rest.data(), rest.size());
+      if (written < 0) return failed();
+      rest.remove_prefix(static_cast<std::size_t>(written));
+    }
+    if (input.error()) return std::unexpected(*input.error());
+    return map("/proc/self/fd/" + std::to_string(file.number()));
+  }
 
   Result<std::string_view> map(const std::string& path) {
     auto file = MappedFile::open(path);

@@ -13,6 +13,7 @@ struct ImportSources {
   std::vector<std::string> paths;  // "-" is standard input
   std::string format;              // empty: recognised from each path's content
   GoCluster go_cluster;
+  bool exact = false;  // see TextFormat
 };
 
 // Reads all sources into `keys`. Errors name the path.

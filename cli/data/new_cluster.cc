@@ -9,6 +9,7 @@
 #include "core/raft/successor.h"
 #include "io/net/host_port.h"
 #include "io/net/server_name.h"
+#include "io/storage/file.h"
 #include "io/storage/offline_directory.h"
 
 namespace anchor::cli {
@@ -68,6 +69,7 @@ void NewCluster::declare_revision_gap(Arguments& arguments) {
 
 Result<void> NewCluster::check() const {
   if (directory.empty()) return failure("the name of the directory is empty");
+  if (auto plain = io::check_no_tilde(directory); !plain) return plain;
   if (member.id.empty()) return failure("--id is required");
   const auto address = io::parse_host_port(member.address);
   if (!address) return failure("--advertise is required");
@@ -117,12 +119,14 @@ void print_new_cluster(const Json& description, const Context& context) {
   fields.erase("start");
   fields.erase("peers");
   print_fields(fields, context);
-  context.console.out << "\nStart the new cluster's first server (behind NAT, with its usual "
-                         "--listen and --advertise):\n  "
-                      << printable(text_in(description, "start"))
-                      << "\nThen start the other servers with empty directories, without "
-                         "--bootstrap-expect, and with --peers "
-                      << printable(text_in(description, "peers")) << "\n";
+  context.console.out
+      << "\nStart the new cluster's first server (behind NAT, with its usual "
+         "--listen and --advertise):\n  "
+      << printable(text_in(description, "start"))
+      << "\nIts usual configuration works too, if this directory is moved to the configured place."
+         "\nThen start the other servers with empty directories; move their old ones aside. Their "
+         "usual options work, if --peers names "
+      << printable(text_in(description, "peers")) << "\n";
   if (description.contains("access_control")) {
     print_note("access control is on, with the users and tokens of the source", context,
                "add --tls-cert, --tls-key and --tls-ca; without them the peer port is unprotected");

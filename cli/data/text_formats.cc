@@ -64,6 +64,28 @@ Result<void> add_consul_record(const Record& record, KeySet& keys) {
   return keys.add(*key, *value);
 }
 
+// etcd prints keys and values in base64, and leaves out fields that are empty or zero. anchor's own
+// lists have the same names, but always have a lease, whose id every JSON parser can hold.
+bool is_etcd_record(const Record& record) {
+  if (record.find("mod_revision") == nullptr || record.find("encoding") != nullptr ||
+      record.find("key_encoding") != nullptr)
+    return false;
+  if (record.number("lease").value_or(UINT64_MAX) <= io::kLastNumber) return false;
+  return field_bytes(record, "key", true) &&
+         (record.find("value") == nullptr || field_bytes(record, "value", true));
+}
+
+Result<void> add_etcd_record(const Record& record, KeySet& keys) {
+  const auto key = field_bytes(record, "key", true);
+  const auto value = record.find("value") == nullptr ? "" : field_bytes(record, "value", true);
+  if (!key || !value)
+    return failure((key ? value : key).error().message +
+                   "; if keys and values are plain text, use --format jsonl");
+  if (record.find("lease") != nullptr)
+    keys.note("the TTL of a key's lease is not in etcd's record; the key will not expire");
+  return keys.add(*key, *value);
+}
+
 // Refuses a repeated field, and notes unknown ones.
 Result<void> check_field_names(const Record& record, KeySet& keys) {
   static constexpr auto kKnown = std::to_array<std::string_view>(
@@ -81,6 +103,10 @@ Result<void> check_field_names(const Record& record, KeySet& keys) {
 // Without a format, Consul's records are recognised by two signs, which must agree.
 Result<void> add_json_record(const Record& record, bool in_array, std::string_view format,
                              KeySet& keys) {
+  if (format == "etcd-json") return add_etcd_record(record, keys);
+  if (record.find("kvs") != nullptr && record.find("key") == nullptr) {
+    return failure("this is a whole answer, not a key; pass it through: jq -c '.kvs[]'");
+  }
   if (Result<void> checked = check_field_names(record, keys); !checked) return checked;
   if (format.empty() && in_array != (record.find("flags") != nullptr)) {
     return failure(
@@ -94,8 +120,15 @@ Result<void> add_json_record(const Record& record, bool in_array, std::string_vi
 // Accepts objects and arrays of objects, with any white space between and within them.
 Result<void> read_json_keys(TextInput& text, std::string_view format, KeySet& keys) {
   bool array = false;
+  bool first = true;
   const TakeRecord add = [&](const Record& record) {
     text.end_record();
+    if (std::exchange(first, false) && format.empty() && is_etcd_record(record)) {
+      format = "etcd-json";
+      keys.note(
+          "the records are etcd's, so keys and values are decoded from base64; --format jsonl "
+          "takes them as they are");
+    }
     return add_json_record(record, array, format, keys);
   };
   std::istream stream(&text);
@@ -127,17 +160,19 @@ bool looks_like_json(std::string_view start) {
 
 }  // namespace
 
-Result<void> read_text_keys(std::istream& source, std::string_view format, KeySet& keys) {
+Result<void> read_text_keys(std::istream& source, const TextFormat& format, KeySet& keys) {
   TextInput text(source);
-  const bool json = format.empty() ? looks_like_json(text.peek()) : format != "csv";
-  Result<void> read = json ? read_json_keys(text, format, keys) : read_csv(text, keys);
+  const bool json = format.name.empty() ? looks_like_json(text.peek()) : format.name != "csv";
+  Result<void> read =
+      json ? read_json_keys(text, format.name, keys) : read_csv(text, format.exact, keys);
   if (text.error()) return std::unexpected(*text.error());
-  if (!read && format.empty()) read.error().message += json ? " (read as JSON)" : " (read as CSV)";
+  if (!read && format.name.empty())
+    read.error().message += json ? " (read as JSON)" : " (read as CSV)";
   return read;
 }
 
-TextKeyWriter::TextKeyWriter(std::string format, std::string& text)
-    : format_(std::move(format)), text_(text) {
+TextKeyWriter::TextKeyWriter(const TextFormat& format, std::string& text)
+    : format_(format.name), exact_(format.exact), text_(text) {
   if (format_ == "csv") append_csv_row(text_, "key", "value");
   if (format_ == "consul") text_ += '[';
 }
@@ -152,7 +187,10 @@ Result<void> TextKeyWriter::add(const ExportedKey& item) {
       return valid_utf8(bytes) && !bytes.contains('\0');
     };
     if (!is_text(item.key) || !is_text(item.value)) return binary();
-    append_csv_row(text_, item.key, item.value);
+    const auto key = exact_ ? std::nullopt : guard_formula(item.key);
+    const auto value = exact_ ? std::nullopt : guard_formula(item.value);
+    guarded_cells_ += (key ? 1 : 0) + (value ? 1 : 0);
+    append_csv_row(text_, key ? *key : item.key, value ? *value : item.value);
   } else if (format_ == "consul") {
     if (!valid_utf8(item.key)) return binary();
     text_ += std::exchange(first_, false) ? "\n{" : ",\n{";

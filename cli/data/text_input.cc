@@ -74,7 +74,7 @@ Result<void> TextInput::read_piece() {
   record_bytes_ += piece_.size();
   if (!piece_.contains('\0')) return {};
   return failure(
-      "binary data in an unknown format. Unpack a compressed file, and save a spreadsheet as CSV. "
+      "binary data in an unknown format. Save a spreadsheet as CSV. "
       "A database cannot be read from a pipe");
 }
 

@@ -6,6 +6,7 @@
 
 #include "cli/http/answer.h"
 #include "cli/http/endpoint.h"
+#include "cli/http/host_names.h"
 
 namespace anchor::cli {
 namespace {
@@ -57,6 +58,7 @@ struct Client::Tries {
   // Set if an earlier attempt may have been applied, or may still be.
   std::optional<Failure> unknown{};
   std::optional<Duration> pause{};
+  bool awaits_lookup = false;
 
   Duration left() const {
     return std::max(std::chrono::duration_cast<Duration>(deadline - Clock::now()), Duration(1));
@@ -109,12 +111,14 @@ Reply Client::send_until(HttpRequestOut request, Clock::time_point deadline) {
   while (true) {
     tries.unreached.clear();
     tries.pause.reset();
+    tries.awaits_lookup = false;
     if (auto settled = try_all(request, tries)) return std::move(*settled);
     const Duration pause = tries.pause.value_or(kPauseBetweenRounds);
     if (tries.unknown) {
       // Only a reply can settle the outcome, so retry even if little time is left.
       if (pause > tries.left()) return std::unexpected(std::move(*tries.unknown));
     } else if (!tries.refused) {
+      if (tries.awaits_lookup && pause < tries.left()) continue;
       return std::unexpected(unreachable(tries.unreached, tries.tls_hint));
     } else if (!tries.pause || pause + least_for(request, options_.timeout) > tries.left()) {
       return std::unexpected(std::move(*tries.refused));
@@ -126,6 +130,7 @@ Reply Client::send_until(HttpRequestOut request, Clock::time_point deadline) {
 
 std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries) {
   std::vector<std::string> to_ask = endpoints_;
+  if (!std::exchange(lookups_begun_, true)) begin_lookups(to_ask);
   for (std::size_t i = 0; i < to_ask.size(); ++i) {
     const std::string endpoint = to_ask[i];
     const Duration left = tries.left();
@@ -142,7 +147,9 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
       timeouts.whole += wait;
       timeouts.worth_waiting = liveness_check(endpoint, request.stop);
     }
-    Verdict verdict = judge(endpoint, request, exchange(sender_, endpoint, attempt, timeouts));
+    auto answer = exchange(sender_, endpoint, attempt, timeouts);
+    tries.awaits_lookup |= !answer && answer.error().awaits_lookup;
+    Verdict verdict = judge(endpoint, request, std::move(answer));
     if (auto* reply = std::get_if<HttpReplyIn>(&verdict)) {
       move_to_front(endpoint);
       return std::move(*reply);

@@ -99,6 +99,7 @@ class Client {
   std::vector<std::string> endpoints_;  // in the order in which they are tried
   HttpSender sender_;
   std::set<std::string> noted_;
+  bool lookups_begun_ = false;
   KeptSessions kept_sessions_;
   // The cluster's state, as read_status() found it.
   std::string session_scope_;  // see ClientOptions::session_scope

@@ -2,14 +2,17 @@
 
 #include <curl/curl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <ctime>
 #include <memory>
 #include <system_error>
 #include <utility>
 
+#include "cli/http/host_names.h"
 #include "core/base/assert.h"
 
 namespace anchor::cli {
@@ -40,9 +43,11 @@ struct HttpTransfer {
   };
   using HeaderList = std::unique_ptr<curl_slist, ListDeleter>;
 
-  // `handle` must be new or reset. It and the request must outlive the transfer.
+  // `handle` must be new or reset. It, `security` and the request must outlive the transfer.
+  // `addresses` is empty if the endpoint needs no lookup.
   HttpTransfer(CURL* handle, const Security& security, const std::string& endpoint,
-               const HttpRequestOut& to_send, HttpTimeouts limits);
+               const io::IpAddresses& addresses, const HttpRequestOut& to_send,
+               HttpTimeouts limits);
   ~HttpTransfer() { curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, nullptr); }
   HttpTransfer(const HttpTransfer&) = delete;
   HttpTransfer& operator=(const HttpTransfer&) = delete;
@@ -60,6 +65,8 @@ struct HttpTransfer {
   Clock::time_point heard = Clock::now();
   std::array<char, CURL_ERROR_SIZE> detail{};
   HeaderList headers{};
+  HeaderList resolved{};
+  std::optional<std::string> host_name{};
 };
 
 namespace {
@@ -161,6 +168,22 @@ int count_send(void* target, char*, char*, int, int) {
   return CURL_PREREQFUNC_OK;
 }
 
+// Keeps a connection from being reused once the certificate's file has changed.
+void follow_renewals(CURL* curl, const std::string& certificate_file) {
+  // A resumed session would keep the old certificate.
+  curl_easy_setopt(curl, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+  if (struct stat file{};
+      ::stat(certificate_file.c_str(), &file) == 0 && file.st_ctime <= std::time(nullptr)) {
+    curl_easy_setopt(curl, CURLOPT_MAXLIFETIME_CONN,
+                     std::max<long>(1, std::time(nullptr) - file.st_ctime - 2));
+  }
+}
+
+CURLcode prepare_tls(CURL*, void* context, void* security) {
+  static_cast<const Security*>(security)->prepare_tls(context);
+  return CURLE_OK;
+}
+
 // The files are read for each connection, so that a long command uses renewed certificates.
 void set_tls(CURL* curl, const Security& security) {
   curl_easy_setopt(curl, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
@@ -173,6 +196,11 @@ void set_tls(CURL* curl, const Security& security) {
     curl_easy_setopt(curl, CURLOPT_SSLCERT, security.certificate_file.c_str());
     curl_easy_setopt(curl, CURLOPT_SSLKEY, security.key_file.c_str());
     curl_easy_setopt(curl, CURLOPT_KEYPASSWD, "");  // OpenSSL would ask on the terminal
+    follow_renewals(curl, security.certificate_file);
+  }
+  if (security.prepare_tls != nullptr) {
+    curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, prepare_tls);
+    curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, &security);
   }
 }
 
@@ -278,6 +306,19 @@ std::optional<NoReply> handshake_problem(CURLcode result, const std::string& det
                  .tls_hint = "for a server without TLS, write http:// before the endpoint"};
 }
 
+// Returns the failure for a name that has no addresses. Requires: it has none.
+NoReply unresolved(const std::string& host, const std::optional<Result<io::IpAddresses>>& found) {
+  return {.cause = host_names().trouble(host), .awaits_lookup = !found};
+}
+
+// Returns the timeouts that are left of those that began at this time.
+HttpTimeouts left_of(HttpTimeouts timeouts, Clock::time_point began) {
+  const auto spent = std::chrono::duration_cast<Duration>(Clock::now() - began);
+  timeouts.connect -= spent;
+  timeouts.whole -= spent;
+  return timeouts;
+}
+
 }  // namespace
 
 std::string in_one_unit(Duration duration) {
@@ -316,8 +357,14 @@ std::optional<std::string_view> HttpReplyIn::header(std::string_view name) const
 }
 
 HttpTransfer::HttpTransfer(CURL* handle, const Security& security, const std::string& endpoint,
-                           const HttpRequestOut& to_send, HttpTimeouts limits)
+                           const io::IpAddresses& addresses, const HttpRequestOut& to_send,
+                           HttpTimeouts limits)
     : curl(handle), request(to_send), timeouts(std::move(limits)) {
+  if (!addresses.empty()) {
+    host_name = name_to_look_up(endpoint);
+    append_header(resolved, resolved_endpoint(endpoint, addresses));
+    curl_easy_setopt(curl, CURLOPT_RESOLVE, resolved.get());
+  }
   curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, detail.data());
   set_up(curl, security.url_of(endpoint) + request.target, *this);
   if (security.https) set_tls(curl, security);
@@ -335,8 +382,10 @@ std::expected<HttpReplyIn, NoReply> HttpTransfer::finish(CURLcode result) {
       problem->maybe_sent = sends > (result == CURLE_RECV_ERROR ? 1 : 0);
       return std::unexpected(*std::move(problem));
     }
-    return std::unexpected(NoReply{.cause = system_cause(*this, result).value_or(cause),
-                                   .maybe_sent = maybe_sent(curl)});
+    const std::string dns = host_name && sends == 0 ? host_names().trouble(*host_name) : "";
+    return std::unexpected(NoReply{
+        .cause = system_cause(*this, result).value_or(cause) + (dns.empty() ? "" : "; " + dns),
+        .maybe_sent = maybe_sent(curl)});
   }
   reply.status = status_of(curl);
   reply.resent = sends > 1;
@@ -360,28 +409,32 @@ HttpSender::~HttpSender() {
 std::expected<HttpReplyIn, NoReply> HttpSender::exchange(const std::string& endpoint,
                                                          const HttpRequestOut& request,
                                                          const HttpTimeouts& timeouts) {
+  const auto began = Clock::now();
+  io::IpAddresses addresses;
+  if (const auto host = name_to_look_up(endpoint)) {
+    const auto found =
+        host_names().wait_for(*host, std::min(timeouts.connect, timeouts.whole), request.stop);
+    if (!found || !*found) return std::unexpected(unresolved(*host, found));
+    addresses = **found;
+  }
   curl_easy_reset(curl_);  // keeps connections
-  HttpTransfer transfer(curl_, security_, endpoint, request, timeouts);
+  HttpTransfer transfer(curl_, security_, endpoint, addresses, request, left_of(timeouts, began));
   return transfer.finish(curl_easy_perform(curl_));
 }
 
 // Must not move, because libcurl writes into it.
 struct HttpExchanges::Exchange {
-  Exchange(const Security& security, const std::string& endpoint, HttpRequestOut to_send,
-           const HttpTimeouts& timeouts, Answered to_call)
-      : request(std::move(to_send)),
-        answered(std::move(to_call)),
-        handle(curl_easy_init()),
-        transfer(handle.get(), security, endpoint, request, timeouts) {}
-
   struct HandleDeleter {
     void operator()(CURL* curl) const { curl_easy_cleanup(curl); }
   };
 
+  std::string endpoint;
   HttpRequestOut request;
+  HttpTimeouts timeouts;
   Answered answered;
-  std::unique_ptr<CURL, HandleDeleter> handle;
-  HttpTransfer transfer;
+  Clock::time_point began = Clock::now();
+  std::unique_ptr<CURL, HandleDeleter> handle{curl_easy_init()};
+  std::optional<HttpTransfer> transfer{};  // nullopt while the endpoint's name is looked up
 };
 
 HttpExchanges::HttpExchanges(Security security) : security_(std::move(security)) {
@@ -400,18 +453,47 @@ HttpExchanges::~HttpExchanges() {
 
 void HttpExchanges::start(const std::string& endpoint, HttpRequestOut request,
                           const HttpTimeouts& timeouts, Answered answered) {
-  exchanges_.push_back(std::make_unique<Exchange>(security_, endpoint, std::move(request), timeouts,
-                                                  std::move(answered)));
-  const CURLMcode added = curl_multi_add_handle(multi_, exchanges_.back()->handle.get());
-  ANCHOR_ASSERT(added == CURLM_OK);
+  exchanges_.push_back(
+      std::make_unique<Exchange>(endpoint, std::move(request), timeouts, std::move(answered)));
+}
+
+bool HttpExchanges::begin_resolved() {
+  std::vector<std::pair<Answered, NoReply>> failed;
+  for (std::unique_ptr<Exchange>& exchange : exchanges_) {
+    if (exchange->transfer) continue;
+    const HttpTimeouts left = left_of(exchange->timeouts, exchange->began);
+    io::IpAddresses addresses;
+    if (const auto host = name_to_look_up(exchange->endpoint)) {
+      const auto found =
+          host_names().find(*host, left.connect < exchange->timeouts.connect * 3 / 4);
+      if (!found && left.connect > Duration::zero()) continue;
+      if (!found || !*found) {
+        failed.emplace_back(std::move(exchange->answered), unresolved(*host, found));
+        exchange.reset();
+        continue;
+      }
+      addresses = **found;
+    }
+    exchange->transfer.emplace(exchange->handle.get(), security_, exchange->endpoint, addresses,
+                               exchange->request, left);
+    const CURLMcode added = curl_multi_add_handle(multi_, exchange->handle.get());
+    ANCHOR_ASSERT(added == CURLM_OK);
+  }
+  std::erase(exchanges_, nullptr);
+  for (auto& [answered, problem] : failed) answered(std::unexpected(std::move(problem)));
+  return !failed.empty();
 }
 
 void HttpExchanges::wait(std::span<pollfd> descriptors, Duration longest) {
   std::vector<curl_waitfd> waited;
   for (const pollfd& each : descriptors) waited.push_back({each.fd, CURL_WAIT_POLLIN, 0});
+  const bool any_failed = begin_resolved();
   int running = 0;
   curl_multi_perform(multi_, &running);
-  if (!deliver_replies()) {
+  if (!deliver_replies() && !any_failed) {
+    if (std::ranges::any_of(exchanges_, [](const auto& each) { return !each->transfer; })) {
+      longest = std::min<Duration>(longest, 10 * io::NameCache::kPollInterval);
+    }
     const auto ms = std::chrono::ceil<std::chrono::milliseconds>(std::max(longest, Duration(0)));
     curl_multi_poll(multi_, waited.data(), static_cast<unsigned>(waited.size()),
                     static_cast<int>(ms.count()), nullptr);
@@ -435,7 +517,7 @@ bool HttpExchanges::deliver_replies() {
     ANCHOR_ASSERT(found != exchanges_.end());
     const std::unique_ptr<Exchange> done = std::move(*found);
     exchanges_.erase(found);
-    Answer answer = done->transfer.finish(result);
+    Answer answer = done->transfer->finish(result);
     curl_multi_remove_handle(multi_, handle);
     done->answered(std::move(answer));
   }

@@ -91,6 +91,8 @@ struct NoReply {
   bool maybe_sent = false;
   // What to check if a server runs there, but its TLS options do not match; otherwise empty.
   std::string tls_hint{};
+  // The name server has not answered yet. The lookup goes on, so a later attempt may succeed.
+  bool awaits_lookup = false;
 };
 
 // Returns the problem if this is the reply of a TLS port to a plain request.
@@ -148,6 +150,8 @@ class HttpExchanges {
  private:
   struct Exchange;
 
+  // Begins the exchanges whose endpoint has an address now. Returns whether one has failed.
+  bool begin_resolved();
   bool deliver_replies();
 
   const Security security_;

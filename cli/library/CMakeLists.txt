@@ -21,6 +21,7 @@ add_library(anchor_client STATIC $<TARGET_OBJECTS:anchor_client_api> ${http}
   ${root}/core/base/assert.cc
   ${root}/core/base/text.cc
   ${root}/io/net/host_port.cc
+  ${root}/io/net/name_cache.cc
   ${root}/io/http/http_message.cc
   ${root}/io/http/percent_encoding.cc
   ${root}/io/text/json_fields.cc)

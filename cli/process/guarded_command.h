@@ -17,7 +17,8 @@ class GuardedCommand {
  public:
   // Starts the guard and the command. To end processes, the guard sends SIGTERM, and SIGKILL to
   // those that still run after `grace`. `end` is as in run_until(), and holds from the command's
-  // first instruction on. Requires: this process has no other threads yet.
+  // first instruction on. Requires: this process has no other threads yet, except for lookups of
+  // names.
   static Result<GuardedCommand> start(const ChildOptions& options, Duration grace,
                                       BootClock::time_point end = BootClock::time_point::max());
 

@@ -201,32 +201,36 @@ AccessRows user_rows(const Json& users) {
   return rows;
 }
 
+// Prints only the token on standard output, so that a script can capture it.
+ExitCode print_token(const AccessAnswer& answer, const Context& context) {
+  if (!answer) return report(answer.error(), context);
+  const std::string token = printable(text_in(*answer, "token"));
+  if (token.empty()) return report(foreign_reply("token"), context);
+  print_note("token " + std::to_string(number_in(*answer, "token_id")) + " of " +
+                 text_in(*answer, "name") + " is shown only once",
+             context);
+  if (context.options.format != OutputFormat::kRaw) return show_done(answer, token, context);
+  context.console.out << token;
+  return ExitCode::kOk;
+}
+
 // A verb about one user.
 class UserVerb : public Verb {
  public:
   void declare(Arguments& arguments) override {
-    arguments.access_name("USER", "the user's name", name_);
+    arguments.user_name("USER", "the user's name", name_);
   }
 
  protected:
   std::string target() const { return "/auth/users/" + name_; }
 
-  // Prints only the token on standard output, so that a script can capture it.
   ExitCode show_token(AccessAnswer answer, const Context& context) const {
     if (!answer && answer.error().code == ExitCode::kUnknown) {
       answer.error().hint = "check with 'anchorctl user show " + name_ +
                             "'. A lost token cannot be shown: 'anchorctl user token " + name_ +
                             " --add' creates another, and --revoke ID removes the lost one";
     }
-    if (!answer) return report(answer.error(), context);
-    const std::string token = printable(text_in(*answer, "token"));
-    if (token.empty()) return report(foreign_reply("token"), context);
-    print_note("token " + std::to_string(number_in(*answer, "token_id")) + " of " + name_ +
-                   " is shown only once",
-               context);
-    if (context.options.format != OutputFormat::kRaw) return show_done(answer, token, context);
-    context.console.out << token;
-    return ExitCode::kOk;
+    return print_token(answer, context);
   }
 
   std::string name_;
@@ -242,7 +246,7 @@ class UserAddVerb final : public UserVerb {
         "anchorctl user add deploy --role app --no-token    for a client certificate"};
   }
   void declare(Arguments& arguments) override {
-    arguments.access_name("NAME", "the new user's name", name_);
+    arguments.user_name("NAME", "the new user's name", name_);
     fields_.declare(arguments);
     arguments.flag("--no-token", "create no token, for a user with a client certificate",
                    no_token_);
@@ -322,6 +326,65 @@ class UserTokenVerb final : public UserVerb {
   std::optional<std::string> revoke_;
 };
 
+class UserPasswordVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"user password", "change your own password; needs the old one, and no right",
+            "anchorctl --user anna user password        asks for the old and the new one\n"
+            "anchorctl user password anna --old-password-file old --password-file new"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.text("name", "NAME", "your user's name (default: --user)", name_);
+    arguments.text("--old-password-file", "FILE|-",
+                   "read the old password from a file (default: that of --user, or ask)",
+                   old_file_);
+    arguments.text("--password-file", "FILE|-", "read the new password from a file (default: ask)",
+                   new_.password_file);
+  }
+  ExitCode run(const Context& context) const override {
+    const Security& security = context.options.security;
+    const std::string user = name_.empty() ? security.user : name_;
+    if (user.empty()) return report({ExitCode::kUsage, "name your user, or give --user"}, context);
+    const auto old = old_file_ ? read_password_file(*old_file_, context.console)
+                     : user == security.user
+                         ? security.password
+                         : ask_password("old password of " + printable(user), context.console,
+                                        "use --old-password-file");
+    if (!old) return report(old.error(), context);
+    UserFields asked = new_;
+    asked.asks_password = !asked.password_file;
+    auto fields = asked.read(user, context.console);
+    if (!fields) return report(fields.error(), context);
+    if (!valid_utf8(user + *old))
+      return report({ExitCode::kUsage, "the name or the old password is not in UTF-8"}, context);
+    fields->update({{"user", user}, {"old_password", *old}});
+    return show_done(change_access(HttpMethod::kPost, "/auth/password", *fields, context),
+                     "changed the password of " + printable(user), context);
+  }
+
+ private:
+  std::string name_;
+  std::optional<std::string> old_file_;
+  UserFields new_;
+};
+
+class UserRotateVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"user rotate", "replace your own token, and print the new one; needs no right",
+            "ANCHOR_TOKEN=$(cat token) anchorctl user rotate > token.new && mv token.new token"};
+  }
+  ExitCode run(const Context& context) const override {
+    auto answer = change_access(HttpMethod::kPost, "/auth/token", {}, context);
+    if (!answer && answer.error().code == ExitCode::kUnknown) {
+      answer.error().hint =
+          "if 'anchorctl whoami' no longer knows the old token, root must add another: 'anchorctl "
+          "user token NAME --add'";
+    }
+    return print_token(answer, context);
+  }
+};
+
 class UserListVerb final : public Verb {
  public:
   VerbHelp help() const override { return {"user list", "show all users", "anchorctl user list"}; }
@@ -387,11 +450,35 @@ AccessRows role_rows(const Json& roles) {
   return rows;
 }
 
+class WhoamiVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"whoami", "show your user, and the rights of all its roles", "anchorctl whoami"};
+  }
+  ExitCode run(const Context& context) const override {
+    return show_access(ask_json(context.client, {.target = "/auth"}), context, [](const Json& own) {
+      const std::string user = text_in(own, "user");
+      AccessRows rows{{{"user"}, {user.empty() ? "-" : printable(user)}},
+                      {{"roles"}, list_cell(own, "roles")}};
+      if (!list_in(own, "rights").empty()) rows.push_back({{"rights"}, list_cell(own, "rights")});
+      for (const char* right : {"read", "write"}) {
+        for (const Json& keys : list_in(own, right))
+          rows.push_back({{right}, {granted_keys_text(keys)}});
+      }
+      if (!user.empty() && !own.contains("read"))
+        rows.push_back({{"rights"}, {"not reported by this older server"}});
+      if (!is_set_in(own, "enabled"))
+        rows.push_back({{"access control"}, {"off, so everything is allowed"}});
+      return rows;
+    });
+  }
+};
+
 // A verb about one role.
 class RoleVerb : public Verb {
  public:
   void declare(Arguments& arguments) override {
-    arguments.access_name("ROLE", "the role's name", name_);
+    arguments.role_name("ROLE", "the role's name", name_);
   }
 
  protected:
@@ -520,9 +607,10 @@ class RoleRemoveVerb final : public RoleVerb {
 }  // namespace
 
 Verbs access_verbs() {
-  return make_verbs<AuthStatusVerb, AuthEnableVerb, AuthDisableVerb, UserAddVerb, UserSetVerb,
-                    UserTokenVerb, UserListVerb, UserShowVerb, UserRemoveVerb, RoleSetVerb,
-                    RoleListVerb, RoleShowVerb, RoleRemoveVerb>();
+  return make_verbs<WhoamiVerb, AuthStatusVerb, AuthEnableVerb, AuthDisableVerb, UserAddVerb,
+                    UserSetVerb, UserTokenVerb, UserPasswordVerb, UserRotateVerb, UserListVerb,
+                    UserShowVerb, UserRemoveVerb, RoleSetVerb, RoleListVerb, RoleShowVerb,
+                    RoleRemoveVerb>();
 }
 
 }  // namespace anchor::cli

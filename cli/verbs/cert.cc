@@ -68,6 +68,25 @@ class StagedPem {
   const std::string part_path_;
 };
 
+// Returns why servers that trust this CA would refuse the certificate.
+Result<void> check_issued(const io::CertificateRequest& request, io::CertifiedKey issued,
+                          const io::PemFile& authority) {
+  using io::TlsContext;
+  issued.certificate.path = "the new certificate";
+  const auto context = TlsContext::create(issued, authority, TlsContext::Expects::kNothing);
+  if (!context) return std::unexpected(context.error());
+  for (const std::string& host : request.hosts) {
+    if (context->own_certificate_covers(host.starts_with('*') ? "a" + host.substr(1) : host))
+      continue;
+    return failure(in_quotes(host) +
+                   " would match no host: '*.' must be followed by at least two labels of letters, "
+                   "digits and '-'");
+  }
+  return context->verify_own_certificate(request.kind == CertificateKind::kServer
+                                             ? TlsContext::Use::kAsServer
+                                             : TlsContext::Use::kAsClient);
+}
+
 // Creates a key and its certificate.
 class CertVerb : public Verb {
  public:
@@ -84,6 +103,7 @@ class CertVerb : public Verb {
   }
   Result<void> check(const GlobalOptions&) const override {
     if (directory_.empty()) return failure("--dir is empty");
+    if (auto plain = io::check_no_tilde(directory_); !plain) return plain;
     if (lower_case(request_.name) == "ca") return failure("the name 'ca' is reserved for the CA");
     return {};
   }
@@ -128,6 +148,13 @@ std::expected<io::CertifiedKey, Failure> CertVerb::issue() const {
   }
   auto issued = io::issue_certificate(request, authority);
   if (!issued) return std::unexpected(Failure{ExitCode::kFailed, issued.error().message});
+  const auto accepted =
+      is_ca() ? Result<void>() : check_issued(request, *issued, authority.certificate);
+  if (!accepted) {
+    return std::unexpected(Failure{
+        ExitCode::kFailed, "servers would refuse this certificate: " + accepted.error().message,
+        "nothing was written"});
+  }
   return *std::move(issued);
 }
 
@@ -221,7 +248,7 @@ class CertClientVerb final : public CertVerb {
             "anchorctl cert client deploy               writes deploy.crt and deploy.key"};
   }
   void declare(Arguments& arguments) override {
-    arguments.access_name("USER", "the user's name", request_.name);
+    arguments.user_name("USER", "the user's name", request_.name);
     CertVerb::declare(arguments);
   }
 };

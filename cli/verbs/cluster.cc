@@ -81,6 +81,8 @@ std::vector<Cell> node_row(const NodeView& view) {
     role = {"Removed", Color::kYellow};
   } else if (view.foreign) {
     role = {"other cluster", Color::kYellow};
+  } else if (monitor::is_no_cluster(text_in(*view.status, "cluster_id"))) {
+    role = {"no data", Color::kYellow};
   } else if (role.text == "Leader") {
     role.color = Color::kGreen;
   }

@@ -73,10 +73,11 @@ std::vector<Peer> peers_of(const NodeView& view) {
   return peers;
 }
 
-// Marks a node of another cluster. The first node that answers determines which cluster is meant.
+// Marks a node of another cluster. The first node with data determines which cluster is meant.
 void note_foreign(NodeView& view, std::string& cluster_id) {
   if (!view.status) return;
   const std::string id = text_in(*view.status, "cluster_id");
+  if (monitor::is_no_cluster(id)) return;
   if (cluster_id.empty()) cluster_id = id;
   if (id == cluster_id || id.empty()) return;
   view.foreign = true;
@@ -130,6 +131,9 @@ std::vector<NodeView> view_cluster(const Context& context) {
     add(views, std::move(view));
   }
   for (const Peer& peer : peers) {
+    // A server of another cluster may answer there.
+    if (!peer.endpoint.empty() && std::ranges::count(views, peer.endpoint, &NodeView::endpoint) > 0)
+      continue;
     add(views, {.endpoint = peer.endpoint, .id = peer.id, .problem = "its address is not known"});
   }
   std::ranges::sort(views, {},

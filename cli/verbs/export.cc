@@ -10,6 +10,7 @@
 #include "cli/verbs/key_list.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
+#include "io/storage/file.h"
 #include "io/storage/offline_directory.h"
 
 namespace anchor::cli {
@@ -145,6 +146,8 @@ class ExportVerb final : public Verb {
                    "read a snapshot file or a stopped server's data directory", from_);
     arguments.choice("--format", "jsonl|csv|dir|consul",
                      "the format (default jsonl, or csv for a file *.csv)", format_);
+    arguments.flag("--exact", "csv: put no apostrophe before cells that a spreadsheet would run",
+                   exact_);
     arguments.text("-o,--output", "FILE|DIR|-",
                    "where to write the keys (default: standard output)", path_);
   }
@@ -155,7 +158,7 @@ class ExportVerb final : public Verb {
     if (format_ == "dir" && path_ == "-") return failure("--format dir requires -o DIR");
     if (from_ && path_ != "-" && is_within(path_, *from_))
       return failure("-o must be outside the source, which is only read");
-    return {};
+    return io::check_no_tilde(path_);
   }
   bool asks_servers() const override { return !from_; }
   ExitCode run(const Context& context) const override {
@@ -176,6 +179,7 @@ class ExportVerb final : public Verb {
   std::optional<std::string> from_;
   std::string format_;
   std::string path_ = "-";
+  bool exact_ = false;
 };
 
 Exported ExportVerb::for_each_key(const Context& context,
@@ -213,20 +217,32 @@ Exported ExportVerb::write_text(const Context& context) const {
   auto sink = Sink::open(path_, is_standard_output(path_), context.console);
   if (!sink) return std::unexpected(sink.error());
   std::string text;
-  TextKeyWriter writer(format(), text);
+  TextKeyWriter writer({format(), exact_}, text);
+  const auto flush = [&] {
+    if (is_standard_output(path_) && context.console.out_is_terminal) {
+      text = format() == "csv" ? for_terminal(text) : json_for_terminal(text);
+    }
+    Result<void> written = sink->append(text);
+    text.clear();
+    return written;
+  };
   Exported listed = for_each_key(context, [&](const ExportedKey& item) -> Exported {
     constexpr std::size_t kBufferBytes = 256 << 10;
     if (const auto added = writer.add(item); !added)
       return std::unexpected(Failure{ExitCode::kFailed, added.error().message});
     if (text.size() < kBufferBytes) return {};
-    const Result<void> written = sink->append(text);
-    text.clear();
+    const Result<void> written = flush();
     return written ? Exported() : std::unexpected(unwritable(written.error()));
   });
   if (!listed) return listed;
   writer.finish();
-  Result<void> written = sink->append(text);
+  Result<void> written = flush();
   if (written) written = sink->finish();
+  if (written && writer.guarded_cells() > 0) {
+    print_note("cells that a spreadsheet would run got an apostrophe in front: " +
+                   grouped(writer.guarded_cells()),
+               context, "'anchorctl import' removes it again; --exact writes cells as they are");
+  }
   return written ? Exported() : std::unexpected(unwritable(written.error()));
 }
 

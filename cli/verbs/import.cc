@@ -26,7 +26,7 @@ void print_planned_keys(const KeySet& keys, const Uploaded& planned, const Conte
       io::put_bytes(line, "key", "key_encoding", at.item()->key());
       print_json(line, context);
     } else {
-      context.console.out << action << " " << printable(at.item()->key()) << "\n";
+      context.console.out << action << " " << list_text(at.item()->key(), context.console) << "\n";
     }
   }
 }
@@ -45,12 +45,14 @@ class ImportVerb final : public Verb {
         .words("paths", "FILE|DIR|-", "the sources, which are only read; -: standard input",
                sources_.paths)
         .required();
-    arguments.choice("--format", "jsonl|csv|dir|consul|anchor-go|hashicorp|etcd",
+    arguments.choice("--format", "jsonl|csv|dir|consul|anchor-go|hashicorp|etcd|etcd-json",
                      "the sources' format (default: recognised from the content)", sources_.format);
     arguments.text("--strip", "PREFIX", "import only the keys with this prefix, and remove it",
                    renaming_.strip);
     arguments.text("--prefix", "PREFIX", "put this before each key, after --strip",
                    renaming_.prefix);
+    arguments.flag("--exact", "csv: keep apostrophes before cells that a spreadsheet would run",
+                   sources_.exact);
     arguments.flag("--if-absent", "never overwrite an existing key", options_.if_absent);
     arguments.flag("--dry-run", "print what would change, and write nothing", options_.dry_run);
     arguments.add("--into", "DIR",
@@ -117,6 +119,10 @@ ExitCode ImportVerb::write_directory(const KeySet& keys, const Context& context)
   const auto written = cluster_.write(*std::move(store), std::nullopt);
   if (!written) return report(written.error(), context);
   print_new_cluster(*written, context);
+  print_note(
+      "the new cluster has no users, and access control is off: anyone who reaches it can read and "
+      "change all keys",
+      context, "see docs/operate/access-control.md before clients can reach it");
   return ExitCode::kOk;
 }
 

@@ -22,7 +22,7 @@ class ListPrinter {
       const auto bytes = item.contains("value") ? bytes_in(item, "value", "encoding")
                                                 : bytes_in(item, "key", "key_encoding");
       if (!bytes) return std::unexpected(bytes.error());
-      out_ << *bytes;
+      write_data(*bytes, context_.console);
       // Keys may contain newlines, but rarely a zero byte.
       if (!item.contains("value")) out_ << '\0';
     }
@@ -32,8 +32,8 @@ class ListPrinter {
   // Call after the last page.
   void end() {
     if (context_.options.format != OutputFormat::kJson) return;
-    out_ << "],\"count\":" << count_ << ",\"more\":" << (rest_.empty() ? "false" : "true") << rest_
-         << "}\n";
+    out_ << "],\"count\":" << count_ << ",\"more\":" << (rest_.empty() ? "false" : "true");
+    write_json_text(rest_ + "}\n", context_.console);
   }
 
  private:
@@ -44,7 +44,7 @@ class ListPrinter {
     }
     for (const Json& item : list_in(page, "kvs")) {
       if (std::exchange(begun_, true)) out_ << ",";
-      out_ << item.dump();
+      write_json_text(item.dump(), context_.console);
     }
     begun_ = true;
     rest_.clear();
@@ -83,11 +83,12 @@ std::expected<void, Failure> print_rows(const Json& page, const Context& context
   for (const Json& item : list_in(page, "kvs")) {
     const auto key = bytes_in(item, "key", "key_encoding");
     if (!key) return std::unexpected(key.error());
-    std::vector<Cell>& row = rows.emplace_back(std::vector<Cell>{{printable(*key)}});
+    std::vector<Cell>& row =
+        rows.emplace_back(std::vector<Cell>{{cell_text(*key, context.console)}});
     if (!item.contains("value")) continue;
     const auto value = bytes_in(item, "value", "encoding");
     if (!value) return std::unexpected(value.error());
-    row.push_back({printable(*value)});
+    row.push_back({cell_text(*value, context.console)});
   }
   print_table(rows, context);
   return {};

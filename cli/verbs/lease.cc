@@ -164,7 +164,7 @@ class ShowVerb final : public Verb {
           for (const Json& key : list_in(lease, "keys")) {
             const auto bytes =
                 key.is_string() ? key.get<std::string>() : bytes_in(key, "key", "key_encoding");
-            rows.push_back({{"key"}, {printable(bytes.value_or("?"))}});
+            rows.push_back({{"key"}, {cell_text(bytes.value_or("?"), context.console)}});
           }
           print_table(rows, context);
         });

@@ -174,7 +174,7 @@ ExitCode LockVerb::list(const Context& context) {
                  {"ttl_ms", ttl},
                  {"remaining_ms", remaining},
                  {"waiting", lock.waiting}});
-    rows.push_back({{printable(lock.name)},
+    rows.push_back({{cell_text(lock.name, context.console)},
                     {.text = std::to_string(lock.token), .right = true},
                     {.text = std::to_string(lock.lease), .right = true},
                     {.text = text_of(ttl), .right = true},

@@ -66,8 +66,8 @@ class GetVerb final : public Verb {
     if (context.options.format == OutputFormat::kJson) {
       print_json(*json, context);
     } else {
-      context.console.out << reply->body
-                          << (context.options.format == OutputFormat::kRaw ? "" : "\n");
+      write_data(reply->body, context.console);
+      if (context.options.format != OutputFormat::kRaw) context.console.out << "\n";
     }
     return ExitCode::kOk;
   }

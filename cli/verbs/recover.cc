@@ -11,6 +11,7 @@
 #include "cli/input.h"
 #include "cli/verbs/verbs.h"
 #include "core/raft/successor.h"
+#include "io/storage/file.h"
 #include "io/storage/offline_directory.h"
 
 namespace anchor::cli {
@@ -201,7 +202,7 @@ class RecoverVerb final : public Verb {
       return failure("--yes and --into require --keep DIR");
     if (keep_ == "" || std::ranges::count(paths_, "") > 0)
       return failure("the name of a directory is empty");
-    return {};
+    return io::check_no_tilde(cluster_.directory);
   }
   bool asks_servers() const override { return false; }
   bool needs_credentials() const override { return keep_.has_value(); }
@@ -291,7 +292,8 @@ ExitCode RecoverVerb::run(const Context& context) const {
                   context);
   }
   const std::string warning =
-      "The old cluster's servers must stay off or be wiped: if a majority of them returns and "
+      "The old cluster's servers must stay off until their directories are moved aside: if a "
+      "majority of them returns and "
       "cannot reach the new cluster, it serves as the old one.";
   result["recommended"] = best.path;
   result["warning"] = warning;

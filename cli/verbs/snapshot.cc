@@ -5,12 +5,12 @@
 #include <vector>
 
 #include "cli/context.h"
+#include "cli/data/backup_download.h"
 #include "cli/data/backup_file.h"
 #include "cli/data/new_cluster.h"
 #include "cli/data/new_directory.h"
 #include "cli/data/sink.h"
 #include "cli/http/answer.h"
-#include "cli/http/client.h"
 #include "cli/output.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
@@ -85,16 +85,13 @@ void print_snapshot(const storage::Snapshot& snapshot, const Context& context) {
   print_table(rows, context);
 }
 
-// Before a server sends a snapshot, it reads the whole snapshot.
-constexpr Duration kLongestPreparation = std::chrono::minutes(10);
-
 class SaveVerb final : public Verb {
  public:
   VerbHelp help() const override {
-    return {"snapshot save", "save all data of a server in a file, and verify it",
+    return {"snapshot save", "save all data in a file, and verify it",
             "anchorctl snapshot save anchor.snap        prints revision, bytes and digest\n"
             "anchorctl snapshot save - | zstd > anchor.snap.zst\n"
-            "anchorctl snapshot save backup-$(date +%F).snap --endpoints db2:10001"};
+            "anchorctl snapshot save backup-$(date +%F).snap --endpoints db2:8001"};
   }
   void declare(Arguments& arguments) override {
     arguments
@@ -108,56 +105,8 @@ class SaveVerb final : public Verb {
   ExitCode run(const Context& context) const override;
 
  private:
-  std::expected<storage::SnapshotSummary, Failure> save_from(const std::string& endpoint,
-                                                             Sink& sink,
-                                                             const Context& context) const;
-
   std::string path_;
 };
-
-std::expected<storage::SnapshotSummary, Failure> SaveVerb::save_from(const std::string& endpoint,
-                                                                     Sink& sink,
-                                                                     const Context& context) const {
-  const Duration timeout = context.options.timeout;
-  // Check that the server responds, because the timeout for the snapshot itself is long.
-  const auto alive = context.client.ask(endpoint, {.target = "/livez"}, {timeout, timeout});
-  if (!alive)
-    return std::unexpected(
-        unreachable(endpoint + ": " + alive.error().cause, alive.error().tls_hint));
-  ProgressBar bar(context);
-  storage::SnapshotScan scan;
-  std::optional<Failure> failed;
-  std::uint64_t done_bytes = 0;
-  std::uint64_t all_bytes = 0;
-  const auto unsound = [&](const std::string& reason) {
-    return Failure{ExitCode::kFailed,
-                   endpoint + ": after " + grouped(done_bytes) + " bytes of a snapshot: " + reason,
-                   "nothing was saved; try again, or ask another server"};
-  };
-  const HttpRequestOut request{.target = "/backup",
-                               .headers = {"Accept: application/octet-stream, application/json"},
-                               .take_body =
-                                   [&](std::string_view bytes) {
-                                     const auto sound = scan.take(as_bytes(bytes));
-                                     const auto written = sink.append(bytes);
-                                     if (!sound) failed = unsound(sound.error().message);
-                                     if (!written) failed = unwritable(written.error());
-                                     done_bytes += bytes.size();
-                                     bar.draw_bytes("save", done_bytes, all_bytes);
-                                     return !failed;
-                                   },
-                               .expect_bytes = [&](std::uint64_t bytes) { all_bytes = bytes; }};
-  const auto reply = reply_or_failure(judge(
-      endpoint, request, context.client.ask(endpoint, request, {timeout, kLongestPreparation})));
-  if (failed) return std::unexpected(*failed);
-  if (!reply) return std::unexpected(reply.error());
-  const auto summary = scan.finish();
-  if (!summary) return std::unexpected(unsound(summary.error().message));
-  if (const auto finished = sink.finish(); !finished) {
-    return std::unexpected(unwritable(finished.error()));
-  }
-  return *summary;
-}
 
 ExitCode SaveVerb::run(const Context& context) const {
   const bool to_output = is_standard_output(path_);
@@ -168,27 +117,14 @@ ExitCode SaveVerb::run(const Context& context) const {
   }
   auto sink = Sink::open(path_, to_output, context.console);
   if (!sink) return report(sink.error(), context);
-  std::optional<Failure> failure;
-  for (const std::string& endpoint : context.options.endpoints) {
-    const auto saved = save_from(endpoint, *sink, context);
-    if (saved) {
-      // If the snapshot goes to standard output, the summary goes to standard error.
-      const Console& given = context.console;
-      Console console{
-          .in = given.in, .out = to_output ? given.error : given.out, .error = given.error};
-      if (!to_output || !context.options.quiet) {
-        print_summary(*saved, {context.options, console, context.client});
-      }
-      return ExitCode::kOk;
-    }
-    if (failure) print_note(failure->cause, context);
-    failure = saved.error();
-    // Another server would not help against a local error or a denial.
-    if (failure->code == ExitCode::kLocalFile || failure->code == ExitCode::kDenied ||
-        !sink->restart())
-      break;
-  }
-  return report(*failure, context);
+  const auto saved = download_backup(*sink, context);
+  if (!saved) return report(saved.error(), context);
+  // If the snapshot goes to standard output, the summary goes to standard error.
+  const Console& given = context.console;
+  Console console{.in = given.in, .out = to_output ? given.error : given.out, .error = given.error};
+  if (!to_output || !context.options.quiet)
+    print_summary(*saved, {context.options, console, context.client});
+  return ExitCode::kOk;
 }
 
 class InspectVerb final : public Verb {
@@ -197,7 +133,7 @@ class InspectVerb final : public Verb {
     return {
         "snapshot inspect", "verify a snapshot file, and describe its content",
         "anchorctl snapshot inspect anchor.snap     needs no server; exits 10 if it is damaged\n"
-        "zstd -dc anchor.snap.zst | anchorctl snapshot inspect -"};
+        "anchorctl snapshot inspect anchor.snap.zst    reads gzip and zstd"};
   }
   void declare(Arguments& arguments) override {
     arguments.text("file", "FILE|-", "the file; -: read it from standard input", path_).required();

@@ -10,7 +10,8 @@ namespace anchor::cli {
 namespace {
 
 // Adds a row for each key-value of a result, for example "get  order/1  apple".
-std::expected<void, Failure> add_rows(const Json& result, std::vector<std::vector<Cell>>& rows) {
+std::expected<void, Failure> add_rows(const Json& result, const Console& console,
+                                      std::vector<std::vector<Cell>>& rows) {
   const std::string op = text_in(result, "op");
   if (op == "delete") rows.push_back({{op}, {std::to_string(number_in(result, "deleted"))}, {""}});
   if (op == "put") rows.push_back({{op}, {""}, {""}});
@@ -20,7 +21,7 @@ std::expected<void, Failure> add_rows(const Json& result, std::vector<std::vecto
     const auto value =
         item.contains("value") ? bytes_in(item, "value", "encoding") : std::string("-");
     if (!value) return std::unexpected(value.error());
-    rows.push_back({{op}, {printable(*key)}, {printable(*value)}});
+    rows.push_back({{op}, {cell_text(*key, console)}, {cell_text(*value, console)}});
   }
   return {};
 }
@@ -52,7 +53,7 @@ ExitCode TransactionVerb::run(const Context& context) const {
   if (context.options.format == OutputFormat::kTable) {
     std::vector<std::vector<Cell>> rows;
     for (const Json& result : list_in(*answer, "results")) {
-      const auto added = add_rows(result, rows);
+      const auto added = add_rows(result, context.console, rows);
       if (!added) return report(added.error(), context);
     }
     context.console.out << number_in(*answer, "revision") << "\n";

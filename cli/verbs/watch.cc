@@ -42,12 +42,13 @@ class WatchOutput {
     }
     std::ostream& out = context_.console.out;
     if (format == OutputFormat::kJson) {
-      out << line;
+      write_json_text(line, context_.console);
     } else if (format == OutputFormat::kRaw) {
-      out << *value;
+      write_data(*value, context_.console);
     } else {
-      out << number_in(change, "mod_revision") << " " << type << " " << printable(*key)
-          << (put ? " " + printable(*value) : "") << "\n";
+      out << number_in(change, "mod_revision") << " " << type << " "
+          << list_text(*key, context_.console)
+          << (put ? " " + list_text(*value, context_.console) : "") << "\n";
     }
     out.flush();
     if (!out) return std::unexpected(output_failed());

@@ -60,10 +60,10 @@ std::optional<Failure> print_write(const HttpReplyIn& reply, bool with_previous,
   if (context.options.format == OutputFormat::kJson) {
     print_json(json, context);
   } else if (context.options.format == OutputFormat::kRaw && with_previous) {
-    context.console.out << previous.value_or("");
+    write_data(previous.value_or(""), context.console);
   } else {
     context.console.out << *revision << "\n";
-    if (previous) context.console.out << *previous << "\n";
+    if (previous) write_data(*previous + "\n", context.console);
   }
   return std::nullopt;
 }

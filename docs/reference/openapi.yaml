@@ -790,6 +790,51 @@ paths:
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /auth/password:
+    post:
+      operationId: changeOwnPassword
+      tags: [access]
+      summary: Changes a user's password, given the old one
+      description: >-
+        Needs feature level 5, and no right. The credentials are those in the body; the header
+        `Authorization` is ignored. A body without them is answered with 401.
+      requestBody: {$ref: '#/components/requestBodies/PasswordChange'}
+      responses:
+        '200': {$ref: '#/components/responses/AccessChanged'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AccessConflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /auth/token:
+    post:
+      operationId: replaceOwnToken
+      tags: [access]
+      summary: Replaces the token of this request with a new one
+      description: >-
+        Needs feature level 5, and no right. Only this answer shows the new token. A password, a
+        login or a certificate is answered with 400.
+      responses:
+        '200': {$ref: '#/components/responses/TokenAdded'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AccessConflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
   /auth/users:
     get:
       operationId: listUsers
@@ -1761,6 +1806,12 @@ components:
       content:
         application/json:
           schema: {$ref: '#/components/schemas/EnableAccess'}
+    PasswordChange:
+      description: The user, the old password and the new one.
+      required: true
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/PasswordChange'}
     NewUser:
       description: The user's roles and credentials.
       content:
@@ -2130,6 +2181,9 @@ components:
           description: The digest of the state in the snapshot, as `GET /status` shows it.
           required: true
           schema: {$ref: '#/components/schemas/Hash'}
+        Anchor-Stale:
+          description: Present if no quorum confirmed the data, which may lack acknowledged writes.
+          schema: {type: string, enum: ['true']}
       content:
         application/octet-stream:
           schema: {type: string}
@@ -3028,16 +3082,20 @@ components:
       properties: *settings
 
     AccessName:
-      description: The name of a user or role.
+      description: The name of a user or role. Only a user's may contain `:`, from feature level 5 on.
       type: string
-      pattern: '^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$'
+      pattern: '^[A-Za-z0-9][A-Za-z0-9._@:-]{0,63}$'
     RoleNames:
       type: array
       items: {$ref: '#/components/schemas/AccessName'}
     Password:
       description: From 1 to 1,024 bytes.
       type: string
+    Rights:
+      type: array
+      items: {type: string, enum: [monitor, operate, backup, root]}
     AccessStatus:
+      description: With a user, it also has the rights and keys of all the user's roles.
       type: object
       required: [enabled, feature_level, user, roles]
       properties:
@@ -3045,6 +3103,9 @@ components:
         feature_level: {$ref: '#/components/schemas/FeatureLevel'}
         user: {type: [string, 'null'], description: Null without valid credentials.}
         roles: {$ref: '#/components/schemas/RoleNames'}
+        rights: {$ref: '#/components/schemas/Rights'}
+        read: {$ref: '#/components/schemas/PermittedKeys'}
+        write: {$ref: '#/components/schemas/PermittedKeys'}
     EnableAccess:
       type: object
       additionalProperties: false
@@ -3095,6 +3156,14 @@ components:
         roles: {$ref: '#/components/schemas/RoleNames'}
         password: {$ref: '#/components/schemas/Password'}
         remove_password: {type: boolean, description: Cannot be combined with `password`.}
+    PasswordChange:
+      type: object
+      additionalProperties: false
+      required: [user, old_password, password]
+      properties:
+        user: {$ref: '#/components/schemas/AccessName'}
+        old_password: {$ref: '#/components/schemas/Password'}
+        password: {$ref: '#/components/schemas/Password'}
     UserAdded:
       type: object
       required: [name]
@@ -3118,9 +3187,7 @@ components:
       required: [name, rights, read, write]
       properties: &user-role
         name: {$ref: '#/components/schemas/AccessName'}
-        rights:
-          type: array
-          items: {type: string, enum: [monitor, operate, backup, root]}
+        rights: {$ref: '#/components/schemas/Rights'}
         read: {$ref: '#/components/schemas/PermittedKeys'}
         write: {$ref: '#/components/schemas/PermittedKeys'}
     RoleChange:
@@ -3401,6 +3468,16 @@ components:
           type: string
           enum: [log_too_long, overloaded, over_quota]
         slow_disk: {type: boolean, description: Commits to the disk often take 100 ms or more.}
+        warnings:
+          description: The lasting problems of which the server's log warns. Absent if there are none.
+          type: array
+          items:
+            type: object
+            required: [text, next, chosen]
+            properties:
+              text: {type: string}
+              next: {type: string, description: What to do; may be empty.}
+              chosen: {type: boolean, description: It follows from the server's options.}
         diagnosis: {$ref: '#/components/schemas/Diagnosis'}
         fsync_p99_us:
           description: The 99th percentile of the latency of commits to the disk.

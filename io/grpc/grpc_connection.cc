@@ -203,6 +203,7 @@ void GrpcConnection::retire(Call& call) {
   if (is_ready) std::erase(ready_, &call);
   release_room(call);
   held_bytes_ -= call.held_bytes;
+  stream_count_ -= call.streams_input ? 1 : 0;
   idle_since_ = now_;
 
   const std::size_t index = call.index;
@@ -238,7 +239,11 @@ void GrpcConnection::examine_head(Call& call) {
   request.kind = call.asked.kind = handler_.kind_of(request);
   call.streams_input = handler_.streams_input(request);
   call.stage = call.streams_input ? Call::Stage::kReady : Call::Stage::kArriving;
-  if (call.streams_input) ready_.push_back(&call);
+  if (!call.streams_input) return;
+  ready_.push_back(&call);
+  if (++stream_count_ != limits_.grpc_streams) return;
+  session_.announce_leaving(now_);
+  handler_.streams_exhausted(id_);
 }
 
 bool GrpcConnection::check_message(Call& call) {
@@ -331,7 +336,8 @@ void GrpcConnection::release_room(Call& call) {
 
 bool GrpcConnection::may_start_call() const {
   return !ready_.empty() && session_.open() && !awaits_admission_ &&
-         unanswered_bytes_ < limits_.waiting_bytes && unread_bytes_ < 4 * limits_.waiting_bytes;
+         unanswered_count_ < limits_.grpc_unanswered && unanswered_bytes_ < limits_.waiting_bytes &&
+         unread_bytes_ < 4 * limits_.waiting_bytes;
 }
 
 void GrpcConnection::start_call() {
@@ -351,6 +357,7 @@ void GrpcConnection::start_call() {
   call.asked.connection = id_;
   call.asked.trace = TraceParent::find(request.headers);
   call.unanswered = true;
+  ++unanswered_count_;
   call.unanswered_bytes = request.body.size();
   unanswered_bytes_ += call.unanswered_bytes;
   if (!call.open) cancelled_.emplace(call.stream, &call);
@@ -379,6 +386,7 @@ std::optional<HttpAnswered> GrpcConnection::respond(std::uint64_t stream, HttpRe
   if (call == nullptr) return std::nullopt;
   ANCHOR_ASSERT(call->unanswered, "a call is answered once");
   call->unanswered = false;
+  --unanswered_count_;
   unanswered_bytes_ -= std::exchange(call->unanswered_bytes, 0);
   call->asked.status = response.status;
   if (!call->open) {

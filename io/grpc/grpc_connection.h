@@ -53,6 +53,8 @@ class GrpcConnection final : private Http2Session::Events {
   void reject(const HttpRefusal& refusal);
   // Tells the client to start no more calls, and ends the connection with its last call.
   void drain(Instant now);
+  // Does the same, but gives the open calls as much time as ever.
+  void announce_leaving(Instant now) { session_.announce_leaving(now); }
   // Tells the client to start no more calls when its first call arrives.
   void limit_to_one_request() { one_request_ = true; }
   void set_surplus(bool surplus) { surplus_ = surplus; }
@@ -161,8 +163,10 @@ class GrpcConnection final : private Http2Session::Events {
 
   // Sums over the calls.
   std::size_t held_bytes_ = 0;
-  std::size_t unanswered_bytes_ = 0;  // of the requests that the handler has
-  std::size_t unread_bytes_ = 0;      // of answers that have an end
+  std::size_t stream_count_ = 0;      // of those with a stream of messages
+  std::size_t unanswered_count_ = 0;  // of the requests that the handler has
+  std::size_t unanswered_bytes_ = 0;
+  std::size_t unread_bytes_ = 0;  // of answers that have an end
 
   Http2Session session_;  // ends when the last frame is serialised
   // A whole answer has used room that a part was waiting for.

@@ -70,6 +70,8 @@ class HttpHandler {
   // limited until HttpServer::messages_taken() is called. `kind` is kind_of() the call.
   // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep the message
   virtual void message(HttpTicket /*ticket*/, std::size_t /*kind*/, Bytes /*message*/) {}
+  // The connection has reached HttpLimits::grpc_streams. Must not call the server.
+  virtual void streams_exhausted(std::uint64_t /*connection*/) {}
   // The client has sent its last message. The answer goes on.
   virtual void messages_ended(HttpTicket /*ticket*/) {}
 

@@ -126,7 +126,12 @@ struct HttpLimits {
   std::string_view large_body_prefix{};
   std::size_t large_body_bytes = 0;
   // Maximum number of gRPC calls that are open, or cancelled and not answered yet.
-  std::size_t grpc_calls = 1024;
+  std::size_t grpc_calls = 4096;
+  // With this many open streams of messages, the client is told to start its next calls on another
+  // connection. At `grpc_calls` it would wait, perhaps for ever.
+  std::size_t grpc_streams = 3072;
+  // Maximum number of gRPC calls that the handler has to answer. Further ones wait.
+  std::size_t grpc_unanswered = 1024;
 
   // Maximum number of requests that wait for an answer or for their answer's turn, and maximum
   // number of bytes that they and their answers hold.

@@ -91,6 +91,10 @@ const Member* Members::member(std::string_view id) const {
   return found == members.end() ? nullptr : &*found;
 }
 
+bool is_no_cluster(std::string_view cluster_id) {
+  return cluster_id == "0000000000000000";
+}
+
 std::optional<Status> parse_status(std::string_view text) {
   const Json json = parsed(text);
   if (!json.is_object() || text_in(json, "node_id").empty()) return std::nullopt;
@@ -120,6 +124,12 @@ std::optional<Status> parse_status(std::string_view text) {
                 .state_trusted = json.value("state_trusted", Json()) != Json(false),
                 .history_contradicts = json.value("history_contradicts", Json()) == Json(true),
                 .slow_disk = json.value("slow_disk", Json()) == Json(true)};
+  status.has_cluster = !is_no_cluster(status.cluster_id);
+  if (!status.has_cluster) status.cluster_id.clear();
+  each_in(json, "warnings", [&](const Json& warning) {
+    status.warnings.push_back({text_in(warning, "text"), text_in(warning, "next"),
+                               warning.value("chosen", Json()) == Json(true)});
+  });
   if (const auto why = json.find("no_leader"); why != json.end()) {
     status.missing_votes = texts_in(*why, "missing_votes");
   }
@@ -131,7 +141,8 @@ std::optional<Members> parse_members(std::string_view text) {
   const Json json = parsed(text);
   if (!json.is_object() || !json.contains("members")) return std::nullopt;
   Members members{.old_voters = texts_in(json, "old_voters"),
-                  .new_voters = texts_in(json, "new_voters")};
+                  .new_voters = texts_in(json, "new_voters"),
+                  .cluster_id = text_in(json, "cluster_id")};
   each_in(json, "members", [&](const Json& member) {
     members.members.push_back({.id = text_in(member, "id"),
                                .address = text_in(member, "address"),

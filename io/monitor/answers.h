@@ -35,6 +35,14 @@ struct Peer {
   std::optional<Replication> replication{};
 };
 
+// Something that a node's log warns of, for as long as it lasts.
+struct Warning {
+  std::string text{};
+  std::string next{};   // the recommended action
+  bool chosen = false;  // it follows from the node's options, so it is only information
+  friend bool operator==(const Warning&, const Warning&) = default;
+};
+
 // The answer to GET /status. It has many fields because it is a plain record of that answer.
 struct Status {
   std::string id{};
@@ -49,8 +57,8 @@ struct Status {
   // election is in progress. Older servers do not report them.
   std::vector<std::string> missing_votes{};
   std::string version{};
-  std::string cluster_id{};
-  std::uint64_t boot = 0;  // changes with each start
+  std::string cluster_id{};  // empty if it is unknown, or the node has none
+  std::uint64_t boot = 0;    // changes with each start
   std::uint64_t fsync_p99_us = 0;
   std::vector<Peer> peers{};
   std::optional<Requests> writes{};
@@ -69,6 +77,9 @@ struct Status {
   // Whether the node has committed writes that the leader's log contradicts.
   bool history_contradicts = false;
   bool slow_disk = false;
+  std::vector<Warning> warnings{};
+  // False if the node has an empty directory, and waits to create or join a cluster.
+  bool has_cluster = true;
   // False for a peer of an older version, of which a server knows only the role and the term.
   bool has_figures = true;
 
@@ -97,6 +108,7 @@ struct Members {
   // In a joint configuration a majority of each set is needed. Older servers do not report them.
   std::vector<std::string> old_voters{};
   std::vector<std::string> new_voters{};
+  std::string cluster_id{};
 
   const Member* member(std::string_view id) const;
 };
@@ -131,6 +143,8 @@ std::optional<Members> parse_members(std::string_view json);
 std::optional<std::vector<Event>> parse_events(std::string_view json);
 std::optional<KeyPage> parse_keys(std::string_view json);
 
+// Returns whether the field cluster_id of a status says that the node is in no cluster.
+bool is_no_cluster(std::string_view cluster_id);
 // Returns the failed checks in the reply of /readyz, whose lines are "[-]name reason". Never empty.
 std::string failed_checks(std::string_view lines);
 // Returns whether the reply of /readyz says that the server was removed from the cluster.

@@ -1,10 +1,13 @@
 #include "io/monitor/diagnosis.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <functional>
 #include <map>
+#include <utility>
 
 #include "core/base/text.h"
+#include "core/raft/successor.h"
 #include "io/monitor/format.h"
 
 namespace anchor::monitor {
@@ -82,6 +85,7 @@ class Examination {
       return std::move(found_);
     }
     look_at_leadership();
+    look_at_empty();
     look_at_missing();
     look_at_trust();
     look_at_change();
@@ -89,6 +93,7 @@ class Examination {
     look_at_disks();
     look_at_memory();
     for (const Node& node : by_name_) look_at(node);
+    look_at_warnings();
     const auto wrong = [](const Finding& finding) { return finding.tone != Tone::kAccent; };
     if (found_.health == Health::kHealthy && std::ranges::any_of(found_.findings, wrong)) {
       found_.health = Health::kDegraded;
@@ -128,6 +133,43 @@ class Examination {
     return found_.leader_id.empty() ? Health::kNoLeader : Health::kHealthy;
   }
 
+  // Reports servers with an empty directory. No step may endanger the data of the others.
+  void look_at_empty() {
+    Names empty;
+    Names with_data;
+    int lost_voters = 0;
+    for (const Node& node : by_name_) {
+      if (node.is_empty()) {
+        empty.push_back(node.id);
+        lost_voters += votes(cluster_, node) ? 1 : 0;
+      } else if (node.answers()) {
+        with_data.push_back(node.id);
+      }
+    }
+    if (empty.empty()) return;
+    const bool one = empty.size() == 1;
+    const std::string text = listed(empty) + (one ? " has" : " have") + " no data";
+    const Quorum& quorum = found_.quorum;
+    if (with_data.empty()) {
+      add(Tone::kBad, text + ", and " + (one ? "waits" : "wait") + " to create or join a cluster",
+          "start the other servers with the directories that they have; do not delete any data");
+    } else if (lost_voters == 0) {
+      add(Tone::kAccent, text + ", and " + (one ? "waits" : "wait") + " to join");
+    } else if (quorum.voters - lost_voters < quorum.majority()) {
+      add(Tone::kBad, text + "; " + consequence(quorum),
+          "keep the data of " + listed(with_data) +
+              ", which may be the only copy. If the directories of " + listed(empty) +
+              " cannot be brought back, stop all servers and run 'anchorctl recover DIR': see 'The "
+              "quorum is lost' in docs/operate/operating.md");
+    } else {
+      // Without a quorum, starting the other voters comes first.
+      add(quorum.tolerates() < 0 ? Tone::kWarning : Tone::kBad, text + "; " + consequence(quorum),
+          "bring back the directory of " + listed(empty) +
+              " if it still exists; otherwise wait: once there is a leader, a server without data "
+              "joins, or exits and says how to replace it");
+    }
+  }
+
   // Reports voters that do not answer, and those that answer here but are not heard by the leader.
   // In a joint configuration, each set without a majority is reported separately.
   void look_at_missing() {
@@ -148,7 +190,7 @@ class Examination {
     Names unheard;
     for (const std::string& id : quorum.missing) {
       const Node* const node = cluster_.node(id);
-      if (node != nullptr && (node->foreign || contradicts(*node))) continue;
+      if (node != nullptr && (node->foreign || node->is_empty() || contradicts(*node))) continue;
       (node != nullptr && node->answers() ? unheard : missing).push_back(id);
     }
     // Writes have already stopped because of the other set of voters.
@@ -306,14 +348,9 @@ class Examination {
   }
 
   void look_at(const Node& node) {
-    if (node.foreign) {
-      return add(Tone::kWarning,
-                 node.name() + " belongs to another cluster" +
-                     (votes(cluster_, node) ? "; " + consequence(found_.quorum) : ""),
-                 "name only servers of one cluster: --endpoints or ANCHOR_ENDPOINTS");
-    }
+    if (node.foreign) return look_at_foreign(node);
     if (!node.problem.empty()) return look_at_silent(node);
-    if (!node.answers()) return;
+    if (!node.answers() || node.is_empty()) return;
     if (node.removed()) {
       return add(Tone::kAccent, node.id + " was removed from the cluster, and still runs",
                  "stop " + node.id + "; to let it join again, empty its directory first");
@@ -322,6 +359,54 @@ class Examination {
     look_at_progress(node);
     look_at_quota(node);
     look_at_writes(node);
+  }
+
+  void look_at_foreign(const Node& node) {
+    const auto id_of = [](const std::string& text) {
+      return raft::ClusterId(std::strtoull(text.c_str(), nullptr, 16));
+    };
+    const auto has_id = [](const Node& each) {
+      return each.answers() && !each.status->cluster_id.empty();
+    };
+    const auto ours = std::ranges::find_if(cluster_.nodes(), has_id);
+    const raft::ClusterId own =
+        ours == cluster_.nodes().end() ? raft::ClusterId() : id_of(ours->status->cluster_id);
+    const raft::ClusterId other = id_of(node.foreign_cluster);
+    const bool voter = votes(cluster_, node);
+    const std::string then = voter ? "; " + consequence(found_.quorum) : "";
+    const std::string keep = "keep all directories, since either cluster may have the newer writes";
+    if (is_successor(other, own) || is_successor(own, other)) {
+      return add(
+          Tone::kBad,
+          node.name() +
+              (is_successor(other, own)
+                   ? " runs a cluster that was restored or recovered from this one"
+                   : " belongs to the cluster from which this one was restored or recovered") +
+              then,
+          keep +
+              "; stop the servers of one: see 'Old servers that return' in "
+              "docs/operate/moving-data.md");
+    }
+    add(Tone::kWarning, node.name() + " belongs to another cluster" + then,
+        voter ? keep + "; 'anchorctl status' shows their revisions"
+              : "name only servers of one cluster: --endpoints or ANCHOR_ENDPOINTS");
+  }
+
+  // Reports each warning once, with all nodes that have it.
+  void look_at_warnings() {
+    std::vector<std::pair<Warning, Names>> all;
+    for (const Node& node : by_name_) {
+      if (!node.answers()) continue;
+      for (const Warning& warning : node.status->warnings) {
+        auto same = std::ranges::find(all, warning, &std::pair<Warning, Names>::first);
+        if (same == all.end()) same = all.emplace(same, warning, Names());
+        same->second.push_back(node.id);
+      }
+    }
+    for (const auto& [warning, names] : all) {
+      add(warning.chosen ? Tone::kAccent : Tone::kWarning, listed(names) + ": " + warning.text,
+          warning.next);
+    }
   }
 
   // Reports a node that does not answer. Missing voters are left to look_at_missing().

@@ -127,7 +127,10 @@ bool Cluster::is_foreign(const std::string& endpoint, const Status& status) cons
 void Cluster::take(const std::string& endpoint, Status status, Moment moment) {
   if (is_foreign(endpoint, status)) {
     take_failure(endpoint, "it belongs to another cluster, " + status.cluster_id, moment);
-    if (Node* const node = at(endpoint)) node->foreign = true;
+    if (Node* const node = at(endpoint)) {
+      node->foreign = true;
+      node->foreign_cluster = status.cluster_id;
+    }
     return;
   }
   Node* const node = settle(endpoint, status.id);

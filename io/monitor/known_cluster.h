@@ -46,8 +46,9 @@ struct Node {
   std::optional<Instant> failed{};    // when the last request failed
   // Why the last request failed; empty if it succeeded or none was sent yet.
   std::string problem{};
-  std::string not_ready{};  // the failed readiness checks; empty if there are none
-  bool foreign = false;     // belongs to another cluster; `problem` says so
+  std::string not_ready{};        // the failed readiness checks; empty if there are none
+  bool foreign = false;           // belongs to another cluster; `problem` says so
+  std::string foreign_cluster{};  // the id of that cluster
   std::optional<double> writes_per_second{};
   std::optional<double> reads_per_second{};
   std::map<std::string, double> snapshot_rates{};  // bytes per second, by receiving node
@@ -56,6 +57,7 @@ struct Node {
   bool tells_events = true;
 
   bool answers() const { return status.has_value() && problem.empty(); }
+  bool is_empty() const { return answers() && !status->has_cluster; }
   // Returns whether the node was a member and reports that it was removed.
   bool removed() const { return answers() && not_ready.contains("member removed"); }
   std::optional<double> operations_per_second() const;

@@ -66,14 +66,15 @@ bool votes(const Cluster& cluster, const Node& node) {
   const Members* const members = cluster.members();
   const Member* const member = members == nullptr ? nullptr : members->member(node.id);
   if (member != nullptr) return !member->learner;
-  return members == nullptr && node.status && node.status->role != "Learner";
+  return members == nullptr && node.status && node.status->has_cluster &&
+         node.status->role != "Learner";
 }
 
 bool takes_part(const Cluster& cluster, std::string_view id) {
   const Node* const leader = cluster.leader();
   if (leader != nullptr && leader->id == id) return true;
   const Node* const node = cluster.node(id);
-  if (node == nullptr) return false;
+  if (node == nullptr || node->is_empty()) return false;
   if (!node->answers()) return heard_by(cluster, *node) != nullptr;
   return silence_ms(cluster, id).value_or(0) < kSilentMs;
 }

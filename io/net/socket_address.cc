@@ -47,12 +47,6 @@ Result<std::vector<sockaddr_storage>> resolve_all_now(uv_loop_t* loop, const Hos
   return found;
 }
 
-Result<sockaddr_storage> resolve_now(uv_loop_t* loop, const HostPort& address) {
-  const auto all = resolve_all_now(loop, address);
-  if (!all) return std::unexpected(all.error());
-  return all->front();
-}
-
 std::optional<sockaddr_storage> numeric_address(const HostPort& address) {
   sockaddr_storage numeric{};
   if (uv_ip4_addr(address.host.c_str(), address.port, reinterpret_cast<sockaddr_in*>(&numeric)) ==

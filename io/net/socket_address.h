@@ -16,8 +16,6 @@ namespace anchor::io {
 // Returns all addresses of a host, at least one, without duplicates; port 0 stays 0. Blocks during
 // the lookup, so it is for programs that have nothing else to do yet.
 Result<std::vector<sockaddr_storage>> resolve_all_now(uv_loop_t* loop, const HostPort& address);
-// Returns the first of them.
-Result<sockaddr_storage> resolve_now(uv_loop_t* loop, const HostPort& address);
 
 // Returns the address if the host is an IP address; nullopt if it is a name, which needs a lookup.
 std::optional<sockaddr_storage> numeric_address(const HostPort& address);

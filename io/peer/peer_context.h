@@ -13,6 +13,7 @@
 #include "core/base/time.h"
 #include "core/raft/message.h"
 #include "io/loop/uv_support.h"
+#include "io/net/name_cache.h"
 #include "io/peer/kj_event_port.h"
 #include "io/tls/tls_engine.h"
 
@@ -119,19 +120,26 @@ class PeerTransportHandler {
   virtual void on_join_message(const Bytes& message, std::function<void(Bytes)> reply) = 0;
 };
 
-// What a server tells its peers for their diagnosis: the bodies of four HTTP answers.
+// What a server already has when it asks for a report.
+struct PeerQuestion {
+  std::uint64_t from_event = 0;        // the id of the first event that it lacks
+  std::uint64_t passwords_digest = 0;  // zero: it wants no passwords
+};
+
+// What a server tells its peers: for their diagnosis, the bodies of four HTTP answers; and how to
+// recognise the passwords that it has verified.
 struct PeerReport {
   std::string status{};
   std::string members{};
   std::string readiness{};  // empty if the server is ready
   std::string events{};
+  std::string passwords{};
 };
 
 class PeerReporter {
  public:
   virtual ~PeerReporter() = default;
-  // Returns this server's report, with its events from this id on.
-  virtual PeerReport own_report(std::uint64_t from_event) = 0;
+  virtual PeerReport own_report(const PeerQuestion& question) = 0;
   // Takes a peer's answer; nullopt if its version makes no reports.
   virtual void on_report(const raft::ServerId& peer, const std::optional<PeerReport>& report) = 0;
 };
@@ -158,6 +166,8 @@ struct PeerContext {
   // Servers that do not know this feature level are refused.
   std::uint64_t required_level = 1;
   HandleCount open_handles{};
+  // Each attempt to connect asks DNS again, since the peer may have moved.
+  NameCache names{200ms};
   // Set by close(). The handler is not called after that.
   bool closing = false;
   // All incoming connections, the oldest first.

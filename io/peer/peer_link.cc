@@ -91,7 +91,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     }));
   }
 
-  void ask_for_report(std::uint64_t from_event) {
+  void ask_for_report(const PeerQuestion& question) {
     if (std::exchange(awaits_report_, true)) return;
     if (!welcome_.makes_reports) {
       // A call without messages shows whether the peer answers.
@@ -99,10 +99,12 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
           peer_.deliverRequest().send().then([this](auto&&) { reported(std::nullopt); }));
     }
     auto request = peer_.reportRequest();
-    request.setFromEvent(from_event);
+    request.setFromEvent(question.from_event);
+    request.setPasswordsDigest(question.passwords_digest);
     calls_.add(request.send().then([this](auto&& results) {
-      reported(PeerReport{results.getStatus(), results.getMembers(), results.getReadiness(),
-                          results.getEvents()});
+      reported(PeerReport{
+          results.getStatus(), results.getMembers(), results.getReadiness(), results.getEvents(),
+          std::string(results.getPasswords().asChars().begin(), results.getPasswords().size())});
     }));
   }
 
@@ -182,7 +184,7 @@ PeerLink::~PeerLink() noexcept = default;
 
 kj::Promise<void> PeerLink::keep_connected() {
   return connect_once()
-      .catch_([this](kj::Exception&& reason) { failed(describe(reason)); })
+      .catch_([this](kj::Exception&& reason) { failed(describe(reason, context_, address_)); })
       .then([this] {
         disconnected();
         return context_.port.timer().afterDelay(to_kj(next_backoff())).then([this] {
@@ -263,8 +265,8 @@ void PeerLink::send(Bytes frame, const raft::MessageBody& body) {
   if (connection_ != nullptr) mark_dirty();
 }
 
-void PeerLink::ask_for_report(std::uint64_t from_event) {
-  connection_->ask_for_report(from_event);
+void PeerLink::ask_for_report(const PeerQuestion& question) {
+  connection_->ask_for_report(question);
 }
 
 void PeerLink::flush() {

@@ -32,7 +32,7 @@ class PeerLink final : private Flushable {
   // Queues the frame of a message with this body.
   void send(Bytes frame, const raft::MessageBody& body);
   // Requires: connected().
-  void ask_for_report(std::uint64_t from_event);
+  void ask_for_report(const PeerQuestion& question);
 
  private:
   class Connection;

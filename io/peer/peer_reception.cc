@@ -47,12 +47,15 @@ class PeerReception::Peer final : public proto::Peer::Server {
   kj::Promise<void> report(ReportContext context) override {
     const PeerContext& shared = owner_->get().context_;
     if (shared.reporter == nullptr || shared.closing) return kj::READY_NOW;
-    const PeerReport own = shared.reporter->own_report(context.getParams().getFromEvent());
+    const auto asked = context.getParams();
+    const PeerReport own =
+        shared.reporter->own_report({asked.getFromEvent(), asked.getPasswordsDigest()});
     auto results = context.getResults();
     results.setStatus(own.status);
     results.setMembers(own.members);
     results.setReadiness(own.readiness);
     results.setEvents(own.events);
+    results.setPasswords(wire::as_data(own.passwords));
     return kj::READY_NOW;
   }
 

@@ -123,8 +123,8 @@ const DurationHistogram* PeerTransport::round_trips(const raft::ServerId& peer) 
   return link == links_.end() ? nullptr : &link->second->round_trips();
 }
 
-void PeerTransport::ask_for_report(const raft::ServerId& peer, std::uint64_t from_event) {
-  if (connected(peer)) links_.at(peer)->ask_for_report(from_event);
+void PeerTransport::ask_for_report(const raft::ServerId& peer, const PeerQuestion& question) {
+  if (connected(peer)) links_.at(peer)->ask_for_report(question);
 }
 
 void PeerTransport::call_found(const std::string& address, Bytes message, Duration timeout,
@@ -155,10 +155,11 @@ void PeerTransport::call(const std::string& address, Bytes message, Duration tim
   tasks_->add(context_.port.timer()
                   .timeoutAfter(to_kj(timeout), kj::mv(answer))
                   .then([report](Bytes&& reply) { (*report)(std::move(reply)); },
-                        [report, address](kj::Exception&& reason) {
+                        [this, report, address](kj::Exception&& reason) {
                           // The answer of another protocol is invalid in this one.
                           const bool foreign = reason.getType() == kj::Exception::Type::FAILED;
-                          (*report)(failure("no answer from " + address + ": " + describe(reason) +
+                          (*report)(failure("no answer from " + address + ": " +
+                                            describe(reason, context_, address) +
                                             (foreign ? "; is that a server's --port?" : "")));
                         }));
 }

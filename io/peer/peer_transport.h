@@ -76,7 +76,7 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   void set_reporter(PeerReporter& reporter) { context_.reporter = &reporter; }
   // Asks a peer for its report, unless it is not connected or has not answered the last request.
   // Requires: a reporter is set.
-  void ask_for_report(const raft::ServerId& peer, std::uint64_t from_event);
+  void ask_for_report(const raft::ServerId& peer, const PeerQuestion& question);
 
   // Sends a message of the bootstrap protocol to the server at `address` ("host:port"). Calls
   // `answered` once, unless the transport is closed first.

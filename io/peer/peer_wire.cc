@@ -16,8 +16,15 @@ namespace {
 constexpr std::size_t kEnvelopeBytes = 64 << 10;
 constexpr int kNestingLimit = 16;
 
+kj::Promise<kj::Own<KjStream>> dial_named(PeerContext& context, const std::string& address) {
+  return resolve_later(context.port, context.names, address)
+      .then([&context, address](const std::vector<sockaddr_storage>& resolved) {
+        return dial_tcp(context.port, context.open_handles, address, resolved);
+      });
+}
+
 kj::Promise<kj::Own<KjStream>> dial_plain(PeerContext& context, const std::string& address) {
-  return dial_tcp(context.port, context.open_handles, address).then([](kj::Own<KjStream>&& stream) {
+  return dial_named(context, address).then([](kj::Own<KjStream>&& stream) {
     stream->detect_tls({});
     return kj::mv(stream);
   });
@@ -94,6 +101,14 @@ std::string describe(const kj::Exception& exception) {
   return "that is an HTTP port; name the port for other servers (--port, 9001 by default)";
 }
 
+std::string describe(const kj::Exception& exception, const PeerContext& context,
+                     const std::string& address) {
+  std::string text = describe(exception);
+  const std::string dns =
+      context.names.trouble(parse_host_port(dialled_address(address)).value_or(HostPort()).host);
+  return dns.empty() || text.contains(dns) ? text : text + "; " + dns;
+}
+
 kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string& address) {
   if (!context.tls.context) return dial_plain(context, address);
   auto secure = [&context, address](kj::Own<KjStream>&& stream) {
@@ -109,7 +124,7 @@ kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string
                   "have no TLS, the others need --tls-transition"));
     });
   };
-  return dial_tcp(context.port, context.open_handles, address).then(kj::mv(secure));
+  return dial_named(context, address).then(kj::mv(secure));
 }
 
 std::string certificate_mismatch(const KjStream& stream, const raft::ServerId& id,

@@ -30,6 +30,9 @@ std::optional<raft::StartRefusal::Kind> read_start_refusal(proto::StartRefusal r
 
 // Describes an exception of Cap'n Proto or KJ for people.
 std::string describe(const kj::Exception& exception);
+// For an attempt to connect to `address`: also says if DNS has failed.
+std::string describe(const kj::Exception& exception, const PeerContext& context,
+                     const std::string& address);
 
 // Connects to the peer port at `address`, with TLS if this server has it. There is no time limit.
 kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string& address);

@@ -1,8 +1,6 @@
 #include "io/peer/tcp_dialer.h"
 
-#include <cstring>
 #include <map>
-#include <memory>
 #include <utility>
 #include <vector>
 
@@ -20,11 +18,7 @@ kj::Exception failed(const std::string& what) {
                        kj::heapString(what.c_str(), what.size()));
 }
 
-struct FreeAddresses {
-  void operator()(addrinfo* addresses) const { uv_freeaddrinfo(addresses); }
-};
-
-// Resolves an address and connects. Exists as long as the promise.
+// Connects to one of several addresses. Exists as long as the promise.
 class Dialer {
  public:
   Dialer(kj::PromiseFulfiller<kj::Own<KjStream>>& fulfiller, KjEventPort& port,
@@ -35,72 +29,13 @@ class Dialer {
         open_handles_(open_handles),
         address_(address),
         targets_(targets) {
-    if (targets_.empty()) {
-      look_up();
-    } else {
-      connect();
-    }
+    connect();
   }
-  ~Dialer() {
-    // A lookup that runs in another thread already cannot be cancelled, so its answer is ignored.
-    // One that still waits for a thread is cancelled, so that it does not delay other lookups.
-    if (lookup_ != nullptr) {
-      lookup_->dialer = nullptr;
-      uv_cancel(reinterpret_cast<uv_req_t*>(&lookup_->request));
-    }
-    cancel_attempts();
-  }
+  ~Dialer() { cancel_attempts(); }
   Dialer(const Dialer&) = delete;
   Dialer& operator=(const Dialer&) = delete;
 
  private:
-  // A request to resolve a name. It may outlive its dialer.
-  struct Lookup {
-    Lookup(Dialer* owner, HandleCount& count) : dialer(owner), open_handles(count) {
-      request.data = this;
-    }
-    Dialer* dialer;
-    HandleCount& open_handles;
-    uv_getaddrinfo_t request{};
-  };
-
-  void look_up() {
-    const auto parts = parse_host_port(dialled_address(address_));
-    if (!parts) return fail(parts.error().message);
-    if (const auto numeric = numeric_address(*parts)) {
-      targets_.push_back(*numeric);
-      return connect();
-    }
-    auto lookup = std::make_unique<Lookup>(this, open_handles_);
-    addrinfo hints{};
-    hints.ai_family = AF_UNSPEC;
-    hints.ai_socktype = SOCK_STREAM;
-    const std::string service = std::to_string(parts->port);
-    const int error = uv_getaddrinfo(port_.loop(), &lookup->request, looked_up, parts->host.c_str(),
-                                     service.c_str(), &hints);
-    if (error != 0) return fail(describe_uv_error("cannot resolve " + address_, error));
-    lookup_ = lookup.release();
-    open_handles_.add();
-  }
-
-  static void looked_up(uv_getaddrinfo_t* request, int status, addrinfo* addresses) {
-    const std::unique_ptr<Lookup> lookup(static_cast<Lookup*>(request->data));
-    std::unique_ptr<addrinfo, FreeAddresses> found(addresses);
-    if (Dialer* dialer = lookup->dialer) {
-      dialer->lookup_ = nullptr;
-      dialer->resolved(status, std::move(found));
-    }
-    lookup->open_handles.remove();
-  }
-
-  void resolved(int status, std::unique_ptr<addrinfo, FreeAddresses> addresses) {
-    if (status != 0) return fail(describe_uv_error("cannot resolve " + address_, status));
-    for (const addrinfo* each = addresses.get(); each != nullptr; each = each->ai_next) {
-      std::memcpy(&targets_.emplace_back(), each->ai_addr, each->ai_addrlen);
-    }
-    connect();
-  }
-
   void connect() {
     try_next(UV_EADDRNOTAVAIL);
     later_attempts_ = try_others_later().eagerlyEvaluate(nullptr);
@@ -155,7 +90,6 @@ class Dialer {
   KjEventPort& port_;
   HandleCount& open_handles_;
   const std::string address_;
-  Lookup* lookup_ = nullptr;  // null unless a lookup runs
   std::vector<sockaddr_storage> targets_;
   std::size_t next_ = 0;
   std::map<std::size_t, UvSocketPointer> attempts_;  // by position in targets_
@@ -163,6 +97,25 @@ class Dialer {
 };
 
 }  // namespace
+
+kj::Promise<std::vector<sockaddr_storage>> resolve_later(KjEventPort& port, NameCache& names,
+                                                         const std::string& address) {
+  const auto parts = parse_host_port(dialled_address(address));
+  if (!parts) return failed(parts.error().message);
+  if (const auto numeric = numeric_address(*parts)) return std::vector{*numeric};
+  const auto found = names.find(parts->host);
+  if (!found) {
+    return port.timer().afterDelay(to_kj(NameCache::kPollInterval)).then([&port, &names, address] {
+      return resolve_later(port, names, address);
+    });
+  }
+  if (!*found) return failed(names.trouble(parts->host));
+  std::vector<sockaddr_storage> targets;
+  for (const std::string& ip : **found) {
+    if (const auto numeric = numeric_address({ip, parts->port})) targets.push_back(*numeric);
+  }
+  return targets;
+}
 
 kj::Promise<kj::Own<KjStream>> dial_tcp(KjEventPort& port, HandleCount& open_handles,
                                         const std::string& address,

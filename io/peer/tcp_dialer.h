@@ -5,17 +5,23 @@
 #include <string>
 #include <vector>
 
+#include "io/net/name_cache.h"
 #include "io/peer/kj_event_port.h"
 #include "io/peer/kj_stream.h"
 
 namespace anchor::io {
 
-// Resolves `address` ("host:port") and connects to the first of its addresses that answers. The
-// promise is rejected if none does. Dropping the promise frees the socket immediately. There is no
-// time limit. `open_handles` counts the handles that the loop holds. If `resolved` is not
-// empty, it replaces the lookup. The address may be pinned (pinned_address.h).
+// Returns the socket addresses of `address` ("host:port"), which may be pinned (pinned_address.h).
+// There is no time limit. Dropping the promise does not end the lookup, so a later call finds its
+// answer.
+kj::Promise<std::vector<sockaddr_storage>> resolve_later(KjEventPort& port, NameCache& names,
+                                                         const std::string& address);
+
+// Connects to the first of the `resolved` addresses that answers. The promise is rejected if none
+// does, with an error that names `address`. Dropping the promise frees the socket immediately.
+// There is no time limit. `open_handles` counts the handles that the loop holds.
 kj::Promise<kj::Own<KjStream>> dial_tcp(KjEventPort& port, HandleCount& open_handles,
                                         const std::string& address,
-                                        const std::vector<sockaddr_storage>& resolved = {});
+                                        const std::vector<sockaddr_storage>& resolved);
 
 }  // namespace anchor::io

@@ -49,12 +49,13 @@ struct HttpServer::Connection {
   }
   bool reads() const { return grpc ? grpc->reads() : http.reads(); }
   bool part_due() const { return grpc ? grpc->part_due() : http.part_due(); }
-  bool broken() const { return grpc ? grpc->broken() : http.broken(); }
+  bool broken() const { return turned_away || (grpc ? grpc->broken() : http.broken()); }
   std::size_t protocol_bytes() const { return grpc ? grpc->held_bytes() : http.held_bytes(); }
 
   // Takes plain or decrypted bytes. Until they show the protocol, `http` takes them and keeps time.
   void receive(Instant now, std::string_view bytes) {
     if (!preface_rest.empty()) detect_grpc(now, bytes);
+    if (turned_away) return;
     with_protocol([&](auto& protocol) { protocol.receive(now, bytes); });
   }
 
@@ -62,6 +63,8 @@ struct HttpServer::Connection {
     const std::string_view rest = std::exchange(preface_rest, {});
     if (rest.starts_with(bytes)) preface_rest = rest.substr(bytes.size());
     if (!bytes.starts_with(rest) || http.has_output() || http.finished()) return;
+    turned_away = !server.serves_grpc_;
+    if (turned_away) return;
     grpc = std::make_unique<GrpcConnection>(id, server.options_.limits, server.handler_, now);
     grpc->set_surplus(surplus);
     if (etcd_port) grpc->mark_etcd_port();
@@ -103,6 +106,7 @@ struct HttpServer::Connection {
   bool closing = false;
   bool surplus = false;
   bool scarce = false;
+  bool turned_away = false;
   bool etcd_port = false;
 };
 
@@ -461,7 +465,9 @@ void HttpServer::received(Connection& connection, ssize_t size_or_error) {
 void HttpServer::sweep() {
   common_lines_ = date_line();
   ++sweep_count_;
+  const auto wall = std::chrono::system_clock::now();
   for (auto& [id, connection] : connections_) {
+    if (connection->peer.certificate && !connection->closing) mind_certificate(*connection, wall);
     if (connection->closing) continue;
     // Nothing is read from a client that has closed its side, so a reset is noticed only here.
     const bool checks = connection->input_ended || (id + sweep_count_) % kSweepsPerCheck == 0;
@@ -478,6 +484,28 @@ void HttpServer::sweep() {
       }
       after_progress(*connection);
     }
+  }
+}
+
+// A client that comes back with the same certificate keeps its connection for half the time that is
+// left. Answers that are being sent go on.
+void HttpServer::mind_certificate(Connection& connection,
+                                  std::chrono::system_clock::time_point wall) {
+  // In finer units, the year 9999 would overflow.
+  const auto left =
+      connection.peer.certificate->expires - std::chrono::floor<std::chrono::seconds>(wall);
+  if (left > kCertificateMargin || left > now() - connection.accepted) return;
+  if (connection.grpc) return connection.grpc->announce_leaving(now());
+  connection.http.limit_to_one_request();
+  if (left <= Duration::zero() && connection.http.idle()) close_connection(connection);
+}
+
+void HttpServer::set_serves_grpc(bool serves) {
+  if (std::exchange(serves_grpc_, serves) == serves || serves) return;
+  for (auto& [id, connection] : connections_) {
+    if (connection->closing || !connection->grpc) continue;
+    connection->grpc->drain(now());
+    after_progress(*connection);
   }
 }
 

@@ -107,6 +107,10 @@ class HttpServer final : public HttpResponder {
   // Sets how new connections use TLS.
   void set_tls(TlsPolicy policy) { tls_ = std::move(policy); }
 
+  // While this is false, gRPC connections are drained, and new ones are closed before the first
+  // frame. Clients then use their other servers; after a refused call they would keep this one.
+  void set_serves_grpc(bool serves);
+
   // Continues with a request that the handler has not admitted. Calls the handler.
   void proceed(std::uint64_t connection);
   void respond(HttpTicket ticket, HttpResponse&& response) override;
@@ -176,6 +180,8 @@ class HttpServer final : public HttpResponder {
   void make_room();
   void close_connection(Connection& connection);
   void sweep();
+  // Ends the connection gently if its client's certificate is about to expire.
+  void mind_certificate(Connection& connection, std::chrono::system_clock::time_point wall);
   void report_drained();
   template <typename Handle>
   void close_handle(Handle& handle);
@@ -196,6 +202,7 @@ class HttpServer final : public HttpResponder {
   uv_timer_t sweep_timer_{};
   std::uint64_t sweep_count_ = 0;
   bool draining_ = false;
+  bool serves_grpc_ = true;
   bool closing_ = false;
   std::uint16_t port_ = 0;
 

@@ -50,7 +50,7 @@ int preallocate(const File& file, std::uint64_t bytes) {
 
 std::uint64_t fitting_reserve(const std::string& directory, std::uint64_t bytes) {
   const Result<VolumeBytes> volume = volume_of(directory);
-  return volume && volume->total > 0 ? std::min(bytes, volume->total / 4) : bytes;
+  return volume ? std::min(bytes, volume->total / 4) : bytes;
 }
 
 DiskReserve::DiskReserve(const std::string& directory, std::uint64_t bytes)
@@ -66,7 +66,7 @@ DiskReserve::DiskReserve(const std::string& directory, std::uint64_t bytes)
 }
 
 DiskRoomFound DiskReserve::look(std::uint64_t needed_bytes, bool writing) {
-  if (bytes_ == 0) return {};
+  if (bytes_ == 0) return {.measured = false};
   const Result<VolumeBytes> volume = volume_of(directory_);
   if (!volume) return {.short_of_disk = true, .problem = volume.error().message};
   DiskRoomFound found{.free_bytes = volume->free, .problem = problem_};

@@ -16,6 +16,7 @@ struct DiskRoomFound {
   std::uint64_t free_bytes = 0;
   // Says why the free space is unknown or why no space can be reserved; else empty.
   std::string problem{};
+  bool measured = true;  // false without a reserve, and on a file system without sizes
 };
 
 // Returns `bytes`, or a quarter of a small volume, so that room for data is left.

@@ -123,8 +123,18 @@ Result<VolumeBytes> volume_of(const std::string& directory) {
     return std::unexpected(
         system_error("cannot tell how full the disk of " + directory + " is", errno));
   }
+  // For example ramfs, and tmpfs without a limit.
+  constexpr std::uint64_t kPlenty = std::uint64_t{1} << 50;
+  if (room.f_blocks == 0) return VolumeBytes{.total = 0, .free = kPlenty};
   return VolumeBytes{.total = std::uint64_t{room.f_blocks} * room.f_frsize,
                      .free = std::uint64_t{room.f_bavail} * room.f_frsize};
+}
+
+Result<void> check_no_tilde(const std::string& path) {
+  if ((path != "~" && !path.starts_with("~/")) || ::access("~", F_OK) == 0) return {};
+  return failure(
+      "'" + path +
+      "' would create a folder named '~', which only a shell expands; write the full path");
 }
 
 Result<std::optional<Bytes>> read_file(const std::string& path) {

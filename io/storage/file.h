@@ -66,10 +66,13 @@ Result<void> sync_directory(const std::string& path);
 
 struct VolumeBytes {
   std::uint64_t total = 0;  // zero if the file system does not report its size
-  std::uint64_t free = 0;
+  std::uint64_t free = 0;   // practically unlimited in that case
 };
 // Returns the size and the free space of the file system that holds `directory`.
 Result<VolumeBytes> volume_of(const std::string& directory);
+
+// Refuses a path that begins with a "~" that no shell has expanded, unless that folder exists.
+Result<void> check_no_tilde(const std::string& path);
 
 // Returns the contents of a file; nullopt if it does not exist.
 Result<std::optional<Bytes>> read_file(const std::string& path);

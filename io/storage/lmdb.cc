@@ -35,7 +35,7 @@ std::unexpected<Error> lmdb_failure(std::string_view what, int code) {
 std::string if_full(const std::string& path) {
   constexpr std::uint64_t kTooLittleBytes = 64 << 10;
   struct statvfs disk{};
-  if (::statvfs(path.c_str(), &disk) != 0) return {};
+  if (::statvfs(path.c_str(), &disk) != 0 || disk.f_blocks == 0) return {};
   return disk.f_bavail * disk.f_frsize < kTooLittleBytes
              ? " (the disk is full: make room, then restart the server with the same data "
                "directory)"

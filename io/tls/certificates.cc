@@ -96,7 +96,7 @@ Result<std::string> alternative_names(const CertificateRequest& request) {
     if (!numeric && !is_plain_name(host.substr(host.starts_with("*.") ? 2 : 0))) {
       return failure(in_quotes(host) + " is neither a DNS name nor an IP address");
     }
-    names += (numeric ? ",IP:" : ",DNS:") + host;
+    names += (numeric ? ",IP:" : ",DNS:") + without_final_dot(host);
   }
   return names;
 }
@@ -202,9 +202,13 @@ Certificate summary_of(const X509& certificate) {
 }
 
 bool covers_host(X509& certificate, const std::string& host) {
-  return X509_check_ip_asc(&certificate, host.c_str(), 0) == 1 ||
-         X509_check_host(&certificate, host.data(), host.size(),
-                         X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
+  const auto has_name = [&](const std::string& name) {
+    return X509_check_host(&certificate, name.data(), name.size(),
+                           X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
+  };
+  const std::string name = without_final_dot(host);
+  return X509_check_ip_asc(&certificate, host.c_str(), 0) == 1 || has_name(name) ||
+         has_name(name + ".");
 }
 
 }  // namespace anchor::io::openssl

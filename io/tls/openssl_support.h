@@ -40,6 +40,10 @@ Result<std::vector<Owned<X509>>> parse_certificates(const PemFile& file);
 Result<Owned<EVP_PKEY>> parse_key(const PemFile& file);
 
 Certificate summary_of(const X509& certificate);
+// For certificates, "db1.example.com." and "db1.example.com" are the same name.
+inline std::string without_final_dot(const std::string& host) {
+  return host.ends_with('.') ? host.substr(0, host.size() - 1) : host;
+}
 // Returns whether the certificate is valid for a DNS name or an IP address.
 bool covers_host(X509& certificate, const std::string& host);
 

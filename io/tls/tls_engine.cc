@@ -1,5 +1,6 @@
 #include "io/tls/tls_engine.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -9,6 +10,9 @@
 
 namespace anchor::io {
 namespace {
+
+// Keys and signatures need the strength of 112 bits.
+constexpr int kSecurityLevel = 2;
 
 // Returns why a certificate is refused. `error` is one of X509_V_ERR_*.
 std::string certificate_problem(int error, const std::string& host) {
@@ -30,6 +34,11 @@ std::string certificate_problem(int error, const std::string& host) {
     case X509_V_ERR_INVALID_PURPOSE:
       return "has the wrong key usage: a client needs clientAuth, and a server both serverAuth and "
              "clientAuth";
+    case X509_V_ERR_CA_KEY_TOO_SMALL:
+    case X509_V_ERR_EE_KEY_TOO_SMALL:
+      return "has a key that is too weak: RSA needs at least 2048 bits";
+    case X509_V_ERR_CA_MD_TOO_WEAK:
+      return "is signed with a hash that is too weak: use SHA-256";
     case X509_V_ERR_CERT_REJECTED:
       return "is not a server certificate: it lacks the URI anchor://server/ID";
     default:
@@ -82,6 +91,35 @@ Result<void> use_certificate(SSL_CTX* context, const CertifiedKey& own) {
   }
   if (used) return {};
   return failure("cannot use " + own.certificate.path + ": " + openssl::take_error());
+}
+
+bool is_valid_now(const X509* certificate) {
+  return X509_cmp_timeframe(nullptr, X509_get0_notBefore(certificate),
+                            X509_get0_notAfter(certificate)) == 0;
+}
+
+// OpenSSL prefers a trusted issuer to one that the other side presents, even an expired one.
+int find_trusted_issuer(X509** issuer, X509_STORE_CTX* check, X509* certificate) {
+  const int found = X509_STORE_CTX_get1_issuer(issuer, check, certificate);
+  if (found != 1 || is_valid_now(*issuer)) return found;
+  const STACK_OF(X509)* presented = X509_STORE_CTX_get0_untrusted(check);
+  for (int i = 0; i < sk_X509_num(presented); ++i) {
+    X509* other = sk_X509_value(presented, i);
+    if (X509_check_issued(other, certificate) != X509_V_OK || !is_valid_now(other)) continue;
+    X509_free(std::exchange(*issuer, nullptr));
+    return 0;
+  }
+  return found;
+}
+
+// A resumed session has the certificate of its first handshake, so it must end before that does.
+int limit_session(SSL* /*ssl*/, SSL_SESSION* session) {
+  if (const X509* presented = SSL_SESSION_get0_peer(session)) {
+    const auto end = openssl::summary_of(*presented).expires - kCertificateMargin;
+    const long left = end.time_since_epoch().count() - SSL_SESSION_get_time(session);
+    SSL_SESSION_set_timeout(session, std::clamp(left, 0L, SSL_SESSION_get_timeout(session)));
+  }
+  return 0;  // no reference to the session is kept
 }
 
 Result<void> trust_authorities(SSL_CTX* context, const PemFile& authorities) {
@@ -138,7 +176,7 @@ int choose_http_version(SSL* /*ssl*/, const unsigned char** chosen, unsigned cha
 }
 
 bool set_protocol(SSL_CTX* context) {
-  SSL_CTX_set_security_level(context, 2);
+  SSL_CTX_set_security_level(context, kSecurityLevel);
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
                                    SSL_OP_PRIORITIZE_CHACHA);
   // Releasing the buffers saves 33 kB for each idle connection.
@@ -150,6 +188,8 @@ bool set_protocol(SSL_CTX* context) {
   // on the other port, or after the CAs have changed.
   SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
   SSL_CTX_sess_set_cache_size(context, 4096);
+  SSL_CTX_sess_set_new_cb(context, limit_session);
+  pass_over_expired_authorities(context);
   const unsigned char session_context = 1;
   return SSL_CTX_set_session_id_context(context, &session_context, 1) == 1 &&
          SSL_CTX_set_num_tickets(context, 1) == 1 &&
@@ -163,6 +203,10 @@ bool set_protocol(SSL_CTX* context) {
 }
 
 }  // namespace
+
+void pass_over_expired_authorities(SSL_CTX* context) {
+  X509_STORE_set_get_issuer(SSL_CTX_get_cert_store(context), find_trusted_issuer);
+}
 
 struct TlsEngine::Callbacks {
   static TlsEngine& engine(BIO* bio) { return *static_cast<TlsEngine*>(BIO_get_data(bio)); }
@@ -238,14 +282,16 @@ Result<TlsContext> TlsContext::create(const CertifiedKey& own, const PemFile& au
   return made;
 }
 
-Result<void> TlsContext::verify_own_certificate() const {
+Result<void> TlsContext::verify_own_certificate(Use use) const {
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(context_.get(), static_cast<void*>(&chain));
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
+    if (use == Use::kAsClient && purpose == X509_PURPOSE_SSL_SERVER) continue;
     const openssl::Owned<X509_STORE_CTX> check(X509_STORE_CTX_new());
     X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context_.get()),
                         SSL_CTX_get0_certificate(context_.get()), chain);
     X509_STORE_CTX_set_purpose(check.get(), purpose);
+    X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check.get()), kSecurityLevel);
     if (X509_verify_cert(check.get()) == 1) continue;
     const bool lacks_issuer =
         X509_STORE_CTX_get_error(check.get()) == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
@@ -273,13 +319,14 @@ TlsEngine::TlsEngine(const TlsContext& context) : ssl_(SSL_new(context.context_.
 }
 
 TlsEngine::TlsEngine(const TlsContext& context, const std::string& host) : TlsEngine(context) {
-  host_ = host;
+  host_ = openssl::without_final_dot(host);
   SSL_set_connect_state(ssl_);
   SSL_set_verify(ssl_, SSL_get_verify_mode(ssl_) | SSL_VERIFY_PEER, Callbacks::verify);
   SSL_set_hostflags(ssl_, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
   const bool named =
       X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), host.c_str()) == 1 ||
-      (!host.empty() && SSL_set1_host(ssl_, host.c_str()) == 1 &&
+      (!host_.empty() && SSL_set1_host(ssl_, host_.c_str()) == 1 &&
+       SSL_add1_host(ssl_, (host_ + ".").c_str()) == 1 &&
        SSL_ctrl(ssl_, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host_.data()) == 1);
   continue_handshake();
   if (!named) error_ = Error{in_quotes(host) + " is not a valid host name"};

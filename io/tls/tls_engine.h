@@ -2,6 +2,7 @@
 
 #include <openssl/types.h>
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -12,6 +13,14 @@
 #include "io/tls/certificates.h"
 
 namespace anchor::io {
+
+// This long before a client's certificate expires, its session is no longer resumed and its
+// connection begins to end, so that the client comes back with the renewed one.
+inline constexpr std::chrono::seconds kCertificateMargin{30};
+
+// Makes a context ignore a trusted CA that has expired, if the other side presents its renewal.
+// For contexts that a library has made; a TlsContext always does this.
+void pass_over_expired_authorities(SSL_CTX* context);
 
 // The certificates and rules for one kind of TLS connections. Allows TLS 1.3, and TLS 1.2 with
 // forward secrecy and authenticated encryption. Copies share one immutable context.
@@ -28,9 +37,10 @@ class TlsContext {
   static Result<TlsContext> create(const CertifiedKey& own, const PemFile& authorities,
                                    Expects expects);
 
+  enum class Use : std::uint8_t { kAsServer, kAsClient };  // a server is also a client
   // Returns why servers with the same CAs would refuse this context's certificate now. Both
   // functions require that the context has a certificate.
-  Result<void> verify_own_certificate() const;
+  Result<void> verify_own_certificate(Use use = Use::kAsServer) const;
   bool own_certificate_covers(const std::string& host) const;
 
  private:

@@ -9,6 +9,7 @@ kv::Right right_for(Needs needs) {
     case Needs::kUser:
     case Needs::kKeys:
     case Needs::kOwner:
+    case Needs::kUserEvenIfOff:
       return kv::Right::kUser;
     case Needs::kMonitor:
       return kv::Right::kMonitor;

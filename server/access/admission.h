@@ -24,6 +24,7 @@ enum class Needs : std::uint8_t {
   kOperate,
   kBackup,
   kRoot,
+  kUserEvenIfOff,
   kRootEvenIfOff,
 };
 // Returns the right that is checked when the request arrives.

@@ -9,15 +9,20 @@ void AuditLog::authenticated(const Who& who, std::uint64_t credential, std::stri
 }
 
 void AuditLog::refused(const Who& who, const ApiError& error) {
-  if (!refusals_.limit.admits(now_)) return;
-  log_.warn("refused a request: " + error.message,
-            fields_of(refusals_, who).add("code", error.code));
+  Subject& subject = error.status == 429 ? lockouts_ : refusals_;
+  if (!subject.limit.admits(now_)) return;
+  log_.warn("refused a request: " + error.message, fields_of(subject, who).add("code", error.code));
 }
 
-void AuditLog::administers(const Who& who, const std::string& what) {
-  if (!requests_.limit.admits(now_)) return;
+void AuditLog::administers(const Who& who, const std::string& what, bool by_any_user) {
+  Subject& subject = by_any_user ? own_requests_ : requests_;
+  if (!subject.limit.admits(now_)) return;
   log_.info(std::string(who.user.empty() ? "an anonymous client" : who.user) + " requests " + what,
-            fields_of(requests_, who));
+            fields_of(subject, who));
+}
+
+void AuditLog::limit_reached(const std::string& text, std::uint64_t connection) {
+  if (limits_.limit.admits(now_)) log_.warn(text, fields_of(limits_, {connection}));
 }
 
 void AuditLog::turn(Instant now) {
@@ -26,7 +31,7 @@ void AuditLog::turn(Instant now) {
     period_began_ = now;
     logged_in_.clear();
   }
-  for (Subject* subject : {&logins_, &refusals_, &requests_}) {
+  for (Subject* subject : {&logins_, &refusals_, &lockouts_, &requests_, &own_requests_}) {
     const std::uint64_t count = subject->limit.take_left_out(now);
     if (count > 0)
       log_.warn("left out audit lines beyond the limit",

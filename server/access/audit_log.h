@@ -25,7 +25,10 @@ class AuditLog {
   // Call when credentials were accepted. Logs a credential once in five minutes.
   void authenticated(const Who& who, std::uint64_t credential, std::string_view kind);
   void refused(const Who& who, const ApiError& error);
-  void administers(const Who& who, const std::string& what);
+  // `by_any_user`: the request needs no right.
+  void administers(const Who& who, const std::string& what, bool by_any_user);
+  // Logs that clients have reached a limit, without being refused. `connection` may be zero.
+  void limit_reached(const std::string& text, std::uint64_t connection = 0);
   // Logs how many lines were left out. Call in each turn of the loop.
   void turn(Instant now);
 
@@ -42,7 +45,10 @@ class AuditLog {
   Instant now_{};
   Subject logins_{"login", {10, 10s}};
   Subject refusals_{"access_refused", {10, 10s}};
+  Subject lockouts_{"access_refused", {1, 10s}};  // by the limit on guessing passwords
   Subject requests_{"admin_request", {100, 10s}};
+  Subject own_requests_{"admin_request", {100, 10s}};
+  Subject limits_{"limit_reached", {1, 10s}};
   // The credentials that were used since `period_began_`.
   std::set<std::uint64_t> logged_in_;
   Instant period_began_{};

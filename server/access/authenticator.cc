@@ -8,16 +8,23 @@
 namespace anchor::server {
 namespace {
 
-// Maximum time for which an admission is reused. Certificates and remembered passwords expire
+// Maximum time for which an admission is reused. Certificates and logins expire
 // without a change of the rights, and the audit log must see which credentials are in use.
 constexpr Duration kAdmissionLifetime = 1s;
+
+constexpr const char* kWrongPassword = "the user or the password is wrong";
 
 }  // namespace
 
 void Authenticator::turn(Instant now) {
+  if (now >= next_renewals_) {
+    next_renewals_ = now + 1s;
+    renew_held_logins();
+  }
   std::optional<std::uint64_t> version;
   if (node_ != nullptr && node_->rights_known()) version = node_->access().version();
   if (version == rights_version_ && now - expired_at_ < kAdmissionLifetime) return;
+  if (version && version != rights_version_) passwords_.known().follow(node_->access());
   rights_version_ = version;
   expired_at_ = now;
   handlers_.expire_admissions();
@@ -37,13 +44,14 @@ void Authenticator::decide(Attempt attempt) {
 Authenticator::Verdict Authenticator::judge(Attempt& attempt) {
   const Needs needs = attempt.needs;
   if (client_auth_ == ClientAuth::kRequire && certificate_of(attempt.connection) == nullptr) {
-    return unauthenticated("this server requires a valid client certificate");
+    return certificate_required(why_no_certificate(attempt.connection));
   }
   // A server that is not in a cluster has neither users nor data.
   if (node_ == nullptr || needs == Needs::kAnyone) return Caller();
   if (!node_->rights_known()) return rights_unknown();
 
-  attempt.strict = node_->access().enabled() || needs == Needs::kRootEvenIfOff;
+  attempt.strict =
+      node_->access().enabled() || needs == Needs::kRootEvenIfOff || needs == Needs::kUserEvenIfOff;
   Verdict verdict = identify(attempt);
   if (!attempt.strict && std::holds_alternative<ApiError>(verdict)) return kUnrecognisedCaller;
   const auto* caller = std::get_if<Caller>(&verdict);
@@ -64,13 +72,39 @@ Authenticator::Verdict Authenticator::identify(Attempt& attempt) {
   if (!credentials) return unauthenticated(credentials.error().message);
   if (const auto* given = std::get_if<UserPassword>(&*credentials))
     return by_password(*given, attempt);
-  const std::string_view token = std::get<BearerToken>(*credentials).token;
+  return by_token(std::get<BearerToken>(*credentials).token, attempt);
+}
+
+Authenticator::Verdict Authenticator::by_token(std::string_view token, Attempt& attempt) {
   auto caller = node_->access().find_token(io::sha256(token));
   if (const auto login = LoginToken::parse(token); login && !caller) {
-    caller = node_->store().logins().find(login->number, io::sha256(login->secret), unix_seconds());
+    const HeldLogin held{login->number, io::sha256(login->secret)};
+    caller = node_->store().logins().find(held.number, held.hash, unix_seconds());
+    if (caller) renew_if_due(held_logins_[attempt.connection] = held);
   }
   if (!caller) return reject("the token is unknown or was revoked", attempt);
   return accept(*caller, "token", attempt);
+}
+
+void Authenticator::renew_if_due(const HeldLogin& login) {
+  const kv::Store& store = node_->store();
+  const std::uint64_t now = unix_seconds();
+  const std::uint64_t end = now + LoginToken::kLifetimeSeconds;
+  const auto caller = store.logins().find(login.number, login.hash, now);
+  if (!caller || store.logins().expires_s(login.number) + LoginToken::kRenewalSeconds > end ||
+      node_->access().user_of(*caller) == nullptr ||
+      !store.settings().has(kv::Capability::kRenewedLogins) ||
+      !renewing_.insert(login.number).second) {
+    return;
+  }
+  node_->submit(kv::Command(kv::LogIn{login.hash, now, end, login.number}), *caller,
+                [this, number = login.number](const Outcome&) { renewing_.erase(number); });
+}
+
+void Authenticator::renew_held_logins() {
+  std::erase_if(held_logins_,
+                [this](const auto& each) { return http_.peer_of(each.first) == nullptr; });
+  for (const auto& [connection, login] : held_logins_) renew_if_due(login);
 }
 
 Authenticator::Verdict Authenticator::by_certificate(Attempt& attempt) {
@@ -83,9 +117,9 @@ Authenticator::Verdict Authenticator::by_certificate(Attempt& attempt) {
   }
   if (!attempt.strict) return Caller();
   if (catches_up(attempt)) return Wait();
-  if (http_.peer_of(attempt.connection)->certificate)
-    return unauthenticated(
-        "the certificate has expired, or is a server's, which never stands for a user");
+  if (http_.peer_of(attempt.connection)->certificate) {
+    return unauthenticated(why_no_certificate(attempt.connection));
+  }
   return unauthenticated(
       client_auth_ == ClientAuth::kNone
           ? "this request needs a token, or a user and password; this server does not ask for "
@@ -93,7 +127,15 @@ Authenticator::Verdict Authenticator::by_certificate(Attempt& attempt) {
           : "this request needs a token, a user and password, or a client certificate");
 }
 
-// Connections and resumed TLS sessions can outlast a certificate.
+std::string Authenticator::why_no_certificate(std::uint64_t connection) const {
+  const std::optional<io::Certificate>& certificate = http_.peer_of(connection)->certificate;
+  if (!certificate) return "the client has presented no certificate";
+  if (!certificate->server_id) return "the certificate has expired";
+  return "the certificate is a server's, which never stands for a user; 'anchorctl cert client' "
+         "creates one for clients";
+}
+
+// A connection can outlast its certificate by a moment.
 const io::Certificate* Authenticator::certificate_of(std::uint64_t connection) const {
   const std::optional<io::Certificate>& certificate = http_.peer_of(connection)->certificate;
   if (!certificate || certificate->server_id) return nullptr;
@@ -106,7 +148,7 @@ Authenticator::Verdict Authenticator::by_password(const UserPassword& given, Att
   if (user != nullptr) attempt.user = user->name;
   if (attempt.verified) {
     if (!*attempt.verified) return passwords_busy();
-    if (**attempt.verified == Caller()) return reject("the user or the password is wrong", attempt);
+    if (**attempt.verified == Caller()) return reject(kWrongPassword, attempt);
     return accept(**attempt.verified, "password", attempt);
   }
   const bool has_password = user != nullptr && user->password;
@@ -117,32 +159,43 @@ Authenticator::Verdict Authenticator::by_password(const UserPassword& given, Att
 
   // The limit applies to correct passwords too. Otherwise its answer would tell them from wrong
   // ones.
-  const std::string& address = http_.peer_of(attempt.connection)->address;
+  const Guess guess =
+      passwords_.guess_of(http_.peer_of(attempt.connection)->address, given, stored);
   const Instant now = boottime_now();
-  const Duration wait = attempt.counted ? Duration() : guesses_.wait_for(address, now);
+  const Duration wait = attempt.counted ? Duration() : guesses_.wait_for(guess, now);
   if (wait > Duration()) return too_many_attempts(io::ceil_ms(wait));
-  const std::optional<bool> correct = passwords_.recall(given, stored, now);
+  const std::optional<bool> correct = passwords_.known().recall(given.password, stored);
   if (correct == true) return accept(caller, "password", attempt);
+  if (!attempt.counted && guesses_.has_failed(guess)) return reject(kWrongPassword, attempt);
   // A client learns from the delay alone that its guess is wrong, so that is counted now.
-  if (correct == false && !std::exchange(attempt.counted, true))
-    guesses_.count_failure(address, now);
+  attempt.counted |= correct == false;
+  if (attempt.counted) guesses_.count_failure(guess, now);
   if (catches_up(attempt)) return Wait();
-  return verify(given, caller, stored, attempt);
+  return verify(guess, given.password, caller, stored, attempt);
 }
 
-Authenticator::Verdict Authenticator::verify(const UserPassword& given, const Caller& caller,
-                                             const kv::Credential& stored, Attempt attempt) {
-  const std::string address = http_.peer_of(attempt.connection)->address;
-  // A pool of connections with one outdated password makes only one guess.
-  attempt.counted |= passwords_.is_verifying(given, stored);
-  const auto done = [=, this](const Result<bool>& correct) mutable {
-    if (correct == true) passwords_.remember(given, stored, boottime_now());
-    if (correct == false && !attempt.counted) guesses_.count_failure(address, boottime_now());
-    attempt.verified =
-        correct ? Result<Caller>(*correct ? caller : Caller()) : std::unexpected(correct.error());
+Authenticator::Verdict Authenticator::verify(const Guess& guess, const std::string& password,
+                                             const Caller& caller, const kv::Credential& stored,
+                                             Attempt attempt) {
+  // About five seconds of work.
+  constexpr std::size_t kLongQueue = 64;
+  if (passwords_.queued() >= kLongQueue) {
+    audit_.limit_reached("logins are delayed: " + std::to_string(passwords_.queued()) +
+                         " passwords wait to be verified, one at a time");
+  }
+  const auto needs_result = [=, this, connection = attempt.connection, counted = attempt.counted] {
+    return http_.peer_of(connection) != nullptr &&
+           (counted || guesses_.wait_for(guess, boottime_now()) == Duration()) &&
+           passwords_.known().recall(password, stored) != true;
+  };
+  const auto done = [this, guess, caller, attempt = std::move(attempt)](
+                        const std::optional<Result<bool>>& correct) mutable {
+    if (correct && *correct == false) guesses_.count_failure(guess, boottime_now());
+    if (correct && !*correct) attempt.verified = std::unexpected(correct->error());
+    if (correct && *correct) attempt.verified = **correct ? caller : Caller();
     decide(attempt);
   };
-  if (passwords_.verify(given, stored, done)) return Wait();
+  if (passwords_.verify(guess, password, stored, {needs_result, done})) return Wait();
   return passwords_busy();
 }
 

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -60,6 +62,11 @@ class Authenticator {
   struct Wait {};
   using Verdict = std::variant<Wait, Caller, ApiError>;
 
+  struct HeldLogin {
+    std::uint64_t number = 0;
+    std::string hash;
+  };
+
   // A request, and what was found out about it while it waited.
   struct Attempt : AdmissionRequest {
     // Whether a request without valid credentials is refused.
@@ -79,12 +86,18 @@ class Authenticator {
   Verdict identify(Attempt& attempt);
   Verdict by_certificate(Attempt& attempt);
   Verdict by_password(const UserPassword& given, Attempt& attempt);
-  Verdict verify(const UserPassword& given, const Caller& caller, const kv::Credential& stored,
-                 Attempt attempt);
+  Verdict verify(const Guess& guess, const std::string& password, const Caller& caller,
+                 const kv::Credential& stored, Attempt attempt);
+  Verdict by_token(std::string_view token, Attempt& attempt);
+  void renew_if_due(const HeldLogin& login);
+  // A client that only keeps its streams open uses its login too.
+  void renew_held_logins();
   Verdict accept(const Caller& caller, std::string_view kind, Attempt& attempt);
   Verdict reject(const std::string& why, Attempt& attempt);
   // Returns the connection's client certificate; null if it has none that may stand for a user now.
   const io::Certificate* certificate_of(std::uint64_t connection) const;
+  // Requires: certificate_of() returns null.
+  std::string why_no_certificate(std::uint64_t connection) const;
 
   // Returns whether the request now waits for this server to catch up.
   bool catches_up(Attempt& attempt);
@@ -97,6 +110,9 @@ class Authenticator {
   const Handlers handlers_;
   Node* node_ = nullptr;
   GuessLimit guesses_;
+  std::map<std::uint64_t, HeldLogin> held_logins_;  // the last one of each connection
+  Instant next_renewals_{};
+  std::set<std::uint64_t> renewing_;  // the numbers of logins
   // One read serves all requests that arrived before it, so strangers cannot overload the replica.
   std::vector<Attempt> catching_up_;
   std::vector<Attempt> awaiting_next_read_;

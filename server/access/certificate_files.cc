@@ -1,6 +1,7 @@
 #include "server/access/certificate_files.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "core/base/text.h"
 #include "io/net/host_port.h"
@@ -97,29 +98,54 @@ bool CertificateFiles::reload(Log& log, bool requested) {
   return changed == true;
 }
 
-void CertificateFiles::warn_of_missing_hosts(Log& log) const {
+std::vector<monitor::Warning> CertificateFiles::missing_hosts() const {
+  std::vector<monitor::Warning> found;
   for (const std::string& host : advertised_hosts_) {
     if (loaded_.peers->own_certificate_covers(host)) continue;
-    log.warn(options_.cert + " is not valid for the advertised host " + host +
-             ", so servers and clients will refuse connections to it: create the certificate with "
-             "--host " +
-             host);
+    found.push_back({options_.cert + " is not valid for the advertised host " + host +
+                         ", so servers and clients will refuse connections to it",
+                     "create the certificate with --host " + host});
   }
+  return found;
+}
+
+std::vector<monitor::Warning> CertificateFiles::expiries() const {
+  std::vector<monitor::Warning> found;
+  const auto today = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+  for (const auto& [file, path, certificate] : loaded_.certificates) {
+    const auto left = std::chrono::ceil<std::chrono::days>(certificate.expires - today).count();
+    if (left > 30) continue;
+    const std::string within = left == 1 ? "a day" : std::to_string(left) + " days";
+    found.push_back({"the certificate " + in_quotes(certificate.common_name) + " in " + path +
+                         (left > 0 ? " expires within " + within : " has expired"),
+                     file == "cert"
+                         ? "replace it"
+                         : "replace it, or remove it if it has signed nothing that is in use"});
+  }
+  return found;
+}
+
+void CertificateFiles::warn_of_missing_hosts(Log& log) const {
+  for (const monitor::Warning& each : missing_hosts()) log.warn(each.text + ": " + each.next);
 }
 
 void CertificateFiles::warn_of_expiry(Log& log, Instant now) {
-  using std::chrono::days;
   if (now < next_warning_) return;
-  const auto today = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-  for (const auto& [file, path, certificate] : loaded_.certificates) {
-    const auto left = std::chrono::ceil<days>(certificate.expires - today).count();
-    if (left > 30) continue;
-    const std::string within = left == 1 ? "a day" : std::to_string(left) + " days";
-    log.warn("the certificate " + in_quotes(certificate.common_name) + " in " + path +
-                 (left > 0 ? " expires within " + within : " has expired") + ": replace it",
-             Fields().add("event", log_event::kCertificateExpires));
-    next_warning_ = now + days(1);
+  for (const monitor::Warning& each : expiries()) {
+    log.warn(each.text + ": " + each.next, Fields().add("event", log_event::kCertificateExpires));
+    next_warning_ = now + std::chrono::days(1);
   }
+}
+
+std::vector<monitor::Warning> CertificateFiles::warnings() const {
+  std::vector<monitor::Warning> all = expiries();
+  std::ranges::move(missing_hosts(), std::back_inserter(all));
+  if (!logged_problem_.empty()) {
+    all.push_back(
+        {"cannot load the new certificates: " + logged_problem_,
+         "correct the files; the old certificates stay in use, but a restart would fail"});
+  }
+  return all;
 }
 
 void CertificateFiles::collect(Metrics& metrics) const {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "io/monitor/answers.h"
 #include "io/tls/tls_engine.h"
 #include "server/options/options.h"
 #include "server/process/metrics.h"
@@ -33,6 +34,8 @@ class CertificateFiles {
   void warn_of_missing_hosts(Log& log) const;
   // Logs once a day which certificates expire within 30 days.
   void warn_of_expiry(Log& log, Instant now);
+  // Returns all problems that those functions log, and that still exist.
+  std::vector<monitor::Warning> warnings() const;
   void collect(Metrics& metrics) const;
 
  private:
@@ -55,6 +58,8 @@ class CertificateFiles {
   }
   // Returns whether the files have changed. After an error, the old certificates stay in use.
   Result<bool> update();
+  std::vector<monitor::Warning> missing_hosts() const;
+  std::vector<monitor::Warning> expiries() const;
   Result<Loaded> parse(const Files& files) const;
   Result<void> check_own(const io::TlsContext& context, const io::Certificate& own) const;
 

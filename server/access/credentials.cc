@@ -9,6 +9,17 @@
 namespace anchor::server {
 namespace {
 
+// No header has a line break.
+constexpr std::string_view kSchemeOfBody = "\n";
+
+Result<Credentials> parse_body_credentials(std::string_view text) {
+  const std::size_t colon = text.find(':');
+  UserPassword given{base64_decoded(text.substr(0, colon)).value_or(""),
+                     base64_decoded(text.substr(colon + 1)).value_or("")};
+  if (std::max(given.user.size(), given.password.size()) <= kMaxSecretBytes) return given;
+  return failure("a name or a password has at most 1024 bytes");
+}
+
 Result<Credentials> parse_basic(std::string_view encoded) {
   const std::string decoded = base64_decoded(encoded).value_or("");
   const std::size_t colon = decoded.find(':');
@@ -42,7 +53,14 @@ std::optional<LoginToken> LoginToken::parse(std::string_view token) {
   return LoginToken{token.substr(0, dot), *number};
 }
 
+std::string authorization_with(const UserPassword& given) {
+  return std::string(kSchemeOfBody) + base64(as_bytes(given.user)) + ":" +
+         base64(as_bytes(given.password));
+}
+
 Result<Credentials> parse_authorization(std::string_view header) {
+  if (header.starts_with(kSchemeOfBody))
+    return parse_body_credentials(header.substr(kSchemeOfBody.size()));
   const std::string_view scheme = header.substr(0, header.find(' '));
   const std::string_view value = trimmed(header.substr(scheme.size()));
   if (io::equals_ignoring_case(scheme, "Basic")) return parse_basic(value);

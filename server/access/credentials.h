@@ -24,6 +24,10 @@ using Credentials = std::variant<NoCredentials, BearerToken, UserPassword>;
 
 // The token of a login (kv::Logins): a secret, a dot, and the login's number.
 struct LoginToken {
+  // A login ends this long after its last renewal. Its use renews it once in each interval.
+  static constexpr std::uint64_t kLifetimeSeconds = 86'400;
+  static constexpr std::uint64_t kRenewalSeconds = 3'600;
+
   std::string_view secret;
   std::uint64_t number = 0;
 
@@ -35,6 +39,10 @@ struct LoginToken {
 // Parses an Authorization header (RFC 6750, RFC 7617), into which a token then points. An error
 // never quotes it.
 Result<Credentials> parse_authorization(std::string_view header);
+
+// Returns what parse_authorization() takes for credentials from the body of a request. Unlike in
+// Basic, the name may contain ':'. No client can send the result as a header.
+std::string authorization_with(const UserPassword& given);
 
 // Returns whether the text can be sent as a bearer token.
 bool well_formed_token(std::string_view token);

@@ -2,59 +2,50 @@
 
 #include <uv.h>
 
+#include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "core/base/time.h"
 #include "core/kv/access.h"
 #include "io/loop/work_lane.h"
 #include "server/access/credentials.h"
+#include "server/access/guess_limit.h"
+#include "server/access/known_passwords.h"
 
 namespace anchor::server {
 
-// Limits wrong passwords for each address: kBurst of them, then one in each kInterval.
-class GuessLimit {
- public:
-  static constexpr int kBurst = 10;
-  static constexpr Duration kInterval = 3s;
-  // Beyond this number, the address with the fewest recent failures is forgotten.
-  static constexpr std::size_t kMaxAddresses = 4096;
-
-  // Returns how long the client at `address` ("host:port") must wait; zero if it may try now.
-  Duration wait_for(const std::string& address, Instant now) const;
-  void count_failure(const std::string& address, Instant now);
-  std::size_t size() const { return forgiven_at_.size(); }
-
- private:
-  // By network: when all of its failures will be forgotten.
-  std::map<std::string, Instant> forgiven_at_;
-};
-
-// Hashes and verifies passwords one at a time, off the loop's thread, and remembers correct ones.
+// Hashes and verifies passwords one at a time, off the loop's thread. Networks take turns, so that
+// a crowd in one does not delay the others.
 class Passwords {
  public:
-  static constexpr Duration kRememberedFor = std::chrono::minutes(5);
-  static constexpr std::size_t kMaxQueued = 16;
+  // A connection has at most one request that waits.
+  static constexpr std::size_t kMaxWaiting = 16'384;
+  static constexpr std::size_t kMaxHashing = 16;
 
-  using Verified = std::function<void(Result<bool> correct)>;
+  struct Waiter {
+    // Asked when it is the password's turn. If no waiter needs the result, `done` gets nullopt.
+    std::function<bool()> needs_result;
+    std::function<void(const std::optional<Result<bool>>& correct)> done;
+  };
 
   explicit Passwords(uv_loop_t* loop);
 
-  // Returns whether the password is correct; nullopt if that is not known without verify().
-  std::optional<bool> recall(const UserPassword& given, const kv::Credential& stored,
-                             Instant now) const;
-  void remember(const UserPassword& given, const kv::Credential& stored, Instant now);
+  KnownPasswords& known() { return known_; }
+  // `stored` is empty for an unknown user. The fingerprint is useless outside this process.
+  Guess guess_of(const std::string& address, const UserPassword& given,
+                 const kv::Credential& stored) const;
 
-  // Both functions return false if the queue is full, and otherwise call `done` later. Equal
-  // verifications share one place. `stored` is empty for an unknown user.
-  bool verify(const UserPassword& given, const kv::Credential& stored, Verified done);
+  // Both functions return false if the queue is full. Equal guesses are verified together, and a
+  // correct password becomes known.
+  bool verify(const Guess& guess, const std::string& password, const kv::Credential& stored,
+              Waiter waiter);
   bool hash(std::string password, std::function<void(Result<std::string>)> done);
-
-  bool is_verifying(const UserPassword& given, const kv::Credential& stored) const {
-    return verifying_.contains(fingerprint_of(given, stored));
-  }
+  std::size_t hashing() const { return hashing_; }
+  // Returns the number of different passwords that wait to be verified.
+  std::size_t queued() const { return verifications_.size(); }
 
   // Drops the waiting work. Requires: the loop runs until it is idle before this object is
   // destroyed.
@@ -63,18 +54,23 @@ class Passwords {
   }
 
  private:
-  struct Remembered {
-    std::string fingerprint;
-    Instant until;
+  struct Verification {
+    std::string password;
+    kv::Credential stored;
+    std::vector<Waiter> waiters{};
   };
 
-  // Returns a fast hash that is useless outside this process.
-  std::string fingerprint_of(const UserPassword& given, const kv::Credential& stored) const;
+  void verify_next();
+  void finish(const std::string& fingerprint, const std::optional<Result<bool>>& correct);
 
   const std::string fingerprint_key_;
   io::WorkLane lane_;
-  std::map<std::uint64_t, Remembered> remembered_;          // by the credential's number
-  std::map<std::string, std::vector<Verified>> verifying_;  // by fingerprint
+  KnownPasswords known_;
+  std::map<std::string, Verification> verifications_;      // by fingerprint
+  std::map<std::string, std::deque<std::string>> queues_;  // fingerprints, by network
+  std::string last_network_;
+  bool busy_ = false;
+  std::size_t waiting_ = 0;
   std::size_t hashing_ = 0;
 };
 

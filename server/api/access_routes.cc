@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <tuple>
 
 #include "core/base/text.h"
 #include "io/http/percent_encoding.h"
@@ -24,10 +25,11 @@ constexpr std::size_t kNameOffset = 12;
 // Errors do not quote the path, where a token may stand by mistake.
 std::expected<std::string, ApiError> name_in_path(std::string_view path) {
   std::string name = io::percent_decoded(path.substr(kNameOffset)).value_or("");
-  if (kv::valid_name(name)) return name;
+  const bool of_user = path.starts_with("/auth/users/");
+  if (of_user ? kv::valid_user_name(name) : kv::valid_name(name)) return name;
   return std::unexpected(
       bad_request("the name of a user or role has 1 to 64 letters, digits and ._@- and begins with "
-                  "a letter or digit"));
+                  "a letter or digit; that of a user may also contain ':'"));
 }
 
 std::vector<std::string> read_names(JsonFields& fields, const char* list) {
@@ -110,6 +112,27 @@ std::optional<AccessRequest> read_user_body(JsonFields& fields, const std::strin
   return parsed;
 }
 
+struct PasswordChange {
+  UserPassword old;
+  std::string password;
+};
+
+// The errors do not quote the body, which is read before its sender is known.
+Result<PasswordChange> read_password_change(const io::HttpRequest& request) {
+  constexpr std::size_t kMaxBodyBytes = 16 * kMaxSecretBytes;
+  if (request.body.size() <= kMaxBodyBytes) {
+    if (auto fields = read_json_body(request)) {
+      PasswordChange change{{fields->text("user"), fields->text("old_password")},
+                            fields->text("password")};
+      const bool fits = !change.password.empty() && change.password.size() <= kMaxSecretBytes;
+      if (fits && !fields->error()) return change;
+    }
+  }
+  return failure(
+      "the body must be a JSON object with the fields user, old_password and password (a string of "
+      "1 to 1024 bytes)");
+}
+
 // --- Answers ------------------------------------------------------------------------------------
 
 io::HttpResponse uncached(const OrderedJson& json) {
@@ -150,6 +173,26 @@ OrderedJson access_json(const kv::User& user) {
           {"roles", user.roles},
           {"token_ids", ids},
           {"has_password", user.password.has_value()}};
+}
+
+// Returns a role with all rights of the user's roles.
+kv::Role joint_role(const kv::Access& access, const kv::User& user) {
+  kv::Role joint;
+  for (const std::string& name : user.roles) {
+    const kv::Role& role = *access.roles().at(name);
+    joint.rights.insert(joint.rights.end(), role.rights.begin(), role.rights.end());
+    joint.read.insert(joint.read.end(), role.read.begin(), role.read.end());
+    joint.write.insert(joint.write.end(), role.write.begin(), role.write.end());
+  }
+  const auto tidy = [](auto& list, auto projection) {
+    std::ranges::sort(list, {}, projection);
+    list.erase(std::ranges::unique(list).begin(), list.end());
+  };
+  const auto bounds = [](const kv::KeyRange& range) { return std::tie(range.start, range.end); };
+  tidy(joint.rights, std::identity());
+  tidy(joint.read, bounds);
+  tidy(joint.write, bounds);
+  return joint;
 }
 
 // Renders the user or role with this name, or all of them if the name is empty.
@@ -245,6 +288,21 @@ ParsedChange parse_role_change(const io::HttpRequest& request, const HttpTarget&
   return AccessRequest{{kv::SetRole{std::move(role)}}};
 }
 
+ParsedChange parse_own_change(const io::HttpRequest& request, const HttpTarget& target) {
+  if (target.path == "/auth/token") {
+    return AccessRequest{.command = {kv::ReplaceOwnToken{}}, .wants_token = true};
+  }
+  auto change = read_password_change(request);
+  if (!change) return std::unexpected(bad_request(change.error().message));
+  return AccessRequest{{kv::ChangeOwnPassword{}}, std::move(change->password)};
+}
+
+Result<std::optional<std::string>> old_password_in(const io::HttpRequest& request) {
+  const auto change = read_password_change(request);
+  if (!change) return std::unexpected(change.error());
+  return authorization_with(change->old);
+}
+
 ReplicaRequest with_secrets(AccessRequest request, const std::string& password_hash) {
   const std::string token = request.wants_token ? io::new_token() : "";
   const std::string token_hash = request.wants_token ? io::sha256(token) : "";
@@ -254,12 +312,18 @@ ReplicaRequest with_secrets(AccessRequest request, const std::string& password_h
     user->password_hash = password_hash;
   } else if (auto* added = std::get_if<kv::AddToken>(&change)) {
     added->hash = token_hash;
+  } else if (auto* replaced = std::get_if<kv::ReplaceOwnToken>(&change)) {
+    replaced->hash = token_hash;
+  } else if (auto* own = std::get_if<kv::ChangeOwnPassword>(&change)) {
+    own->hash = password_hash;
   } else if (request.password) {
     std::get<kv::ChangeUser>(change).password_hash = password_hash;
   }
+  const auto subject = request.command.is_of_own_credential() ? AccessAnswer::Subject::kOwnChange
+                                                              : AccessAnswer::Subject::kChange;
   ReplicaRequest write = json_write(std::move(request.command));
-  write.answer.access = std::make_shared<AccessAnswer>(
-      AccessAnswer{.subject = AccessAnswer::Subject::kChange, .token = token});
+  write.answer.access =
+      std::make_shared<AccessAnswer>(AccessAnswer{.subject = subject, .token = token});
   return write;
 }
 
@@ -270,10 +334,14 @@ io::HttpResponse render(const AccessRead& read, const AnswerOptions& options) {
   if (wanted.subject == AccessAnswer::Subject::kRoles)
     return render_named(read.access.roles(), "role", wanted.name);
   const kv::User* user = read.access.user_of(read.caller);
-  return uncached({{"enabled", read.access.enabled()},
+  OrderedJson json{{"enabled", read.access.enabled()},
                    {"feature_level", read.feature_level},
                    {"user", user != nullptr ? OrderedJson(user->name) : OrderedJson()},
-                   {"roles", user != nullptr ? user->roles : std::vector<std::string>()}});
+                   {"roles", user != nullptr ? user->roles : std::vector<std::string>()}};
+  if (user == nullptr) return uncached(json);
+  json.update(access_json(joint_role(read.access, *user)));
+  json.erase("name");
+  return uncached(json);
 }
 
 io::HttpResponse render(const kv::AccessChanged& changed, const AnswerOptions& options) {

@@ -32,6 +32,11 @@ std::expected<AccessRequest, ApiError> parse_token_change(const io::HttpRequest&
                                                           const HttpTarget& target);
 std::expected<AccessRequest, ApiError> parse_role_change(const io::HttpRequest& request,
                                                          const HttpTarget& target);
+// Parses POST /auth/password and POST /auth/token.
+std::expected<AccessRequest, ApiError> parse_own_change(const io::HttpRequest& request,
+                                                        const HttpTarget& target);
+// Returns the credentials in the body of POST /auth/password, as authorization_with() does.
+Result<std::optional<std::string>> old_password_in(const io::HttpRequest& request);
 
 // Completes the command with a new token if one is wanted, and with the hash of its password.
 ReplicaRequest with_secrets(AccessRequest request, const std::string& password_hash);

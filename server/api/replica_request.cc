@@ -61,6 +61,9 @@ struct OutcomeRenderer {
     // The route has checked everything else about the settings.
     if (options.changes_settings) return error(feature_level_lowered());
     if (options.is_extended) return error(extended_commands_needed());
+    if (options.access && options.access->subject == AccessAnswer::Subject::kOwnChange) {
+      return error(own_credentials_need_level());
+    }
     return error(options.access ? feature_level_too_low() : command_refused());
   }
   io::HttpResponse operator()(const kv::Denied& denied) const {

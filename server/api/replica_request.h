@@ -24,7 +24,7 @@ struct PageOptions {
 
 // What the answer to a request under /auth shows.
 struct AccessAnswer {
-  enum class Subject : std::uint8_t { kStatus, kUsers, kRoles, kChange };
+  enum class Subject : std::uint8_t { kStatus, kUsers, kRoles, kChange, kOwnChange };
   Subject subject{};
   std::string name{};   // of one user or role; empty for all
   std::string token{};  // a new token, which only this answer contains

@@ -14,6 +14,7 @@ io::HttpResponse render_snapshot(const SnapshotRequest& request,
     response.add_header("Content-Type", "application/octet-stream");
     response.add_header("Anchor-Revision", summary.revision.value());
     response.add_header("Anchor-Digest", hex16(summary.digest));
+    if (request.may_be_old) response.add_header("Anchor-Stale", "true");
     response.parts_bytes = summary.file.size_bytes;
     response.body = io::HttpParts([download = *answer] { return download->next(); });
   } else {

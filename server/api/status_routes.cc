@@ -114,6 +114,10 @@ io::HttpResponse render_status(const NodeStatus& status) {
   json["version"] = status.version;
   json["cluster_id"] = hex16(status.cluster_id);
   json["boot"] = status.boot;
+  for (const monitor::Warning& warning : status.warnings) {
+    json["warnings"].push_back(
+        {{"text", warning.text}, {"next", warning.next}, {"chosen", warning.chosen}});
+  }
   if (const auto& tls = status.tls) {
     json["tls"] = {{"transition", tls->transition},
                    {"plain_peers", tls->plain_peers},

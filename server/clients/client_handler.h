@@ -5,6 +5,7 @@
 
 #include "core/base/caller.h"
 #include "io/http/http_connection.h"
+#include "server/routes/audited_requests.h"
 #include "server/routes/routes.h"
 
 namespace anchor::server {
@@ -18,13 +19,15 @@ class ClientHandler {
   virtual void authenticate(AdmissionRequest&& request) = 0;
   // Precedes handle() for an administrative request, which `what` describes.
   virtual void audit(std::uint64_t connection, const Caller& caller, const std::string& what,
-                     bool changes_access) = 0;
+                     Audited subject) = 0;
   // Must lead to one answer under `ticket`, now or later.
   virtual void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& caller) = 0;
 
   // After handle() for a gRPC stream: its next message, and the end of its messages.
   virtual void stream_message(io::HttpTicket ticket, etcd::Decoded&& message) = 0;
   virtual void stream_ended(io::HttpTicket ticket) = 0;
+  // A connection has so many streams that its client must open another.
+  virtual void streams_exhausted(std::uint64_t connection) = 0;
 
   // A client that waits for a lock has disconnected.
   virtual void lock_abandoned(io::HttpTicket ticket) = 0;

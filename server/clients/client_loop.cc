@@ -67,7 +67,8 @@ bool ClientLoop::admit(const io::HttpRequest& request, std::uint64_t connection)
     return true;
   }
   Client& client = clients_.at(connection);
-  const bool uses_pass = right_for(needs) == kv::Right::kUser && needs != Needs::kAnyone;
+  const bool uses_pass = right_for(needs) == kv::Right::kUser && needs != Needs::kAnyone &&
+                         needs != Needs::kUserEvenIfOff;
   if (!admission_) {
     const std::uint64_t epoch = context_.admission_epoch;
     if (uses_pass && client.pass.epoch == epoch && client.pass.fits(request)) {
@@ -139,7 +140,7 @@ void ClientLoop::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
     side_.to_main().call(
         &ClientHandler::audit, &context_.handler, ticket.connection, *caller,
         std::string(io::method_name(request.method)) + " " + std::string(request.target) + *details,
-        std::holds_alternative<AccessRequest>(parsed));
+        subject_of(parsed));
   }
   const auto* for_replica = std::get_if<ReplicaRequest>(&parsed);
   if (for_replica != nullptr && std::holds_alternative<AcquireLock>(for_replica->body)) {

@@ -87,6 +87,9 @@ class ClientLoop final : public io::HttpHandler {
   void messages_ended(io::HttpTicket ticket) override {
     side_.to_main().call(&ClientHandler::stream_ended, &context_.handler, ticket);
   }
+  void streams_exhausted(std::uint64_t connection) override {
+    side_.to_main().call(&ClientHandler::streams_exhausted, &context_.handler, connection);
+  }
   io::HttpResponse refuse(const io::HttpRefusal& refusal, const io::HttpRequest* partial) override;
   io::HttpOverlap overlap_of(const io::HttpRequest& request) override {
     return server::overlap_of(request);

@@ -80,6 +80,11 @@ void ClientPort::set_tls(const io::TlsPolicy& policy) {
   for (const auto& lane : lanes_) lane->call_http(&io::HttpServer::set_tls, policy);
 }
 
+void ClientPort::set_serves_grpc(bool serves) {
+  if (std::exchange(serves_grpc_, serves) == serves) return;
+  for (const auto& lane : lanes_) lane->call_http(&io::HttpServer::set_serves_grpc, serves);
+}
+
 const io::HttpPeer* ClientPort::peer_of(std::uint64_t connection) const {
   const auto found = context_.peers.find(connection);
   return found == context_.peers.end() ? nullptr : &found->second;

@@ -42,6 +42,8 @@ class ClientPort final : public Responder {
   Result<void> listen(const std::string& host, std::uint16_t port, bool etcd_port = false);
   // Sets how new connections use TLS.
   void set_tls(const io::TlsPolicy& policy);
+  // As in io::HttpServer.
+  void set_serves_grpc(bool serves);
   // Returns up to `limit` hosts that have plain connections.
   std::set<std::string> plain_hosts(std::size_t limit) const;
   // Calls `read` with the statistics of all requests. The I/O threads may have to wait meanwhile.
@@ -98,6 +100,7 @@ class ClientPort final : public Responder {
   std::uint64_t accepted_count_ = 0;
   std::optional<LeaderInfo> leader_;
   bool allows_plain_ = true;
+  bool serves_grpc_ = true;
 };
 
 }  // namespace anchor::server

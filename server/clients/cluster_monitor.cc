@@ -12,13 +12,22 @@ constexpr std::size_t kChartSamples = 120;
 }  // namespace
 
 ClusterMonitor::ClusterMonitor(const Node& node, io::PeerTransport& transport,
-                               MakeReport make_report)
+                               KnownPasswords& passwords, MakeReport make_report)
     : node_(node),
       transport_(transport),
+      passwords_(passwords),
       make_report_(std::move(make_report)),
       cluster_({node.raft().state().self.id.name()}, "", node.raft().state().self.id.name()) {
   transport_.set_reporter(*this);
-  on_report(node.raft().state().self.id, own_report(0));
+  on_report(node.raft().state().self.id, make_report_(0));
+}
+
+io::PeerReport ClusterMonitor::own_report(const io::PeerQuestion& question) {
+  io::PeerReport report = make_report_(question.from_event);
+  if (question.passwords_digest != 0 && question.passwords_digest != passwords_.digest()) {
+    report.passwords = passwords_.encode();
+  }
+  return report;
 }
 
 void ClusterMonitor::tick() {
@@ -31,7 +40,7 @@ void ClusterMonitor::tick() {
 
 void ClusterMonitor::ask_all() {
   const std::string& self = cluster_.observer();
-  on_report(raft::ServerId(self), own_report(cluster_.node(self)->next_event));
+  on_report(raft::ServerId(self), make_report_(cluster_.node(self)->next_event));
   std::erase_if(unanswered_since_, [&](const auto& each) { return !cluster_.node(each.first); });
   for (const monitor::Node& node : cluster_.nodes()) {
     if (node.id != self && !node.endpoint.empty()) ask(node.id);
@@ -48,7 +57,7 @@ void ClusterMonitor::ask(const std::string& id) {
     cluster_.take_failure(id, connected ? "no answer within 2 s" : "no connection",
                           monitor::present_moment());
   }
-  transport_.ask_for_report(peer, known.next_event);
+  transport_.ask_for_report(peer, {known.next_event, passwords_.digest()});
 }
 
 void ClusterMonitor::on_report(const raft::ServerId& peer,
@@ -61,6 +70,7 @@ void ClusterMonitor::on_report(const raft::ServerId& peer,
   const bool ready = !report || report->readiness.empty();
   cluster_.take_readiness(id, ready ? "" : monitor::failed_checks(report->readiness));
   if (!report) return;
+  passwords_.merge(report->passwords);
   if (auto events = monitor::parse_events(report->events)) cluster_.take(id, *std::move(events));
   auto members = monitor::parse_members(report->members);
   if (!members) return;

@@ -9,20 +9,23 @@
 
 #include "io/monitor/known_cluster.h"
 #include "io/peer/peer_transport.h"
+#include "server/access/known_passwords.h"
 #include "server/api/console_routes.h"
 #include "server/node/node.h"
 
 namespace anchor::server {
 
 // Asks all members for their reports each second, as `anchorctl top` does, but over the connections
-// between servers. The result is only shown: the replica decides nothing by it.
+// between servers. The replica decides nothing by the result. The reports also spread the known
+// passwords.
 class ClusterMonitor final : public io::PeerReporter {
  public:
   static constexpr Duration kTickInterval = 250ms;
   using MakeReport = std::function<io::PeerReport(std::uint64_t from_event)>;
 
-  // `node` and `transport` must outlive all calls.
-  ClusterMonitor(const Node& node, io::PeerTransport& transport, MakeReport make_report);
+  // All references must outlive all calls.
+  ClusterMonitor(const Node& node, io::PeerTransport& transport, KnownPasswords& passwords,
+                 MakeReport make_report);
 
   // Call once in each kTickInterval.
   void tick();
@@ -33,7 +36,7 @@ class ClusterMonitor final : public io::PeerReporter {
 
  private:
   // io::PeerReporter:
-  io::PeerReport own_report(std::uint64_t from_event) override { return make_report_(from_event); }
+  io::PeerReport own_report(const io::PeerQuestion& question) override;
   void on_report(const raft::ServerId& peer, const std::optional<io::PeerReport>& report) override;
 
   void ask_all();
@@ -43,6 +46,7 @@ class ClusterMonitor final : public io::PeerReporter {
 
   const Node& node_;
   io::PeerTransport& transport_;
+  KnownPasswords& passwords_;
   const MakeReport make_report_;
   monitor::Cluster cluster_;  // its endpoints are the servers' ids
   std::deque<ChartSample> history_;

@@ -26,7 +26,11 @@ HttpService::HttpService(uv_loop_t* loop, const ClientPort::Options& port_option
                       .expire_admissions = [this] { http_.expire_admissions(); }}) {
   etcd_.emplace(loop, http_,
                 etcd::Service::Handlers{.health = handlers_.health,
-                                        .denied = std::bind_front(&HttpService::deny, this)});
+                                        .denied = std::bind_front(&HttpService::deny, this),
+                                        .limit_reached = [this](const std::string& text) {
+                                          audit_.limit_reached(text);
+                                        }});
+  http_.set_serves_grpc(false);
 }
 
 HttpService::MemberParts::MemberParts(HttpService& service, Node& node,
@@ -35,7 +39,8 @@ HttpService::MemberParts::MemberParts(HttpService& service, Node& node,
       watches(service.loop_, pump, service.http_),
       snapshots(service.loop_, node, service.log_),
       calls(node, service.http_, watches, snapshots, std::bind_front(&HttpService::deny, &service)),
-      monitor(node, transport, std::bind_front(&HttpService::report, &service)) {}
+      monitor(node, transport, service.passwords_.known(),
+              std::bind_front(&HttpService::report, &service)) {}
 
 void HttpService::set_node(Node& node, io::PeerTransport& transport) {
   node_ = &node;
@@ -71,6 +76,7 @@ void HttpService::turn(Instant now) {
   if (node_ != nullptr) events_.check_rights(node_->access());
   events_.turn(now);
   etcd_->turn(now);
+  http_.set_serves_grpc(etcd_->serves());
   if (member_) {
     member_->snapshots.turn();
     member_->pump.turn();
@@ -110,12 +116,13 @@ ApiError HttpService::deny(io::HttpTicket ticket, const Caller& caller, const kv
 }
 
 void HttpService::audit(std::uint64_t connection, const Caller& by, const std::string& what,
-                        bool changes_access) {
+                        Audited subject) {
   if (node_ == nullptr) return;
   // Without users, there is no name to log.
-  if (node_->access().users().empty() && !changes_access) return;
+  if (node_->access().users().empty() && subject == Audited::kCluster) return;
   const kv::User* user = node_->access().user_of(by);
-  audit_.administers({connection, user != nullptr ? user->name : std::string_view()}, what);
+  audit_.administers({connection, user != nullptr ? user->name : std::string_view()}, what,
+                     subject == Audited::kOwnCredential);
 }
 
 // Returns why this server cannot take requests now; nullopt if it can.
@@ -199,6 +206,7 @@ NodeStatus HttpService::status() {
     status.reads = summary(times.reads());
   });
   status.tls = handlers_.tls();
+  status.warnings = handlers_.warnings();
   status.uptime_ms = io::ceil_ms(boottime_now() - started_);
   return status;
 }
@@ -257,7 +265,10 @@ void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
     member_->calls.take(with_secrets(request, *password_hash), ticket, by);
   };
   if (!request.password) return propose("");
-  if (!passwords_.hash(*request.password, propose)) fail(passwords_busy());
+  // Users without rights must leave room for administrators.
+  const bool own = request.command.is_of_own_credential();
+  if ((own && passwords_.hashing() >= 2) || !passwords_.hash(*request.password, propose))
+    fail(passwords_busy());
 }
 
 // Completes the cases of ParsedRequest. ClientLoop sends such answers without the main loop.

@@ -33,6 +33,8 @@ class HttpService final : public ClientHandler {
     std::function<void(Metrics&)> collect;
     // Returns what /status says about TLS.
     std::function<std::optional<NodeStatus::Tls>()> tls;
+    // Returns what needs attention for longer than a moment, and is not in other fields of /status.
+    std::function<std::vector<monitor::Warning>()> warnings;
   };
   // `loop` and `log` must outlive this object.
   HttpService(uv_loop_t* loop, const ClientPort::Options& port_options, const Options& options,
@@ -74,12 +76,18 @@ class HttpService final : public ClientHandler {
     authenticator_.authenticate(std::move(request));
   }
   void audit(std::uint64_t connection, const Caller& by, const std::string& what,
-             bool changes_access) override;
+             Audited subject) override;
   void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by) override;
   void stream_message(io::HttpTicket ticket, etcd::Decoded&& message) override {
     etcd_->take_message(ticket, std::move(message));
   }
   void stream_ended(io::HttpTicket ticket) override { etcd_->end_messages(ticket); }
+  void streams_exhausted(std::uint64_t connection) override {
+    audit_.limit_reached(
+        "a connection has reached its limit of watch and keep-alive streams, and its client is "
+        "told to open another",
+        connection);
+  }
   void lock_abandoned(io::HttpTicket ticket) override {
     if (member_) member_->calls.abandon(ticket);
   }

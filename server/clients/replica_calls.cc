@@ -48,9 +48,9 @@ void ReplicaCalls::take(const WatchRequest& request, io::HttpTicket ticket, cons
 
 // Reads first: then this server has everything that was acknowledged before, on any server. Without
 // a quorum the read fails, and the snapshot has what this server knows.
-void ReplicaCalls::take(const SnapshotRequest& request, io::HttpTicket ticket,
-                        const Caller& caller) {
-  node_.catch_up([this, request, ticket, caller](bool /*caught_up*/) {
+void ReplicaCalls::take(const SnapshotRequest& asked, io::HttpTicket ticket, const Caller& caller) {
+  node_.catch_up([this, asked, ticket, caller](bool caught_up) {
+    const SnapshotRequest request{asked.wants_file, !caught_up};
     const auto answer = [this, request, ticket](const SnapshotRequests::Answer& snapshot) {
       http_.respond(ticket, render_snapshot(request, snapshot));
     };

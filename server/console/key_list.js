@@ -5,6 +5,7 @@ import { byId, element, messageOf, setChildren, setText } from './dom.js';
 import { grouped } from './format.js';
 import { repeat } from './repeat.js';
 import { currentRoute, linkTo } from './route.js';
+import { readableKeys } from './sign_in.js';
 import { listKeys, PAGE_KEYS, STALE_NOTE } from './store.js';
 
 /** @import {Bytes} from './bytes.js' */
@@ -38,7 +39,10 @@ export function startKeyList() {
   stopKeyList();
   polling = new AbortController();
   const { signal } = polling;
+  let permitted = false;
   repeat(2000, signal, async () => {
+    permitted ||= await mayList(signal);
+    if (!permitted) return;
     try {
       const read = await listKeys(prefix, starts.at(-1) ?? '');
       if (signal.aborted) return;
@@ -50,6 +54,28 @@ export function startKeyList() {
     }
     show();
   });
+}
+
+/**
+ * Returns false, and offers the user's own prefixes, if the server would surely refuse the list.
+ * Each refusal goes into the audit log.
+ * @param {AbortSignal} signal
+ */
+async function mayList(signal) {
+  const readable = await readableKeys();
+  if (signal.aborted) return false;
+  const mayCover = (/** @type {{start: string, isPrefix: boolean}} */ { start, isPrefix }) =>
+    (isPrefix ? prefix.startsWith(start) : prefix >= start);
+  if (readable === null || readable.some(mayCover)) return true;
+  stopKeyList();
+  forgetPage();
+  show();
+  const links = readable.filter(({ isPrefix }) => isPrefix).map(({ start }) =>
+    element('a', { href: linkTo({ prefix: start }) }, element('bdi', { dir: 'ltr' }, escaped(start))));
+  const text = readable.length === 0 ? 'You may not read any keys.'
+    : `Enter a prefix that you may read${links.length > 0 ? ':' : '.'}`;
+  note.replaceChildren(text, ...links.flatMap((link) => [' ', link]));
+  return false;
 }
 
 function forgetPage() {

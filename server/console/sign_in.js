@@ -35,6 +35,20 @@ export function isRestricted() {
   return restricted;
 }
 
+/**
+ * Returns the keys that the user may read now; null if those are all keys, or are not known.
+ * @returns {Promise<{start: string, isPrefix: boolean}[] | null>}
+ */
+export async function readableKeys() {
+  if (!hasCredentials || !(await isRestricted())) return null;
+  const { json } = await ask('auth').catch(() => ({ json: {} }));
+  if (!json.enabled || !json.read || json.rights.includes('root')) return null;
+  return json.read.map((/** @type {Record<string, string>} */ keys) => {
+    const start = keys.prefix ?? keys.from ?? '';
+    return { start: keys.key_encoding ? atob(start) : fromText(start), isPrefix: 'prefix' in keys };
+  });
+}
+
 /** @param {string} header empty to forget the credentials */
 function useCredentials(header) {
   authorize(header);

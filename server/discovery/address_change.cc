@@ -72,7 +72,8 @@ void AddressChange::register_address() {
                            },
                        .rejected =
                            [this](const std::string& why) {
-                             log_.warn("cannot register this server's address: " + why);
+                             refusal_ = "cannot register this server's address: " + why;
+                             log_.warn(refusal_);
                            },
                        .ask_self =
                            [this](JoinRequest request, std::function<void(JoinReply)> answered) {

@@ -22,6 +22,8 @@ class AddressChange {
   // Registers this member's address if the other members may not know it. They cannot ask for it,
   // since they look for this server at its old address.
   void register_address();
+  // Returns why the cluster has refused the address; empty if it has not.
+  const std::string& refusal() const { return refusal_; }
   // Call in each turn of the loop.
   void turn();
   void stop();
@@ -33,6 +35,7 @@ class AddressChange {
   PeerAdmission& admission_;
   io::PeerTransport& transport_;
   Log& log_;
+  std::string refusal_;
   std::unique_ptr<Joiner> joiner_;      // null unless an address is registered
   std::unique_ptr<PeerFinder> finder_;  // null without --peers
 };

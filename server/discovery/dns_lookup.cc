@@ -9,8 +9,6 @@
 #include <optional>
 #include <utility>
 
-#include "core/base/text.h"
-
 namespace anchor::server {
 namespace {
 
@@ -48,24 +46,6 @@ Result<std::vector<io::HostPort>> look_up_srv(const std::string& name) {
   }
   if (targets.empty()) return failure("the name has no SRV records");
   return targets;
-}
-
-Result<std::vector<std::string>> look_up_host(const std::string& host) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (const int error = ::getaddrinfo(host.c_str(), nullptr, &hints, &found); error != 0) {
-    return failure(lower_case(::gai_strerror(error)));
-  }
-  std::vector<std::string> addresses;
-  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
-    std::array<char, NI_MAXHOST> text{};
-    ::getnameinfo(each->ai_addr, each->ai_addrlen, text.data(), NI_MAXHOST, nullptr, 0,
-                  NI_NUMERICHOST);
-    addresses.emplace_back(text.data());
-  }
-  ::freeaddrinfo(found);
-  return addresses;
 }
 
 }  // namespace anchor::server

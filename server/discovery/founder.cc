@@ -118,10 +118,12 @@ void Founder::take_answer(const Founding::Call& call, const Result<Bytes>& answe
   handlers_.must_join();
 }
 
+// A cluster with fewer members than expected was restored, or has removed a lost server.
 bool Founder::may_join(const FoundingReply& reply) const {
   const auto* member = std::get_if<AlreadyMember>(&reply);
   return !bound_ && member != nullptr &&
-         (named_founders_ || std::ranges::count(member->members, self_) > 0);
+         (named_founders_ || member->members.size() < expect_ ||
+          std::ranges::count(member->members, self_) > 0);
 }
 
 void Founder::warn_once(const std::string& address, const std::string& failure) {

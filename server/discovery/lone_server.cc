@@ -17,10 +17,11 @@ bool is_this_server(const std::string& peer, const Options& options) {
 
 std::string how_to_change_cluster(const Options& options, const std::string& peers) {
   const std::string kept = options.dir + ".old";
-  return "stop it, run 'mv " + options.dir + " " + kept + "' and start it with --peers" +
-         (peers.empty() ? "" : " " + peers) +
-         (options.bootstrap_expect && options.founders.empty() ? " and without --bootstrap-expect"
-                                                               : "") +
+  const std::string with = options.peers.empty() ? " with --peers " + peers
+                           : peers.empty()
+                               ? " again"
+                               : " again; its --peers must name a member, such as " + peers;
+  return "stop it, run 'mv " + options.dir + " " + kept + "' and start it" + with +
          "; its keys stay in " + kept;
 }
 

@@ -67,10 +67,14 @@ void PeerAdmission::turn() {
 void PeerAdmission::amend(HealthCheck& member) const {
   if (replaced_) member.failure = replaced_->advice;
   if (member.failure) return;
-  member.failure = lone_server_warning(options_, node_->raft().configuration());
-  const bool claimed = stranger_ && now() - stranger_->last < kStrangerPeriod;
-  if (!member.failure && claimed) member.failure = stranger_->advice;
+  member.failure = doubt_about_cluster();
   member.bearable = true;
+}
+
+std::optional<std::string> PeerAdmission::doubt_about_cluster() const {
+  if (auto alone = lone_server_warning(options_, node_->raft().configuration())) return alone;
+  const bool claimed = stranger_ && now() - stranger_->last < kStrangerPeriod;
+  return claimed ? std::optional(stranger_->advice) : std::nullopt;
 }
 
 // --- Connections --------------------------------------------------------------------------------
@@ -110,8 +114,8 @@ std::optional<io::PeerRefusal> PeerAdmission::refuse(const io::PeerHello& hello,
       refusal.replaced = true;
       if (!strangers_.admits(now())) break;
       log_.warn("refused " + peer + " at " + hello.address +
-                ", a member of the cluster that this one has replaced: stop it, and let it join "
-                "with an empty directory");
+                ", a member of the cluster that this one has replaced: stop it, move its directory "
+                "aside, since that may have newer writes, and let it join");
       break;
     case kOtherCluster:
       note_stranger(hello);
@@ -187,8 +191,7 @@ void PeerAdmission::on_start_refused(const io::PeerHello& peer, raft::StartRefus
             " still runs elsewhere, keep this server stopped. Otherwise put its newest directory "
             "back; or remove it from the cluster ('anchorctl member remove " +
             id_ +
-            "'), empty the directory and start the server again with --peers and "
-            "without --bootstrap-expect. If all members were "
+            "'), empty the directory and start the server again with --peers. If all members were "
             "restored from copies, stop them all, then start each once with "
             "--accept-older-copies yes");
   }

@@ -38,6 +38,8 @@ class PeerAdmission final : public io::PeerTransportHandler {
   void take_join(JoinRequest request, std::function<void(JoinReply)> answered);
   // Adds to the node's check "member" what this server has learned from other clusters.
   void amend(HealthCheck& member) const;
+  // Returns why this member may be in the wrong cluster, and what to do. Requires: set_node().
+  std::optional<std::string> doubt_about_cluster() const;
   // Call in each turn of the loop.
   void turn();
 

@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "io/net/name_cache.h"
 #include "io/net/pinned_address.h"
 #include "io/net/server_name.h"
 #include "io/net/socket_address.h"
@@ -18,7 +19,7 @@ constexpr Duration kLookupInterval = 1s;
 
 Result<NamedServers> look_up_servers(const std::string& entry) {
   if (const auto name = io::parse_host_port(entry)) {
-    const auto ips = look_up_host(name->host);
+    const auto ips = io::look_up_host(name->host);
     if (!ips) return std::unexpected(ips.error());
     return servers_behind(*name, *ips);
   }

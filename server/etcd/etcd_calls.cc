@@ -1,8 +1,10 @@
 #include "server/etcd/etcd_calls.h"
 
 #include <memory>
+#include <vector>
 
 #include "core/base/hash.h"
+#include "server/process/system.h"
 
 namespace anchor::etcd {
 
@@ -34,7 +36,7 @@ void Calls::answer(const Call& call, kv::Revision revision) {
 void Calls::answer(const Call& call, bool large, Encode encode) {
   constexpr std::size_t kMostWaiting = 1024;
   if (!large) {
-    return http_.respond_with(call.ticket, [this, form = call.form, encode = std::move(encode)] {
+    return respond_with(call, [this, form = call.form, encode = std::move(encode)] {
       return render(form, encode(sorted_));
     });
   }
@@ -46,7 +48,7 @@ void Calls::answer(const Call& call, bool large, Encode encode) {
             [this, response, call] {
               --waiting_for_lane_;
               if (stopped_) return;
-              http_.respond_with(call.ticket, [this, form = call.form, response] {
+              respond_with(call, [this, form = call.form, response] {
                 return render(form, std::move(*response));
               });
             });
@@ -67,7 +69,28 @@ io::HttpResponse Calls::render(Form form, std::expected<Encoded, Status> respons
 }
 
 void Calls::fail(const Call& call, const Status& status) {
-  http_.respond(call.ticket, render_status(status, call.form));
+  if (settle(call)) http_.respond(call.ticket, render_status(status, call.form));
+}
+
+void Calls::limit_time(const Call& call, Duration timeout) {
+  timed_.emplace(call.ticket, Timed{server::boottime_now() + timeout, call.form});
+}
+
+void Calls::fail_late_calls() {
+  const Instant now = server::boottime_now();
+  // An answer may let the next request of its connection begin.
+  std::vector<Call> late;
+  for (auto& [ticket, timed] : timed_) {
+    if (timed.deadline <= now && !std::exchange(timed.failed, true))
+      late.push_back({ticket, timed.form});
+  }
+  for (const Call& call : late)
+    http_.respond(call.ticket, render_status(deadline_exceeded(), call.form));
+}
+
+bool Calls::settle(const Call& call) {
+  const auto timed = timed_.extract(call.ticket);
+  return timed.empty() || !timed.mapped().failed;
 }
 
 Status Calls::status_of(const Call& call, const Outcome& failure) {

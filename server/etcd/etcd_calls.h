@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -65,7 +66,7 @@ class Calls {
 
   template <std::derived_from<Message> Response>
   void answer(const Call& call, Response response) {
-    http_.respond_with(call.ticket, [this, form = call.form, response = std::move(response)] {
+    respond_with(call, [this, form = call.form, response = std::move(response)] {
       return render(form, encode(response, form));
     });
   }
@@ -78,6 +79,11 @@ class Calls {
   void fail(const Call& call, const Status& status);
   Status status_of(const Call& call, const Outcome& failure);
 
+  // Answers the call with an error if it has no answer after this time. It may still take effect.
+  void limit_time(const Call& call, Duration timeout);
+  // Call several times a second.
+  void fail_late_calls();
+
   // For the large revisions of watches, so that other answers do not wait for them.
   io::WorkLane& events_lane() { return events_lane_; }
 
@@ -87,6 +93,17 @@ class Calls {
   void stop();
 
  private:
+  struct Timed {
+    Instant deadline;
+    Form form;
+    bool failed = false;
+  };
+
+  // Forgets the call's deadline. Returns false if the call was answered because of it.
+  bool settle(const Call& call);
+  void respond_with(const Call& call, server::Responder::Render&& render) {
+    if (settle(call)) http_.respond_with(call.ticket, std::move(render));
+  }
   // Runs on the thread of the connection.
   io::HttpResponse render(Form form, std::expected<Encoded, Status> response);
 
@@ -95,6 +112,7 @@ class Calls {
   server::Node* node_ = nullptr;
   std::uint64_t member_id_ = 0;
   kv::Revision told_;
+  std::map<io::HttpTicket, Timed> timed_;
   SortedCount sorted_ = 0;
   // Of answers, which the HTTP servers may not have counted yet.
   std::atomic<std::size_t> bytes_in_turn_ = 0;

@@ -38,10 +38,23 @@ void answer_members(Calls& calls, const Call& call, const std::string& scheme) {
     to.set_id(member_id_of(member.id));
     to.set_name(member.id);
     to.add_peerurls(scheme + member.address);
-    to.add_clienturls(scheme + member.http_address);
+    // A member that has not started yet has none.
+    if (!member.http_address.empty()) to.add_clienturls(scheme + member.http_address);
     to.set_islearner(member.learner);
   }
   calls.answer(call, std::move(response));
+}
+
+// Says that access control is off. The client then goes on without a token, so this server must not
+// just be behind.
+void refuse_login(Calls& calls, const Call& call) {
+  const auto answer = [&calls, call](bool /*caught_up*/) {
+    calls.fail(call,
+               calls.store().access().enabled()
+                   ? Status{Code::kUnavailable, "access control was just switched on; try again"}
+                   : etcd_error(Code::kFailedPrecondition, "authentication is not enabled"));
+  };
+  calls.node().leader() ? calls.node().catch_up(answer) : answer(false);
 }
 
 }  // namespace
@@ -99,21 +112,37 @@ void alarm(Calls& calls, const Call& call, const Request& request) {
   calls.answer(call, std::move(response));
 }
 
-void authenticate(Calls& calls, const Call& call) {
-  constexpr std::uint64_t kLoginSeconds = 86'400;
-  if (!calls.store().access().enabled()) {
-    return calls.fail(call, etcd_error(Code::kFailedPrecondition, "authentication is not enabled"));
-  }
+void authenticate(Calls& calls, const Call& call,
+                  const std::function<void(const std::string&)>& limit_reached) {
+  // Go's client 3.4 never sends a token unless its first login succeeds. So a correct password gets
+  // one even before access control is switched on.
+  const kv::Store& store = calls.store();
+  const bool early = store.settings().has(kv::Capability::kRenewedLogins) &&
+                     store.access().user_of(call.caller) != nullptr;
+  if (!store.access().enabled() && !early) return refuse_login(calls, call);
   const std::string secret = io::new_token();
   const std::uint64_t now = server::unix_seconds();
-  calls.submit<kv::LoggedIn>(call,
-                             kv::Command(kv::LogIn{io::sha256(secret), now, now + kLoginSeconds}),
-                             [&calls, call, secret](const kv::LoggedIn& login) {
-                               pb::AuthenticateResponse response;
-                               *response.mutable_header() = calls.header();
-                               response.set_token(server::LoginToken{secret, login.number}.text());
-                               calls.answer(call, std::move(response));
-                             });
+  const kv::LogIn login{io::sha256(secret), now, now + server::LoginToken::kLifetimeSeconds};
+  calls.node().submit(
+      kv::Command(login), call.caller,
+      [&calls, &limit_reached, call, secret](const Outcome& outcome) {
+        const auto* applied = std::get_if<WriteApplied>(&outcome);
+        const auto* done =
+            applied != nullptr ? std::get_if<kv::LoggedIn>(&applied->result) : nullptr;
+        if (done == nullptr) {
+          const Status status = calls.status_of(call, outcome);
+          return calls.fail(call, call.form == Form::kGrpc ? worth_repeating(status) : status);
+        }
+        if (calls.store().logins().table().size() == kv::Logins::kMaxCount) {
+          limit_reached(
+              "the cluster has 65,536 logins, so each new one ends another; its client must log in "
+              "again");
+        }
+        pb::AuthenticateResponse response;
+        *response.mutable_header() = calls.header();
+        response.set_token(server::LoginToken{secret, done->number}.text());
+        calls.answer(call, std::move(response));
+      });
 }
 
 void auth_status(Calls& calls, const Call& call) {

@@ -12,7 +12,9 @@ void member_list(Calls& calls, const Call& call, const Request& request);
 void status(Calls& calls, const Call& call);
 void alarm(Calls& calls, const Call& call, const Request& request);
 // Requires: the caller was identified by the request's password.
-void authenticate(Calls& calls, const Call& call);
+// `limit_reached` logs its text, and must outlive the call.
+void authenticate(Calls& calls, const Call& call,
+                  const std::function<void(const std::string&)>& limit_reached);
 void auth_status(Calls& calls, const Call& call);
 
 io::HttpResponse render_version();

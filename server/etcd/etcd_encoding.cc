@@ -114,9 +114,10 @@ bool is_too_complex(std::string_view json) {
   return elements > kElements || deepest > kDepth;
 }
 
-void remove_unknown_fields(nlohmann::json& value, const protobuf::Descriptor& type) {
+// Removes what etcd ignores and the library refuses: unknown fields, and line breaks in base64.
+void remove_ignored_parts(nlohmann::json& value, const protobuf::Descriptor& type) {
   if (value.is_array()) {
-    for (nlohmann::json& element : value) remove_unknown_fields(element, type);
+    for (nlohmann::json& element : value) remove_ignored_parts(element, type);
   }
   if (!value.is_object()) return;
   for (auto member = value.begin(); member != value.end();) {
@@ -125,7 +126,11 @@ void remove_unknown_fields(nlohmann::json& value, const protobuf::Descriptor& ty
       if (type.field(i)->json_name() == member.key()) field = type.field(i);
     }
     if (field != nullptr && field->message_type() != nullptr) {
-      remove_unknown_fields(*member, *field->message_type());
+      remove_ignored_parts(*member, *field->message_type());
+    }
+    if (field != nullptr && field->type() == protobuf::FieldDescriptor::TYPE_BYTES &&
+        member->is_string()) {
+      *member = without_line_breaks(member->get_ref<const std::string&>());
     }
     member = field == nullptr ? value.erase(member) : std::next(member);
   }
@@ -138,7 +143,7 @@ protobuf::util::Status parse_json(std::string_view json, Message& message) {
   if (parsed.ok()) return parsed;
   nlohmann::json value = nlohmann::json::parse(json, nullptr, false);
   if (value.is_discarded()) return parsed;
-  remove_unknown_fields(value, *message.GetDescriptor());
+  remove_ignored_parts(value, *message.GetDescriptor());
   return protobuf::util::JsonStringToMessage(value.dump(), &message);
 }
 

@@ -17,6 +17,7 @@ struct CodeNames {
 const CodeNames& names_of(Code code) {
   static constexpr auto kNames = std::to_array<CodeNames>({
       {Code::kInvalidArgument, "InvalidArgument", 400, "Bad Request"},
+      {Code::kDeadlineExceeded, "DeadlineExceeded", 504, "Gateway Timeout"},
       {Code::kNotFound, "NotFound", 404, "Not Found"},
       {Code::kPermissionDenied, "PermissionDenied", 403, "Forbidden"},
       {Code::kResourceExhausted, "ResourceExhausted", 429, "Too Many Requests"},
@@ -90,6 +91,9 @@ Status server_stopped() {
 Status too_many_requests() {
   return etcd_error(Code::kResourceExhausted, "too many requests");
 }
+Status deadline_exceeded() {
+  return {Code::kDeadlineExceeded, "context deadline exceeded"};
+}
 Status answer_dropped() {
   return {Code::kUnavailable,
           "the request has run, but too many large answers wait for their clients; a write has "
@@ -111,7 +115,14 @@ Status needs_level(std::string_view what) {
               "feature_level=4'"};
 }
 
+Status worth_repeating(Status status) {
+  if (status.code != Code::kResourceExhausted) return status;
+  // Go's client would take the code from the text of etcd's error.
+  return {Code::kUnavailable, status.message + "; try again"};
+}
+
 Status status_of(const server::ApiError& error, bool has_token) {
+  if (error.needs_certificate) return {Code::kUnauthenticated, error.message};
   switch (error.status) {
     case 401:
       return has_token ? etcd_error(Code::kUnauthenticated, "invalid auth token")

@@ -24,6 +24,7 @@ Status invalid(std::string_view text);
 Status no_leader();
 Status server_stopped();
 Status too_many_requests();
+Status deadline_exceeded();
 // The request has run, but there is no room for its answer. Clients repeat only reads after this.
 Status answer_dropped();
 Status request_too_large();
@@ -31,6 +32,10 @@ Status revision_compacted();
 Status login_failed();
 // `what` is the subject of "needs feature level 4".
 Status needs_level(std::string_view what);
+
+// Returns the refusal in a form after which clients repeat the call, if it is one of overload. For
+// logins and renewals of leases, without which clients give up their watches and leases.
+Status worth_repeating(Status status);
 
 // Translates an error of anchor's own API. `has_token`: the client has sent credentials.
 Status status_of(const server::ApiError& error, bool has_token);

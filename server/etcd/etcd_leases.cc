@@ -49,10 +49,9 @@ class KeepAliveStream final : public Stream {
   void answered(Renewal& renewal, const Outcome& outcome) {
     const auto* done = std::get_if<LeaseQueryDone>(&outcome);
     if (done == nullptr) {
-      Status status = calls_.status_of(call_, outcome);
-      // Clients stop renewing for good after most other codes.
-      if (status.code == Code::kResourceExhausted) status.code = Code::kUnavailable;
-      return fail(status);
+      const kv::Denied* denied = denial_in(outcome);
+      return denied != nullptr ? deny(*denied)
+                               : fail(worth_repeating(calls_.status_of(call_, outcome)));
     }
     renewal.ttl = done->answer ? whole_seconds(done->answer->ttl) : 0;
     wake();

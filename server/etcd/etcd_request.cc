@@ -1,6 +1,7 @@
 #include "server/etcd/etcd_request.h"
 
 #include "core/base/text.h"
+#include "server/access/credentials.h"
 #include "server/etcd/etcd_encoding.h"
 #include "server/etcd/etcd_errors.h"
 
@@ -15,8 +16,33 @@ Form form_of(const io::HttpRequest& request) {
 }
 
 std::string_view token_of(const io::HttpRequest& request) {
-  const auto token = request.grpc ? request.header("token") : std::nullopt;
-  return token ? *token : request.header("Authorization").value_or("");
+  const auto token = request.header(request.grpc ? "token" : "Grpc-Metadata-Token");
+  return token && !token->empty() ? *token : request.header("Authorization").value_or("");
+}
+
+// The header has up to eight digits and a unit. Returns nullopt if it is missing or malformed.
+std::optional<Duration> timeout_of(const io::HttpRequest& request) {
+  const std::string_view text = request.header("grpc-timeout").value_or("");
+  if (text.size() < 2 || text.size() > 9) return std::nullopt;
+  const auto number = parse_number(text.substr(0, text.size() - 1));
+  if (!number) return std::nullopt;
+  const auto count = static_cast<std::int64_t>(*number);
+  switch (text.back()) {
+    case 'H':
+      return std::chrono::hours(count);
+    case 'M':
+      return std::chrono::minutes(count);
+    case 'S':
+      return std::chrono::seconds(count);
+    case 'm':
+      return std::chrono::milliseconds(count);
+    case 'u':
+      return Duration(count);
+    case 'n':
+      return std::chrono::ceil<Duration>(std::chrono::nanoseconds(count));
+    default:
+      return std::nullopt;
+  }
 }
 
 // Returns null if the method's requests have no fields to read, or only credentials.
@@ -101,7 +127,7 @@ std::expected<Request, io::HttpResponse> parse_request(Method method,
     return refuse({Code::kInvalidArgument, "a stream needs HTTP/1.1, also from a proxy"});
   }
   const auto leader = request.header(request.grpc ? "hasleader" : "Grpc-Metadata-hasleader");
-  Request parsed{method, form, leader == "true"};
+  Request parsed{method, form, leader == "true", timeout_of(request)};
   if (!is_stream(method)) {
     parsed.body = decode_request(method, form, request.body);
   } else if (form == Form::kJson) {
@@ -114,10 +140,10 @@ Result<std::optional<std::string>> authorization_of(Method method, const io::Htt
   if (method == Method::kAuthenticate) {
     pb::AuthenticateRequest login;
     if (request.body.size() > kAnonymousBytes ||
-        decode(request.body.text(), form_of(request), login) || login.name().contains(':')) {
+        decode(request.body.text(), form_of(request), login)) {
       return failure("the request has no valid name and password");
     }
-    return "Basic " + base64(as_bytes(login.name() + ":" + login.password()));
+    return server::authorization_with({login.name(), login.password()});
   }
   const std::string_view token = token_of(request);
   if (token.empty()) return std::nullopt;
@@ -126,9 +152,11 @@ Result<std::optional<std::string>> authorization_of(Method method, const io::Htt
 
 io::HttpResponse render_refusal(Method method, const io::HttpRequest& request,
                                 const server::ApiError& error) {
-  const bool failed_login = error.status == 401 && method == Method::kAuthenticate;
-  return render_status(failed_login ? login_failed() : status_of(error, !token_of(request).empty()),
-                       form_of(request));
+  Status status = status_of(error, !token_of(request).empty());
+  if (method == Method::kAuthenticate && error.status == 401 && !error.needs_certificate)
+    status = login_failed();
+  if (method == Method::kAuthenticate && request.grpc) status = worth_repeating(status);
+  return render_status(status, form_of(request));
 }
 
 }  // namespace anchor::etcd

@@ -11,6 +11,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "core/base/time.h"
 #include "io/http/http_message.h"
 #include "server/requests/api_errors.h"
 
@@ -65,6 +66,8 @@ struct Request {
   Form form{};
   // The client prefers an error to waiting for a leader.
   bool needs_leader = false;
+  // The time after which the client no longer waits for the call.
+  std::optional<Duration> timeout{};
   // Of a stream, only the fault can be set.
   Decoded body{};
   // All messages of a JSON stream. Those of a gRPC stream arrive later.

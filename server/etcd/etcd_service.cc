@@ -11,7 +11,9 @@ namespace anchor::etcd {
 
 struct Service::Parts {
   Parts(uv_loop_t* loop, server::Responder& http, Handlers handlers)
-      : health(std::move(handlers.health)), calls(loop, http, std::move(handlers.denied)) {}
+      : health(std::move(handlers.health)),
+        limit_reached(std::move(handlers.limit_reached)),
+        calls(loop, http, std::move(handlers.denied)) {}
 
   // Returns why this server answers no calls now; nullopt if it does.
   std::optional<Status> unavailable() const {
@@ -25,11 +27,12 @@ struct Service::Parts {
   void dispatch(const Call& call, const Request& request);
 
   std::function<std::vector<server::HealthCheck>()> health;
+  std::function<void(const std::string&)> limit_reached;
   Calls calls;
   Streams streams{calls};
   std::optional<WatchService> watches;  // exists together with the node
   bool draining = false;
-  Instant next_leader_check{};
+  Instant next_check{};
 };
 
 Service::Service(uv_loop_t* loop, server::Responder& http, Handlers handlers)
@@ -40,6 +43,10 @@ Service::~Service() = default;
 void Service::set_node(server::Node& node, server::WatchPump& pump) {
   parts_->calls.set_node(node);
   parts_->watches.emplace(parts_->streams, pump);
+}
+
+bool Service::serves() const {
+  return !parts_->unavailable();
 }
 
 void Service::handle(const Request& request, io::HttpTicket ticket, const Caller& caller) {
@@ -54,6 +61,8 @@ void Service::handle(const Request& request, io::HttpTicket ticket, const Caller
   // gRPC clients leave by themselves, and would not repeat a write that was on its way.
   const bool finishes = request.form == Form::kGrpc && !is_stream(request.method);
   if (parts_->draining && !finishes) return calls.fail(call, server_stopped());
+  if (request.timeout == Duration::zero()) return calls.fail(call, deadline_exceeded());
+  if (request.timeout && !is_stream(request.method)) calls.limit_time(call, *request.timeout);
   parts_->dispatch(call, request);
 }
 
@@ -90,7 +99,7 @@ void Service::Parts::dispatch(const Call& call, const Request& request) {
     case Method::kDefragment:  // anchor's files need none
       return calls.answer(call, calls.known_revision());
     case Method::kAuthenticate:
-      return authenticate(calls, call);
+      return authenticate(calls, call, limit_reached);
     case Method::kAuthStatus:
       return auth_status(calls, call);
     case Method::kVersion:
@@ -117,9 +126,11 @@ void Service::turn(Instant now) {
     parts.streams.fail_all(*status);
     parts.calls.forget_told_revision();
   }
-  if (now >= parts.next_leader_check) {
-    parts.next_leader_check = now + 100ms;
+  if (now >= parts.next_check) {
+    parts.next_check = now + 100ms;
     if (parts.calls.node().no_leader()) parts.streams.fail_all(no_leader(), true);
+    parts.calls.fail_late_calls();
+    parts.streams.fail_late_streams();
   }
   parts.streams.check_callers();
   parts.watches->turn(now);

@@ -21,7 +21,9 @@ class Service {
     // Returns the results of this process's health checks.
     std::function<std::vector<server::HealthCheck>()> health;
     // Logs that a caller lacks a right, and returns the error for it.
-    std::function<server::ApiError(io::HttpTicket, const Caller&, const kv::Denied&)> denied;
+    server::Deny denied;
+    // Logs that clients have reached a limit.
+    std::function<void(const std::string&)> limit_reached;
   };
 
   // This object must outlive the answers that `http` holds.
@@ -30,6 +32,8 @@ class Service {
 
   // Both must outlive all calls, and `pump` also the answers.
   void set_node(server::Node& node, server::WatchPump& pump);
+  // Returns false while this server refuses all calls, for example because it is not a member.
+  bool serves() const;
   // Answers a call, now or later.
   void handle(const Request& request, io::HttpTicket ticket, const Caller& caller);
   // Take the next message of a gRPC stream, and the end of its messages.

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "server/process/system.h"
+
 namespace anchor::etcd {
 namespace {
 
@@ -33,6 +35,7 @@ Stream::Stream(Streams& streams, const Call& call, bool needs_leader)
 
 Stream::~Stream() {
   streams_.open_.erase(call_.ticket);
+  streams_.deadlines_.erase(this);
 }
 
 void Stream::fail(const Status& status) {
@@ -40,6 +43,16 @@ void Stream::fail(const Status& status) {
   failure_ = status;
   calls_.http().set_status(call_.ticket, render_status(status, Form::kGrpc).grpc_status);
   wake();
+}
+
+// Clients open a stream again only after Unavailable, and log in before they do. If they have no
+// valid credentials, the new stream is refused for good.
+void Stream::deny(const kv::Denied& denied) {
+  if (failed()) return;
+  const Status status = calls_.status_of(call_, denied);
+  if (denied.right != kv::Right::kUser || call_.form != Form::kGrpc) return fail(status);
+  fail({Code::kUnavailable,
+        "the stream has no valid credentials any more; log in, and open it again"});
 }
 
 void Stream::wake() {
@@ -76,6 +89,10 @@ std::optional<io::HttpSection> Stream::next_section() {
 void Streams::open(std::shared_ptr<Stream> stream, const Request& request) {
   const Call call = stream->call_;
   if (request.body.fault) return calls_.fail(call, *request.body.fault);
+  if (request.timeout) deadlines_[stream.get()] = server::boottime_now() + *request.timeout;
+  // The call may have been admitted before the last change of the users.
+  if (const auto denied = calls_.store().access().check(call.caller, kv::Right::kUser))
+    stream->deny(*denied);
   io::HttpResponse head;
   if (call.form == Form::kJson) {
     for (const Decoded& message : request.messages) take(call.ticket, message);
@@ -105,7 +122,14 @@ void Streams::check_callers() {
   if (std::exchange(checked_access_version_, access.version()) == access.version()) return;
   for (const auto& [ticket, stream] : open_) {
     const auto denied = access.check(stream->call_.caller, kv::Right::kUser);
-    if (denied && !stream->failed()) stream->fail(calls_.status_of(stream->call_, *denied));
+    if (denied) stream->deny(*denied);
+  }
+}
+
+void Streams::fail_late_streams() {
+  const Instant now = server::boottime_now();
+  for (const auto& [stream, deadline] : deadlines_) {
+    if (deadline <= now) stream->fail(deadline_exceeded());
   }
 }
 

@@ -38,6 +38,8 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
   // Ends the call with an error, after the response that is being sent.
   void fail(const Status& status);
+  // Ends the call because its caller lacks a right.
+  void deny(const kv::Denied& denied);
   // Call when next_response() may have something new.
   void wake();
 
@@ -93,6 +95,8 @@ class Streams {
 
   // Fails the streams whose callers have lost their credentials. Call in each turn of the loop.
   void check_callers();
+  // Fails the streams whose timeout has passed. Call several times a second.
+  void fail_late_streams();
   // Fails all streams, or only those whose clients insist on a leader.
   void fail_all(const Status& status, bool only_if_leader_needed = false);
 
@@ -101,6 +105,7 @@ class Streams {
 
   Calls& calls_;
   std::map<io::HttpTicket, Stream*> open_;
+  std::map<Stream*, Instant> deadlines_;
   std::uint64_t checked_access_version_ = 0;
 };
 

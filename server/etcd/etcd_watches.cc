@@ -33,7 +33,10 @@ class WatchService::WatchStream final : public Stream, private server::WatchPump
   ~WatchStream() override {
     while (!ids_.empty()) close(ids_.begin()->first);
     service_.open_.erase(this);
+    service_.behind_.erase(this);
   }
+
+  bool is_behind() const { return calls_.store().revision() < progress_from_; }
 
   // Reports the revision to the watches that ask for it, and had no event since the last call.
   void notify_progress() {
@@ -108,7 +111,7 @@ class WatchService::WatchStream final : public Stream, private server::WatchPump
   }
   bool has_sent_all() const {
     const auto begun = [this](const auto& each) { return has_begun(each.second); };
-    return busy_count_ == 0 && std::ranges::all_of(watches_, begun);
+    return busy_count_ == 0 && !is_behind() && std::ranges::all_of(watches_, begun);
   }
 
   pb::WatchResponse response_for(std::int64_t name) {
@@ -130,7 +133,11 @@ class WatchService::WatchStream final : public Stream, private server::WatchPump
     if (request.has_cancel_request() && ids_.contains(request.cancel_request().watch_id())) {
       cancel(response_for(request.cancel_request().watch_id()));
     }
-    progress_requested_ |= request.has_progress_request();
+    if (request.has_progress_request()) {
+      progress_requested_ = true;
+      progress_from_ = calls_.known_revision();
+      if (is_behind()) service_.behind_.insert(this);
+    }
     rights_ = Rights::kMayBeOld;
     inbox_.pop_front();
     taken();
@@ -299,6 +306,8 @@ class WatchService::WatchStream final : public Stream, private server::WatchPump
   std::deque<WatchId> ready_;
   std::ptrdiff_t busy_count_ = 0;  // watches that are not idle
   bool progress_requested_ = false;
+  // The report must not be older than an answer that this server has given before the request.
+  kv::Revision progress_from_;
 };
 
 // --- All watches --------------------------------------------------------------------------------
@@ -308,6 +317,11 @@ void WatchService::open(const Call& call, const Request& request) {
 }
 
 void WatchService::turn(Instant now) {
+  std::erase_if(behind_, [](WatchStream* stream) {
+    if (stream->is_behind()) return false;
+    stream->wake();
+    return true;
+  });
   if (now < next_progress_) return;
   next_progress_ = now + kProgressInterval;
   pump_.notice_changes();

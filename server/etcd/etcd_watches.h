@@ -26,6 +26,8 @@ class WatchService {
   Streams& streams_;
   server::WatchPump& pump_;
   std::set<WatchStream*> open_;
+  // Streams whose report of progress waits until this server has applied more.
+  std::set<WatchStream*> behind_;
   std::size_t watch_count_ = 0;
   Instant next_progress_{};
 };

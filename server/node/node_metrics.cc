@@ -87,8 +87,7 @@ void collect_metrics(const Node& node, std::size_t watches, Metrics& metrics) {
     failed.add(check.failure && !check.bearable ? 1U : 0U, {{"check", check.name}});
   }
   const io::DiskRoomFound& room = node.disk_room();
-  // Without a reserve, the free space is not measured.
-  if (node.options().disk_reserve_bytes > 0) {
+  if (node.options().disk_reserve_bytes > 0 && room.measured) {
     metrics.gauge("disk_free_bytes", "free disk space, without the reserve").add(room.free_bytes);
   }
   metrics.gauge("short_of_disk", "1 while the disk is nearly full")

@@ -108,6 +108,7 @@ struct NodeStatus {
   std::string version{};
   std::uint64_t cluster_id = 0;
   std::uint64_t boot = 0;
+  std::vector<monitor::Warning> warnings{};
   std::optional<Tls> tls{};                       // nullopt without TLS
   std::optional<monitor::Diagnosis> diagnosis{};  // nullopt unless the server is a member
 };

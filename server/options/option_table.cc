@@ -8,6 +8,7 @@
 #include "core/base/text.h"
 #include "io/net/host_port.h"
 #include "io/net/server_name.h"
+#include "io/storage/file.h"
 #include "server/options/origin_list.h"
 #include "server/options/usable_cores.h"
 
@@ -319,6 +320,7 @@ constexpr auto kOptions = std::to_array<Option>({
      [](Options& o, std::string_view text) { return set_switch(o.tls.transition, text); }, "no"},
     {"dir", "DIR", "the data directory",
      [](Options& o, std::string_view text) {
+       if (auto plain = io::check_no_tilde(std::string(text)); !plain) return plain;
        const std::size_t end = text.find_last_not_of('/');  // "/" stays
        return set_text(o.dir, text.substr(0, end == std::string_view::npos ? 1 : end + 1));
      },

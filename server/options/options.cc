@@ -172,7 +172,10 @@ std::string help_of(const Option& option) {
 std::vector<std::string> words_for_parser(const std::vector<std::string>& arguments) {
   std::vector<std::string> words;
   for (std::size_t i = 1; i < arguments.size(); ++i) {
-    const std::string& word = arguments[i];
+    std::string word = arguments[i];
+    std::string name = word.substr(0, word.find('='));
+    std::ranges::replace(name, '_', '-');
+    if (name.starts_with("--") && is_option(name.substr(2))) word.replace(0, name.size(), name);
     words.push_back(word);
     if (!word.starts_with("--")) continue;
     const bool has_value = i + 1 < arguments.size() && !arguments[i + 1].starts_with('-');

@@ -11,6 +11,7 @@
 #include <sstream>
 
 #include "core/base/text.h"
+#include "io/text/toml_limit.h"
 #include "server/options/written_text.h"
 
 namespace anchor::server {
@@ -62,13 +63,16 @@ std::string describe(const toml::parse_error& error, std::string_view text) {
   return description;
 }
 
-// Reads the file once from begin to end, since it may be a pipe. Returns nullopt if it cannot be
-// read, for example because it is a directory.
+constexpr std::size_t kFileBytes = 1 << 20;
+
+// Reads the file once, since it may be a pipe, and stops shortly after kFileBytes. Returns nullopt
+// if it cannot be read, for example because it is a directory.
 std::optional<std::string> read_text(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   std::string text;
   std::array<char, 4096> some{};
   while (file) {
+    if (text.size() > kFileBytes) return text;
     file.read(some.data(), some.size());
     text.append(some.data(), static_cast<std::size_t>(file.gcount()));
   }
@@ -125,16 +129,23 @@ Result<GivenOptions> read_options_file(const std::string& path,
                                        const std::function<bool(std::string_view)>& is_option) {
   const auto bytes = read_text(path);
   if (!bytes) return failure("the file '" + path + "' cannot be read");
+  if (bytes->size() > kFileBytes) return failure("the file '" + path + "' is larger than 1 MiB");
   const auto text = read_written_text(*bytes);
   if (!text) return failure(path + ": " + text.error().message);
+  if (const auto flat = io::check_toml_depth(*text); !flat)
+    return failure(path + ": " + flat.error().message);
   GivenOptions given;
   try {
     const toml::table table = toml::parse(*text);
     for (const auto& [key, node] : table) {
-      const std::string name(key.str());
+      std::string name(key.str());
+      std::ranges::replace(name, '_', '-');
+      if (given.contains(name))
+        return failure(path + ": " + place_text(key.source().begin) + ": " + name +
+                       " is set twice");
       if (!is_option(name)) {
-        return failure(path + ": " + place_text(key.source().begin) + ": unknown key '" + name +
-                       "'");
+        return failure(path + ": " + place_text(key.source().begin) + ": unknown key '" +
+                       std::string(key.str()) + "'");
       }
       std::string place = place_text(node.source().begin);
       auto value = toml_text(node);

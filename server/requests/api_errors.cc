@@ -65,14 +65,6 @@ std::string shown_key(std::string_view key) {
   return shown;
 }
 
-std::string describe_keys(const kv::KeyRange& keys) {
-  if (keys == kv::KeyRange()) return "all keys";
-  if (keys == kv::KeyRange::of_key(keys.start)) return "the key " + shown_key(keys.start);
-  if (keys.is_prefix()) return "the prefix " + shown_key(keys.start);
-  return "the keys from " + shown_key(keys.start) + " to " +
-         (keys.end ? shown_key(*keys.end) : "the end");
-}
-
 // Returns a stream of Server-Sent Events that has no event.
 io::HttpResponse render_for_event_source(const ApiError& error) {
   // An EventSource also makes this pause before later reconnections.
@@ -86,6 +78,14 @@ io::HttpResponse render_for_event_source(const ApiError& error) {
 }
 
 }  // namespace
+
+std::string describe_keys(const kv::KeyRange& keys) {
+  if (keys == kv::KeyRange()) return "all keys";
+  if (keys == kv::KeyRange::of_key(keys.start)) return "the key " + shown_key(keys.start);
+  if (keys.is_prefix()) return "the prefix " + shown_key(keys.start);
+  return "the keys from " + shown_key(keys.start) + " to " +
+         (keys.end ? shown_key(*keys.end) : "the end");
+}
 
 bool accepts_json(const io::HttpRequest& request) {
   return accepts(request, "application/json");
@@ -433,6 +433,12 @@ ApiError unauthenticated(std::string message) {
   return {.status = 401, .code = "unauthenticated", .message = std::move(message)};
 }
 
+ApiError certificate_required(const std::string& why) {
+  ApiError error = unauthenticated("this server requires a valid client certificate: " + why);
+  error.needs_certificate = true;
+  return error;
+}
+
 ApiError access_denied(const kv::Denied& denied) {
   if (denied.right == kv::Right::kUser)
     return unauthenticated("the request has no credentials, or they were revoked");
@@ -506,6 +512,14 @@ ApiError feature_level_too_low() {
           .message =
               "users and roles need feature level 2: upgrade all servers, then run 'anchorctl "
               "settings feature_level=2', which cannot be undone"};
+}
+
+ApiError own_credentials_need_level() {
+  return {.status = 409,
+          .code = "feature_level",
+          .message =
+              "users can replace their own password or token from feature level 5 on: upgrade all "
+              "servers, then run 'anchorctl settings feature_level=5', which cannot be undone"};
 }
 
 ApiError insecure_peers(const std::vector<raft::ServerId>& members) {

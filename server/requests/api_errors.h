@@ -35,6 +35,8 @@ struct ApiError {
   // The write may or may not take effect. If false, it certainly does not.
   bool outcome_unknown = false;
   std::optional<std::uint64_t> retry_after_ms{};
+  // The connection lacks a certificate, so no credentials in a request would help.
+  bool needs_certificate = false;
 };
 
 // Return the JSON of an error, and of the leader in it: null if the leader is unknown.
@@ -118,6 +120,7 @@ ApiError snapshot_unreadable();
 // --- Credentials, rights, users and roles -------------------------------------------------------
 
 ApiError unauthenticated(std::string message);
+ApiError certificate_required(const std::string& why);
 // Returns 401 or 403.
 ApiError access_denied(const kv::Denied& denied);
 // This server does not know the credentials, but they may be newer than its data.
@@ -127,10 +130,13 @@ ApiError too_many_attempts(std::uint64_t wait_ms);
 ApiError passwords_busy();
 ApiError change_refused(const kv::ChangeRefused& refused);
 ApiError feature_level_too_low();
+ApiError own_credentials_need_level();
 ApiError feature_level_lowered();
 // `members` are those whose peer ports may accept plain connections.
 ApiError insecure_peers(const std::vector<raft::ServerId>& members);
 
+// Returns a text such as "the prefix 'app/'".
+std::string describe_keys(const kv::KeyRange& keys);
 // Returns the name that the API uses for the right.
 std::string_view right_name(kv::Right right);
 

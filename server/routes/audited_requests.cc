@@ -4,7 +4,24 @@
 #include <variant>
 #include <vector>
 
+#include "io/http/percent_encoding.h"
+
 namespace anchor::server {
+namespace {
+
+std::string audited_key(std::string_view key) {
+  std::string text;
+  for (const char c : key) text += c == '/' ? "/" : io::percent_encoded({&c, 1});
+  return text;
+}
+
+// Returns "PREFIX*" or "[FROM,TO)".
+std::string audited_keys(const kv::KeyRange& keys) {
+  if (keys.is_prefix()) return audited_key(keys.start) + "*";
+  return "[" + audited_key(keys.start) + "," + audited_key(keys.end.value_or("")) + ")";
+}
+
+}  // namespace
 
 std::optional<std::string> administrative_details(const ParsedRequest& request) {
   std::string details;
@@ -18,6 +35,8 @@ std::optional<std::string> administrative_details(const ParsedRequest& request) 
     if constexpr (requires { change.role; }) {
       for (const kv::Right right : change.role.rights)
         details.append(" right=").append(right_name(right));
+      for (const kv::KeyRange& keys : change.role.read) details += " read=" + audited_keys(keys);
+      for (const kv::KeyRange& keys : change.role.write) details += " write=" + audited_keys(keys);
     }
   };
   const auto* write = std::get_if<ReplicaRequest>(&request);
@@ -35,7 +54,15 @@ std::optional<std::string> administrative_details(const ParsedRequest& request) 
   } else if (!std::holds_alternative<SnapshotRequest>(request)) {
     return std::nullopt;
   }
-  return details;
+  // Servers keep their events in memory, and send them to each other.
+  constexpr std::size_t kMostBytes = 4096;
+  return details.size() > kMostBytes ? details.substr(0, kMostBytes) + " (shortened)" : details;
+}
+
+Audited subject_of(const ParsedRequest& request) {
+  const auto* access = std::get_if<AccessRequest>(&request);
+  if (access == nullptr) return Audited::kCluster;
+  return access->command.is_of_own_credential() ? Audited::kOwnCredential : Audited::kAccess;
 }
 
 }  // namespace anchor::server

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -10,5 +11,9 @@ namespace anchor::server {
 // Returns what the audit log adds to the method and path of an administrative request, which may be
 // nothing. Returns nullopt for other requests.
 std::optional<std::string> administrative_details(const ParsedRequest& request);
+
+// What an administrative request changes or reads.
+enum class Audited : std::uint8_t { kCluster, kAccess, kOwnCredential };
+Audited subject_of(const ParsedRequest& request);
 
 }  // namespace anchor::server

@@ -88,6 +88,8 @@ constexpr Rules kAdminRules{.with_body = kPost, .administers = true};
 constexpr Rules kHealthRules{.parameter = "exclude", .answered_when_full = true};
 constexpr Rules kJsonRules{.with_body = kPut | kPost};
 constexpr Rules kKeyRules{.with_body = kAll, .with_session = kAll, .parameter = kAnyParameter};
+// The credentials of this route are in its body.
+constexpr std::string_view kOwnPassword = "/auth/password";
 using enum Needs;
 
 // All routes, and the right that each needs. The first pattern that fits a path counts.
@@ -114,6 +116,8 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"/auth", kReads, kUser, by<parse_access_read>},
     {"/auth/enable", kPost, kRootEvenIfOff, by<parse_access_switch>, kJsonRules},
     {"/auth/disable", kPost, kRoot, by<parse_access_switch>, kJsonRules},
+    {kOwnPassword, kPost, kUserEvenIfOff, by<parse_own_change>, kJsonRules},
+    {"/auth/token", kPost, kUserEvenIfOff, by<parse_own_change>},
     {"/auth/users", kReads, kRoot, by<parse_access_read>},
     {"/auth/users/{name}/tokens", kPost, kRoot, by<parse_token_change>},
     {"/auth/users/{name}/tokens/{id}", kDelete, kRoot, by<parse_token_change>},
@@ -322,6 +326,9 @@ Needs needs_of(const io::HttpRequest& request) {
 
 Result<std::optional<std::string>> authorization_of(const io::HttpRequest& request) {
   if (const auto method = etcd_method_of(request)) return etcd::authorization_of(*method, request);
+  if (const Route* route = route_of(request); route != nullptr && route->pattern == kOwnPassword) {
+    return old_password_in(request);
+  }
   const auto header = single_header(request, "Authorization");
   if (!header) return failure(header.error().message);
   return std::optional<std::string>(*header);

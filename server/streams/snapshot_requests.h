@@ -20,6 +20,7 @@ namespace anchor::server {
 // A client needs a snapshot of the state at the time of its request.
 struct SnapshotRequest {
   bool wants_file = false;  // if false, only its description
+  bool may_be_old = false;  // the server could not confirm its data with a quorum
   kv::Right right() const { return wants_file ? kv::Right::kBackup : kv::Right::kOperate; }
 };
 

@@ -12,7 +12,9 @@
 #include "cli/data/import_sources.h"
 #include "cli/data/key_files.h"
 #include "cli/data/text_formats.h"
+#include "cli/data/unpacked_input.h"
 #include "core/base/random.h"
+#include "tests/cli/packing.h"
 #include "tests/io/temporary_directory.h"
 #include "tests/paths.h"
 
@@ -63,6 +65,69 @@ std::string utf16(std::u16string_view text, bool big_endian) {
     bytes += static_cast<char>(big_endian ? unit : unit >> 8);
   }
   return bytes;
+}
+
+TEST_F(ImportFormats, CompressedFilesGiveSameKeys) {
+  for (const char* name : {"etcd.db", "consul.json", "hashicorp.db"}) {
+    const Keys plain = read({sample(name)});
+    ASSERT_FALSE(plain.contains("error"));
+    for (const char* command : {"gzip", "zstd"})
+      EXPECT_EQ(read_bytes(packed_by(command, bytes_of(name))), plain) << name;
+  }
+  const std::string packed = packed_by("gzip", "key,value\na,1\n");
+  expect_error(read_bytes(packed.substr(0, packed.size() - 4)), "truncated");
+}
+
+TEST(UnpackedInput, RefusesSmallFileThatUnpacksWithoutEnd) {
+  const std::string part = packed_by("head -c 64M /dev/zero | zstd", "");
+  std::stringstream source;
+  for (int i = 0; i < 1000; ++i) source << part;
+  UnpackedInput input(source);
+  std::uint64_t bytes = 0;
+  while (const std::size_t size = input.take().size()) bytes += size;
+  EXPECT_LT(bytes, 2 * UnpackedInput::kFreeBytes);
+  EXPECT_TRUE(input.error().value().message.contains("unpacks to more than 1 GiB"));
+}
+
+TEST_F(ImportFormats, CsvGuardsFormulasAndGivesThemBack) {
+  const auto row_of = [](const std::string& cell, bool exact) {
+    std::string text;
+    EXPECT_TRUE(TextKeyWriter({"csv", exact}, text).add({cell, cell}));
+    return text.substr(text.find('\n') + 1);
+  };
+  for (const std::string cell :
+       {"=1+1", "@SUM(A1)", "+cmd|x!A0", "-2+f(3)", "\t=1", "'=1", "''=1"}) {
+    EXPECT_EQ(row_of(cell, false), "'" + cell + ",'" + cell + "\n");
+    EXPECT_EQ(row_of(cell, true), cell + "," + cell + "\n");
+    EXPECT_EQ(read_bytes("key,value\n" + row_of(cell, false)), (Keys{{cell, cell}}));
+    EXPECT_TRUE(testing::PrintToString(set_.notes()).contains("removed the apostrophe"));
+  }
+  for (const std::string cell :
+       {"-1", "-Xmx2g", "+49 30 1234", "@home", "'quoted'", "a=f(b)", "'"}) {
+    EXPECT_EQ(row_of(cell, false), cell + "," + cell + "\n");
+    EXPECT_EQ(read_bytes("key,value\n" + row_of(cell, false)), (Keys{{cell, cell}}));
+  }
+  KeySet exact({});
+  std::istringstream text("key,value\na,'=1\n");
+  ASSERT_TRUE(read_text_keys(text, {"csv", true}, exact));
+  EXPECT_EQ(as_text(exact.keys().begin().item()->value()), "'=1");
+}
+
+TEST_F(ImportFormats, RecordsOfEtcdAreDecodedAndThoseOfAnchorAreNot) {
+  EXPECT_EQ(
+      read_bytes(R"({"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"value":"MQ=="})"
+                 "\n"
+                 R"({"key":"Yg==","mod_revision":"3","lease":"7"})"),
+      (Keys{{"a", "1"}, {"b", ""}}));
+  EXPECT_EQ(
+      read_bytes(R"({"key":"YQ==","mod_revision":2,"value":"MQ==","lease":7587869753155676677})"),
+      (Keys{{"a", "1"}}));
+  EXPECT_EQ(read_bytes(R"({"key":"host","value":"test","mod_revision":2,"lease":0})"),
+            (Keys{{"host", "test"}}));
+  expect_error(
+      read_bytes(R"({"key":"host","value":"test","mod_revision":2} {"key":"a.b","value":""})"),
+      "--format jsonl");
+  expect_error(read_bytes(R"({"header":{},"kvs":[]})"), "jq -c");
 }
 
 TEST_F(ImportFormats, TextGivesSameKeysHoweverItWasSaved) {
@@ -139,7 +204,7 @@ TEST_F(ImportFormats, TextFormatsKeepEveryKey) {
   for (const std::string format : {"jsonl", "csv", "consul"}) {
     const Keys keys = awkward_keys(format == "jsonl");
     std::string text;
-    TextKeyWriter writer(format, text);
+    TextKeyWriter writer({format}, text);
     for (const auto& [key, value] : keys) ASSERT_TRUE(writer.add({key, value}));
     writer.finish();
     EXPECT_TRUE(read_bytes(text) == keys) << format << read_bytes(text)["error"];
@@ -207,6 +272,16 @@ TEST_F(ImportFormats, EtcdSnapshotKeepsRevisionsAndLeases) {
   EXPECT_EQ(store.revision(), kv::Revision(6));
   EXPECT_EQ(store.find("a")->fields(), (kv::Item::Fields{kv::Revision(2), kv::Revision(3), 2}));
   EXPECT_EQ(store.leases().find(store.find("leased")->lease()).value().ttl, 600s);
+}
+
+TEST_F(ImportFormats, NotesSayWhatStaysInEtcd) {
+  ASSERT_EQ(read({sample("etcd-users.db")}), (Keys{{"a", "1"}}));
+  const std::string notes = testing::PrintToString(set_.notes());
+  EXPECT_TRUE(notes.contains("the members, 2 users, 1 role")) << notes;
+  EXPECT_TRUE(notes.contains("etcd had authentication switched on")) << notes;
+
+  ASSERT_FALSE(read({sample("etcd.db")}).contains("error"));
+  EXPECT_FALSE(testing::PrintToString(set_.notes()).contains("authentication"));
 }
 
 TEST_F(ImportFormats, DamagedEtcdSnapshotIsRefused) {

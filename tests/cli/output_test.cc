@@ -52,13 +52,13 @@ TEST(PrintTable, ColorsCellsOnlyIfEnabled) {
 }
 
 TEST(Printable, ReplacesControlCharacters) {
-  EXPECT_EQ(printable("a\033[31m\nb\x7f"), "a [31m b ");
+  EXPECT_EQ(printable("a\033[31m\nb\x7f"), R"(a\x1b[31m\x0ab\x7f)");
 }
 
 TEST(Printable, ReplacesTwoByteControlCharacters) {
   EXPECT_EQ(printable("a\xc2\x9b"
                       "31m\xc2\xa0\xc3\x9b"),
-            "a  31m\xc2\xa0\xc3\x9b");
+            "a\\xc2\\x9b31m\xc2\xa0\xc3\x9b");
 }
 
 TEST(Grouped, SeparatesThousandsWithCommas) {

@@ -153,7 +153,7 @@ TEST(List, EndsRawKeysWithAZeroByte) {
                               R"("key_encoding":"base64"}],"count":2,"more":false})"));
   using std::string_literals::operator""s;
   EXPECT_EQ(run_cli({"ls", "-o", "raw", "--endpoints", node.endpoint()}).out, "a\nb\0\xff\0"s);
-  EXPECT_EQ(run_cli({"ls", "--endpoints", node.endpoint()}).out, "a b\n\xff\n");
+  EXPECT_EQ(run_cli({"ls", "--endpoints", node.endpoint()}).out, "a\\x0ab\n\xff\n");
   EXPECT_EQ(node.requests()[0], "GET /kv/?prefix=&limit=1000&keys=true&consistency=linearizable");
 }
 

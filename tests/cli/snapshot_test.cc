@@ -12,9 +12,11 @@
 
 #include "core/base/text.h"
 #include "tests/cli/fake_node.h"
+#include "tests/cli/packing.h"
 #include "tests/cli/run_cli.h"
 #include "tests/core/storage/snapshots.h"
 #include "tests/io/temporary_directory.h"
+#include "tests/paths.h"
 
 namespace anchor::cli::snapshot_test {
 namespace {
@@ -56,6 +58,39 @@ class Snapshot : public testing::Test {
   io::TemporaryDirectory directory_;
 };
 
+TEST_F(Snapshot, IsReadWhenCompressed) {
+  for (const char* command :
+       {"gzip", "zstd", "zstd --long=31", "pzstd -q", "gzip; head -c 999 /dev/zero",
+        "head -c 1000 in | gzip; tail -c +1001 in | gzip",
+        "head -c 1000 in | zstd; tail -c +1001 in | zstd"}) {
+    const std::string packed = packed_by(command, bytes_);
+    EXPECT_TRUE(inspect(packed).out.contains(digest_)) << command;
+    EXPECT_EQ(run_cli({"export", "--from", "-"}, packed).code, ExitCode::kOk) << command;
+  }
+  for (const char* command : {"gzip", "zstd"}) {
+    const std::string packed = packed_by(command, bytes_);
+    // Only the checksum is missing.
+    EXPECT_TRUE(inspect(packed.substr(0, packed.size() - 1)).error.contains("truncated"))
+        << command;
+  }
+}
+
+TEST_F(Snapshot, FileOfAnotherKindIsNotCalledDamaged) {
+  for (const auto& [bytes, kind] : std::vector<std::pair<std::string, std::string>>{
+           {packed_by("tar -cz in", bytes_), "a tar archive"},
+           {packed_by("xz", bytes_), "compressed with xz"},
+           {packed_by("gzip | zstd", bytes_), "compressed twice"},
+           {"Salted__" + bytes_, "encrypted"},
+           {contents(source_path("tests/samples/etcd.db")), "a database of etcd"},
+           {"key,value\n", "text"},
+           {"", "empty"}}) {
+    const CliResult result = inspect(bytes);
+    EXPECT_EQ(result.code, ExitCode::kLocalFile);
+    EXPECT_TRUE(result.error.contains(" is " + kind)) << result.error;
+    EXPECT_FALSE(result.error.contains("damaged")) << result.error;
+  }
+}
+
 TEST_F(Snapshot, IsSavedUnchangedAndSummarized) {
   FakeNode node(backup(bytes_));
   const CliResult result = save(node.endpoint(), path());
@@ -64,7 +99,8 @@ TEST_F(Snapshot, IsSavedUnchangedAndSummarized) {
                             digest_ + "\n");
   EXPECT_EQ(contents(path()), bytes_);
   EXPECT_EQ(file_count(), 1U);
-  EXPECT_EQ(node.requests(), (std::vector<std::string>{"GET /livez", "GET /backup"}));
+  EXPECT_EQ(node.requests(),
+            (std::vector<std::string>{"GET /kv/?start=0&end=0&count=true", "GET /backup"}));
 }
 
 TEST_F(Snapshot, IsSummarizedInJson) {
@@ -240,7 +276,7 @@ TEST_F(Snapshot, IsRefusedIfTruncatedOrExtended) {
   EXPECT_EQ(run_cli({"snapshot", "inspect", "/nonexistent/file"}).error,
             "anchorctl: cannot read /nonexistent/file: No such file or directory\n");
   EXPECT_EQ(run_cli({"snapshot", "inspect", "/"}).error,
-            "anchorctl: cannot read /: Is a directory\n");
+            "anchorctl: /: cannot read: Is a directory\n");
 }
 
 }  // namespace

@@ -321,7 +321,8 @@ TEST(Verdict, ReportsServerOfAnotherCluster) {
   cluster[2].more["cluster_id"] = "00000000000000ee";
   EXPECT_EQ(advice(cluster.model(2)),
             (Texts{"DEGRADED: n3 belongs to another cluster; one more failure stops writes",
-                   "name only servers of one cluster: --endpoints or ANCHOR_ENDPOINTS"}));
+                   "keep all directories, since either cluster may have the newer writes; "
+                   "'anchorctl status' shows their revisions"}));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/storage/snapshot_codec.h"
+#include "tests/cli/run_cli.h"
 #include "tests/cluster/harness/test_cluster.h"
 
 // POST /snapshot and GET /backup.
@@ -53,6 +54,57 @@ TEST_F(BackupOfAServer, SnapshotIsTakenOnRequest) {
   EXPECT_EQ(take_snapshot(asked), taken);
   ASSERT_EQ(asked.put("/kv/a", "second")->status, 200);
   EXPECT_GT(take_snapshot(asked).at("index"), taken.at("index"));
+}
+
+TEST_F(BackupOfAServer, AnchorctlAvoidsServerThatIsCutOffAndWarnsOfLastSurvivor) {
+  ASSERT_TRUE(cluster_.wait_until_equal());
+  Node& lone = cluster_.follower();
+  const std::vector<Node*> others = cluster_.others(lone);
+  lone.kill();
+  ASSERT_EQ(cluster_.leader().put("/kv/a", "second")->status, 200);
+  // All return on other ports, and the lone server is told no address of the others.
+  for (Node* node : others) node->kill();
+  Node cut_off(lone.id(), lone.data_directory());
+  Node first(others[0]->id(), others[0]->data_directory());
+  Node second(others[1]->id(), others[1]->data_directory());
+  cut_off.start();
+  first.start({"--peers", second.peer_address()});
+  second.start({"--peers", first.peer_address()});
+  ASSERT_TRUE(
+      eventually([&] { return cut_off.status() && first.is_ready() && second.is_ready(); }));
+  EXPECT_EQ(first.get("/backup")->header("Anchor-Stale"), "");
+
+  const std::string file = cluster_.path_of("saved");
+  const auto save = [&](const char* timeout) {
+    const auto saved =
+        cli::run_cli({"-q", "snapshot", "save", file, "--timeout", timeout, "--endpoints",
+                      cut_off.http_address() + "," + first.http_address()},
+                     "");
+    EXPECT_EQ(saved.code, cli::ExitCode::kOk) << saved.error;
+    EXPECT_TRUE(cli::run_cli({"export", "--from", file}, "").out.contains("second"));
+    return saved.error;
+  };
+  EXPECT_EQ(save("60s"), "");
+  second.kill();
+  ASSERT_TRUE(eventually([&] { return first.get("/kv/a")->status == 503; }));
+  const std::string warning = save("4s");
+  EXPECT_TRUE(warning.starts_with("warning: " + first.http_address())) << warning;
+  EXPECT_TRUE(warning.contains("may lack acknowledged writes: those of the last ")) << warning;
+  EXPECT_EQ(first.get("/backup")->header("Anchor-Stale"), "true");
+  EXPECT_TRUE(save("1s").starts_with("warning: ")) << "less than a server waits for a leader";
+}
+
+TEST_F(BackupOfAServer, AnchorctlPrefersLastSurvivorToAnotherCluster) {
+  Cluster other(1);
+  ASSERT_TRUE(other.start());
+  Node& survivor = cluster_.leader();
+  for (Node* node : cluster_.others(survivor)) node->kill();
+  const std::string file = cluster_.path_of("saved");
+  const auto saved = cli::run_cli({"snapshot", "save", file, "--timeout", "2s", "--endpoints",
+                                   survivor.http_address() + "," + other[0].http_address()},
+                                  "");
+  EXPECT_TRUE(saved.error.contains("belongs to another cluster")) << saved.error;
+  EXPECT_TRUE(cli::run_cli({"export", "--from", file}, "").out.contains(R"("key":"a")"));
 }
 
 TEST_F(BackupOfAServer, ContainsAllAcknowledgedWrites) {

@@ -108,6 +108,18 @@ TEST(SmallVolume, AcceptsWrites) {
   cluster[0].kill();
 }
 
+// tmpfs without a limit reports no size and no free space.
+TEST(VolumeWithoutSize, AcceptsWrites) {
+  Cluster cluster(1);
+  io::SmallDisk disk(cluster[0].data_directory(), "0");
+  if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
+  cluster[0].start({"--disk-reserve", "1MiB"});
+  ASSERT_TRUE(cluster.wait_until_ready());
+  EXPECT_EQ(cluster[0].put("/kv/key", "1")->status, 200);
+  EXPECT_FALSE(cluster[0].get("/metrics")->body.contains("anchor_disk_free_bytes"));
+  cluster[0].kill();
+}
+
 // Writes 200 MiB to a few keys of 256 KiB. The server may refuse writes while it frees space.
 void expect_overwrites_to_continue(Node& node, int keys) {
   const std::string value(256 << 10, 'v');

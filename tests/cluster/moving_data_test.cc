@@ -334,7 +334,7 @@ TEST_F(MovingData, ExportAndImportKeepWhatOnlyClientsOfEtcdWrite) {
   Words older = into;
   older.insert(older.end(), {"--feature-level", "3"});
   EXPECT_TRUE(run(third, older, keys).error.contains("needs feature level 4"));
-  output(third, into, keys);
+  EXPECT_TRUE(run(third, into, keys).error.contains("anyone who reaches it can read"));
   third.start();
   ASSERT_TRUE(becomes_ready(third));
   EXPECT_EQ(json(third, {"settings"}).at("feature_level"), 5);

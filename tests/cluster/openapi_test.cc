@@ -123,8 +123,9 @@ class OpenApi : public testing::Test {
       };
       refused(400, target, "Host: another\r\n" + length);
       if (operation.method != "GET" && operation.method != "HEAD") {
-        // Credentials are checked first, and this route needs them even without access control.
-        refused(target == "/auth/enable" ? 401 : 403, target,
+        // Credentials are checked first, and these routes need them even without access control.
+        const std::set<std::string> strict{"/auth/enable", "/auth/password", "/auth/token"};
+        refused(strict.contains(target) ? 401 : 403, target,
                 "Origin: http://other.example\r\n" + length);
       }
       refused(413, target, "Content-Length: 3000000\r\n");
@@ -142,6 +143,7 @@ class OpenApi : public testing::Test {
   void walk_credentials(const Node& node) {
     const std::string without_rights = add_user(node, "guest").bearer;
     const std::string lease = expect_ok(node.client(), "POST /lease?ttl=1h").at("id").dump();
+    int guesses = 0;
     for (const ApiOperation& operation : api_.operations()) {
       if (!operation.needs_credentials()) continue;
       const bool of_range = operation.path == "/kv/" || operation.path == "/watch";
@@ -150,7 +152,11 @@ class OpenApi : public testing::Test {
       take(operation, 401, answer_to(node.client_as(""), request));
       HttpAnswer guessed;
       eventually([&] {
-        guessed = answer_to(node.client_as(basic("guest", "wrong")), request);
+        const std::string wrong = "wrong" + std::to_string(++guesses);
+        const std::string body =
+            R"({"user": "guest", "password": "x", "old_password": ")" + wrong + "\"}";
+        guessed = answer_to(node.client_as(basic("guest", wrong)), request,
+                            operation.path == "/auth/password" ? body : "");
         return guessed.status != 401;
       });
       take(operation, 429, guessed);
@@ -159,6 +165,14 @@ class OpenApi : public testing::Test {
       take(operation, operation.has_status(403) ? 403 : 200,
            answer_to(node.client_as(without_rights), request));
     }
+  }
+
+  // Uses a cluster of its own, which stays below the level of these routes for a while.
+  void walk_own_credentials() {
+    Cluster alone(1);
+    ASSERT_TRUE(alone.start({"--feature-level", "4"}));
+    alone[0].access().authorization = add_root(alone[0]).bearer;
+    walk(alone[0], kOwnCredentials);
   }
 
   // Sends every operation to a server that has reached its limit of connections. The requests
@@ -316,6 +330,7 @@ TEST_F(OpenApi, ServersReturnEveryDescribedStatus) {
   enable_access_control(cluster_);
   walk(node, kUsersAndRoles);
   walk_credentials(node);
+  walk_own_credentials();
   walk_without_quorum();
   walk(outside, kWithoutCluster);
   end_slow_requests();

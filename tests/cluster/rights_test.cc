@@ -237,7 +237,9 @@ class Rights : public testing::Test {
   std::string root_;
   std::vector<Sender> senders_;
   int names_ = 0;
-  Names covered_;  // the names of operations
+  // The names of operations. The first two would replace the senders' credentials; the tests of
+  // logins cover them.
+  Names covered_{"POST /auth/password", "POST /auth/token"};
 };
 
 TEST_F(Rights, EveryRouteNeedsItsRightOnFollowerAndLeader) {

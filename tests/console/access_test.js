@@ -46,10 +46,11 @@ test('offers what the rights allow, and keeps typed text across a sign-in', asyn
   const page = await openConsole(t, server);
   await signIn(page, { User: 'shop', Password: PASSWORD });
   await shows(page, '#verdict', /lacks the right monitor/);
-  await shows(page, '#list-note', /^Enter a prefix/);
+  await shows(page, '#list-note', /^Enter a prefix that you may read: app\/ config\/$/);
+  assert.doesNotMatch(await server.ctl('events'), /lacks the right read/);
   assert.equal(await page.evaluate(() => sessionStorage.length), 0);
 
-  await page.getByLabel('Prefix').fill('config/');
+  await page.getByRole('link', { name: 'config/', exact: true }).click();
   await page.getByRole('link', { name: 'config/url' }).click();
   await shows(page, '#read-only', 'read-only');
   assert.equal(await page.getByRole('button', { name: /Edit|Delete/ }).count(), 0);

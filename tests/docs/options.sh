@@ -34,8 +34,9 @@ The command line overrides the environment, which overrides the file. The
 `--tui` and `--version` exist only on the command line. A changed option needs a restart.
 
 A `DURATION` is written as `300ms`, `1.5s` or `1h30m`, and a `SIZE` in bytes or with `KiB`, `MiB`,
-`GiB` or `TiB`. Addresses may have `http://`, quotes, spaces after commas and a trailing comma. In
-the file, a list may be an array of strings. An empty value is an error.
+`GiB` or `TiB`; `kB`, `MB`, `GB` and `TB` are powers of 1,000. Addresses may have `http://`, quotes,
+spaces after commas and a trailing comma. In the file, a list may be an array of strings. Names may
+have `_` for `-`. An empty value is an error, and so is a `dir` that begins with `~/`.
 
 ## All options
 

@@ -59,7 +59,6 @@ restart_stopped_server() {
     wait "${server_pids[n]}" || status=$?
     ((status == $1)) || fail "node$n ended with exit code $status instead of $1"
     start_anchor_server "$n"
-    await_anchor
     return
   done
   fail "no server has ended"
@@ -70,8 +69,10 @@ run_failure_tests() {
   await_anchor
   run_tests TestFailureByGracefulStop
   restart_stopped_server 0
+  await_anchor
   run_tests TestFailureByKill
   restart_stopped_server 137
+  await_anchor
 }
 
 # run_access_tests [OPTION...]: the tests add the other users.
@@ -83,6 +84,28 @@ run_access_tests() {
   ANCHOR_TOKEN=$(anchorctl -q user add root --role root)
   await '.*is on' anchorctl -q auth enable
   run_tests TestAccess
+}
+
+any_server_has_ended() {
+  local n
+  for n in 1 2 3; do
+    kill -0 "${server_pids[n]}" 2>/dev/null || return 0
+  done
+  return 1
+}
+
+run_fleet_tests() {
+  local -x ANCHOR_TOKEN=
+  local fleet
+  start_anchor
+  ANCHOR_TOKEN=$(anchorctl -q user add root --role root)
+  run_tests TestFleet &
+  fleet=$!
+  while kill -0 "$fleet" 2>/dev/null; do
+    ! any_server_has_ended || restart_stopped_server 0
+    sleep 0.1
+  done
+  wait "$fleet" || exit
 }
 
 require go etcd
@@ -115,6 +138,9 @@ echo "At feature level 1"
 start_both --feature-level 1
 run_tests TestDifferential -old-level
 run_tests TestOldLevel
+
+echo "A fleet with passwords"
+run_fleet_tests
 
 echo "With TLS and access control"
 run_access_tests --io-threads 0

@@ -656,10 +656,12 @@ TEST_F(GrpcConnectionTest, CancelledCallsCountUntilTheyAreAnswered) {
   for (int i = 0; i < 2000; ++i) exchange(http2::reset(call("/x")));
   EXPECT_EQ(handled_.size(), 1024U);
   EXPECT_EQ(abandoned_.size(), 1024U);
-  EXPECT_EQ(at(call("/echo")).reset, NGHTTP2_REFUSED_STREAM);
+  const std::uint32_t waiting = call("/echo");
+  EXPECT_FALSE(at(waiting).ended);
   EXPECT_LT(most_held_, 2 * kMiB);
   grpc().respond(1, {});
-  EXPECT_EQ(at(call("/echo")).status(), "0");
+  exchange();
+  EXPECT_EQ(at(waiting).status(), "0");
 }
 
 TEST_F(GrpcConnectionTest, AllowsManyCancellationsOfAnsweredCalls) {
@@ -682,7 +684,7 @@ TEST_F(GrpcConnectionTest, EndsConnectionOnRapidResets) {
 
 TEST_F(GrpcConnectionTest, EndsConnectionThatExceedsItsStreams) {
   exchange();
-  for (int i = 0; i < 1025; ++i) client_.open("/stream");
+  for (int i = 0; i < 4097; ++i) client_.open("/stream");
   exchange();
   EXPECT_TRUE(grpc().finished());
   EXPECT_LE(handled_.size(), 1024U);

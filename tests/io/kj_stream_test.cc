@@ -39,7 +39,8 @@ class KjStreamTest : public KjLoop {
          .failed = [](const Error& error) { ADD_FAILURE() << error.message; }});
     ASSERT_TRUE(listener);
     listener_ = std::move(*listener);
-    auto dialled = dial_tcp(*port_, open_handles_, "127.0.0.1:" + std::to_string(listener_->port()))
+    auto dialled = dial_tcp(*port_, open_handles_, "peer:1",
+                            {*numeric_address({"127.0.0.1", listener_->port()})})
                        .then([this](kj::Own<KjStream>&& stream) { client_ = kj::mv(stream); })
                        .eagerlyEvaluate(nullptr);
     ASSERT_TRUE(run_until([&] { return client_.get() != nullptr && server_.get() != nullptr; }));
@@ -223,16 +224,22 @@ TEST_F(KjStreamTest, DiallingFailsIfPortIsClosed) {
   const std::string address = "127.0.0.1:" + std::to_string(listener_->port());
   listener_ = nullptr;
   bool refused = false;
-  auto dialled = dial_tcp(*port_, open_handles_, address)
-                     .then([](auto&&) {}, [&](kj::Exception&&) { refused = true; })
-                     .eagerlyEvaluate(nullptr);
+  auto dialled =
+      dial_tcp(*port_, open_handles_, address, {*numeric_address(*parse_host_port(address))})
+          .then([](auto&&) {}, [&](kj::Exception&&) { refused = true; })
+          .eagerlyEvaluate(nullptr);
   EXPECT_TRUE(run_until([&] { return refused; }));
 }
 
 TEST_F(KjStreamTest, DiallingCanBeCancelledAtAnyTime) {
   const std::string address = "localhost:" + std::to_string(listener_->port());
   for (int turns = 0; turns < 4; ++turns) {
-    auto dialled = dial_tcp(*port_, open_handles_, address).eagerlyEvaluate(nullptr);
+    NameCache names(1s);
+    auto dialled = resolve_later(*port_, names, address)
+                       .then([&](const std::vector<sockaddr_storage>& resolved) {
+                         return dial_tcp(*port_, open_handles_, address, resolved);
+                       })
+                       .eagerlyEvaluate(nullptr);
     for (int i = 0; i < turns; ++i) uv_run(&loop_, UV_RUN_NOWAIT);
   }
 }

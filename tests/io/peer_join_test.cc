@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/wire/flat_message.h"
+#include "io/net/socket_address.h"
 #include "io/peer/peer_wire.h"
 #include "io/peer/tcp_dialer.h"
 #include "tests/io/peer_nodes.h"
@@ -82,17 +83,17 @@ TEST_F(PeerJoinTest, CutsOffSenderOfSecondRequestBeforeAnswer) {
   Node& b = start_member("b");
   HandleCount handles;
   bool ended = false;
-  auto asking = dial_tcp(*port_, handles, b.address())
-                    .then([&](kj::Own<KjStream>&& stream) {
-                      auto connection =
-                          kj::heap<GateConnection>(kj::mv(stream), PeerTransportOptions{});
-                      auto first = connection->gate().joinRequest().send().ignoreResult();
-                      auto second = connection->gate().joinRequest().send().ignoreResult();
-                      return first.exclusiveJoin(kj::mv(second)).attach(kj::mv(connection));
-                    })
-                    .catch_([](kj::Exception&&) {})
-                    .then([&] { ended = true; })
-                    .eagerlyEvaluate(nullptr);
+  auto asking =
+      dial_tcp(*port_, handles, b.address(), {*numeric_address(*parse_host_port(b.address()))})
+          .then([&](kj::Own<KjStream>&& stream) {
+            auto connection = kj::heap<GateConnection>(kj::mv(stream), PeerTransportOptions{});
+            auto first = connection->gate().joinRequest().send().ignoreResult();
+            auto second = connection->gate().joinRequest().send().ignoreResult();
+            return first.exclusiveJoin(kj::mv(second)).attach(kj::mv(connection));
+          })
+          .catch_([](kj::Exception&&) {})
+          .then([&] { ended = true; })
+          .eagerlyEvaluate(nullptr);
   ASSERT_TRUE(run_until([&] { return ended && b.cut_off.size() == 1; }));
   EXPECT_EQ(b.joining.size(), 1U);
   EXPECT_TRUE(run_until([&] { return handles.none(); }));

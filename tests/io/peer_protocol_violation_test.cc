@@ -10,6 +10,7 @@
 #include "core/codec/format_versions.h"
 #include "core/codec/message_codec.h"
 #include "core/wire/flat_message.h"
+#include "io/net/socket_address.h"
 #include "io/peer/peer_wire.h"
 #include "io/peer/tcp_dialer.h"
 #include "tests/io/peer_nodes.h"
@@ -140,7 +141,8 @@ class ImpostorTest : public PeerTransportTest {
   // Makes a handshake with `a` as `x`. Sends the frames if `a` accepts it.
   void speak(const std::vector<Bytes>& frames, std::uint32_t version = codec::kPeerProtocol) {
     speaking_ =
-        dial_tcp(*port_, open_handles_, a_->address())
+        dial_tcp(*port_, open_handles_, a_->address(),
+                 {*numeric_address(*parse_host_port(a_->address()))})
             .then([this, version](kj::Own<KjStream>&& stream) {
               connection_ = kj::heap<GateConnection>(kj::mv(stream), PeerTransportOptions{});
               auto request = connection_->gate().handshakeRequest();

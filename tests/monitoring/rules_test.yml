@@ -56,6 +56,29 @@ tests:
           - {labels: '{alertname="AnchorWritesFailing", cluster="a"}', value: 1}
       - *cleared
 
+  - name: writes of etcd's API fail and are slow
+    interval: 1m
+    input_series:
+      - *a1_up
+      - *a1_has_leader
+      - series: anchor_http_requests_total{cluster="a", instance="a1", method="POST", route="/etcdserverpb.KV/Put", code="503"}
+        values: 0+60x19 1140x79
+      - series: anchor_http_requests_total{cluster="a", instance="a1", method="POST", route="/etcdserverpb.KV/Range", code="200"}
+        values: 0+60000x99
+      - series: anchor_http_request_duration_seconds_bucket{cluster="a", instance="a1", method="POST", route="/etcdserverpb.KV/Txn", le="0.5"}
+        values: 0x19 600+600x79
+      - series: anchor_http_request_duration_seconds_bucket{cluster="a", instance="a1", method="POST", route="/etcdserverpb.KV/Txn", le="1"}
+        values: 0+600x99
+      - series: anchor_http_request_duration_seconds_bucket{cluster="a", instance="a1", method="POST", route="/etcdserverpb.KV/Txn", le="+Inf"}
+        values: 0+600x99
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="AnchorWritesFailing", cluster="a"}', value: 1}
+          - {labels: '{alertname="AnchorWritesSlow", cluster="a"}', value: 1}
+      - *cleared
+
   - name: writes are slow
     interval: 1m
     input_series:

@@ -58,6 +58,7 @@ use_cluster() {
   local as_root=(-H "Authorization: Bearer $ANCHOR_TOKEN" -o /dev/null -w '%{http_code}')
   expect 200 ask_server 1 /kv/a "${as_root[@]}" -X PUT -d 1
   expect 200 ask_server 1 /kv/a "${as_root[@]}"
+  expect 200 ask_server 1 /v3/kv/range "${as_root[@]}" -d '{"key": "YQ=="}'
   expect 200 ask_server 1 /snapshot "${as_root[@]}" -X POST
   head -c 200000 /dev/zero | expect 507 ask_server 1 /kv/b "${as_root[@]}" -T -
 }

@@ -26,16 +26,13 @@ Options with_peers(std::vector<std::string> peers) {
 }
 
 TEST(LoneServer, WarningNamesPeersAndCommands) {
-  Options options = with_peers({"db1:9001", "db2:9001", "db3:9001"});
+  const Options options = with_peers({"db1:9001", "db2:9001", "db3:9001"});
   EXPECT_EQ(lone_server_warning(options, members({"db1"})),
             "this server is alone in its cluster, without its --peers db2:9001, db3:9001. If that "
             "is intended, remove --peers from its options. If it should instead give up its keys "
             "and join their cluster, "
-            "stop it, run 'mv /data /data.old' and start it with --peers; its keys stay in "
+            "stop it, run 'mv /data /data.old' and start it again; its keys stay in "
             "/data.old");
-  options.bootstrap_expect = 3;
-  EXPECT_TRUE(
-      lone_server_warning(options, members({"db1"}))->contains("without --bootstrap-expect"));
 }
 
 TEST(LoneServer, IsNotReportedWithOtherMembersOrWithoutOtherPeers) {

@@ -142,6 +142,28 @@ TEST_F(WrittenFile, AcceptsEncodingsOfEditors) {
   }
 }
 
+TEST_F(WrittenFile, AcceptsUnderscoresInNames) {
+  EXPECT_EQ(parse_file("http_port = 7002").value().http_port, 7002);
+  EXPECT_EQ(parse_options({"anchor", "--http_port=7002"}, {}).value().http_port, 7002);
+  EXPECT_TRUE(fault("http_port = 1\nhttp-port = 2\n").ends_with("http-port is set twice"));
+}
+
+TEST_F(WrittenFile, RefusesTildeThatNoShellHasExpanded) {
+  EXPECT_TRUE(fault("dir = '~/data'").contains("would create a folder named '~'"));
+  EXPECT_EQ(fault("dir = './~/data'"), "accepted");
+}
+
+TEST_F(WrittenFile, RefusesEndlessAndDeeplyNestedFiles) {
+  EXPECT_TRUE(parse_options({"anchor", "--config", "/dev/zero"}, {})
+                  .error()
+                  .text.contains("larger than 1 MiB"));
+  std::string key = "a";
+  for (int i = 0; i < 10'000; ++i) key += ".a";
+  EXPECT_TRUE(fault(key + " = 1").contains("unknown key 'a'"));
+  EXPECT_TRUE(fault(key + ".a = 1").contains("more than 10,000 dots"));
+  EXPECT_NE(fault("a = " + std::string(500'000, '[')), "accepted");
+}
+
 TEST_F(WrittenFile, ErrorNamesPositionAndMistake) {
   EXPECT_EQ(fault("id = 'n1'\ndir = “data”\n"),
             "line 2, column 7: the quotation mark “ must be a plain \"");

@@ -18,7 +18,7 @@ groups:
       - record: cluster_code:anchor_writes:rate3m
         expr: |
           sum by (cluster, code) (rate(
-            anchor_http_requests_total{method=~"PUT|POST|DELETE", route=~"/(kv|txn|lease|lock|session).*"}[3m]
+            anchor_http_requests_total{method=~"PUT|POST|DELETE", route=~"/(kv|txn|lease|lock|session).*|/etcdserverpb.KV/(Put|DeleteRange|Txn)|/etcdserverpb.Lease/Lease(Grant|Revoke)"}[3m]
           ))
 
       # Looks back, because service discovery may drop the targets of servers that are gone.
@@ -144,7 +144,7 @@ groups:
       - alert: AnchorWritesSlow
         expr: |
           histogram_quantile(0.99, sum by (cluster, le) (rate(
-            anchor_http_request_duration_seconds_bucket{method=~"PUT|POST|DELETE", route=~"/kv/.*|/txn"}[5m]
+            anchor_http_request_duration_seconds_bucket{method=~"PUT|POST|DELETE", route=~"/kv/.*|/txn|/etcdserverpb.KV/(Put|DeleteRange|Txn)"}[5m]
           ))) > 0.5
           unless on (cluster) instance:anchor_ready:min == 0
           unless on (cluster) instance:anchor_disk_commit_seconds:p99 >= 0.1

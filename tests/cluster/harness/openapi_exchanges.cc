@@ -297,6 +297,8 @@ const Exchanges kAtLevel4{
     {{kGet, kHead, kDelete}, "/lease/18446744073709551615", 404},
 };
 
+constexpr const char* kPasswordChange = R"({"user": "c", "old_password": "c", "password": "d"})";
+
 const Exchanges kUsersAndRoles{
     {{kPut},
      "/auth/roles/a",
@@ -324,9 +326,22 @@ const Exchanges kUsersAndRoles{
     {{kPut, kPost}, "/auth/users/a", 415, "Content-Type: text/plain\r\n", "{}"},
     {{kPut}, "/auth/roles/a", 415, "Content-Type: text/plain\r\n", "{}"},
     {{kPost}, "/auth/enable", 415, "Content-Type: text/plain\r\n", "{}"},
+    {{kPost}, "/auth/users/c", 200, "", R"({"password": "c"})"},
+    // The servers then know the password, and need no quorum to verify it.
+    {{kPost}, "/auth/password", 403, "Origin: http://other.example\r\n", kPasswordChange},
     {{kPost}, "/auth/disable", 200},
     {{kPost}, "/auth/enable", 409},
     {{kPost}, "/auth/enable", 200, "", R"({"insecure_peers": true})"},
+};
+
+const Exchanges kOwnCredentials{
+    {{kPost}, "/auth/users/c", 200, "", R"({"password": "c"})"},
+    {{kPost}, "/auth/password", 409, "", kPasswordChange},
+    {{kPost}, "/auth/token", 409},
+    {{kPut}, "/settings", 200, "", R"({"feature_level": 5})"},
+    {{kPost}, "/auth/token", 403, "Origin: http://other.example\r\n"},
+    {{kPost}, "/auth/password", 200, "", kPasswordChange},
+    {{kPost}, "/auth/token", 200},
 };
 
 const Exchanges kUnconfirmedToken{
@@ -364,6 +379,8 @@ const Exchanges kWithoutQuorum{
     {{kPost}, "/remove", 409, "", R"({"id": "n1"})"},
     {{kPost}, "/auth/enable", 504},
     {{kPost}, "/auth/disable", 504},
+    {{kPost}, "/auth/password", 504, "", kPasswordChange},
+    {{kPost}, "/auth/token", 504},
     {{kPut, kPost, kDelete}, "/auth/users/a", 504, "", R"({"roles": []})"},
     {{kPost}, "/auth/users/a/tokens", 504},
     {{kDelete}, "/auth/users/a/tokens/1", 504},

@@ -46,6 +46,8 @@ extern const Exchanges kBelowFeatureLevel;
 extern const Exchanges kAtLevel4;
 // Requires that access control is on, and that root is the only user and has one token.
 extern const Exchanges kUsersAndRoles;
+// For a server alone at feature level 4, and a client with the token of root.
+extern const Exchanges kOwnCredentials;
 // For a server with access control that knows no leader, and a client with an unknown token.
 extern const Exchanges kUnconfirmedToken;
 // For a follower whose leader has just stopped responding.

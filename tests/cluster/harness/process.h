@@ -32,6 +32,13 @@ struct Surroundings {
   std::vector<std::string> environment{};  // "NAME=value"; added to the inherited one
 };
 
+// Returns the environment with which a program loads tests/libLIBRARY.so first.
+inline std::vector<std::string> preloading(const std::string& library,
+                                           const std::string& variable) {
+  return {"ASAN_OPTIONS=verify_asan_link_order=0", variable,
+          "LD_PRELOAD=" + program_path("tests/lib" + library + ".so")};
+}
+
 // Runs `anchor` or another program with these arguments, and appends its output to a file. The
 // process ends with this object, and also with the test program.
 class Process {

@@ -42,7 +42,7 @@ void Node::start(const std::vector<std::string>& more) {
 void Node::start_with(const std::vector<std::string>& arguments) {
   ANCHOR_ASSERT(!runs());
   // On any machine, clusters have servers with and without I/O threads.
-  auto environment = disk_.environment();
+  auto environment = environment_.empty() ? disk_.environment() : environment_;
   if (std::getenv("ANCHOR_IO_THREADS") == nullptr) {
     environment.emplace_back(id_ == "n2" ? "ANCHOR_IO_THREADS=2" : "ANCHOR_IO_THREADS=0");
   }

@@ -43,6 +43,11 @@ class Node {
   void limit_descriptors(std::size_t count) { descriptor_limit_ = count; }
   // Runs another program than the one that was built, from the next start on.
   void set_program(std::string path) { program_ = std::move(path); }
+  // From the next start on, loads this library of the tests instead of the slow disk's, and sets
+  // the variable ("NAME=value").
+  void preload(const std::string& library, const std::string& variable) {
+    environment_ = preloading(library, variable);
+  }
   bool runs() const { return process_ != nullptr; }
   Process& process() { return *process_; }
   SlowDisk& disk() { return disk_; }
@@ -89,6 +94,7 @@ class Node {
   io::ReservedPort http_port_;
   std::unique_ptr<Process> process_;
   ClientAccess access_;
+  std::vector<std::string> environment_;
   bool paused_ = false;
   std::string program_ = program_path("anchor");
   std::size_t descriptor_limit_ = 0;  // zero: the limit of the test program

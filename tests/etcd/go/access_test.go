@@ -1,24 +1,37 @@
 package etcd
 
 import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"fmt"
 	"io"
+	"math/big"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"go.etcd.io/etcd/clientv3"
 	"go.etcd.io/etcd/etcdserver/api/v3rpc/rpctypes"
 	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/status"
 )
 
 const password = "correct horse"
+
+// The library opens a stream again after this error, and logs in before.
+var errNoCredentials = status.Error(codes.Unavailable,
+	"the stream has no valid credentials any more; log in, and open it again")
 
 func passwordFile(t *testing.T, content string) string {
 	path := filepath.Join(t.TempDir(), "password")
@@ -143,6 +156,32 @@ func TestAccessCertificateNamesUserUnlessThereIsToken(t *testing.T) {
 	}
 }
 
+func TestAccessRenewedCertificateReplacesOldOneWithoutFailure(t *testing.T) {
+	addUser(t, "renewer", "--write", "app/")
+	authority, err := tls.LoadX509KeyPair("ca.crt", "ca.key")
+	check(t, err)
+	issuer, err := x509.ParseCertificate(authority.Certificate[0])
+	check(t, err)
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	check(t, err)
+	var handshakes atomic.Int64
+	config := trusting(t)
+	config.ClientSessionCache = tls.NewLRUClientSessionCache(1)
+	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		template := &x509.Certificate{SerialNumber: big.NewInt(handshakes.Add(1)),
+			Subject: pkix.Name{CommonName: "renewer"}, NotBefore: time.Now().Add(-time.Hour),
+			NotAfter: time.Now().Add(4 * time.Second)}
+		der, err := x509.CreateCertificate(rand.Reader, template, issuer, &key.PublicKey,
+			authority.PrivateKey)
+		return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, err
+	}
+	c := dial(t, endpoints[0], grpc.WithTransportCredentials(credentials.NewTLS(config)))
+	eventually(t, "the client has its third certificate", func() bool {
+		c.put("app/renewed", "")
+		return handshakes.Load() >= 3
+	})
+}
+
 func TestAccessEachRequestNeedsItsRight(t *testing.T) {
 	anonymous := dialTLS(t, 1)
 	user := func(name string, rights ...string) client {
@@ -249,9 +288,13 @@ func TestAccessRevocationEndsStreams(t *testing.T) {
 
 	anchorctl(t, "user", "remove", "fred")
 	root.put("app/f/kept", "2")
-	narrow.expectRefusal(rpctypes.ErrGRPCInvalidAuthToken, rpctypes.ErrGRPCPermissionDenied)
+	narrow.expectRefusal(errNoCredentials)
 	_, err = renew(keepAlive, lease)
-	equal(t, "keep-alive", err, rpctypes.ErrGRPCInvalidAuthToken)
+	equal(t, "keep-alive", err, errNoCredentials)
+	again, err := pb.NewWatchClient(c.conn).Watch(c.ctx)
+	check(t, err)
+	_, err = again.Recv()
+	equal(t, "new stream", err, rpctypes.ErrGRPCInvalidAuthToken)
 	c.expect(get("app/f/kept"), rpctypes.ErrGRPCInvalidAuthToken)
 }
 

@@ -26,6 +26,11 @@ func TestDifferential(t *testing.T) {
 	for round := 0; round < rounds; round++ {
 		d.round()
 	}
+	d.compareAfterOwnWrites()
+	if !*oldLevel {
+		d.compareExtremeWatches()
+		d.compareExtremes()
+	}
 	t.Logf("%d answers, %d errors and %d events agree", d.answers, d.errors, d.events)
 	if d.answers < d.errors || d.errors == 0 || d.events == 0 {
 		t.Error("the requests do not exercise the servers")
@@ -249,14 +254,16 @@ type recorder struct {
 	requests map[int64]*pb.WatchCreateRequest
 	history  map[int64][]string // the events of each watch, and its cancellation
 	latest   map[int64]int64    // the revision of each watch's latest event
+	ended    error              // set before `arrived` is closed
 }
 
 func record(s watchStream) *recorder {
 	r := &recorder{s, make(chan *pb.WatchResponse, 100000), map[int64]*pb.WatchCreateRequest{},
-		map[int64][]string{}, map[int64]int64{}}
+		map[int64][]string{}, map[int64]int64{}, nil}
 	go func() {
 		defer close(r.arrived)
-		for answer, err := s.Recv(); err == nil; answer, err = s.Recv() {
+		var answer *pb.WatchResponse
+		for answer, r.ended = s.Recv(); r.ended == nil; answer, r.ended = s.Recv() {
 			r.arrived <- answer
 		}
 	}()
@@ -282,7 +289,7 @@ func (r *recorder) until(matches func(*pb.WatchResponse) bool) *pb.WatchResponse
 			return answer
 		}
 	}
-	r.t.Fatalf("the watch stream of %s has ended", r.address)
+	r.t.Fatalf("the watch stream of %s has ended: %v", r.address, r.ended)
 	return nil
 }
 

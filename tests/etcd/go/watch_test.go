@@ -3,6 +3,8 @@ package etcd
 import (
 	"context"
 	"fmt"
+	"io"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -114,6 +116,43 @@ func TestWatchResetLeavesOtherStreamsOpen(t *testing.T) {
 	}
 	c.put(key, "1")
 	equal(t, "events", changes(key, s.events(1)), "[PUT =1]")
+}
+
+func TestWatchStreamsBeyondLimitOfConnectionBlockNoCall(t *testing.T) {
+	c, key := follower(t), t.Name()
+	streams := make([]watchStream, 4500)
+	for i := range streams {
+		streams[i] = c.watch(watchKey(key))
+	}
+	c.put(key, "")
+	streams[0].events(1)
+	streams[len(streams)-1].events(1)
+	if events := anchorctl(t, "events"); !strings.Contains(events, "limit of watch") {
+		t.Errorf("the limit is not in the log: %.2000s", events)
+	}
+}
+
+func TestWatchOverJSONEndsAtItsTimeout(t *testing.T) {
+	post := func(path, timeout, body string) string {
+		request, err := http.NewRequest("POST", "http://"+endpoints[0]+path, strings.NewReader(body))
+		check(t, err)
+		request.Header.Set("Grpc-Timeout", timeout)
+		answer, err := (&http.Client{Timeout: patience}).Do(request)
+		check(t, err)
+		defer answer.Body.Close()
+		text, err := io.ReadAll(answer.Body)
+		check(t, err)
+		return string(text)
+	}
+	for _, row := range [][4]string{
+		{"/v3/watch", "200m", `{"create_request":{"key":"YQ=="}}`, "deadline exceeded"},
+		{"/v3/kv/range", "0S", `{"key":"YQ=="}`, "deadline exceeded"},
+		{"/v3/kv/range", "99999999H", `{"key":"Y\r\nQ==\n"}`, `"header"`},
+	} {
+		if text := post(row[0], row[1], row[2]); !strings.Contains(text, row[3]) {
+			t.Errorf("%v: got %s", row, text)
+		}
+	}
 }
 
 func TestWatchSplitsRevisionOnlyWithFragment(t *testing.T) {

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <expected>
+
+#include "cli/data/sink.h"
+#include "cli/output.h"
+#include "core/storage/snapshot_codec.h"
+
+namespace anchor::cli {
+
+// Writes and verifies the snapshot of the first endpoint that has every write acknowledged before
+// this call. If none has within the timeout, takes the newest data, and prints a warning.
+std::expected<storage::SnapshotSummary, Failure> download_backup(Sink& sink,
+                                                                 const Context& context);
+
+}  // namespace anchor::cli
