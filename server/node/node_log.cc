@@ -96,10 +96,14 @@ void NodeLog::report(const raft::Event& event, const raft::Raft& raft) {
 
 void NodeLog::report_no_leader(const std::optional<raft::NoLeader>& why, const raft::Raft& raft) {
   const Instant now = boottime_now();
-  if (raft.leader()) no_leader_due_ = now;
-  if (!why || now < no_leader_due_) return;
-  constexpr Duration kPeriod = 60s;
-  no_leader_due_ = now + kPeriod;
+  if (raft.leader()) no_leader_ = {};
+  if (!why) return;
+  if (now >= no_leader_.due) no_leader_ = {.due = now + 60s};
+  // The first reason may still count a voter that has just failed.
+  constexpr int kMostLines = 3;
+  if (why->reason == no_leader_.reason || no_leader_.lines == kMostLines) return;
+  no_leader_.reason = why->reason;
+  ++no_leader_.lines;
   Fields fields;
   fields.add("term", raft.term().value());
   fields.add("index", raft.log().last().index.value());

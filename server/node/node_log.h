@@ -27,7 +27,8 @@ class NodeLog {
 
   // Logs an event of the member's replica.
   void report(const raft::Event& event, const raft::Raft& raft);
-  // Logs once a minute why there is no leader. Call with nullopt while there is one.
+  // Logs why there is no leader: once a minute, and when the reason changes. Call with nullopt
+  // while there is one.
   void report_no_leader(const std::optional<raft::NoLeader>& why, const raft::Raft& raft);
   // Logs that the disk of the data directory is nearly full, or no longer.
   void report(const io::DiskRoomFound& found, const std::string& directory);
@@ -41,7 +42,12 @@ class NodeLog {
   LogLimit campaigns_ = campaign_limit();
   std::string campaign_reason_;  // why elections began; empty while there is a leader
   bool hands_over_ = false;      // this server transfers its leadership
-  Instant no_leader_due_{};      // when the log next reports why there is no leader
+  // What the log has said about a missing leader in the current minute.
+  struct NoLeaderLines {
+    Instant due{};  // the end of that minute
+    std::string reason{};
+    int lines = 0;
+  } no_leader_;
 };
 
 }  // namespace anchor::server
