@@ -17,9 +17,10 @@ constexpr const char* kWrongPassword = "the user or the password is wrong";
 }  // namespace
 
 void Authenticator::turn(Instant now) {
-  if (now >= next_renewals_) {
-    next_renewals_ = now + 1s;
+  if (now >= next_upkeep_) {
+    next_upkeep_ = now + 1s;
     renew_held_logins();
+    passwords_.drop_needless();
   }
   std::optional<std::uint64_t> version;
   if (node_ != nullptr && node_->rights_known()) version = node_->access().version();

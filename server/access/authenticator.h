@@ -111,7 +111,7 @@ class Authenticator {
   Node* node_ = nullptr;
   GuessLimit guesses_;
   std::map<std::uint64_t, HeldLogin> held_logins_;  // the last one of each connection
-  Instant next_renewals_{};
+  Instant next_upkeep_{};
   std::set<std::uint64_t> renewing_;  // the numbers of logins
   // One read serves all requests that arrived before it, so strangers cannot overload the replica.
   std::vector<Attempt> catching_up_;

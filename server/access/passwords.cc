@@ -38,8 +38,7 @@ void Passwords::verify_next() {
     if (queue->second.empty()) queues_.erase(queue);
 
     const Verification& next = verifications_.at(fingerprint);
-    if (std::ranges::none_of(next.waiters,
-                             [](const Waiter& each) { return each.needs_result(); })) {
+    if (next.is_needless()) {
       finish(fingerprint, std::nullopt);
       continue;
     }
@@ -52,6 +51,23 @@ void Passwords::verify_next() {
                      });
   }
   busy_ = false;
+}
+
+void Passwords::drop_needless() {
+  std::vector<std::string> needless;
+  for (auto& [network, queue] : queues_) {
+    std::erase_if(queue, [&](const std::string& fingerprint) {
+      if (!verifications_.at(fingerprint).is_needless()) return false;
+      needless.push_back(fingerprint);
+      return true;
+    });
+  }
+  std::erase_if(queues_, [](const auto& each) { return each.second.empty(); });
+  for (const std::string& fingerprint : needless) finish(fingerprint, std::nullopt);
+}
+
+bool Passwords::Verification::is_needless() const {
+  return std::ranges::none_of(waiters, [](const Waiter& each) { return each.needs_result(); });
 }
 
 void Passwords::finish(const std::string& fingerprint, const std::optional<Result<bool>>& correct) {

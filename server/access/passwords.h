@@ -43,6 +43,9 @@ class Passwords {
   bool verify(const Guess& guess, const std::string& password, const kv::Credential& stored,
               Waiter waiter);
   bool hash(std::string password, std::function<void(Result<std::string>)> done);
+  // Ends the verifications whose result no waiter needs any more, without waiting for their turn.
+  // Another server may have verified the password meanwhile.
+  void drop_needless();
   std::size_t hashing() const { return hashing_; }
   // Returns the number of different passwords that wait to be verified.
   std::size_t queued() const { return verifications_.size(); }
@@ -55,6 +58,8 @@ class Passwords {
 
  private:
   struct Verification {
+    bool is_needless() const;
+
     std::string password;
     kv::Credential stored;
     std::vector<Waiter> waiters{};

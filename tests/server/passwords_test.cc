@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <utility>
+
 #include "io/tls/secrets.h"
 
 namespace anchor::server::passwords_test {
@@ -108,6 +110,9 @@ TEST(Passwords, NetworksTakeTurnsAndEqualGuessesShareOne) {
                                  stored, {[needed] { return needed; }, done}));
   };
   verify("10.0.0.1:1", "a", true);
+  verify("10.0.0.1:5", "known by now", false);
+  passwords.drop_needless();
+  EXPECT_EQ(std::exchange(results, {}), std::vector<std::string>{"known by now skipped"});
   verify("10.0.0.1:2", "gone", false);
   verify("10.0.0.1:3", "b", true);
   verify("10.0.0.2:1", "right", true);
