@@ -1,0 +1,170 @@
+// The verb role (docs/operate/access-control.md).
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+#include "cli/verbs/access_calls.h"
+#include "cli/verbs/verbs.h"
+#include "core/base/text.h"
+
+namespace anchor::cli {
+namespace {
+
+using io::HttpMethod;
+
+// Returns one row for each right of each role.
+AccessRows role_rows(const Json& roles) {
+  AccessRows rows{{{"ROLE"}, {"RIGHT"}, {"KEYS"}}};
+  for (const Json& role : roles) {
+    const Cell name{printable(text_in(role, "name"))};
+    const std::size_t before = rows.size();
+    for (const char* right : {"read", "write"}) {
+      for (const Json& keys : list_in(role, right)) {
+        rows.push_back({name, {right}, {granted_keys_text(keys)}});
+      }
+    }
+    if (rows.size() == before || !list_in(role, "rights").empty()) {
+      rows.push_back({name, list_cell(role, "rights"), {}});
+    }
+  }
+  return rows;
+}
+
+// A verb about one role.
+class RoleVerb : public Verb {
+ public:
+  void declare(Arguments& arguments) override {
+    arguments.role_name("ROLE", "the role's name", name_);
+  }
+
+ protected:
+  std::string target() const { return "/auth/roles/" + name_; }
+
+  std::string name_;
+};
+
+class RoleSetVerb final : public RoleVerb {
+ public:
+  VerbHelp help() const override {
+    return {"role set", "create a role, or replace all of its rights",
+            "anchorctl role set app --read app/ --write app/ --read config/\n"
+            "anchorctl role set shard --read a n        the keys from a to before n\n"
+            "anchorctl role set audit --read ''         all keys\n"
+            "anchorctl role set ops --operate --backup"};
+  }
+  void declare(Arguments& arguments) override {
+    RoleVerb::declare(arguments);
+    arguments.ranges("--read", "allow reading and watching these keys; may be repeated", read_);
+    arguments.ranges("--write", "allow putting and deleting these keys; may be repeated", write_);
+    for (RightFlag& right : rights_) arguments.flag(right.flag, right.help, right.given);
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    for (const auto* ranges : {&read_, &write_}) {
+      for (const auto& words : *ranges) {
+        if (words.size() == 2 && words[0].ends_with('/') && words[1].ends_with('/')) {
+          return failure(
+              "two words grant all keys between them. For two prefixes, repeat the flag; for a "
+              "range, leave out the last '/'");
+        }
+        if (words.size() == 1 || words[1].empty() || words[0] < words[1]) continue;
+        return failure("the range from " + in_quotes(words[0]) + " to " + in_quotes(words[1]) +
+                       " is empty; for two prefixes, repeat the flag");
+      }
+    }
+    return {};
+  }
+  ExitCode run(const Context& context) const override {
+    Json role{{"rights", Json::array()}, {"read", encode(read_)}, {"write", encode(write_)}};
+    for (const RightFlag& right : rights_) {
+      if (right.given) role["rights"].push_back(right.flag + 2);
+    }
+    const auto answer = change_at_level_2(HttpMethod::kPut, target(), role, context);
+    role["name"] = name_;
+    if (answer) note_surprising_prefixes(context);
+    return show_access(answer, context,
+                       [&](const Json&) { return role_rows(Json::array({role})); });
+  }
+
+ private:
+  struct RightFlag {
+    const char* flag;
+    const char* help;
+    bool given = false;
+  };
+
+  void note_surprising_prefixes(const Context& context) const {
+    for (const auto* ranges : {&read_, &write_}) {
+      for (const auto& words : *ranges) {
+        if (words.size() == 1 && words[0].empty())
+          print_note("the empty prefix grants all keys", context);
+        if (words[0].ends_with('*') || words[0].contains(','))
+          print_note("'*' and ',' have no special meaning in " + in_quotes(words[0]), context);
+      }
+    }
+  }
+
+  static Json encode(const Arguments::Ranges& ranges) {
+    Json list = Json::array();
+    for (const auto& words : ranges) {
+      const bool text = std::ranges::all_of(words, valid_utf8);
+      const auto bound = [&](std::size_t i) {
+        return text ? words[i] : base64(as_bytes(words[i]));
+      };
+      Json& keys = list.emplace_back();
+      keys[words.size() == 1 ? "prefix" : "from"] = bound(0);
+      if (words.size() == 2 && !words[1].empty()) keys["to"] = bound(1);
+      if (!text) keys["key_encoding"] = "base64";
+    }
+    return list;
+  }
+
+  Arguments::Ranges read_;
+  Arguments::Ranges write_;
+  std::array<RightFlag, 4> rights_{
+      {{"--monitor", "allow reading the status, metrics and events"},
+       {"--operate", "allow changing members, leader and settings; includes --monitor"},
+       {"--backup", "allow saving backups, which contain all keys and password hashes"},
+       {"--root", "allow everything, including changes of users and roles"}}};
+};
+
+class RoleListVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"role list", "show all roles and their rights", "anchorctl role list"};
+  }
+  ExitCode run(const Context& context) const override {
+    return show_access(ask_json(context.client, {.target = "/auth/roles"}), context,
+                       [](const Json& answer) { return role_rows(list_in(answer, "roles")); });
+  }
+};
+
+class RoleShowVerb final : public RoleVerb {
+ public:
+  VerbHelp help() const override {
+    return {"role show", "show a role's rights", "anchorctl role show app"};
+  }
+  ExitCode run(const Context& context) const override {
+    return show_access(ask_json(context.client, {.target = target()}), context,
+                       [](const Json& role) { return role_rows(Json::array({role})); });
+  }
+};
+
+class RoleRemoveVerb final : public RoleVerb {
+ public:
+  VerbHelp help() const override {
+    return {"role remove", "remove a role, also from its users", "anchorctl role remove app"};
+  }
+  ExitCode run(const Context& context) const override {
+    return show_done(change_access(HttpMethod::kDelete, target(), {}, context), "removed " + name_,
+                     context);
+  }
+};
+
+}  // namespace
+
+Verbs role_verbs() {
+  return make_verbs<RoleSetVerb, RoleListVerb, RoleShowVerb, RoleRemoveVerb>();
+}
+
+}  // namespace anchor::cli

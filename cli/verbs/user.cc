@@ -1,0 +1,301 @@
+// The verb user (docs/operate/access-control.md).
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/secret_input.h"
+#include "cli/verbs/access_calls.h"
+#include "cli/verbs/verbs.h"
+#include "core/base/text.h"
+
+namespace anchor::cli {
+namespace {
+
+using io::HttpMethod;
+
+// The options of `user add` and `user set`.
+struct UserFields {
+  bool sets_roles = false;
+  std::vector<std::string> roles{};
+  bool asks_password = false;
+  std::optional<std::string> password_file{};
+
+  void declare(Arguments& arguments) {
+    arguments
+        .list("--role", "ROLE,...", "all roles of the user; '' for none",
+              [this](const std::string& role) {
+                if (std::ranges::find(roles, role) == roles.end()) roles.push_back(role);
+                return check_access_name(role);
+              })
+        .sets(sets_roles);
+    arguments.flag("--password", "ask for the user's new password", asks_password);
+    arguments.text("--password-file", "FILE|-", "read the new password from a file", password_file)
+        .excludes("--password");
+  }
+  bool sets_password() const { return asks_password || password_file; }
+
+  // Returns the request's body.
+  AccessAnswer read(const std::string& user, Console& console) const {
+    Json fields = Json::object();
+    if (sets_roles) fields["roles"] = roles;
+    if (!sets_password()) return fields;
+    const bool typed = asks_password || (password_file == "-" && console.in_is_terminal);
+    const auto password =
+        typed ? ask_twice(user, console) : read_password_file(*password_file, console);
+    if (!password) return std::unexpected(password.error());
+    fields["password"] = *password;
+    return fields;
+  }
+
+  static std::expected<std::string, Failure> ask_twice(const std::string& user,
+                                                       const Console& console) {
+    constexpr const char* kAlternative = "use --password-file";
+    auto first = ask_password("new password of " + user, console, kAlternative);
+    if (!first) return first;
+    if (!valid_utf8(*first)) {
+      return std::unexpected(Failure{ExitCode::kUsage, "the password is not in UTF-8"});
+    }
+    auto second = ask_password("repeat the password", console, kAlternative);
+    if (!second || *first == *second) return second;
+    return std::unexpected(Failure{ExitCode::kFailed, "the passwords differ; nothing was changed"});
+  }
+};
+
+AccessRows user_rows(const Json& users) {
+  AccessRows rows{{{"USER"}, {"ROLES"}, {"TOKEN IDS"}, {"PASSWORD"}}};
+  for (const Json& user : users) {
+    rows.push_back({{printable(text_in(user, "name"))},
+                    list_cell(user, "roles"),
+                    list_cell(user, "token_ids"),
+                    {is_set_in(user, "has_password") ? "yes" : "no"}});
+  }
+  return rows;
+}
+
+// Prints only the token on standard output, so that a script can capture it.
+ExitCode print_token(const AccessAnswer& answer, const Context& context) {
+  if (!answer) return report(answer.error(), context);
+  const std::string token = printable(text_in(*answer, "token"));
+  if (token.empty()) return report(foreign_reply("token"), context);
+  print_note("token " + std::to_string(number_in(*answer, "token_id")) + " of " +
+                 text_in(*answer, "name") + " is shown only once",
+             context);
+  if (context.options.format != OutputFormat::kRaw) return show_done(answer, token, context);
+  context.console.out << token;
+  return ExitCode::kOk;
+}
+
+// A verb about one user.
+class UserVerb : public Verb {
+ public:
+  void declare(Arguments& arguments) override {
+    arguments.user_name("USER", "the user's name", name_);
+  }
+
+ protected:
+  std::string target() const { return "/auth/users/" + name_; }
+
+  ExitCode show_token(AccessAnswer answer, const Context& context) const {
+    if (!answer && answer.error().code == ExitCode::kUnknown) {
+      answer.error().hint = "check with 'anchorctl user show " + name_ +
+                            "'. A lost token cannot be shown: 'anchorctl user token " + name_ +
+                            " --add' creates another, and --revoke ID removes the lost one";
+    }
+    return print_token(answer, context);
+  }
+
+  std::string name_;
+};
+
+class UserAddVerb final : public UserVerb {
+ public:
+  VerbHelp help() const override {
+    return {
+        "user add", "add a user, and print its token",
+        "anchorctl user add shop --role app,reports\n"
+        "anchorctl user add anna --role ops --password      with a password instead of a token\n"
+        "anchorctl user add deploy --role app --no-token    for a client certificate"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.user_name("NAME", "the new user's name", name_);
+    fields_.declare(arguments);
+    arguments.flag("--no-token", "create no token, for a user with a client certificate",
+                   no_token_);
+  }
+  ExitCode run(const Context& context) const override {
+    auto fields = fields_.read(name_, context.console);
+    if (!fields) return report(fields.error(), context);
+    const bool with_token = !no_token_ && !fields_.sets_password();
+    (*fields)["token"] = with_token;
+    const auto answer = change_at_level_2(HttpMethod::kPost, target(), *fields, context);
+    return with_token ? show_token(answer, context) : show_done(answer, "added " + name_, context);
+  }
+
+ private:
+  UserFields fields_;
+  bool no_token_ = false;
+};
+
+class UserSetVerb final : public UserVerb {
+ public:
+  VerbHelp help() const override {
+    return {"user set", "replace a user's roles or password",
+            "anchorctl user set shop --role app,reports\n"
+            "anchorctl user set anna --password"};
+  }
+  void declare(Arguments& arguments) override {
+    UserVerb::declare(arguments);
+    fields_.declare(arguments);
+    arguments.flag("--no-password", "remove the user's password", no_password_)
+        .excludes("--password")
+        .excludes("--password-file");
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    if (fields_.sets_roles || fields_.sets_password() || no_password_) return {};
+    return failure("nothing to change: use --role, --password, --password-file or --no-password");
+  }
+  ExitCode run(const Context& context) const override {
+    auto fields = fields_.read(name_, context.console);
+    if (!fields) return report(fields.error(), context);
+    if (no_password_) (*fields)["remove_password"] = true;
+    return show_done(change_access(HttpMethod::kPut, target(), *fields, context),
+                     "changed " + name_, context);
+  }
+
+ private:
+  UserFields fields_;
+  bool no_password_ = false;
+};
+
+class UserTokenVerb final : public UserVerb {
+ public:
+  VerbHelp help() const override {
+    return {"user token", "add or revoke a token of a user",
+            "anchorctl user token shop --add            the old tokens stay valid\n"
+            "anchorctl user token shop --revoke 4"};
+  }
+  void declare(Arguments& arguments) override {
+    UserVerb::declare(arguments);
+    arguments.flag("--add", "create a token and print it", add_);
+    arguments.text("--revoke", "N", "revoke the token with this id", revoke_).excludes("--add");
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    if (!add_ && !revoke_) return failure("use --add or --revoke ID");
+    if (add_ || parse_number(*revoke_)) return {};
+    // The value is not shown, because it may be the token itself.
+    return failure("--revoke takes the token's id, a number that 'anchorctl user list' shows");
+  }
+  ExitCode run(const Context& context) const override {
+    const std::string tokens = target() + "/tokens";
+    if (add_) return show_token(change_access(HttpMethod::kPost, tokens, {}, context), context);
+    return show_done(change_access(HttpMethod::kDelete, tokens + "/" + *revoke_, {}, context),
+                     "revoked token " + *revoke_ + " of " + name_, context);
+  }
+
+ private:
+  bool add_ = false;
+  std::optional<std::string> revoke_;
+};
+
+class UserPasswordVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"user password", "change your own password; needs the old one, and no right",
+            "anchorctl --user anna user password        asks for the old and the new one\n"
+            "anchorctl user password anna --old-password-file old --password-file new"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.text("name", "NAME", "your user's name (default: --user)", name_);
+    arguments.text("--old-password-file", "FILE|-",
+                   "read the old password from a file (default: that of --user, or ask)",
+                   old_file_);
+    arguments.text("--password-file", "FILE|-", "read the new password from a file (default: ask)",
+                   new_.password_file);
+  }
+  ExitCode run(const Context& context) const override {
+    const Security& security = context.options.security;
+    const std::string user = name_.empty() ? security.user : name_;
+    if (user.empty()) return report({ExitCode::kUsage, "name your user, or give --user"}, context);
+    const auto old = old_file_ ? read_password_file(*old_file_, context.console)
+                     : user == security.user
+                         ? security.password
+                         : ask_password("old password of " + printable(user), context.console,
+                                        "use --old-password-file");
+    if (!old) return report(old.error(), context);
+    UserFields asked = new_;
+    asked.asks_password = !asked.password_file;
+    auto fields = asked.read(user, context.console);
+    if (!fields) return report(fields.error(), context);
+    if (!valid_utf8(user + *old))
+      return report({ExitCode::kUsage, "the name or the old password is not in UTF-8"}, context);
+    fields->update({{"user", user}, {"old_password", *old}});
+    return show_done(change_access(HttpMethod::kPost, "/auth/password", *fields, context),
+                     "changed the password of " + printable(user), context);
+  }
+
+ private:
+  std::string name_;
+  std::optional<std::string> old_file_;
+  UserFields new_;
+};
+
+class UserRotateVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"user rotate", "replace your own token, and print the new one; needs no right",
+            "ANCHOR_TOKEN=$(cat token) anchorctl user rotate > token.new && mv token.new token"};
+  }
+  ExitCode run(const Context& context) const override {
+    auto answer = change_access(HttpMethod::kPost, "/auth/token", {}, context);
+    if (!answer && answer.error().code == ExitCode::kUnknown) {
+      answer.error().hint =
+          "if 'anchorctl whoami' no longer knows the old token, root must add another: 'anchorctl "
+          "user token NAME --add'";
+    }
+    return print_token(answer, context);
+  }
+};
+
+class UserListVerb final : public Verb {
+ public:
+  VerbHelp help() const override { return {"user list", "show all users", "anchorctl user list"}; }
+  ExitCode run(const Context& context) const override {
+    return show_access(ask_json(context.client, {.target = "/auth/users"}), context,
+                       [](const Json& answer) { return user_rows(list_in(answer, "users")); });
+  }
+};
+
+class UserShowVerb final : public UserVerb {
+ public:
+  VerbHelp help() const override {
+    return {"user show", "show a user's roles and the ids of its tokens",
+            "anchorctl user show shop"};
+  }
+  ExitCode run(const Context& context) const override {
+    return show_access(ask_json(context.client, {.target = target()}), context,
+                       [](const Json& user) { return user_rows(Json::array({user})); });
+  }
+};
+
+class UserRemoveVerb final : public UserVerb {
+ public:
+  VerbHelp help() const override {
+    return {"user remove", "remove a user with its tokens and password",
+            "anchorctl user remove shop"};
+  }
+  ExitCode run(const Context& context) const override {
+    return show_done(change_access(HttpMethod::kDelete, target(), {}, context), "removed " + name_,
+                     context);
+  }
+};
+
+}  // namespace
+
+Verbs user_verbs() {
+  return make_verbs<UserAddVerb, UserSetVerb, UserTokenVerb, UserPasswordVerb, UserRotateVerb,
+                    UserListVerb, UserShowVerb, UserRemoveVerb>();
+}
+
+}  // namespace anchor::cli
