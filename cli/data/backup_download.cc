@@ -38,22 +38,6 @@ struct OldCopy {
   }
 };
 
-// Returns the endpoints from the newest data to the oldest.
-std::vector<OldCopy> old_copies(const std::vector<std::string>& endpoints, const Context& context) {
-  const HttpRequestOut read{.target = revision_target().add("consistency", "stale").text()};
-  std::vector<OldCopy> copies;
-  for (const std::string& endpoint : endpoints) {
-    const HttpReplyIn reply =
-        context.client.ask(endpoint, read, {context.options.timeout, context.options.timeout})
-            .value_or(HttpReplyIn());
-    const auto age_ms = number_header(reply, "Anchor-Age-Ms");
-    copies.push_back({endpoint, number_header(reply, "X-Applied-Index").value_or(0),
-                      age_ms ? std::optional(*age_ms) : std::nullopt});
-  }
-  std::ranges::stable_sort(copies, std::greater(), &OldCopy::applied_index);
-  return copies;
-}
-
 class BackupDownload {
  public:
   BackupDownload(Sink& sink, const Context& context) : sink_(sink), context_(context) {}
@@ -70,8 +54,8 @@ class BackupDownload {
       }
       if (!over_ && !doubtful.empty()) std::this_thread::sleep_for(100ms);
     } while (!over_ && !doubtful.empty() && Clock::now() < end);
-    for (const OldCopy& copy :
-         old_copies(over_ ? std::vector<std::string>() : doubtful, context_)) {
+    if (over_) return *result_;
+    for (const OldCopy& copy : old_copies(doubtful)) {
       if (over_) break;
       take(save_from(copy.endpoint));
       if (*result_) print_warning(copy.warning(), context_);
@@ -109,6 +93,20 @@ class BackupDownload {
             " is not saved, because it belongs to another cluster than the endpoints before it",
         context_);
     return true;
+  }
+
+  // Returns the endpoints from the newest data to the oldest.
+  std::vector<OldCopy> old_copies(const std::vector<std::string>& endpoints) const {
+    const std::string read = revision_target().add("consistency", "stale").text();
+    std::vector<OldCopy> copies;
+    for (const std::string& endpoint : endpoints) {
+      const HttpReplyIn reply = ask(endpoint, read).value_or(HttpReplyIn());
+      const auto age_ms = number_header(reply, "Anchor-Age-Ms");
+      copies.push_back({endpoint, number_header(reply, "X-Applied-Index").value_or(0),
+                        age_ms ? std::optional(*age_ms) : std::nullopt});
+    }
+    std::ranges::stable_sort(copies, std::greater(), &OldCopy::applied_index);
+    return copies;
   }
 
   std::expected<HttpReplyIn, NoReply> ask(const std::string& endpoint, std::string target) const {

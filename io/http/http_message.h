@@ -128,7 +128,7 @@ struct HttpLimits {
   // Maximum number of gRPC calls that are open, or cancelled and not answered yet.
   std::size_t grpc_calls = 4096;
   // With this many open streams of messages, the client is told to start its next calls on another
-  // connection. At `grpc_calls` it would wait, perhaps for ever.
+  // connection. At `grpc_calls` it would wait until a stream ends.
   std::size_t grpc_streams = 3072;
   // Maximum number of gRPC calls that the handler has to answer. Further ones wait.
   std::size_t grpc_unanswered = 1024;

@@ -81,31 +81,33 @@ Authenticator::Verdict Authenticator::by_token(std::string_view token, Attempt& 
   if (const auto login = LoginToken::parse(token); login && !caller) {
     const HeldLogin held{login->number, io::sha256(login->secret)};
     caller = node_->store().logins().find(held.number, held.hash, unix_seconds());
-    if (caller) renew_if_due(held_logins_[attempt.connection] = held);
+    if (caller) renew_if_due(held_logins_[attempt.connection] = held, *caller);
   }
   if (!caller) return reject("the token is unknown or was revoked", attempt);
   return accept(*caller, "token", attempt);
 }
 
-void Authenticator::renew_if_due(const HeldLogin& login) {
+void Authenticator::renew_if_due(const HeldLogin& login, const Caller& caller) {
   const kv::Store& store = node_->store();
   const std::uint64_t now = unix_seconds();
   const std::uint64_t end = now + LoginToken::kLifetimeSeconds;
-  const auto caller = store.logins().find(login.number, login.hash, now);
-  if (!caller || store.logins().expires_s(login.number) + LoginToken::kRenewalSeconds > end ||
-      node_->access().user_of(*caller) == nullptr ||
+  if (store.logins().expires_s(login.number) + LoginToken::kRenewalSeconds > end ||
+      node_->access().user_of(caller) == nullptr ||
       !store.settings().has(kv::Capability::kRenewedLogins) ||
       !renewing_.insert(login.number).second) {
     return;
   }
-  node_->submit(kv::Command(kv::LogIn{login.hash, now, end, login.number}), *caller,
+  node_->submit(kv::Command(kv::LogIn{login.hash, now, end, login.number}), caller,
                 [this, number = login.number](const Outcome&) { renewing_.erase(number); });
 }
 
 void Authenticator::renew_held_logins() {
   std::erase_if(held_logins_,
                 [this](const auto& each) { return http_.peer_of(each.first) == nullptr; });
-  for (const auto& [connection, login] : held_logins_) renew_if_due(login);
+  for (const auto& [connection, login] : held_logins_) {
+    const auto caller = node_->store().logins().find(login.number, login.hash, unix_seconds());
+    if (caller) renew_if_due(login, *caller);
+  }
 }
 
 Authenticator::Verdict Authenticator::by_certificate(Attempt& attempt) {

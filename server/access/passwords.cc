@@ -78,8 +78,9 @@ void Passwords::finish(const std::string& fingerprint, const std::optional<Resul
 }
 
 // Has a limit of its own, so that wrong passwords cannot keep an administrator from setting one.
-bool Passwords::hash(std::string password, std::function<void(Result<std::string>)> done) {
-  if (hashing_ == kMaxHashing) return false;
+bool Passwords::hash(std::string password, Setter setter,
+                     std::function<void(Result<std::string>)> done) {
+  if (hashing_ >= (setter == Setter::kOwner ? kMaxHashingForOwner : kMaxHashing)) return false;
   ++hashing_;
   const auto hashed = std::make_shared<Result<std::string>>();
   lane_.run([hashed, password = std::move(password)] { *hashed = io::hash_password(password); },

@@ -24,6 +24,11 @@ class Passwords {
   // A connection has at most one request that waits.
   static constexpr std::size_t kMaxWaiting = 16'384;
   static constexpr std::size_t kMaxHashing = 16;
+  // Users without rights must leave room for administrators.
+  static constexpr std::size_t kMaxHashingForOwner = 2;
+
+  // Who sets a password.
+  enum class Setter : std::uint8_t { kAdministrator, kOwner };
 
   struct Waiter {
     // Asked when it is the password's turn. If no waiter needs the result, `done` gets nullopt.
@@ -42,11 +47,10 @@ class Passwords {
   // correct password becomes known.
   bool verify(const Guess& guess, const std::string& password, const kv::Credential& stored,
               Waiter waiter);
-  bool hash(std::string password, std::function<void(Result<std::string>)> done);
+  bool hash(std::string password, Setter setter, std::function<void(Result<std::string>)> done);
   // Ends the verifications whose result no waiter needs any more, without waiting for their turn.
   // Another server may have verified the password meanwhile.
   void drop_needless();
-  std::size_t hashing() const { return hashing_; }
   // Returns the number of different passwords that wait to be verified.
   std::size_t queued() const { return verifications_.size(); }
 

@@ -265,10 +265,9 @@ void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
     member_->calls.take(with_secrets(request, *password_hash), ticket, by);
   };
   if (!request.password) return propose("");
-  // Users without rights must leave room for administrators.
-  const bool own = request.command.is_of_own_credential();
-  if ((own && passwords_.hashing() >= 2) || !passwords_.hash(*request.password, propose))
-    fail(passwords_busy());
+  const auto setter = request.command.is_of_own_credential() ? Passwords::Setter::kOwner
+                                                             : Passwords::Setter::kAdministrator;
+  if (!passwords_.hash(*request.password, setter, propose)) fail(passwords_busy());
 }
 
 // Completes the cases of ParsedRequest. ClientLoop sends such answers without the main loop.
