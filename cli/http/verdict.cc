@@ -230,6 +230,8 @@ std::string status_problem(const HttpReplyIn& reply) {
 
 Failure unreachable(const std::string& cause, const std::string& tls_hint) {
   if (!tls_hint.empty()) return {ExitCode::kUnreachable, cause, tls_hint};
+  if (cause.contains("(DNS)"))
+    return {ExitCode::kUnreachable, cause, "check the name, and this machine's name servers"};
   return {ExitCode::kUnreachable, cause,
           "is a node running there? Set its HTTP address with --endpoints or ANCHOR_ENDPOINTS"};
 }

@@ -100,6 +100,7 @@ TEST_F(NameServer, AnchorctlEndsAndBlamesDns) {
       const std::string result = anchorctl(words);
       EXPECT_FALSE(result.starts_with("0 ") || result.starts_with("-1 ")) << result;
       EXPECT_TRUE(result.contains("cannot resolve n1.db.test (DNS)")) << words[0] << ": " << result;
+      EXPECT_FALSE(result.contains("is a node running")) << words[0] << ": " << result;
     }
   }
 }
