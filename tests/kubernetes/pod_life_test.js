@@ -56,6 +56,18 @@ async function expectServiceNamesAccepted(cluster, scheme) {
   }
 }
 
+/** Runs the manual's check before a rollout. @param {Cluster} cluster */
+async function expectRolloutRefusedWhilePodIsDown(cluster) {
+  const manual = readSource("docs/operate/kubernetes.md");
+  const [, pod, command] = required(manual.match(/^kubectl exec (\S+) -- (.*) && kubectl rollout/m));
+  const check = () => cluster.pod(pod).exec(command.split(" "));
+  await eventually("the check allows a rollout", async () => Boolean(await check()));
+  await cluster.pod("anchor-2").vanish();
+  await assert.rejects(check(), /anchor-2/);
+  await cluster.reconcile();
+  await cluster.verify(3);
+}
+
 /** @param {Cluster} cluster */
 async function restarts(cluster) {
   await cluster.publish([]);
@@ -76,6 +88,7 @@ async function restarts(cluster) {
 async function failures(cluster) {
   await cluster.reconcile();
   await cluster.verify(3);
+  await expectRolloutRefusedWhilePodIsDown(cluster);
   await (await cluster.leader()).vanish();
   await cluster.reconcile();
   await cluster.verify(3);
