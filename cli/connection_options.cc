@@ -227,9 +227,6 @@ std::expected<void, Failure> prepare_security(Security& security, const Console&
     const auto loaded = load_tls(security);
     if (!loaded) return std::unexpected(Failure{ExitCode::kLocalFile, loaded.error().message});
   }
-  security.prepare_tls = [](void* context) {
-    io::pass_over_expired_authorities(static_cast<SSL_CTX*>(context));
-  };
   if (security.user.empty() || !security.password.empty()) return {};
   auto password = ask_password("password of " + printable(security.user), console,
                                "set ANCHOR_PASSWORD, or use a token");

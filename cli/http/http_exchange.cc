@@ -12,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "cli/http/authority_file.h"
 #include "cli/http/host_names.h"
 #include "core/base/assert.h"
 
@@ -179,16 +180,15 @@ void follow_renewals(CURL* curl, const std::string& certificate_file) {
   }
 }
 
-CURLcode prepare_tls(CURL*, void* context, void* security) {
-  static_cast<const Security*>(security)->prepare_tls(context);
-  return CURLE_OK;
-}
-
 // The files are read for each connection, so that a long command uses renewed certificates.
 void set_tls(CURL* curl, const Security& security) {
   curl_easy_setopt(curl, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
   if (!security.ca_file.empty()) {
     curl_easy_setopt(curl, CURLOPT_CAINFO, security.ca_file.c_str());
+    if (std::string text = without_expired_intermediates(security.ca_file); !text.empty()) {
+      curl_blob blob{text.data(), text.size(), CURL_BLOB_COPY};
+      curl_easy_setopt(curl, CURLOPT_CAINFO_BLOB, &blob);
+    }
     curl_easy_setopt(curl, CURLOPT_CAPATH, nullptr);  // the system's CAs
     curl_easy_setopt(curl, CURLOPT_CA_CACHE_TIMEOUT, 0L);
   }
@@ -197,10 +197,6 @@ void set_tls(CURL* curl, const Security& security) {
     curl_easy_setopt(curl, CURLOPT_SSLKEY, security.key_file.c_str());
     curl_easy_setopt(curl, CURLOPT_KEYPASSWD, "");  // OpenSSL would ask on the terminal
     follow_renewals(curl, security.certificate_file);
-  }
-  if (security.prepare_tls != nullptr) {
-    curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, prepare_tls);
-    curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, &security);
   }
 }
 

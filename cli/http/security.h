@@ -14,8 +14,6 @@ struct Security {
   std::string ca_file{};
   std::string certificate_file{};
   std::string key_file{};
-  // Called with the SSL_CTX of each connection, before its handshake. May be null.
-  void (*prepare_tls)(void* context) = nullptr;
   // At most one of `token` and `user` is set.
   std::string token{};
   std::string user{};

@@ -189,7 +189,7 @@ bool set_protocol(SSL_CTX* context) {
   SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
   SSL_CTX_sess_set_cache_size(context, 4096);
   SSL_CTX_sess_set_new_cb(context, limit_session);
-  pass_over_expired_authorities(context);
+  X509_STORE_set_get_issuer(SSL_CTX_get_cert_store(context), find_trusted_issuer);
   const unsigned char session_context = 1;
   return SSL_CTX_set_session_id_context(context, &session_context, 1) == 1 &&
          SSL_CTX_set_num_tickets(context, 1) == 1 &&
@@ -203,10 +203,6 @@ bool set_protocol(SSL_CTX* context) {
 }
 
 }  // namespace
-
-void pass_over_expired_authorities(SSL_CTX* context) {
-  X509_STORE_set_get_issuer(SSL_CTX_get_cert_store(context), find_trusted_issuer);
-}
 
 struct TlsEngine::Callbacks {
   static TlsEngine& engine(BIO* bio) { return *static_cast<TlsEngine*>(BIO_get_data(bio)); }

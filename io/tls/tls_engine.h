@@ -18,10 +18,6 @@ namespace anchor::io {
 // connection begins to end, so that the client comes back with the renewed one.
 inline constexpr std::chrono::seconds kCertificateMargin{30};
 
-// Makes a context ignore a trusted CA that has expired, if the other side presents its renewal.
-// For contexts that a library has made; a TlsContext always does this.
-void pass_over_expired_authorities(SSL_CTX* context);
-
 // The certificates and rules for one kind of TLS connections. Allows TLS 1.3, and TLS 1.2 with
 // forward secrecy and authenticated encryption. Copies share one immutable context.
 class TlsContext {

@@ -1,3 +1,4 @@
+#include <anchor/client.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -527,6 +528,8 @@ TEST_F(AgingTls, ExpiredIntermediateBesideItsRootIsPassedOver) {
   start(node_);
   const auto put = anchorctl({"put", "a", "1"});
   EXPECT_EQ(put.code, cli::ExitCode::kOk) << put.error;
+  const auto library = client::Client::create({.endpoints = {http_}, .ca_file = stem_ + ".ca"});
+  EXPECT_TRUE(library.value().put("a", "2"));
   node_.kill();
   // Without the root, nothing valid is trusted.
   replace_file(stem_ + ".ca", pem("old.crt").text);

@@ -1,0 +1,12 @@
+#pragma once
+
+#include <string>
+
+namespace anchor::cli {
+
+// Returns the certificates of a PEM file except the intermediate CAs that have expired, which
+// OpenSSL would prefer to the renewed ones that a server presents. Returns an empty text if the
+// file can be used as it is, or has nothing else. The result may be a second old.
+std::string without_expired_intermediates(const std::string& path);
+
+}  // namespace anchor::cli
