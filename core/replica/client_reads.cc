@@ -51,7 +51,7 @@ bool PendingReads::ask_leader(ReplicaState& replica, bool by_lease) {
     asked_ = Question{
         .first_context = context, .first_asked = now, .reads = std::exchange(unasked_, {})};
   }
-  asked_->context = context;
+
   asked_->asked = now;
   asked_->term = term;
   replica.raft.request_read_index(context, by_lease);
@@ -64,9 +64,7 @@ std::optional<Instant> PendingReads::deadline(const ReplicaState& replica) const
 }
 
 std::optional<raft::Freshness> PendingReads::confirm(const raft::ConfirmedRead& answer) {
-  if (!asked_ || answer.context < asked_->first_context || answer.context > asked_->context) {
-    return std::nullopt;
-  }
+  if (!asked_ || answer.context < asked_->first_context) return std::nullopt;
   const raft::Freshness fresh{answer.read_index, asked_->first_asked};
   confirmed_.push_back({answer.read_index, std::move(asked_->reads)});
   asked_.reset();

@@ -36,7 +36,8 @@ class PendingReads {
   std::optional<Instant> deadline(const ReplicaState& replica) const;
 
   // Processes the leader's answer. Returns how new the state at that index is; nullopt if the
-  // request was answered already.
+  // request was answered already. The answer to any later request of this server counts too: the
+  // leader merges waiting requests, and answers only the last.
   std::optional<raft::Freshness> confirm(const raft::ConfirmedRead& answer);
   // Removes and returns the reads that may be served from the state at `applied`.
   std::vector<RequestId> take_confirmed(raft::Index applied);
@@ -47,9 +48,7 @@ class PendingReads {
 
  private:
   struct Question {
-    // The contexts of the first and of the last attempt.
-    std::uint64_t first_context = 0;
-    std::uint64_t context = 0;
+    std::uint64_t first_context = 0;  // of the first attempt
     Instant first_asked{};
     Instant asked{};
     raft::Term term{};

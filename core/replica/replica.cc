@@ -326,7 +326,10 @@ void Replica::update_trust(bool served) {
 // --- Answers ------------------------------------------------------------------------------------
 
 void Replica::serve_reads() {
-  const std::vector<raft::ConfirmedRead> confirmed = state_.raft.take_confirmed_reads();
+  std::vector<raft::ConfirmedRead> confirmed = state_.raft.take_confirmed_reads();
+  // No correct leader answers a request that was never made.
+  std::erase_if(confirmed,
+                [&](const auto& each) { return each.context > state_.last_read_context; });
   reads_.serve_confirmed(state_, requests_, confirmed);
   answer(leases_.take_answers(state_, confirmed));
   reads_.serve_stale(state_, requests_);

@@ -51,6 +51,28 @@ TEST(ReplicaReads, OfOneStepShareOneRequestToLeader) {
   for (std::uint64_t id = 1; id <= 5; ++id) EXPECT_TRUE(servers[2].answer<ReadDone>(RequestId(id)));
 }
 
+// The leader confirms its leadership once for both.
+TEST(ReplicaReads, BesideLeaseQueryNeedNoSecondAttempt) {
+  Servers servers = with_leader();
+  for (const bool round_in_flight : {false, true}) {
+    if (round_in_flight) servers[1].hear(2, raft::ReadIndexRequest{.context = 1});
+    const RequestId read = servers[1].next_request();
+    const RequestId query = servers[1].next_request();
+    const Instant deadline = servers[1].now() + 10s;
+    const Input reading = ClientRequest{read, deadline, Read{"a"}};
+    const Input asking = ClientRequest{query, deadline, kv::LeaseQuery{kv::LeaseId(1), true}};
+    if (round_in_flight) {
+      servers[1].step({asking});
+      servers[1].step({reading});
+    } else {
+      servers[1].step({reading, asking});
+    }
+    servers.settle();
+    EXPECT_TRUE(servers[1].answer<ReadDone>(read)) << round_in_flight;
+    EXPECT_TRUE(servers[1].answer<LeaseQueryDone>(query)) << round_in_flight;
+  }
+}
+
 // The answer to an earlier request does not cover writes that were committed since.
 TEST(ReplicaReads, WaitForNextRequestIfOneIsInFlight) {
   Servers servers = with_leader();
