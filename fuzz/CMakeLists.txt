@@ -8,6 +8,7 @@ function(anchor_fuzzer name library)
 endfunction()
 
 anchor_fuzzer(bolt anchor_cli)
+anchor_fuzzer(cluster anchor_sim_tools)
 anchor_fuzzer(command anchor_core)
 anchor_fuzzer(credentials anchor_server)
 anchor_fuzzer(etcd_request "anchor_server;anchor_proto_etcd")

@@ -91,7 +91,7 @@ endfunction()
 anchor_tests(core FOLDERS core/base core/raft core/kv core/replica core/discovery core/codec
   core/storage LIBRARIES anchor_sim_lib)
 target_sources(tests_core PRIVATE core/raft/raft_generators.cc core/replica/generators.cc)
-anchor_tests(sim FOLDERS sim LIBRARIES anchor_sim_lib)
+anchor_tests(sim FOLDERS sim LIBRARIES anchor_sim_tools)
 # The linker keeps the first copy of an inline function. With the tests' copies, which are not
 # optimised, simulations would take twice as long.
 foreach(target tests_core tests_sim)
@@ -149,7 +149,8 @@ anchor_script_test(proxies proxies/run.sh OTHER_PROGRAMS NEEDS slow_disk)
 anchor_script_test(etcd.etcdctl etcd/etcdctl.sh OTHER_PROGRAMS)
 anchor_script_test(etcd.gateway etcd/gateway.sh OTHER_PROGRAMS)
 anchor_script_test(etcd.go_clients etcd/go_clients.sh OTHER_PROGRAMS)
-anchor_script_test(console.browser console/run.sh OTHER_PROGRAMS SERIAL NEEDS slow_disk)
+anchor_script_test(console.browser console/run.sh OTHER_PROGRAMS SERIAL
+  NEEDS slow_disk anchor-sim)
 anchor_script_test(package.installed_files package/installed_files.sh OTHER_PROGRAMS NEEDS all)
 if(NOT ANCHOR_SANITIZE)
   anchor_script_test(package.lintian package/lintian.sh OTHER_PROGRAMS NEEDS all)

@@ -4,5 +4,6 @@ import { browser } from './browser.js';
 import './cluster_test.js';
 import './keys_test.js';
 import './access_test.js';
+import './report_test.js';
 
 after(() => browser.close());

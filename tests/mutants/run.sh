@@ -3,31 +3,45 @@
 # sources. The script applies one patch at a time to a scratch copy, builds it, and simulates until
 # an invariant is violated. Patches named control-* break no guarantee, and must not be reported.
 #
-#   tests/mutants/run.sh [--only ID]... [--budget 60s]
+#   tests/mutants/run.sh [--only ID]... [--budget 120s]    searches on one core for that long
+#   tests/mutants/run.sh [--only ID]... --shrink           also shrinks the trace of each finding
+#   tests/mutants/run.sh [--only ID]... --fuzz             searches with the fuzzer of clusters
+#   tests/mutants/run.sh [--only ID]... --regressions      replays tests/regressions
 #   tests/mutants/run.sh [--only ID]... --chaos MINUTES    runs the chaos test with real servers
 #   tests/mutants/run.sh --check      only checks that each patch still applies to the sources
 #
 # Prints one line for each patch, tab-separated: id, caught or missed, seeds, CPU seconds,
-# invariant. With --chaos, the third column is the number of operations. Exits with 0 if all bugs
-# are caught and no control is.
+# invariant. With --fuzz and --chaos, the third column counts inputs and operations. --shrink adds
+# the lines of the shrunk trace, the seconds for that, and "sound" if the trace holds without the
+# bug; the traces stay in build-mutants/traces/. Exits with 0 if all bugs are caught, no control is,
+# and all traces are sound. Several runs at once need a directory each: --scratch DIRECTORY.
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
 scratch=$root/build-mutants
-build=$scratch/source/build
 only=()
 check=false
+shrink=false
+search=seeds
 chaos=
-budget=60s
+seconds=120
 while (($#)); do
   case $1 in
     --only) only+=("${2:?--only needs an id}"); shift 2 ;;
-    --chaos) chaos=${2:?--chaos needs a number of minutes}; shift 2 ;;
+    --chaos) search=chaos chaos=${2:?--chaos needs a number of minutes}; shift 2 ;;
+    --fuzz | --regressions) search=${1#--}; shift ;;
+    --scratch) scratch=$(realpath -m "${2:?--scratch needs a directory}"); shift 2 ;;
+    --shrink) shrink=true; shift ;;
     --check) check=true; shift ;;
-    --budget) budget=${2:?--budget needs a duration, such as 60s}; shift 2 ;;
+    --budget)
+      [[ ${2:-} =~ ^([1-9][0-9]*)(s|m)$ ]] ||
+        { echo "--budget needs a time, such as 60s" >&2; exit 2; }
+      seconds=${BASH_REMATCH[1]}
+      [[ ${BASH_REMATCH[2]} == s ]] || seconds=$((60 * seconds))
+      shift 2
+      ;;
     *)
-      echo "usage: tests/mutants/run.sh [--only ID]... [--budget 60s | --chaos MINUTES]" >&2
-      echo "       tests/mutants/run.sh --check" >&2
+      sed -n 's/^#   /usage: /p' "$0" >&2
       exit 2
       ;;
   esac
@@ -66,33 +80,61 @@ copy_sources() {
     mkdir -p "$scratch/source/$(dirname "$file")"
     cp "$root/$file" "$scratch/source/$file"
   done < <(cd "$root" && git ls-files --cached --others --exclude-standard -z \
-    core proto sim io server cli tests CMakeLists.txt)
-  (cd "$scratch/source" && find . -path ./build -prune -o -type f -printf "%P\0") |
+    core proto sim io server cli tests fuzz CMakeLists.txt)
+  (cd "$scratch/source" && find . -path "./build*" -prune -o -type f -printf "%P\0") |
     while IFS= read -r -d '' file; do
       [[ -e $root/$file ]] || rm "$scratch/source/$file"
     done
   # Lets ccache reuse what ./dev has compiled.
   export CCACHE_BASEDIR=$scratch/source
-  cmake -S "$scratch/source" -B "$build" -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo >/dev/null
+  cmake -S "$scratch/source" -B "$build" -G Ninja -DANCHOR_CORE_APART=ON "${options[@]}" >/dev/null
 }
 
 # The program that must find the bug.
 target=anchor-sim
-[[ -z $chaos ]] || target=chaos
-build() { ninja -C "$build" "$target" >"$scratch/build.log" 2>&1; }
-run() {
-  if [[ -n $chaos ]]; then
-    "$build/chaos" "$chaos" --dir "$scratch/chaos-data"
-  else
-    "$build/anchor-sim" swarm --budget "$budget"
-  fi
+build=$scratch/source/build
+options=()
+[[ $search != chaos ]] || target=chaos
+if [[ $search == fuzz ]]; then
+  target=fuzz_cluster build+=-fuzz
+  options=(-DCMAKE_C_COMPILER=clang-19 -DCMAKE_CXX_COMPILER=clang++-19 -DANCHOR_FUZZ=ON
+    -DANCHOR_SANITIZE=fuzzer-no-link)
+fi
+build() { ninja -C "$build" -j "$(nproc)" "$target" >"$scratch/build.log" 2>&1; }
+
+# Each search prints "seeds N," and, for a finding, "violated seed=SEED invariant=ID".
+search_seeds() { "$build/anchor-sim" swarm --budget "${seconds}s" --jobs 1; }
+search_chaos() { "$build/chaos" "$chaos" --dir "$scratch/chaos-data"; }
+search_fuzz() {
+  "$build/fuzz_cluster" -max_total_time="$seconds" -max_len=1000000 -print_final_stats=1 \
+    -exact_artifact_path="$scratch/traces/$1.fuzzed.trace" 2>&1 |
+    sed -n '/^violated/p; s/^stat::number_of_executed_units: *\(.*\)/seeds \1,/p'
+}
+search_regressions() {
+  local traces=("$root"/tests/regressions/*.trace) trace
+  echo "seeds ${#traces[@]},"
+  for trace in "${traces[@]}"; do
+    "$build/anchor-sim" replay "$trace" |
+      sed -n "s/^\(violated .* invariant=[^ ]*\).*/\1,${trace##*/}/p"
+  done
+}
+
+# shrink_finding ID SEED: prints the further columns. Fails if the trace is not sound.
+shrink_finding() {
+  local trace=$scratch/traces/$1.trace began=$SECONDS soundness=sound
+  rm -f "$trace"
+  "$build/anchor-sim" run --seed "$2" --time 20s --trace "$scratch/whole.trace" &>/dev/null || true
+  "$build/anchor-sim" shrink "$scratch/whole.trace" -o "$trace" >/dev/null || true
+  "$scratch/correct-sim" replay "$trace" &>/dev/null || soundness=unsound
+  printf '\t%s\t%s\t%s' "$(wc -l <"$trace")" $((SECONDS - began)) $soundness
+  [[ $soundness == sound ]]
 }
 
 patch_source() { patch --directory="$scratch/source" --strip=1 --silent --fuzz=0 "$@"; }
 
 # Tests one patch and prints its line. Fails if the result is not the expected one.
 try() {
-  local id=$1 file=$2 expected=caught verdict=missed invariant=- seeds cpu
+  local id=$1 file=$2 expected=caught verdict=missed invariant=- seeds cpu seed more= sound=true
   [[ $id == control-* ]] && expected=missed
   if ! patch_source <"$file" >"$scratch/patch.log" 2>&1; then
     printf '%s\tdoes not apply\t-\t-\t-\n' "$id"
@@ -104,7 +146,11 @@ try() {
     return 1
   fi
   local TIMEFORMAT='%U %S'
-  { time run >"$scratch/run.log" 2>/dev/null || true; } 2>"$scratch/time.log"
+  { time "search_$search" "$id" >"$scratch/run.log" 2>/dev/null || true; } 2>"$scratch/time.log"
+  seed=$(sed -n 's/^violated seed=\([0-9]*\) .*/\1/p' "$scratch/run.log" | head -n 1)
+  if $shrink && [[ $search == seeds && -n $seed ]]; then
+    more=$(shrink_finding "$id" "$seed") || sound=false
+  fi
   patch_source --reverse <"$file"
   cpu=$(awk '{ printf "%.1f", $1 + $2 }' "$scratch/time.log")
   seeds=$(sed -n 's/^seeds \([0-9]*\),.*/\1/p; s/^.*: seed .*, \([0-9]*\) operations,.*/\1/p' \
@@ -118,11 +164,14 @@ try() {
     printf '%s\tdid not run\t-\t-\t-\n' "$id"
     return 1
   fi
-  printf '%s\t%s\t%s\t%s\t%s\n' "$id" "$verdict" "$seeds" "$cpu" "$invariant"
-  [[ $verdict == "$expected" ]]
+  printf '%s\t%s\t%s\t%s\t%s%s\n' "$id" "$verdict" "$seeds" "$cpu" "$invariant" "$more"
+  [[ $verdict == "$expected" ]] && $sound
 }
 
 copy_sources
+mkdir -p "$scratch/traces"
+build || { cat "$scratch/build.log" >&2; exit 1; }
+! $shrink || cp "$build/anchor-sim" "$scratch/correct-sim"
 failed=0
 for file in "${files[@]}"; do
   try "${file%.patch}" "$root/tests/mutants/$file" || failed=1

@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "sim/simulation.h"
+#include "sim/actors/simulation.h"
 #include "tests/core/kv/sample_users.h"
 #include "tests/sim/stage.h"
 
@@ -32,41 +32,35 @@ TEST(AccessControl, ProfileReachesEachCaseAndAllowsMostRequests) {
 
 // Each client sends its next write as soon as it has an answer.
 void remove_user_during_writes(std::uint64_t seed) {
-  Mix mix{.access_changes_every = 1s};
-  mix.faults.duplicate_ppm = 50'000;
-  mix.faults.delay_most = 5ms;
-  Choices choices(seed);
-  FaultCounts faults;
-  Cluster cluster(mix, choices, faults, {});
-  cluster.run_until(Instant(3s));
+  Driver driver(
+      {.seed = seed, .nodes = 5, .background = {.duplicate_ppm = 50'000, .delay_most = 5ms}});
+  driver.world().start();
+  driver.run_until(Instant(3s));
   for (const kv::Command& command : kv::access_setup()) {
-    cluster.submit(cluster.leader().value(), command, command.caller);
-    cluster.run_until(cluster.now() + 100ms);
+    driver.perform(Request{.body = command, .caller = command.caller});
+    driver.run_until(driver.now() + 100ms);
   }
   std::size_t sent = 0;
-  const auto write = [&] {
+  Driver::Answer write = [&](const Outcome* /*outcome*/) {
     const kv::Put put{"a", Bytes::copy_of(std::to_string(++sent)), kv::Always{}};
-    cluster.submit(sent % cluster.size(), kv::Command(put), kv::kAnna);
+    EXPECT_TRUE(driver.ask({{sent % driver.size()}, kv::Command(put), kv::kAnna}, write));
   };
-  std::optional<OperationId> removal;
+  for (int client = 0; client < 16; ++client) write(nullptr);
+  driver.run_until(driver.now() + 500ms);
   kv::Revision acknowledged;
-  cluster.on_answer([&](OperationId operation, const Outcome* outcome) {
-    if (operation != removal) return cluster.after(0us, write);
+  const Request removal{
+      {seed % driver.size()}, kv::Command(kv::ChangeAccess{kv::RemoveUser{"anna"}}), kv::kAdmin};
+  EXPECT_TRUE(driver.ask(removal, [&](const Outcome* outcome) {
     EXPECT_TRUE(std::holds_alternative<kv::AccessChanged>(std::get<WriteApplied>(*outcome).result));
-    acknowledged = cluster.node(cluster.leader().value()).replica->store().revision();
-  });
-  for (int client = 0; client < 16; ++client) write();
-  cluster.run_until(cluster.now() + 500ms);
-  removal = cluster.submit(seed % cluster.size(),
-                           kv::Command(kv::ChangeAccess{kv::RemoveUser{"anna"}}), kv::kAdmin);
-  cluster.run_until(cluster.now() + 500ms);
+    acknowledged = driver.node(driver.world().leader().value()).replica->store().revision();
+  }));
+  driver.run_until(driver.now() + 500ms);
 
   EXPECT_GT(acknowledged.value(), 100U);
-  for (std::size_t node = 0; node < cluster.size(); ++node) {
-    EXPECT_EQ(cluster.node(node).replica->store().revision(), acknowledged);
-  }
-  EXPECT_GT(cluster.access_counts().of[AccessCounts::kRevokedInFlight], 0U);
-  EXPECT_GT(cluster.access_counts().of[AccessCounts::kDeniedWrites], 100U);
+  for (const Node& node : driver.world().nodes())
+    EXPECT_EQ(node.replica->store().revision(), acknowledged);
+  EXPECT_GT(driver.checks().access_counts().of[AccessCounts::kRevokedInFlight], 0U);
+  EXPECT_GT(driver.checks().access_counts().of[AccessCounts::kDeniedWrites], 100U);
 }
 
 TEST(AccessControl, NoWriteOfSixteenClientsFollowsRemovalOfTheirUser) {

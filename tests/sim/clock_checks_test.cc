@@ -1,4 +1,4 @@
-#include "sim/clock_checks.h"
+#include "sim/checks/clock_checks.h"
 
 #include <gtest/gtest.h>
 
@@ -34,7 +34,7 @@ class ClockChecksTest : public testing::Test {
   std::string checked(const std::vector<Node>& nodes, std::size_t stepped, const Output& output,
                       Instant now) {
     return violated_by(
-        [&] { check_clocks(nodes, nodes[stepped], output, stage_.checker(), Mix{}, now); });
+        [&] { check_clocks(nodes, nodes[stepped], output, stage_.checker(), sim::Setup{}, now); });
   }
 
   Stage stage_;

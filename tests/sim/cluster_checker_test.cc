@@ -1,4 +1,4 @@
-#include "sim/cluster_checker.h"
+#include "sim/checks/cluster_checker.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sim/client_history.h"
+#include "sim/checks/client_history.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sim/model.h"
+#include "sim/model/model.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

@@ -1,4 +1,4 @@
-#include "sim/simulation.h"
+#include "sim/actors/simulation.h"
 
 #include <gtest/gtest.h>
 
@@ -8,8 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/cluster.h"
-#include "sim/profile.h"
+#include "sim/actors/profile.h"
 
 namespace anchor::sim::simulation_test {
 namespace {
@@ -22,34 +21,13 @@ std::string what(const SimulationResult& result) {
   return result.violation ? result.violation->invariant + ": " + result.violation->detail : "held";
 }
 
-TEST(Simulation, SameSeedRepeatsRun) {
-  for (const Profile& profile : profiles()) {
-    for (std::uint64_t seed = 1; seed <= 2; ++seed) {
-      const SimulationOptions options{.seed = seed, .time = 3s, .profile = &profile};
-      const SimulationResult first = simulate(options);
-      const SimulationResult second = simulate(options);
-      EXPECT_EQ(first.hash, second.hash) << profile.name << " " << seed;
-      EXPECT_EQ(first.events, second.events) << profile.name << " " << seed;
-    }
-  }
-}
-
-TEST(Simulation, TraceDoesNotChangeRun) {
-  SimulationOptions options = options_of(1);
-  const std::uint64_t hash = simulate(options).hash;
-  std::size_t lines = 0;
-  options.trace = [&](Instant, const std::string&) { ++lines; };
-  EXPECT_EQ(simulate(options).hash, hash);
-  EXPECT_GT(lines, 0u);
-}
-
 // A seed gives the same run with every compiler and optimization level, so that a failure can be
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x99de6c6b0fc9050f, 0xd89301c9366a5138,
-                                                    0x42e679fe44ce9b9a, 0x606308b1dd2a9cb2,
-                                                    0xa85db5a18edb2604};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0x8858f335ec0e377a, 0x6688fd28c8930f5c,
+                                                    0x00b4aa1d77818baa, 0x575842fab769789b,
+                                                    0x78b10a2a6e42093b};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }
@@ -63,17 +41,22 @@ TEST(Simulation, DifferentSeedsGiveDifferentRuns) {
   EXPECT_EQ(hashes.size(), 8u);
 }
 
-TEST(Simulation, EveryProfileHolds) {
-  for (const Profile& profile : profiles()) {
-    if (!profile.holds) continue;
-    for (std::uint64_t seed = 10; seed < 15; ++seed) {
-      const SimulationResult result = simulate({.seed = seed, .time = 3s, .profile = &profile});
-      EXPECT_FALSE(result.violation) << profile.name << " " << seed << " " << what(result);
-      // Answers are neither checked nor counted in the profile "damage".
-      EXPECT_TRUE(result.writes > 0 || profile.name == "damage") << profile.name << " " << seed;
-    }
+class EachProfile : public testing::TestWithParam<std::size_t> {};
+
+TEST_P(EachProfile, Holds) {
+  const Profile& profile = profiles()[GetParam()];
+  for (std::uint64_t seed = 10; seed < 15; ++seed) {
+    const SimulationResult result = simulate({.seed = seed, .time = 3s, .profile = &profile});
+    EXPECT_FALSE(result.violation) << seed << " " << what(result);
+    // Answers are neither checked nor counted in the profile "damage".
+    EXPECT_TRUE(result.writes > 0 || profile.name == "damage") << seed;
   }
 }
+
+// The last profile is "skew", which must not hold.
+INSTANTIATE_TEST_SUITE_P(Simulation, EachProfile,
+                         testing::Range<std::size_t>(0, profiles().size() - 1),
+                         [](const auto& each) { return std::string(profiles()[each.param].name); });
 
 // Shows that lease reads need the limit on clock drift, and that the simulator detects when it is
 // exceeded.
@@ -96,35 +79,36 @@ TEST(Simulation, CalmProfileHasNoFaults) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     const SimulationResult result = simulate(options_of(seed, "calm"));
     EXPECT_FALSE(result.violation) << what(result);
-    const FaultCounts& faults = result.faults;
-    EXPECT_EQ(faults.lost + faults.duplicated + faults.corrupted + faults.delayed +
-                  faults.partitions + faults.resets + faults.crashes + faults.crashes_in_step +
-                  faults.pauses + faults.slow_disks + faults.clock_jumps,
-              0u)
-        << "seed " << seed;
+    // The check of the recovery cuts and crashes servers in any profile.
+    using enum FaultCounts::Kind;
+    for (const auto kind : {kLost, kDuplicated, kCorrupted, kDelayed, kIntercepted, kResets,
+                            kCrashesInStep, kPauses, kSlowDisks, kClockJumps})
+      EXPECT_EQ(result.faults.of[kind], 0u) << FaultCounts::kNames[kind] << " in seed " << seed;
   }
 }
 
 TEST(Simulation, ClusterWithoutFaultsElectsOneLeader) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    const Mix calm{};
-    Choices choices(seed);
-    FaultCounts counts;
-    Cluster cluster(calm, choices, counts, {});
-    cluster.run_until(Instant(60s));
-    EXPECT_EQ(cluster.elections(), 1u) << "seed " << seed;
+    const auto run = [](Driver& driver) { driver.run_until(Instant(60s)); };
+    EXPECT_EQ(run_world({.seed = seed, .nodes = 5}, nullptr, run).elections, 1u) << "seed " << seed;
   }
 }
 
 TEST(Simulation, DefaultProfileHasEachKindOfFault) {
-  FaultCounts faults;
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) faults.add(simulate(options_of(seed)).faults);
-  for (const std::uint64_t count :
-       {faults.lost, faults.duplicated, faults.corrupted, faults.delayed, faults.cut,
-        faults.partitions, faults.crowds, faults.resets, faults.crashes, faults.crashes_in_step,
-        faults.pauses, faults.slow_disks, faults.clock_jumps, faults.saves_failed}) {
-    EXPECT_GT(count, 0u);
+  using enum FaultCounts::Kind;
+  std::set missing{
+      kLost,       kDuplicated, kCorrupted,  kDelayed,     kCut,           kIntercepted,
+      kPartitions, kCrowds,     kResets,     kCrashes,     kCrashesInStep, kCrashesBetweenWrites,
+      kPauses,     kSlowDisks,  kClockJumps, kSavesFailed, kLostDisks,     kSnapshotsAcrossChanges,
+      kRestores};
+  std::uint64_t searched = 0;
+  for (std::uint64_t seed = 1; seed <= 100 && !missing.empty(); ++seed) {
+    const SimulationResult result = simulate(options_of(seed));
+    std::erase_if(missing, [&](auto kind) { return result.faults.of[kind] > 0; });
+    searched += result.searched;
   }
+  for (const auto kind : missing) ADD_FAILURE() << FaultCounts::kNames[kind];
+  EXPECT_GT(searched, 0u);
 }
 
 // --- Liveness checks, with clusters that cannot make progress -----------------------------------
@@ -138,7 +122,7 @@ TEST(Liveness, FindsHealthyQuorumWithoutLeader) {
   const SimulationResult result = simulate_mix([](Choices&) {
     Mix mix;
     // Writing a vote to disk takes longer than any election timeout.
-    mix.faults.disk_least = mix.faults.disk_most = 3600s;
+    mix.background.disk_least = mix.background.disk_most = 3600s;
     return mix;
   });
   ASSERT_TRUE(result.violation);

@@ -10,16 +10,13 @@
 #include "core/base/assert.h"
 #include "core/raft/configuration.h"
 #include "core/replica/replica.h"
-#include "sim/cluster_checker.h"
-#include "sim/violation.h"
+#include "sim/checks/cluster_checker.h"
+#include "sim/world/simulated_node.h"
+#include "sim/world/violation.h"
 
 // Creates nodes in any state, including states that correct code never reaches, to test that the
 // checkers find violations.
 namespace anchor::sim {
-
-inline raft::ServerId id_of(std::size_t node) {
-  return raft::ServerId("n" + std::to_string(node + 1));
-}
 
 inline raft::Configuration configuration_of(std::size_t nodes) {
   std::vector<raft::Member> members;

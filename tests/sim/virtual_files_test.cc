@@ -1,4 +1,4 @@
-#include "sim/virtual_files.h"
+#include "sim/world/virtual_files.h"
 
 #include <gtest/gtest.h>
 

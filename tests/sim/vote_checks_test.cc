@@ -1,4 +1,4 @@
-#include "sim/vote_checks.h"
+#include "sim/checks/vote_checks.h"
 
 #include <gtest/gtest.h>
 

@@ -41,9 +41,17 @@ const std::vector<Part> kParts{
     {"cli", core_and({"proto", "io"})},
 };
 
-// The folders of io and of server, each with the others of the same part that it may include. Each
-// names only earlier ones, so there is no cycle. The files in server/ itself may include all.
+// The folders of sim, io and server, each with the others of the same part that it may include.
+// Each names only earlier ones, so there is no cycle. The files in server/ itself may include all.
 const std::vector<Part> kLayers{
+    {"sim/model", {}},
+    {"sim/world", {}},
+    {"sim/checks", {"sim/model", "sim/world"}},
+    {"sim/actors", {"sim/checks", "sim/model", "sim/world"}},
+    {"sim/trace", {"sim/actors", "sim/checks", "sim/world"}},
+    {"sim/report", {"sim/actors", "sim/trace", "sim/world"}},
+    {"sim/program", {"sim/actors", "sim/report", "sim/trace", "sim/world"}},
+
     {"io/system", {}},
     {"io/text", {}},
     {"io/loop", {}},
@@ -227,7 +235,8 @@ void check_header_names(const Tree& tree, Findings& findings) {
 Findings check_layers(const Tree& tree) {
   Findings findings;
   for (const Source& source : tree) {
-    const bool layered = source.path.starts_with("io/") || source.path.starts_with("server/");
+    const bool layered = source.path.starts_with("io/") || source.path.starts_with("server/") ||
+                         source.path.starts_with("sim/");
     if (!layered || !source.is_cpp() || contains(kWiring, source.path)) continue;
     if (find_part(kLayers, source.path) != nullptr) continue;
     findings.push_back({source.path, 0, "is in no folder of kLayers in tests/tidy/includes.cc"});

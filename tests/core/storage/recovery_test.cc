@@ -8,7 +8,7 @@
 
 #include "core/storage/hard_state_file.h"
 #include "core/storage/snapshot_save.h"
-#include "sim/virtual_files.h"
+#include "sim/world/virtual_files.h"
 
 namespace anchor::storage::recovery_test {
 namespace {

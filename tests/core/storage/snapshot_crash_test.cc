@@ -14,7 +14,7 @@
 #include "core/storage/snapshot_directory.h"
 #include "core/storage/snapshot_receive.h"
 #include "core/storage/snapshot_save.h"
-#include "sim/virtual_files.h"
+#include "sim/world/virtual_files.h"
 #include "tests/core/storage/snapshots.h"
 
 namespace anchor::storage::snapshot_crash_test {

@@ -10,7 +10,7 @@
 
 #include "core/storage/snapshot_receive.h"
 #include "core/storage/snapshot_save.h"
-#include "sim/virtual_files.h"
+#include "sim/world/virtual_files.h"
 #include "tests/core/storage/snapshots.h"
 
 namespace anchor::storage::snapshot_directory_test {

@@ -1,0 +1,61 @@
+#include "sim/actors/driver.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace anchor::sim {
+
+Driver::Driver(const Setup& setup) : world_(setup) {
+  world_.add_witness(*this);
+  world_.add_witness(checks_);
+}
+
+Result<RequestId> Driver::ask(const Request& request, Answer answer) {
+  const RequestId id = world_.desk().next_id();
+  if (const auto performed = world_.perform(request); !performed)
+    return std::unexpected(performed.error());
+  answers_.emplace_hint(answers_.end(), id, std::move(answer));
+  return id;
+}
+
+void Driver::answered(const Node& /*node*/, RequestId id, const Outcome* outcome) {
+  auto waiting = answers_.extract(id);
+  if (waiting.empty()) return;
+  after(0us, [answer = std::move(waiting.mapped()),
+              copy = outcome != nullptr ? std::optional(*outcome) : std::nullopt] {
+    answer(copy ? &*copy : nullptr);
+  });
+}
+
+void Driver::dismiss_actors() {
+  alarms_ = {};
+  answers_.clear();
+}
+
+bool Driver::advance(Instant end) {
+  const Instant next = std::min(world_.timeline().next_time(), alarms_.next_time());
+  if (std::min(next, end) > limit_) {
+    world_.run_until(limit_);
+    throw TimeIsUp();
+  }
+  if (next > end) return false;
+  world_.run_until(next);
+  while (alarms_.next_time() == next) alarms_.take()();
+  return true;
+}
+
+void Driver::run_until(Instant end) {
+  while (advance(end)) continue;
+  world_.run_until(std::max(end, now()));
+}
+
+bool Driver::run_until(Instant end, const std::function<bool()>& done) {
+  while (!done()) {
+    if (advance(end)) continue;
+    world_.run_until(std::max(end, now()));
+    return done();
+  }
+  return true;
+}
+
+}  // namespace anchor::sim

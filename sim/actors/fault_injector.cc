@@ -1,0 +1,202 @@
+#include "sim/actors/fault_injector.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/replica/forwarding.h"
+
+namespace anchor::sim {
+
+void FaultInjector::start() {
+  repeat(faults_.partitions, [this] { partition(); });
+  repeat(faults_.resets, [this] { driver_.perform(Reset{any_node(), any_node()}); });
+  repeat(faults_.intercepts, [this] { intercept(); });
+  repeat(faults_.late_repeats, [this] { repeat_late(); });
+  repeat(faults_.crashes, [this] { driver_.perform(any_crash(faults_.crashes)); });
+  repeat(faults_.untimely_crashes, [this] { crash_untimely(); });
+  repeat(faults_.pauses, [this] {
+    const Server server = any_node();
+    // Otherwise a small cluster would hardly ever run.
+    if (driver_.node(driver_.world().number_of(server).value()).paused) {
+      driver_.perform(Resume{server});
+    } else {
+      driver_.perform(Pause{server, up_to(faults_.pauses.longest)});
+    }
+  });
+  repeat(faults_.slow_disks, [this] {
+    driver_.perform(
+        SlowDisk{any_node(), faults_.slow_disk_most, up_to(faults_.slow_disks.longest)});
+  });
+  repeat(faults_.disk_shortages, [this] { shortage(); });
+  repeat(faults_.damages,
+         [this] { driver_.perform(Damage{any_node(), draw(2) == 0, up_to(500ms)}); });
+  repeat(faults_.copies, [this] {
+    driver_.perform(CopyDisk{any_node()});
+    driver_.after(up_to(faults_.copies.longest), [this] {
+      driver_.perform(StartCopy{draw(2) == 0, up_to(faults_.copies.longest)});
+    });
+  });
+  repeat(faults_.clones,
+         [this] { driver_.perform(Clone{any_node(), up_to(faults_.clones.longest)}); });
+  repeat(faults_.clock_jumps,
+         [this] { driver_.perform(JumpClock{any_node(), up_to(faults_.clock_jumps.longest)}); });
+  vary_options();
+}
+
+void FaultInjector::repeat(const Episodes& episodes, std::function<void()> begin) {
+  if (episodes.every == Duration{}) return;
+  const Duration wait = choices_.between(0us, 2 * episodes.every, Stream::kFaultTime);
+  driver_.after(wait, [this, &episodes, begin = std::move(begin)] {
+    begin();
+    repeat(episodes, begin);
+  });
+}
+
+Duration FaultInjector::up_to(Duration longest) {
+  return std::chrono::floor<std::chrono::milliseconds>(
+      choices_.between(0us, longest, Stream::kFaultTime));
+}
+
+// Returns a random node, and often a leader, since faults of leaders matter most.
+Server FaultInjector::any_node() {
+  const std::size_t any = draw(driver_.size());
+  if (draw(2) == 0) return {any};
+  for (std::size_t offset = 0; offset < driver_.size(); ++offset) {
+    const std::size_t node = (any + offset) % driver_.size();
+    if (driver_.node(node).leads())
+      return {node == driver_.world().leader() ? Server::kLeader : node};
+  }
+  return {any};
+}
+
+// --- The network --------------------------------------------------------------------------------
+
+Cut FaultInjector::any_cut(Server server) {
+  const Servers all{(1U << driver_.size()) - 1};
+  Cut cut{Servers::of(server.number), Servers::of(Servers::kOthers), draw(3) == 0};
+  const std::size_t other = draw(driver_.size());
+  switch (draw(6)) {
+    case 0:  // two halves
+      cut.first.bits = static_cast<std::uint32_t>(1 + draw(all.bits));
+      break;
+    case 1:  // a pair: a leader that still reaches one server
+      cut.first.add(other);
+      break;
+    case 2:  // a mesh with a hole: two nodes that cannot reach each other directly
+      cut.second = Servers::of(other);
+      break;
+    case 3:  // all but one middle node
+      if (driver_.size() > 1) cut.first = cut.second = {all.bits & ~Servers::of(other).bits};
+      break;
+    default:  // one node from all others
+      break;
+  }
+  return cut;
+}
+
+void FaultInjector::partition() {
+  const auto heal = [this] {
+    if (driver_.world().network().any_cut()) driver_.perform(Heal{});
+  };
+  const Server server = any_node();
+  heal();
+  driver_.perform(any_cut(server));
+  driver_.after(up_to(faults_.partitions.longest), heal);
+  if (faults_.crowd == 0) return;
+  const kv::Put put{
+      key_name(draw(mix_.keys)), Bytes::copy_of("crowd" + std::to_string(++crowds_)), {}};
+  driver_.perform(Request{.server = server,
+                          .body = kv::Command(put),
+                          .caller = users_.root(),
+                          .clients = faults_.crowd});
+}
+
+// A message that is late by election timeouts arrives after an election, a transfer or a change of
+// the members. Each kind is as likely as the others, so that rare kinds are hit too.
+void FaultInjector::intercept() {
+  Intercept intercept{.effect = static_cast<Intercept::Effect>(draw(3)),
+                      .kind = static_cast<MessageKind>(1 + draw(kMessageKinds.size() - 1))};
+  if (draw(2) == 0)
+    (draw(2) == 0 ? intercept.from : intercept.to) = Servers::of(draw(driver_.size()));
+  if (intercept.effect != Intercept::Effect::kDrop) {
+    intercept.late = static_cast<int>(1 + draw(6)) * mix_.raft.election_timeout;
+    intercept.late += up_to(mix_.raft.election_timeout);
+  }
+  intercept.count = draw(4) == 0 ? 2 + draw(8) : 1;
+  intercept.lasts = 4 * mix_.raft.election_timeout;
+  driver_.perform(intercept);
+}
+
+// The leader remembers only so many of the requests that a server has forwarded.
+void FaultInjector::repeat_late() {
+  const Server follower{Server::kFollower};
+  if (!driver_.perform(Intercept{.effect = Intercept::Effect::kRepeat,
+                                 .kind = MessageKind::kForward,
+                                 .from = Servers::of(follower.number),
+                                 .late = 500ms}))
+    return;
+  const kv::Put put{key_name(0), Bytes::copy_of("once" + std::to_string(++crowds_)), {}};
+  driver_.perform(Request{.server = follower, .body = kv::Command(put), .caller = users_.root()});
+  driver_.perform(Request{.server = follower,
+                          .body = kv::LeaseQuery{kv::LeaseId(UINT32_MAX)},
+                          .caller = users_.root(),
+                          .clients = SequenceWindow::kRemembered - 100 + draw(200)});
+}
+
+// --- Processes ----------------------------------------------------------------------------------
+
+Crash FaultInjector::any_crash(const Episodes& episodes) {
+  // Half of the nodes return before the others notice their absence.
+  const Duration longest = draw(2) == 0 ? 20ms : std::max<Duration>(episodes.longest, 500ms);
+  return {.server = any_node(),
+          .power_lost = draw(2) == 0,
+          .surviving = static_cast<Surviving>(draw(3)),
+          .down = up_to(longest)};
+}
+
+void FaultInjector::crash_untimely() {
+  Crash crash = any_crash(faults_.untimely_crashes);
+  crash.moment = static_cast<CrashMoment>(1 + draw(5));
+  crash.skips = draw(crash.moment == CrashMoment::kAfterFileOperation ? 8 : 3);
+  if (crash.moment < CrashMoment::kAfterWrite) crash.parts = draw(Crash::kParts + 1);
+  driver_.perform(crash);
+}
+
+void FaultInjector::shortage() {
+  const Server first = any_node();
+  const Room room = draw(2) == 0 ? Room::kShortOfDisk : Room::kShortOfMemory;
+  const auto begin = [&](Server server) {
+    driver_.perform(SetRoom{server, room, up_to(faults_.disk_shortages.longest)});
+  };
+  if (draw(2) == 0) return begin(first);
+  // Servers of the same size that hold the same data are full at the same time.
+  for (std::size_t node = 0; node < driver_.size(); ++node) begin({node});
+}
+
+void FaultInjector::configure(std::size_t node) {
+  const Duration usual = mix_.raft.election_timeout;
+  Configure options{{node}};
+  const std::uint64_t kind = mix_.election_timeouts_differ ? draw(3) : 0;
+  if (kind == 1) options.election_timeout = 2 * usual;
+  // Half of the timeout, if that leaves time for several heartbeats.
+  if (kind == 2 && 3 * mix_.raft.heartbeat_interval < usual / 2)
+    options.election_timeout = usual / 2;
+  if (driver_.now() < Instant(mix_.old_versions_until) && draw(3) == 0)
+    options.feature_level = 1 + draw(kv::kFeatureLevel - 1);
+  const Configure& before = driver_.node(node).options;
+  if (options.election_timeout == before.election_timeout &&
+      options.feature_level == before.feature_level)
+    return;
+  driver_.perform(options);
+  if (driver_.now() == Instant()) driver_.perform(Crash{.server = {node}, .down = 0s});
+}
+
+// Gives the servers other options at first, and from time to time for their next start.
+void FaultInjector::vary_options() {
+  if (!mix_.election_timeouts_differ && driver_.now() > Instant(mix_.old_versions_until)) return;
+  for (std::size_t node = 0; node < driver_.size(); ++node) configure(node);
+  driver_.after(2s, [this] { vary_options(); });
+}
+
+}  // namespace anchor::sim

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+
+#include "sim/actors/driver.h"
+#include "sim/actors/profile.h"
+#include "sim/actors/users.h"
+
+namespace anchor::sim {
+
+// Decides on the faults of a mix.
+class FaultInjector {
+ public:
+  FaultInjector(const Mix& mix, Driver& driver, Users& users, Choices& choices)
+      : mix_(mix), faults_(mix.faults), driver_(driver), users_(users), choices_(choices) {}
+
+  void start();
+
+ private:
+  void repeat(const Episodes& episodes, std::function<void()> begin);
+  std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kFault); }
+  // Returns whole milliseconds, which are easier to read in a trace.
+  Duration up_to(Duration longest);
+  Server any_node();
+  Cut any_cut(Server server);
+  void partition();
+  void intercept();
+  void repeat_late();
+  Crash any_crash(const Episodes& episodes);
+  void crash_untimely();
+  void shortage();
+  void configure(std::size_t node);
+  void vary_options();
+
+  const Mix& mix_;
+  const Faults& faults_;
+  Driver& driver_;
+  Users& users_;
+  Choices& choices_;
+  std::uint64_t crowds_ = 0;
+};
+
+}  // namespace anchor::sim

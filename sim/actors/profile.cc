@@ -1,0 +1,373 @@
+#include "sim/actors/profile.h"
+
+#include <algorithm>
+#include <array>
+
+namespace anchor::sim {
+namespace {
+
+bool coin(Choices& choices) {
+  return choices.below(2, Stream::kMix) == 0;
+}
+
+template <typename T, std::size_t N>
+T one_of(const T (&values)[N], Choices& choices) {
+  return values[choices.below(N, Stream::kMix)];
+}
+
+void add_access_control(Mix& mix, Choices& choices) {
+  mix.access_changes_every = choices.between(100ms, 1s, Stream::kAccess);
+  if (choices.below(3, Stream::kAccess) == 0) mix.old_versions_until = 2s;
+}
+
+Mix draw_cluster(Choices& choices) {
+  Mix mix;
+  mix.nodes = one_of({3, 3, 5, 5, 4, 2, 1, 7}, choices);
+  mix.clients = 1 + choices.below(8, Stream::kMix);
+  mix.watchers = choices.below(4, Stream::kMix);
+  mix.keys = one_of({1, 2, 2, 8, 8, 32, 32, 100}, choices);
+  mix.think_most = one_of({20ms, 50ms, 200ms}, choices);
+  mix.value_bytes_most = one_of({16, 64, 400}, choices);
+  mix.reads = one_of({35, 35, 85}, choices);
+  mix.lease_reads = one_of({30, 30, 90}, choices);
+  const Duration timeout = one_of({150ms, 300ms, 300ms, 1000ms}, choices);
+  mix.raft.election_timeout = timeout;
+  mix.raft.heartbeat_interval = timeout / static_cast<int>(4 + choices.below(6, Stream::kMix));
+  // Small limits, so that simulations reach them.
+  mix.raft.append_bytes = one_of({1 << 20, 4096, 512, 1}, choices);
+  mix.raft.window_messages = one_of({256, 16, 3, 1}, choices);
+  mix.raft.window_bytes = one_of({16 << 20, 8192}, choices);
+  mix.raft.uncommitted_bytes = one_of({64 << 20, 64 << 20, 16 << 10}, choices);
+  mix.apply_bytes = one_of({1 << 20, 1000, 1}, choices);
+  // So little that followers get entries from the disk in every run.
+  mix.raft.tail_bytes = one_of({0, 0, 100, 2000}, choices);
+  mix.work_per_step = std::array{1U, 1U, 40U, 64U << 10}[choices.below(4, Stream::kSlices)];
+  mix.waiting_requests = one_of({100'000, 100'000, 60}, choices);
+  mix.waiting_bytes = one_of({128 << 20, 128 << 20, 50'000}, choices);
+  mix.digest_interval = one_of({500ms, 2000ms, 10'000ms}, choices);
+  if (choices.below(5, Stream::kAccess) < 2) add_access_control(mix, choices);
+  if (choices.below(5, Stream::kEtcd) < 3) {
+    mix.etcd_level_from = choices.between(0s, 2s, Stream::kEtcd);
+    if (choices.below(4, Stream::kEtcd) == 0) mix.old_versions_until = 2s;
+  }
+  return mix;
+}
+
+// Small snapshots, so that there are many.
+void add_snapshots(Mix& mix, Choices& choices) {
+  mix.snapshot_bytes = one_of({1 << 10, 10 << 10, 100 << 10}, choices);
+  mix.raft.trailing_bytes = one_of({0, 1 << 10, 10 << 10}, choices);
+  mix.raft.snapshot_chunk_bytes = one_of({100, 1000, 256 << 10}, choices);
+  // Many chunks in flight, but few enough that resending them does not look like an endless loop.
+  const std::uint64_t wide = 200 * mix.raft.snapshot_chunk_bytes;
+  mix.raft.snapshot_window_bytes = one_of<std::uint64_t>({1, 2000, wide}, choices);
+  mix.raft.snapshot_bytes_per_second = one_of({20 << 10, 1 << 20, 128 << 20}, choices);
+  mix.defers_snapshots = choices.below(3, Stream::kMix) == 0;
+  mix.long_log_bytes = one_of({0, 4, 1000}, choices) * mix.snapshot_bytes;
+  mix.two_states_bytes = one_of<std::uint64_t>({UINT64_MAX, UINT64_MAX, 0, 20'000}, choices);
+  mix.background.damaged_record_ppm = one_of({0, 0, 10'000, 200'000}, choices);
+  if (choices.below(2, Stream::kFailedSaves) == 0) mix.background.failed_save_ppm = 300'000;
+  if (!coin(choices)) return;
+  // With a small limit for the log, snapshots are sent fast. Otherwise the leader would delay
+  // writes for as long as it keeps the log for a follower.
+  mix.raft.log_bytes = one_of({8, 32}, choices) * (mix.snapshot_bytes + mix.raft.trailing_bytes);
+  mix.raft.snapshot_window_bytes = wide;
+  mix.raft.snapshot_bytes_per_second = 128 << 20;
+}
+
+// While a snapshot is sent, clients write more than the log keeps after the next snapshot.
+void add_slow_snapshots(Mix& mix, Choices& choices) {
+  mix.clients = 8;
+  mix.keys = 32;
+  mix.think_most = 20ms;
+  mix.value_bytes_most = 400;
+  mix.snapshot_bytes = 1 << 10;
+  mix.raft.trailing_bytes = 0;
+  mix.raft.snapshot_chunk_bytes = one_of({100, 1000}, choices);
+  mix.raft.snapshot_bytes_per_second = 20 << 10;
+  mix.raft.append_bytes = one_of({512, 1}, choices);
+  mix.raft.window_messages = one_of({3, 1}, choices);
+}
+
+// Leaders are deposed with long logs that no other server shares. The others write little
+// meanwhile, and compact their logs immediately.
+void add_deposed_leaders(Mix& mix, Choices& choices) {
+  mix.clients = 2;
+  mix.think_most = 200ms;
+  mix.snapshot_bytes = 1 << 10;
+  mix.raft.trailing_bytes = 0;
+  mix.faults.partitions = {.every = one_of({500ms, 1000ms}, choices),
+                           .longest = one_of({500ms, 2000ms}, choices)};
+  mix.faults.crowd = 200;
+}
+
+void add_network_faults(Mix& mix, Choices& choices) {
+  Faults& faults = mix.faults;
+  if (coin(choices)) mix.background.loss_ppm = one_of({1'000, 10'000, 50'000, 200'000}, choices);
+  if (coin(choices)) mix.background.duplicate_ppm = one_of({1'000, 50'000, 200'000}, choices);
+  if (coin(choices)) mix.background.corrupt_ppm = one_of({1'000, 20'000}, choices);
+  mix.background.ordered_links = coin(choices);
+  if (coin(choices)) mix.background.delay_most = one_of({1ms, 10ms, 60ms}, choices);
+  if (coin(choices)) {
+    mix.background.straggler_ppm = one_of({1'000, 20'000, 100'000}, choices);
+    mix.background.straggler_most = one_of({100ms, 1000ms, 5000ms}, choices);
+  }
+  if (coin(choices)) {
+    faults.partitions = {.every = one_of({500ms, 2000ms, 5000ms}, choices),
+                         .longest = one_of({500ms, 2000ms, 8000ms}, choices)};
+    faults.crowd = one_of({0, 0, 10, 200}, choices);
+  }
+  if (coin(choices)) faults.resets = {.every = one_of({100ms, 1000ms}, choices), .longest = {}};
+  if (coin(choices)) faults.intercepts = {.every = one_of({50ms, 500ms}, choices), .longest = {}};
+  if (choices.below(16, Stream::kMix) == 0) faults.late_repeats = {.every = 8s, .longest = {}};
+}
+
+void add_node_faults(Mix& mix, Choices& choices) {
+  Faults& faults = mix.faults;
+  if (coin(choices)) {
+    faults.crashes = {.every = one_of({300ms, 1000ms, 4000ms}, choices),
+                      .longest = one_of({20ms, 500ms, 3000ms}, choices)};
+  }
+  if (coin(choices)) {
+    faults.untimely_crashes = {.every = one_of({100ms, 400ms, 2000ms}, choices),
+                               .longest = std::max<Duration>(500ms, faults.crashes.longest)};
+  }
+  if (coin(choices)) {
+    faults.pauses = {.every = one_of({500ms, 2000ms, 5000ms}, choices),
+                     .longest = one_of({100ms, 1000ms, 4000ms}, choices)};
+  }
+  if (coin(choices)) mix.background.drift_ppm = one_of({1'000, 10'000, 50'000, 200'000}, choices);
+  mix.background.drift_at_bound = coin(choices);
+  // Rarely, since nothing that depends on clocks is promised then.
+  if (coin(choices) && coin(choices)) {
+    faults.clock_jumps = {.every = 2000ms, .longest = one_of({50ms, 2000ms}, choices)};
+    mix.clock_jumps = true;
+  }
+}
+
+void add_disk_faults(Mix& mix, Choices& choices) {
+  Faults& faults = mix.faults;
+  if (coin(choices)) mix.background.disk_most = one_of({2ms, 10ms, 50ms, 300ms}, choices);
+  if (coin(choices)) {
+    faults.slow_disks = {.every = one_of({1000ms, 4000ms}, choices),
+                         .longest = one_of({500ms, 3000ms}, choices)};
+    faults.slow_disk_most = one_of({50ms, 500ms, 2000ms}, choices);
+  }
+  if (coin(choices) && coin(choices)) {
+    faults.disk_shortages = {.every = one_of({1000ms, 4000ms}, choices),
+                             .longest = one_of({500ms, 3000ms}, choices)};
+  }
+}
+
+void add_copies(Mix& mix, Choices& choices) {
+  Faults& faults = mix.faults;
+  faults.copies = {.every = one_of({500ms, 2000ms}, choices),
+                   .longest = one_of({500ms, 4000ms}, choices)};
+}
+
+void add_changes(Mix& mix, Choices& choices) {
+  mix.spares = one_of({1, 2, 4}, choices);
+  mix.faults.changes = {.every = one_of({100ms, 500ms, 2000ms}, choices),
+                        .longest = one_of({100ms, 3000ms}, choices)};
+}
+
+Mix with_sound_clocks(Mix mix) {
+  mix.raft.max_clock_drift_ppm = std::max(mix.raft.max_clock_drift_ppm, mix.background.drift_ppm);
+  if (!clocks_sound(mix)) mix.lease_reads = 0;
+  return mix;
+}
+
+// Damages one state at a time, so that a majority is always right. Logs are kept whole: a server
+// that lacks entries might be sent a snapshot of a state whose damage has not been detected yet.
+Mix draw_damage(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  mix.nodes = one_of({3, 3, 5}, choices);
+  add_snapshots(mix, choices);
+  mix.raft.trailing_bytes = 1 << 30;
+  mix.raft.log_bytes = 1 << 30;
+  mix.background.damaged_record_ppm = 0;
+  mix.old_versions_until = {};
+  mix.digest_interval = one_of({300ms, 1000ms}, choices);
+  if (coin(choices)) add_network_faults(mix, choices);
+  if (coin(choices)) add_node_faults(mix, choices);
+  if (coin(choices)) add_disk_faults(mix, choices);
+  mix.damaged_states = true;
+  mix.faults.damages = {.every = one_of({1000ms, 4000ms}, choices), .longest = {}};
+  return with_sound_clocks(mix);
+}
+
+Mix draw_clones(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  mix.nodes = one_of({3, 3, 5}, choices);
+  if (coin(choices)) add_snapshots(mix, choices);
+  mix.old_versions_until = {};  // an upgrade would restart a member beside its clone
+  mix.faults.clones = {.every = one_of({500ms, 2000ms}, choices),
+                       .longest = one_of({500ms, 4000ms}, choices)};
+  return mix;
+}
+
+// A cluster is restored from a backup on one server, and the others join it.
+Mix draw_restored(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  add_changes(mix, choices);
+  mix.nodes = 1;
+  mix.spares = 4;
+  mix.restored_keys = mix.keys;
+  if (coin(choices)) add_snapshots(mix, choices);
+  if (coin(choices)) add_network_faults(mix, choices);
+  if (coin(choices)) add_node_faults(mix, choices);
+  return with_sound_clocks(mix);
+}
+
+Mix draw_everything(Choices& choices) {
+  const std::uint64_t special = choices.below(20, Stream::kMix);
+  if (special == 0) return draw_damage(choices);
+  if (special == 1) return draw_clones(choices);
+  if (special == 2) return draw_restored(choices);
+  Mix mix = draw_cluster(choices);
+  if (coin(choices)) add_changes(mix, choices);
+  const std::uint64_t kind = choices.below(16, Stream::kMix);
+  if (kind == 0) {
+    add_slow_snapshots(mix, choices);
+  } else if (kind != 1 && coin(choices)) {
+    add_snapshots(mix, choices);
+  }
+  add_network_faults(mix, choices);
+  if (kind == 1) add_deposed_leaders(mix, choices);
+  add_node_faults(mix, choices);
+  add_disk_faults(mix, choices);
+  mix.election_timeouts_differ = coin(choices);
+  if (coin(choices) && coin(choices)) add_copies(mix, choices);
+  return with_sound_clocks(mix);
+}
+
+Mix draw_copies(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  if (coin(choices)) add_changes(mix, choices);
+  if (coin(choices)) add_snapshots(mix, choices);
+  if (coin(choices)) add_network_faults(mix, choices);
+  if (coin(choices)) add_node_faults(mix, choices);
+  add_copies(mix, choices);
+  return with_sound_clocks(mix);
+}
+
+Mix draw_calm(Choices& choices) {
+  return draw_cluster(choices);
+}
+
+Mix draw_network(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  add_network_faults(mix, choices);
+  return mix;
+}
+
+Mix draw_crash(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  add_node_faults(mix, choices);
+  add_disk_faults(mix, choices);
+  return with_sound_clocks(mix);
+}
+
+Mix draw_snapshots(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  add_snapshots(mix, choices);
+  if (coin(choices)) add_network_faults(mix, choices);
+  if (coin(choices)) add_node_faults(mix, choices);
+  if (coin(choices)) add_disk_faults(mix, choices);
+  return with_sound_clocks(mix);
+}
+
+Mix draw_members(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  add_changes(mix, choices);
+  if (coin(choices)) add_snapshots(mix, choices);
+  if (coin(choices)) add_network_faults(mix, choices);
+  if (coin(choices)) add_node_faults(mix, choices);
+  return with_sound_clocks(mix);
+}
+
+Mix draw_access(Choices& choices) {
+  Mix mix = coin(choices) ? draw_members(choices) : draw_snapshots(choices);
+  add_access_control(mix, choices);
+  return mix;
+}
+
+// Faults that a lease must outlive, with clocks that differ by the maximum drift.
+Mix draw_leases(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  mix.nodes = one_of({3, 3, 5}, choices);
+  // Enough clients that some still read from an isolated leader after others have waited there.
+  mix.clients = 32;
+  mix.keys = one_of({1, 2}, choices);
+  mix.think_most = 20ms;
+  mix.reads = 90;
+  mix.lease_reads = 95;
+  mix.background.drift_ppm = one_of({10'000, 50'000, 200'000}, choices);
+  mix.background.drift_at_bound = true;
+  mix.faults.partitions = {.every = one_of({300ms, 1000ms}, choices), .longest = 1500ms};
+  if (coin(choices)) mix.faults.crashes = {.every = 1000ms, .longest = 50ms};
+  if (coin(choices)) mix.faults.pauses = {.every = 1000ms, .longest = 1000ms};
+  // Servers with slow clocks lose elections. Without transfers, leaders would always have fast
+  // clocks.
+  add_changes(mix, choices);
+  if (coin(choices)) mix.background.delay_most = one_of({1ms, 10ms}, choices);
+  if (coin(choices)) mix.background.duplicate_ppm = 50'000;
+  if (coin(choices)) {
+    mix.background.straggler_ppm = 20'000;
+    mix.background.straggler_most = one_of({100ms, 1000ms}, choices);
+  }
+  mix.election_timeouts_differ = coin(choices);
+  return with_sound_clocks(mix);
+}
+
+// As draw_leases(), with clocks far beyond the bound in the options. Lease reads must break here;
+// otherwise the profile "leases" shows nothing.
+Mix draw_skew(Choices& choices) {
+  Mix mix = draw_leases(choices);
+  mix.background.drift_ppm = 400'000;
+  mix.raft.max_clock_drift_ppm = 10'000;
+  mix.trusts_any_clock = true;
+  return mix;
+}
+
+constexpr std::array kProfiles = {
+    Profile{"default", "all kinds of faults; the seed turns each on or off", draw_everything},
+    Profile{"calm", "no faults", draw_calm},
+    Profile{"network", "loss, delay, duplication, reordering, corruption, partitions, resets",
+            draw_network},
+    Profile{"crash", "crashes, pauses, clocks that drift and jump, slow disks", draw_crash},
+    Profile{"snapshots", "early log compaction, and snapshots sent to servers that lack entries",
+            draw_snapshots},
+    Profile{"members", "servers join, leave, are replaced and transfer leadership", draw_members},
+    Profile{"restored", "a cluster that is restored from a backup, and then grows", draw_restored},
+    Profile{"leases", "lease reads while leaders are deposed, with the maximum clock drift",
+            draw_leases},
+    Profile{"access", "users, credentials and rights are revoked while clients use them",
+            draw_access},
+    Profile{"copies", "processes that start with an older copy of a member's disk", draw_copies},
+    Profile{"clones", "processes that start with a copy of a member's disk beside that member",
+            draw_clones},
+    Profile{"damage", "servers with wrong data: detected, not served to clients, and corrected",
+            draw_damage},
+    Profile{"skew",
+            "more clock drift than allowed: lease reads break, and the checks must detect it",
+            draw_skew},
+};
+
+}  // namespace
+
+std::string key_name(std::uint64_t number) {
+  return (number % 4 == 3 ? "k1-shared-" : "k") + std::to_string(number) +
+         (number % 16 == 6 ? "\xff" : "");
+}
+
+std::span<const Profile> profiles() {
+  return kProfiles;
+}
+
+const Profile* find_profile(std::string_view name) {
+  const auto found = std::ranges::find(kProfiles, name, &Profile::name);
+  return found == kProfiles.end() ? nullptr : &*found;
+}
+
+}  // namespace anchor::sim

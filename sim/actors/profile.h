@@ -1,0 +1,96 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "core/base/time.h"
+#include "sim/world/choices.h"
+#include "sim/world/setup.h"
+
+namespace anchor::sim {
+
+// A kind of fault that occurs from time to time and lasts a while; never, if `every` is zero.
+struct Episodes {
+  Duration every{};  // on average, over the whole cluster
+  Duration longest{};
+};
+
+// The faults that the actors of one simulation cause.
+struct Faults {
+  Episodes partitions;
+  // Number of writes that are sent to a server when a partition begins. A leader that is
+  // deposed by the partition then has a long log that no other server shares.
+  std::uint64_t crowd = 0;
+  Episodes resets;  // a connection and everything in transit on it are lost
+  // Single messages are lost, or arrive one or more election timeouts late.
+  Episodes intercepts;
+  // A forwarded request arrives again after thousands of others.
+  Episodes late_repeats;
+  Episodes crashes;
+  // A node crashes while it carries out a step's output, or between two writes of its disk.
+  Episodes untimely_crashes;
+  Episodes pauses;
+  Episodes slow_disks;
+  Episodes disk_shortages;  // of disk space or of memory; on one server, or on all
+  Episodes clock_jumps;
+  Episodes damages;
+  Episodes copies;
+  Episodes clones;
+  // An operator changes the members, or moves leadership.
+  Episodes changes;
+  // Maximum duration of a write on a slow disk.
+  Duration slow_disk_most{};
+};
+
+// The clients of one simulation.
+struct Load {
+  std::size_t clients = 4;
+  std::size_t watchers = 0;
+  std::size_t keys = 8;
+  // Maximum time between an answer to a client and its next request.
+  Duration think_most = 100ms;
+  std::size_t value_bytes_most = 64;
+  // Percentage of requests that are reads, and percentage of reads that accept the leader's lease.
+  std::uint64_t reads = 35;
+  std::uint64_t lease_reads = 30;
+};
+
+// Returns the name of one of the clients' keys. Some names share their first eight bytes, and some
+// end with the highest byte.
+std::string key_name(std::uint64_t number);
+
+// The cluster, load and faults of one simulation.
+struct Mix : Setup, Load {
+  // Whether a server may start with half or twice the election timeout.
+  bool election_timeouts_differ = false;
+  // About how often users and roles change. If zero, the cluster has none.
+  Duration access_changes_every{};
+  // Until this time, some processes report that they know only an older feature level.
+  Duration old_versions_until{};
+  // From this time on, the feature level is raised to the newest. If nullopt, it stays at 1, or at
+  // 2 with access control.
+  std::optional<Duration> etcd_level_from{};
+  Faults faults{};
+};
+
+// Returns whether the run has users and roles. Rights cannot be checked in damaged states.
+inline bool has_access_control(const Mix& mix) {
+  return mix.access_changes_every != Duration{} && !mix.damaged_states;
+}
+
+// A named family of mixes, from which each seed draws one. Not every fault is always on, since some
+// would hide the bugs that others reveal (swarm testing: Groce and others, 2012).
+struct Profile {
+  std::string_view name;
+  std::string_view description;
+  Mix (*draw)(Choices& choices);
+};
+
+std::span<const Profile> profiles();
+// Returns null if there is no profile of that name.
+const Profile* find_profile(std::string_view name);
+
+}  // namespace anchor::sim

@@ -1,0 +1,108 @@
+#include "sim/actors/simulation.h"
+
+#include "core/base/assert.h"
+#include "sim/actors/fault_injector.h"
+#include "sim/actors/operator.h"
+#include "sim/actors/recovery_check.h"
+#include "sim/actors/users.h"
+#include "sim/actors/watchers.h"
+#include "sim/actors/workload.h"
+
+namespace anchor::sim {
+namespace {
+
+void act_until_limit(Driver& driver, const std::function<void(Driver&)>& act) {
+  try {
+    act(driver);
+  } catch (const Driver::TimeIsUp&) {
+    return;
+  }
+}
+
+}  // namespace
+
+void Totals::add(const Totals& other) {
+  events += other.events;
+  elections += other.elections;
+  simulated += other.simulated;
+  faults.add(other.faults);
+  access.add(other.access);
+  etcd.add(other.etcd);
+  writes += other.writes;
+  reads += other.reads;
+  refused += other.refused;
+  unknown += other.unknown;
+  searched += other.searched;
+  without_quorum += other.without_quorum;
+}
+
+void throw_on_assertions() {
+  set_assertion_handler(
+      [](const char* file, int line, const char* condition, std::string_view detail) {
+        std::string text = std::string(file) + ":" + std::to_string(line) + ": " + condition;
+        if (!detail.empty()) text += " (" + std::string(detail) + ")";
+        violated(ExitCode::kCrash, "assertion", text);
+      });
+}
+
+SimulationResult run_world(const Setup& setup, const Observe& observe,
+                           const std::function<void(Driver&)>& act) {
+  Driver driver(setup);
+  if (observe) observe(driver);
+  std::optional<Violation> violation;
+  try {
+    driver.world().start();
+    act_until_limit(driver, act);
+    driver.checks().finish();
+  } catch (const Violation& found) {
+    violation = found;
+  }
+  const World& world = driver.world();
+  const AllChecks& checks = driver.checks();
+  return {{.events = world.timeline().event_count(),
+           .elections = world.processes().elections(),
+           .simulated = world.now() - Instant(),
+           .faults = world.counts(),
+           .access = checks.access_counts(),
+           .etcd = checks.etcd_counts(),
+           .writes = checks.history().write_count(),
+           .reads = checks.history().read_count(),
+           .refused = checks.history().refused_count(),
+           .unknown = checks.history().unknown_count(),
+           .searched = checks.searched_count()},
+          std::move(violation),
+          driver.size(),
+          world.timeline().hash()};
+}
+
+SimulationResult simulate(const SimulationOptions& options, const Observe& observe) {
+  ANCHOR_ASSERT(options.profile != nullptr);
+  Choices choices(mix64(options.seed));
+  Mix mix = options.profile->draw(choices);
+  mix.seed = options.seed;
+  mix.nodes = options.nodes.value_or(mix.nodes);
+  if (mix.nodes > 1) mix.restored_keys = 0;
+  bool recovers = true;
+  SimulationResult result = run_world(mix, observe, [&](Driver& driver) {
+    Users users(mix, driver, choices);
+    Workload workload(mix, driver, users, choices);
+    Watchers watchers(mix, driver, users, choices);
+    FaultInjector injector(mix, driver, users, choices);
+    Operator the_operator(mix, driver, users, choices);
+    injector.start();
+    the_operator.start();
+    users.start();
+    workload.start();
+    if (mix.etcd_level_from) workload.reuse_lease_id();
+    watchers.start();
+    driver.run_until(Instant(options.time));
+    the_operator.stop();
+    // The faults go on while the last changes of the members take effect.
+    if (mix.faults.changes.every != Duration{}) driver.run_until(driver.now() + 12s);
+    recovers = check_recovery(driver, mix);
+  });
+  result.without_quorum = recovers ? 0 : 1;
+  return result;
+}
+
+}  // namespace anchor::sim

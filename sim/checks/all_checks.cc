@@ -1,0 +1,160 @@
+#include "sim/checks/all_checks.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/checks/clock_checks.h"
+#include "sim/checks/vote_checks.h"
+#include "sim/world/first_disks.h"
+#include "sim/world/violation.h"
+
+namespace anchor::sim {
+
+AllChecks::AllChecks(const World& world)
+    : world_(world),
+      setup_(world.setup()),
+      images_(world.nodes().size()),
+      checker_(images_, !setup_.damaged_states && clocks_sound(setup_)
+                            ? std::optional(setup_.raft.max_clock_drift_ppm)
+                            : std::nullopt),
+      history_(checker_, setup_.background.drift_ppm),
+      lines_(images_.size()) {
+  constexpr std::uint64_t kSample = 2;
+  if (!setup_.damaged_states && setup_.seed % kSample == 1) {
+    keys_.emplace().exclude(kv::KeyRange::of_prefix("lock/"));
+    if (setup_.restored_keys != 0) keys_->exclude(kv::KeyRange::of_prefix("k"));
+  }
+  kv::Store first;
+  if (setup_.restored_keys != 0) {
+    Model old;
+    for (const kv::Command& command : Backup::commands(setup_.restored_keys)) {
+      const Bytes bytes = kv::encode_command(command);
+      old.apply(&bytes, raft::Term(1));
+    }
+    checker_.restore(Backup::kPosition, founders_of(setup_),
+                     old.restored(Backup::kPosition.index, Backup::kGap));
+    first = Backup::restored(setup_.restored_keys);
+  }
+  if (!setup_.damaged_states) access_.emplace(checker_, std::move(first));
+}
+
+void AllChecks::finish() {
+  for (const Node& node : world_.nodes()) {
+    if (node.up())
+      check(node.replica->store().digest() == node.replica->store().recomputed_digest(),
+            "digest-recomputed", node.id.name());
+  }
+  if (keys_) searched_ = keys_->check_all();
+}
+
+// --- Processes ----------------------------------------------------------------------------------
+
+void AllChecks::booted(const Node& node, const codec::StableState& stored) {
+  const raft::State& state = node.replica->raft().state();
+  const DiskImage& image = node.disk->image();
+  const bool same_state =
+      state.hard_state == stored.hard_state || state.hard_state.term > stored.hard_state.term;
+  check(state.hard_state.longest_promise == stored.hard_state.longest_promise && same_state &&
+            state.boot == stored.boot.next() && state.log.last().index == image.last(),
+        "recovers-what-was-stored", node.id.name());
+  check(state.commit_index == std::max(image.snapshot.index, image.commit_index) &&
+            state.commit_index <= checker_.commit_index(),
+        "recovers-commit-index", node.id.name());
+  if (node.is_copy) return;
+  images_[node.number] = &image;
+  checker_.booted(node.number, *node.replica);
+  if (access_) access_->booted(node.number, *node.replica, image.features);
+}
+
+void AllChecks::stopped(const Node& node) {
+  if (node.is_copy) return;
+  std::multiset<std::string>& lines = lines_[node.number];
+  forsaken_.insert(lines.begin(), lines.end());
+  lines.clear();
+}
+
+void AllChecks::wiping(const Node& node) {
+  images_[node.number] = nullptr;
+  images_.push_back(&wiped_.emplace_back(node.disk->image()));
+  checker_.wiped(node.number);
+}
+
+void AllChecks::stepping(const Node& node, const std::vector<Input>& /*inputs*/) {
+  served_before_step_ = node.replica->serves();
+}
+
+// Checks that a server that distrusts its state answers no reads.
+void AllChecks::check_silence(const Node& node, const Output& output) const {
+  const bool trusts = node.replica->serves() || node.replica->raft().state().state_is_dropped();
+  check(trusts || setup_.damaged_states, "distrusts-itself", node.id.name());
+  if (served_before_step_ || node.replica->serves()) return;
+  for (const Reply& reply : output.replies) {
+    const bool reads = std::holds_alternative<ReadDone>(reply.outcome) ||
+                       std::holds_alternative<RangeRead>(reply.outcome);
+    check(!reads, "answers-though-distrusted", node.id.name());
+  }
+}
+
+void AllChecks::stepped(const Node& node, const std::vector<Input>& inputs, const Output& output) {
+  if (node.is_copy) return;
+  checker_.set_time(world_.now());
+  check_silence(node, output);
+  checker_.stepped(node.number, *node.replica, output, node.damaged);
+  check_clocks(world_.nodes(), node, output, checker_, setup_, world_.now());
+  check_refusals(node, inputs, output);
+  if (access_) access_->stepped(node.number, *node.replica, inputs, output);
+}
+
+void AllChecks::writing(const Node& node, const raft::PersistBatch& batch) {
+  if (!node.is_copy) checker_.writing(node.number, batch);
+}
+
+void AllChecks::sending(const Node& node, const raft::Message& message) {
+  if (!node.is_copy) checker_.sending(node.number, message);
+}
+
+// --- Clients ------------------------------------------------------------------------------------
+
+void AllChecks::requested(const Node& node, const ClientRequest& request) {
+  checker_.set_time(world_.now());
+  if (access_) access_->requested(request);
+  if (keys_) keys_->requested(request);
+  if (const auto* lock = std::get_if<AcquireLock>(&request.body))
+    lines_[node.number].insert(lock->name);
+  std::visit(
+      [&]<typename Body>(const Body& body) {
+        if constexpr (!std::same_as<Body, raft::AdminRequest>)
+          operations_.emplace(request.id, history_.call(body, request.caller));
+      },
+      request.body);
+}
+
+void AllChecks::answered(const Node& node, RequestId id, const Outcome* outcome) {
+  if (keys_) keys_->answered(id, outcome);
+  const auto operation = operations_.extract(id);
+  if (operation.empty() || outcome == nullptr) return;
+  const auto* lock = std::get_if<AcquireLock>(&history_.request(operation.mapped()));
+  // A waiter that loses its right is answered before its entry is deleted.
+  if (lock != nullptr && !std::holds_alternative<OutcomeUnknown>(*outcome) &&
+      denial_in(*outcome) == nullptr) {
+    lines_[node.number].erase(lines_[node.number].find(lock->name));
+  }
+  if (!setup_.damaged_states) history_.returned(operation.mapped(), *outcome, world_.now());
+}
+
+std::set<std::string> AllChecks::forsaken_locks(Servers nodes) const {
+  std::set<std::string> names = forsaken_;
+  for (std::size_t node = 0; node < lines_.size(); ++node) {
+    if (!nodes.has(node)) names.insert(lines_[node].begin(), lines_[node].end());
+  }
+  return names;
+}
+
+void AllChecks::watch_read(const Node& node, const Watch& watch, const WatchRead& read) {
+  if (!access_) return;
+  access_->watched(node.number, watch.caller, watch.range,
+                   std::holds_alternative<kv::Denied>(read));
+  watches_.read(watch, read);
+}
+
+}  // namespace anchor::sim

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/checks/access_checks.h"
+#include "sim/checks/client_history.h"
+#include "sim/checks/cluster_checker.h"
+#include "sim/checks/key_histories.h"
+#include "sim/checks/watch_checks.h"
+#include "sim/world/witness.h"
+#include "sim/world/world.h"
+
+namespace anchor::sim {
+
+// Runs all safety checks on a world. Each throws a Violation.
+class AllChecks final : public Witness {
+ public:
+  explicit AllChecks(const World& world);
+
+  // Runs the checks that are due at the end of a run.
+  void finish();
+
+  const ClusterChecker& checker() const { return checker_; }
+  const History& history() const { return history_; }
+  AccessCounts access_counts() const { return access_ ? access_->counts() : AccessCounts(); }
+  EtcdCounts etcd_counts() const { return access_ ? access_->etcd_counts() : EtcdCounts(); }
+  // Returns the number of operations that KeyHistories has explained. Requires: finish() was
+  // called.
+  std::uint64_t searched_count() const { return searched_; }
+  // Returns the locks whose queues may hold entries that are deleted only when their leases end:
+  // the node that would have deleted them has crashed or is not among `nodes`.
+  std::set<std::string> forsaken_locks(Servers nodes) const;
+
+  void booted(const Node& node, const codec::StableState& stored) override;
+  void stopped(const Node& node) override;
+  void wiping(const Node& node) override;
+  void stepping(const Node& node, const std::vector<Input>& inputs) override;
+  void stepped(const Node& node, const std::vector<Input>& inputs, const Output& output) override;
+  void writing(const Node& node, const raft::PersistBatch& batch) override;
+  void sending(const Node& node, const raft::Message& message) override;
+  void requested(const Node& node, const ClientRequest& request) override;
+  void answered(const Node& node, RequestId id, const Outcome* outcome) override;
+  void watch_opened(const Watch& watch) override { watches_.opened(watch); }
+  void watch_read(const Node& node, const Watch& watch, const WatchRead& read) override;
+
+ private:
+  void check_silence(const Node& node, const Output& output) const;
+
+  const World& world_;
+  const Setup& setup_;
+  std::vector<const DiskImage*> images_;
+  // What a server has acknowledged stays promised, although its disk is wiped later.
+  std::deque<DiskImage> wiped_;
+  ClusterChecker checker_;
+  History history_;
+  WatchChecks watches_{checker_};
+  std::optional<AccessChecks> access_;  // nullopt if states may be damaged
+  std::optional<KeyHistories> keys_;    // only for a sample of the seeds
+  std::uint64_t searched_ = 0;
+  std::map<RequestId, OperationId> operations_;
+  bool served_before_step_ = false;
+  // By node: the locks that clients requested from its process, without a known outcome.
+  std::vector<std::multiset<std::string>> lines_;
+  std::set<std::string> forsaken_;  // of nodes that crashed
+};
+
+}  // namespace anchor::sim

@@ -1,0 +1,260 @@
+#include "sim/model/rights.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace anchor::sim {
+namespace {
+
+using kv::Right;
+
+// Returns null unless the caller has presented a current credential of its user.
+const Rights::User* authenticated(const Rights& rights, const Caller& caller) {
+  for (const auto& [name, user] : rights.users) {
+    const std::uint64_t number = caller.credential;
+    if (user.id != caller.user || number == 0) continue;
+    if (number == user.id.value() || number == user.password || user.tokens.contains(number)) {
+      return &user;
+    }
+  }
+  return nullptr;
+}
+
+bool has_right(const Rights& rights, const Rights::User* user, Right right) {
+  return user != nullptr && std::ranges::any_of(user->roles, [&](const std::string& role) {
+           return std::ranges::count(rights.roles.at(role).rights, right) > 0;
+         });
+}
+
+// Returns the name of the oldest user with the right root; an empty string if there is none.
+std::string oldest_root(const Rights& rights) {
+  std::map<UserId, std::string> roots;
+  for (const auto& [name, user] : rights.users) {
+    if (has_right(rights, &user, Right::kRoot)) roots[user.id] = name;
+  }
+  return roots.empty() ? "" : roots.begin()->second;
+}
+
+// Changes a copy of the rights. Each operator returns why it refuses the change, or nullopt.
+struct RightsEditor {
+  using Reason = kv::ChangeRefused::Reason;
+  using Refused = std::optional<Reason>;
+
+  Rights rights;
+  Caller caller;
+  kv::AccessChanged answer{};
+
+  Refused operator()(const kv::SetRole& set) {
+    answer.name = set.role.name;
+    rights.roles[set.role.name] = set.role;
+    return set.role.name == "root" ? Reason::kInvalid : Refused();
+  }
+  Refused operator()(const kv::RemoveRole& remove) {
+    answer.name = remove.name;
+    if (remove.name == "root") return Reason::kInvalid;
+    for (auto& [name, user] : rights.users) user.roles.erase(remove.name);
+    return rights.roles.erase(remove.name) == 0 ? Reason::kNotFound : Refused();
+  }
+  Refused operator()(const kv::AddUser& add) {
+    const bool exists = rights.users.contains(add.name);
+    rights.users[add.name] = {UserId(++rights.last_number)};
+    const Refused refused = (*this)(kv::ChangeUser{add.name, add.roles, add.password_hash});
+    if (refused || exists) return refused.value_or(Reason::kExists);
+    return add.token_hash.empty() ? Refused() : (*this)(kv::AddToken{add.name, add.token_hash});
+  }
+  Refused operator()(const kv::ChangeUser& change) {
+    Rights::User* user = find(change.name);
+    if (user == nullptr) return Reason::kNotFound;
+    if (change.roles) user->roles = std::set(change.roles->begin(), change.roles->end());
+    if (change.password_hash) {
+      user->password = change.password_hash->empty() ? 0 : ++rights.last_number;
+    }
+    const auto exists = [&](const std::string& role) { return rights.roles.contains(role); };
+    return std::ranges::all_of(user->roles, exists) ? Refused() : Reason::kNotFound;
+  }
+  Refused operator()(const kv::RemoveUser& remove) {
+    answer.name = remove.name;
+    return rights.users.erase(remove.name) == 0 ? Reason::kNotFound : Refused();
+  }
+  Refused operator()(const kv::AddToken& add) {
+    Rights::User* user = find(add.user);
+    if (user == nullptr) return Reason::kNotFound;
+    if (user->tokens.size() == kv::kMaxTokensPerUser) return Reason::kLimit;
+    for (const auto& [name, other] : rights.users) {
+      for (const auto& [number, hash] : other.tokens) {
+        if (hash == add.hash) return Reason::kExists;
+      }
+    }
+    answer.token_number = ++rights.last_number;
+    user->tokens[answer.token_number] = add.hash;
+    return {};
+  }
+  Refused operator()(const kv::RevokeToken& revoke) {
+    Rights::User* user = find(revoke.user);
+    return user != nullptr && user->tokens.erase(revoke.number) > 0 ? Refused() : Reason::kNotFound;
+  }
+  Refused operator()(const kv::RecoverRoot& recover) {
+    Rights::User* root = find(oldest_root(rights));
+    if (root == nullptr) return Reason::kNotFound;
+    std::erase_if(root->tokens,
+                  [&](const auto& each) { return each.second == recover.token_hash; });
+    if (root->tokens.size() == kv::kMaxTokensPerUser) root->tokens.erase(root->tokens.begin());
+    return (*this)(kv::AddToken{answer.name, recover.token_hash});
+  }
+  Refused operator()(const kv::SwitchAccess& switches) {
+    rights.enabled = switches.enabled;
+    return {};
+  }
+  Refused operator()(const kv::ChangeOwnPassword& change) {
+    for (const auto& [name, user] : rights.users) {
+      if (user.password != caller.credential || change.hash.empty()) continue;
+      return (*this)(kv::ChangeUser{name, std::nullopt, change.hash});
+    }
+    return Reason::kInvalid;
+  }
+  Refused operator()(const kv::ReplaceOwnToken& replace) {
+    for (auto& [name, user] : rights.users) {
+      if (user.tokens.erase(caller.credential) > 0)
+        return (*this)(kv::AddToken{name, replace.hash});
+    }
+    return Reason::kInvalid;
+  }
+
+  // Names the user in the answer, and returns it; null if it does not exist.
+  Rights::User* find(const std::string& name) {
+    answer.name = name;
+    return rights.users.contains(name) ? &rights.users.at(name) : nullptr;
+  }
+};
+
+// The keys that a command could read and write.
+struct TouchedKeys {
+  std::vector<kv::KeyRange> read{};
+  std::vector<kv::KeyRange> written{};
+
+  template <typename Part>
+  void operator()(const Part& part) {
+    if constexpr (requires { part.key; }) written.push_back(kv::KeyRange::of_key(part.key));
+    if constexpr (requires { part.range; }) written.push_back(part.range);
+    if constexpr (requires { part.want_previous; }) {
+      if (part.want_previous) read.push_back(written.back());
+    }
+    if constexpr (requires { part.condition; }) {
+      if (!std::holds_alternative<kv::Always>(part.condition)) read.push_back(written.back());
+    }
+  }
+  void operator()(const kv::GetOperation& get) { read.push_back(get.range); }
+  void operator()(const kv::ViewOperation& view) { read.push_back(view.range); }
+  void operator()(const kv::Transaction& transaction) {
+    for (const auto& compare : transaction.compare) {
+      read.push_back(compare.range.value_or(kv::KeyRange::of_key(compare.key)));
+    }
+    for (const kv::Operation& operation : transaction.success) std::visit(*this, operation);
+    for (const kv::Operation& operation : transaction.failure) std::visit(*this, operation);
+  }
+};
+
+// Ignores order and repeats.
+template <typename T>
+bool same_elements(const std::vector<T>& a, const std::vector<T>& b) {
+  const auto in_both = [&](const T& each) {
+    return std::ranges::count(a, each) > 0 && std::ranges::count(b, each) > 0;
+  };
+  return std::ranges::all_of(a, in_both) && std::ranges::all_of(b, in_both);
+}
+
+}  // namespace
+
+kv::CommandResult Rights::apply(const kv::ChangeAccess& command, const Caller& caller) {
+  RightsEditor editor{*this, caller};
+  if (const auto reason = std::visit(editor, command.change)) return kv::ChangeRefused{*reason};
+  if (oldest_root(editor.rights).empty() && !oldest_root(*this).empty()) {
+    return kv::ChangeRefused{kv::ChangeRefused::Reason::kLastRoot};
+  }
+  *this = std::move(editor.rights);
+  editor.answer.enabled = enabled;
+  return editor.answer;
+}
+
+bool Rights::knows(const Caller& caller) const {
+  return authenticated(*this, caller) != nullptr;
+}
+
+bool Rights::allows(const Caller& caller, Right right) const {
+  if (!enabled || caller.is_server()) return true;
+  const User* user = authenticated(*this, caller);
+  if (right == Right::kUser) return user != nullptr;
+  return has_right(*this, user, right) || has_right(*this, user, Right::kRoot) ||
+         (right == Right::kMonitor && has_right(*this, user, Right::kOperate));
+}
+
+// The first forbidden key, if there is one, is the start of `keys` or the end of a granted range.
+bool Rights::allows(const Caller& caller, Right right, const kv::KeyRange& keys) const {
+  if (allows(caller, Right::kRoot)) return true;
+  const User* user = authenticated(*this, caller);
+  if (user == nullptr) return false;
+  const bool reads = right == Right::kRead && caller.kind != Caller::Kind::kLock;
+  std::vector<kv::KeyRange> granted;
+  for (const std::string& name : user->roles) {
+    const auto& ranges = reads ? roles.at(name).read : roles.at(name).write;
+    granted.insert(granted.end(), ranges.begin(), ranges.end());
+  }
+  const auto forbidden = [&](const std::string& key) {
+    return keys.contains(key) &&
+           std::ranges::none_of(granted, [&](const auto& range) { return range.contains(key); });
+  };
+  return !forbidden(keys.start) && std::ranges::none_of(granted, [&](const kv::KeyRange& range) {
+    return range.end && forbidden(*range.end);
+  });
+}
+
+bool Rights::allows_read(const Caller& caller, std::string_view key) const {
+  return allows(caller, Right::kRead, kv::KeyRange::of_key(key));
+}
+
+bool Rights::allows_use(const Caller& caller, UserId owner) const {
+  return allows(caller, owner == caller.user || owner == UserId() ? Right::kUser : Right::kRoot);
+}
+
+bool Rights::allows_end(const Caller& caller, UserId owner) const {
+  return allows(caller, owner == caller.user ? Right::kUser : Right::kRoot);
+}
+
+bool Rights::allows(const kv::Command& command) const {
+  const Caller& caller = command.caller;
+  if (const auto* change = std::get_if<kv::ChangeAccess>(&command.body)) {
+    if (change->is_of_own_credential()) return knows(caller);
+    if (*change != kv::ChangeAccess{kv::SwitchAccess{true}}) return allows(caller, Right::kRoot);
+    return has_right(*this, authenticated(*this, caller), Right::kRoot);
+  }
+  if (!enabled) return true;
+  if (kv::only_leaders_propose(command.body)) return caller.is_server();
+  const bool operates = std::holds_alternative<kv::ChangeSettings>(command.body) ||
+                        std::holds_alternative<kv::Compact>(command.body);
+  bool allowed = allows(caller, operates ? Right::kOperate : Right::kUser);
+  TouchedKeys touched;
+  std::visit(touched, command.body);
+  for (const kv::KeyRange& keys : touched.read) allowed &= allows(caller, Right::kRead, keys);
+  for (const kv::KeyRange& keys : touched.written) allowed &= allows(caller, Right::kWrite, keys);
+  return allowed;
+}
+
+bool Rights::same_as(const kv::Access& access) const {
+  std::map<std::string, User> stored;
+  for (const auto& [name, user] : access.users()) {
+    User& copy = stored[name] = {user->id, std::set(user->roles.begin(), user->roles.end())};
+    for (const kv::Credential& token : user->tokens) copy.tokens[token.number] = token.hash;
+    if (user->password) copy.password = user->password->number;
+  }
+  const auto same_role = [](const auto& a, const auto& b) {
+    return a.first == b.first && same_elements(a.second.rights, b.second->rights) &&
+           same_elements(a.second.read, b.second->read) &&
+           same_elements(a.second.write, b.second->write);
+  };
+  return enabled == access.enabled() && users == stored &&
+         std::ranges::equal(roles, access.roles(), same_role);
+}
+
+}  // namespace anchor::sim

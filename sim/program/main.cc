@@ -1,0 +1,182 @@
+// anchor-sim: runs simulated clusters of production replicas, and records, replays and shows them.
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <functional>
+#include <iostream>
+#include <map>
+#include <string>
+#include <thread>
+
+#include "sim/actors/profile.h"
+#include "sim/program/sim_commands.h"
+#include "sim/program/try_command.h"
+#include "sim/trace/words.h"
+
+namespace anchor::sim {
+namespace {
+
+// Replaces CLI11's names of C++ types in the help.
+void name_type(CLI::Option& option) {
+  static const std::map<std::string, std::string> kOfTexts{
+      {"--profile", "NAME"},    {"--seeds", "FIRST..LAST"},
+      {"--until", "LINE|TIME"}, {"--loss", "PERCENT"},
+      {"-o", "FORMAT"},         {"--trace", "FILE"},
+      {"--output", "FILE"},     {"file", "FILE"}};
+  const std::string type = option.get_type_name();
+  if (type == "UINT") option.type_name("N");
+  if (type == "TEXT")
+    option.type_name(kOfTexts.contains(option.get_name()) ? kOfTexts.at(option.get_name())
+                                                          : "TIME");
+}
+
+class CommandLine {
+ public:
+  CommandLine() {
+    app_.require_subcommand(1);
+    app_.set_version_flag("--version", "anchor-sim " ANCHOR_VERSION);
+    app_.footer(
+        "Exit codes: 0 held; 1 usage; 2 a safety invariant; 3 not linearizable; 4 liveness;\n5 a "
+        "crash or failed assertion; 6 not deterministic.");
+    add_seed_commands();
+    add_trace_commands();
+    add_try();
+    for (CLI::App* command : app_.get_subcommands(nullptr)) {
+      for (CLI::Option* option : command->get_options()) name_type(*option);
+    }
+  }
+
+  int run(int argc, char** argv) {
+    try {
+      app_.parse(argc, argv);
+    } catch (const CLI::ParseError& error) {
+      return app_.exit(error) == 0 ? 0 : static_cast<int>(ExitCode::kUsage);
+    }
+    const Exit exit = commands_.at(app_.get_subcommands().front()->get_name())(arguments_);
+    if (!exit) std::cerr << "anchor-sim: " << harmless(exit.error().message) << '\n';
+    return static_cast<int>(exit.value_or(ExitCode::kUsage));
+  }
+
+ private:
+  CLI::App& add(const char* name, const char* description,
+                std::function<Exit(const Arguments&)> command) {
+    commands_[name] = std::move(command);
+    return *app_.add_subcommand(name, description)->footer("");
+  }
+
+  std::vector<CLI::Option*> add_simulation_options(CLI::App& app, const char* time) {
+    return {
+        app.add_option("--nodes", arguments_.nodes, "number of nodes (default: chosen by the seed)")
+            ->check(CLI::Range(1, 9).description("")),
+        app.add_option("--time", arguments_.time, "simulated time during which faults occur")
+            ->default_str(time),
+        app.add_option("--profile", arguments_.profile,
+                       "profile of faults; 'anchor-sim profiles' lists them")
+            ->capture_default_str()};
+  }
+
+  static void add_format(CLI::App& app, std::string& format) {
+    app.add_option("-o", format, "output format: text or json")
+        ->check(CLI::IsMember({"text", "json"}).description(""));
+  }
+
+  void add_seed_commands() {
+    CLI::App& one = add("run", "run one seed and print one line", run_command);
+    one.add_option("--seed", arguments_.seed, "determines the whole run")->required();
+    one.add_option("--trace", arguments_.output, "write the run to this file, as a trace");
+    one.add_flag("-v", arguments_.verbose, "log all events to stderr");
+    add_simulation_options(one, "60s");
+
+    CLI::App& many = add("swarm", "run many seeds and print totals", swarm_command);
+    arguments_.jobs = std::max(1U, std::thread::hardware_concurrency());
+    many.add_option("--seeds", arguments_.seeds, "range of seeds to run, FIRST..LAST");
+    many.add_option("--budget", arguments_.budget, "run new seeds for this long, for example 60s");
+    many.add_option("--jobs", arguments_.jobs, "number of parallel processes")
+        ->check(CLI::Range(1, 1024).description(""));
+    many.add_flag("--keep-going", arguments_.keep_going, "continue after a violation");
+    add_format(many, arguments_.format);
+    add_simulation_options(many, "20s");
+
+    add("profiles", "list the profiles of faults", [](const Arguments& /*arguments*/) {
+      for (const Profile& profile : profiles())
+        std::cout << profile.name << '\t' << profile.description << '\n';
+      return ExitCode::kHeld;
+    });
+  }
+
+  CLI::Option* add_until(CLI::App& app) {
+    return app.add_option("--until", arguments_.until,
+                          "stop after this line of the trace, or at this time");
+  }
+
+  void add_source(CLI::App& app) {
+    CLI::Option* file = app.add_option("file", arguments_.file, "a trace; - is the standard input");
+    CLI::Option* seed =
+        app.add_option("--seed", arguments_.seed, "run this seed instead of a trace")
+            ->excludes(file);
+    add_until(app)->needs(file);
+    for (CLI::Option* option : add_simulation_options(app, "60s")) option->needs(seed);
+  }
+
+  void add_trace_commands() {
+    CLI::App& replay = add("replay", "run a trace and print one line", replay_command);
+    replay.add_option("file", arguments_.file, "the trace; - is the standard input")->required();
+    add_until(replay);
+    replay.add_flag("-v", arguments_.verbose, "log all events to stderr");
+
+    CLI::App& shrink = add("shrink", "make a failing trace as short as possible", shrink_command);
+    shrink.add_option("file", arguments_.file, "the trace")->required();
+    shrink.add_option("-o,--output", arguments_.output, "the file for the short trace")->required();
+    shrink.add_option("--budget", arguments_.budget, "search at most this long")
+        ->default_str("100s");
+
+    add_source(add("explain", "tell what happened in a run, on one page", explain_command));
+
+    CLI::App& report = add("report", "draw a run as one HTML page", report_command);
+    add_source(report);
+    report.add_option("-o,--output", arguments_.output, "the file for the page")->required();
+  }
+
+  void add_try() {
+    CLI::App& app = add("try", "measure what clients notice of a fault, over many seeds",
+                        [this](const Arguments& /*arguments*/) { return try_command(try_); });
+    const auto option = [&](const char* name, auto& value, const char* description) {
+      return app.add_option(name, value, description)->capture_default_str();
+    };
+    option("--nodes", try_.nodes, "number of servers")->check(CLI::Range(1, 9).description(""));
+    option("--election-timeout", try_.election_timeout, "as the server's option");
+    option("--heartbeat-interval", try_.heartbeat_interval, "as the server's option");
+    option("--rtt", try_.rtt, "round-trip time between servers");
+    option("--jitter", try_.jitter, "a message takes up to this much longer");
+    option("--loss", try_.loss, "share of messages that TCP must send again");
+    option("--disk", try_.disk, "average time of a write with its sync");
+    const auto fault = [&](const char* name, std::vector<std::string>& texts,
+                           const char* description) {
+      app.add_option(name, texts, description)->type_name("SERVER@TIME[+FOR]");
+    };
+    fault("--kill", try_.kill, "end a process, such as leader@10s, follower@5s or n2@10s+3s");
+    fault("--power-off", try_.power_off, "stop a machine, without closing its connections");
+    fault("--pause", try_.pause, "freeze a process");
+    fault("--isolate", try_.isolate, "cut a server from the others, but not from its clients");
+    app.add_option("--time", try_.time,
+                   "simulated time (default: until well after the last fault)");
+    option("--rate", try_.rate, "writes a second")->check(CLI::Range(1, 1000).description(""));
+    option("--seeds", try_.seeds, "number of seeds")->check(CLI::Range(1, 100'000).description(""));
+    app.add_option("--trace", try_.trace, "write the worst seed's run to this file");
+    add_format(app, try_.format);
+  }
+
+  CLI::App app_{"Runs simulated anchor clusters with faults and checks their invariants.",
+                "anchor-sim"};
+  std::map<std::string, std::function<Exit(const Arguments&)>> commands_;
+  Arguments arguments_;
+  TryArguments try_;
+};
+
+}  // namespace
+}  // namespace anchor::sim
+
+int main(int argc, char** argv) {
+  anchor::sim::throw_on_assertions();
+  return anchor::sim::CommandLine().run(argc, argv);
+}

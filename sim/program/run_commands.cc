@@ -1,0 +1,249 @@
+// The commands on one run: run, replay, shrink, explain and report.
+
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <cstdio>
+#include <cstring>
+#include <filesystem>
+#include <iostream>
+#include <memory>
+#include <string>
+
+#include "core/base/text.h"
+#include "sim/program/containment.h"
+#include "sim/program/sim_commands.h"
+#include "sim/program/swarm.h"
+#include "sim/report/explanation.h"
+#include "sim/report/journal.h"
+#include "sim/report/report_page.h"
+#include "sim/trace/grammar.h"
+#include "sim/trace/recorder.h"
+#include "sim/trace/replay.h"
+
+namespace anchor::sim {
+namespace {
+
+// A single seed runs for long. In a swarm each seed runs briefly, since each has other faults.
+constexpr const char* kRunTime = "60s";
+
+// Logs actions and what happens to the nodes, for -v.
+class Narrator final : public Witness {
+ public:
+  void observe(Driver& driver) {
+    world_ = &driver.world();
+    driver.world().add_witness(*this);
+  }
+  void performing(const Action& action, RequestId /*first*/) override {
+    say("> " + join_words(write_step({action}).words));
+  }
+  void noted(const Node& node, std::string_view what) override {
+    say(node.id.name() + (node.is_copy ? " (a copy) " : " ") + harmless(what));
+  }
+  void stepped(const Node& node, const std::vector<Input>& /*inputs*/,
+               const Output& output) override {
+    for (const raft::Event& event : output.events)
+      noted(node,
+            "term " + std::to_string(raft::term_of(event).value()) + ": " + raft::describe(event));
+  }
+
+ private:
+  void say(const std::string& line) const {
+    std::string time = seconds_word(world_->now());
+    time.pop_back();
+    std::fprintf(stderr, "%13s %s\n", time.c_str(), line.c_str());
+  }
+
+  const World* world_ = nullptr;
+};
+
+Result<Trace> read_trace(const std::string& path) {
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(
+      std::fopen(path == "-" ? "/dev/stdin" : path.c_str(), "rb"), std::fclose);
+  std::string text;
+  std::array<char, 1 << 16> block{};
+  while (file && text.size() <= Trace::kMostBytes && std::feof(file.get()) == 0 &&
+         std::ferror(file.get()) == 0)
+    text.append(block.data(), std::fread(block.data(), 1, block.size(), file.get()));
+  if (!file || std::ferror(file.get()) != 0)
+    return failure("cannot read " + path + ": " + std::strerror(errno));
+  if (text.size() > Trace::kMostBytes)
+    return failure(path + " is too large: a trace has at most 256 MiB");
+  auto trace = parse_trace(text);
+  if (!trace) return failure(path + ":" + trace.error().message);
+  return trace;
+}
+
+// Returns the function that replays the file, or else runs the seed.
+Result<std::function<SimulationResult(const Observe&)>> runner_of(const Arguments& arguments,
+                                                                  Trace& trace) {
+  if (arguments.file.empty() != arguments.seed.has_value())
+    return failure("give either a trace's file or --seed N");
+  if (arguments.seed) {
+    const auto options = simulation_options(arguments, kRunTime);
+    if (!options) return std::unexpected(options.error());
+    trace.setup.seed = options->seed;
+    return [options = *options](const Observe& observe) { return simulate(options, observe); };
+  }
+  auto read = read_trace(arguments.file);
+  if (!read) return std::unexpected(read.error());
+  trace = *std::move(read);
+  ReplayOptions options{.last_line = parse_number(arguments.until)};
+  if (!arguments.until.empty() && !options.last_line) {
+    const auto time = parse_duration(arguments.until);
+    if (!time) return failure("--until: expected the number of a line, or a time such as 2.5s");
+    options.until = Instant(*time);
+  }
+  options.skipped = [&arguments, count = 0](const TraceLine& line,
+                                            const std::string& reason) mutable {
+    constexpr int kMost = 10;
+    if (++count <= kMost)
+      std::cerr << arguments.file << ':' << line.number << ": skipped: " << reason << '\n';
+    if (count == kMost + 1) std::cerr << arguments.file << ": more lines are skipped\n";
+  };
+  return [options, &trace](const Observe& observe) mutable {
+    options.observe = observe;
+    return replay(trace, options);
+  };
+}
+
+ExitCode print_result(const SimulationResult& result, std::uint64_t seed, const std::string& time,
+                      std::ostream& out) {
+  const auto& violation = result.violation;
+  out << (violation ? "violated" : "held") << " seed=" << seed << " nodes=" << result.nodes
+      << " time=" << time << " events=" << result.events
+      << " invariant=" << (violation ? violation->invariant : "-") << " hash=" << hex16(result.hash)
+      << '\n';
+  if (!violation) return ExitCode::kHeld;
+  std::cerr << violation->invariant << ": " << harmless(violation->detail) << '\n';
+  return violation->kind;
+}
+
+struct Chronicle {
+  Journal journal;
+  std::optional<Violation> violation;
+};
+
+Result<Chronicle> chronicle_of(const Arguments& arguments) {
+  Trace trace;
+  const auto run = runner_of(arguments, trace);
+  if (!run) return std::unexpected(run.error());
+  Chronicler chronicler;
+  const SimulationResult result =
+      run_contained([&](Driver& driver) { chronicler.observe(driver); }, *run);
+  return Chronicle{chronicler.finish(Instant(result.simulated)), result.violation};
+}
+
+// Keeps the standard output free if the file goes there.
+std::ostream& beside_output(const Arguments& arguments) {
+  return arguments.output == "-" ? std::cerr : std::cout;
+}
+
+}  // namespace
+
+Exit run_command(const Arguments& arguments) {
+  const auto options = simulation_options(arguments, kRunTime);
+  if (!options) return std::unexpected(options.error());
+  const bool records = !arguments.output.empty();
+  if (records && options->time > Syntax::kLongest / 2)
+    return failure("--trace takes runs of at most 30m");
+  Recorder recorder;
+  Narrator narrator;
+  const SimulationResult result = run_contained(
+      [&](Driver& driver) {
+        if (records) recorder.observe(driver);
+        if (arguments.verbose) narrator.observe(driver);
+      },
+      [&](const Observe& observe) { return simulate(*options, observe); });
+  std::ostream& out = beside_output(arguments);
+  const ExitCode code =
+      print_result(result, options->seed, arguments.time.empty() ? kRunTime : arguments.time, out);
+  if (result.violation) out << "replay: " << replay_line(*options, options->seed) << '\n';
+  if (!records) return code;
+  const auto written = write_output(arguments.output, trace_text(recorder.finish(result)));
+  return written ? Exit(code) : std::unexpected(written.error());
+}
+
+Exit replay_command(const Arguments& arguments) {
+  Trace trace;
+  const auto run = runner_of(arguments, trace);
+  if (!run) return std::unexpected(run.error());
+  Narrator narrator;
+  SimulationResult result = run_contained(
+      [&](Driver& driver) {
+        if (arguments.verbose) narrator.observe(driver);
+      },
+      *run);
+  if (arguments.until.empty()) judge_expected_violation(trace, result);
+  return print_result(result, trace.setup.seed, seconds_word(Instant(result.simulated), 3),
+                      std::cout);
+}
+
+Exit shrink_command(const Arguments& arguments) {
+  using Clock = std::chrono::steady_clock;
+  const auto budget =
+      parse_positive_duration("--budget", arguments.budget.empty() ? "100s" : arguments.budget);
+  if (!budget) return std::unexpected(budget.error());
+  const auto trace = read_trace(arguments.file);
+  if (!trace) return std::unexpected(trace.error());
+  const auto began = Clock::now();
+  const auto first = failure_in_child(*trace, Syntax::kLongest);
+  if (!first)
+    return failure(arguments.file + ": all invariants hold, so there is nothing to shrink");
+  if (first->cause == "expectation")
+    return failure(arguments.file +
+                   ": only an expect line fails, and it would also fail without any step");
+  // A place that cannot be written must not cost the work.
+  if (arguments.output != "-" && ::access(arguments.output.c_str(), F_OK) != 0) {
+    if (const auto written = write_output(arguments.output, trace_text(*trace)); !written)
+      return std::unexpected(written.error());
+  }
+  const auto longest = std::chrono::duration_cast<Duration>(2 * (Clock::now() - began)) + 1s;
+  const bool terminal = ::isatty(STDERR_FILENO) == 1;
+  std::size_t lines = trace->line_count();
+  const auto test = [&](const Trace& candidate) {
+    auto found = failure_in_child(candidate, longest);
+    if (found && found->cause == first->cause) lines = candidate.line_count();
+    if (terminal)
+      std::cerr << "\r" << lines << " lines after " << (Clock::now() - began) / 1s << " s\033[K"
+                << std::flush;
+    return found;
+  };
+  const Trace shrunk =
+      shrink(*trace, *first, {test, [&] { return Clock::now() < began + *budget; }});
+  if (terminal) std::cerr << "\r\033[K";
+  if (const auto written = write_output(arguments.output, trace_text(shrunk)); !written)
+    return std::unexpected(written.error());
+  beside_output(arguments) << "events " << trace->lines.size() << " -> " << shrunk.lines.size()
+                           << " invariant=" << first->cause.substr(0, first->cause.find(' '))
+                           << " lines=" << shrunk.line_count() << '\n';
+  return ExitCode::kHeld;
+}
+
+Exit explain_command(const Arguments& arguments) {
+  const auto run = chronicle_of(arguments);
+  if (!run) return std::unexpected(run.error());
+  std::cout << explanation_text(explain(run->journal, run->violation));
+  return ExitCode::kHeld;
+}
+
+Exit report_command(const Arguments& arguments) {
+  std::error_code error;
+  if (std::filesystem::equivalent(arguments.file, arguments.output, error))
+    return failure("-o names the trace itself; choose another file, such as report.html");
+  const auto run = chronicle_of(arguments);
+  if (!run) return std::unexpected(run.error());
+  const std::string source = arguments.seed
+                                 ? "seed " + std::to_string(*arguments.seed)
+                                 : std::filesystem::path(arguments.file).filename().string();
+  const auto written =
+      write_output(arguments.output, report_page(run->journal, run->violation, source));
+  if (!written) return std::unexpected(written.error());
+  beside_output(arguments) << arguments.output << ": "
+                           << explain(run->journal, run->violation).headline << '\n';
+  return ExitCode::kHeld;
+}
+
+}  // namespace anchor::sim

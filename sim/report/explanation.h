@@ -1,0 +1,32 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/report/journal.h"
+#include "sim/world/violation.h"
+
+namespace anchor::sim {
+
+// A run in words, on about one page.
+struct Explanation {
+  struct Section {
+    std::string title;
+    std::vector<std::string> lines;
+  };
+
+  std::string headline;
+  // What was promised, and what broke it.
+  std::vector<std::string> summary{};
+  std::vector<Section> sections{};
+  // The index of the entry that the violation is about.
+  std::optional<raft::Index> index{};
+  // The server whose step has broken the promise.
+  std::optional<std::size_t> culprit{};
+};
+
+Explanation explain(const Journal& journal, const std::optional<Violation>& violation);
+std::string explanation_text(const Explanation& explanation);
+
+}  // namespace anchor::sim

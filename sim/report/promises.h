@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string_view>
+
+namespace anchor::sim {
+
+// What an invariant stands for.
+struct Promise {
+  std::string_view invariants;  // their ids, with spaces between them
+  std::string_view text;
+  // In Ongaro's dissertation; empty if the promise goes beyond Raft.
+  std::string_view section;
+};
+
+// Returns null if there is no such invariant.
+const Promise* promise_of(std::string_view invariant);
+
+}  // namespace anchor::sim

@@ -1,0 +1,217 @@
+#include "sim/report/report_page.h"
+
+#include <algorithm>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <vector>
+
+#include "sim/report/explanation.h"
+#include "sim/trace/words.h"
+
+namespace anchor::sim {
+namespace {
+
+using Json = nlohmann::json;
+
+// Numbers from -1 on, as text. Each digit of base64 has five bits of a number, the lowest first,
+// and a sixth that says whether more follow.
+class Numbers {
+ public:
+  void push_back(std::int64_t number) {
+    constexpr std::string_view kDigits =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    auto rest = static_cast<std::uint64_t>(number + 1);
+    for (; rest >= 32; rest /= 32) text += kDigits[32 + rest % 32];
+    text += kDigits[rest];
+  }
+
+  std::string text;
+};
+
+// Writes the data that page/run.js reads. Each kind of record is one flat list of numbers, in which
+// a time counts from the record before, and a text is its place in `texts`.
+class PageData {
+ public:
+  PageData(const Journal& journal, Instant begin) : journal_(journal), begin_(begin) {}
+
+  Json take() {
+    Json data{{"servers", journal_.nodes}, {"begin", micros(begin_)}, {"end", micros(journal_.end)},
+              {"kinds", kMessageKinds},    {"states", states()},      {"messages", messages()},
+              {"notes", notes()},          {"calls", calls()},        {"links", links()},
+              {"entries", entries()}};
+    data["texts"] = std::move(texts_);
+    return data;
+  }
+
+ private:
+  static std::int64_t micros(Instant time) { return time.time_since_epoch().count(); }
+
+  template <typename... Fields>
+  static void add(Numbers& numbers, Instant& previous, Instant at, Fields... fields) {
+    numbers.push_back((at - std::exchange(previous, at)).count());
+    (numbers.push_back(static_cast<std::int64_t>(fields)), ...);
+  }
+
+  std::size_t text(const std::string& text) {
+    const auto [found, added] = places_.try_emplace(text, texts_.size());
+    if (added) texts_.push_back(text);
+    return found->second;
+  }
+
+  // Includes the last state of each server before the beginning.
+  std::string states() {
+    constexpr std::size_t kMostTerms = 12;
+    std::vector<const Journal::State*> shown(journal_.nodes);
+    for (const Journal::State& state : journal_.states)
+      (state.at < begin_ ? shown[state.node] : shown.emplace_back()) = &state;
+    std::erase(shown, nullptr);
+    Numbers numbers;
+    Instant previous;
+    for (const Journal::State* state : shown) {
+      std::string terms;
+      for (std::size_t i = state->terms.size() - std::min(state->terms.size(), kMostTerms);
+           i < state->terms.size(); ++i)
+        terms += std::to_string(state->terms[i].first.value()) + ":" +
+                 std::to_string(state->terms[i].second.value()) + " ";
+      const auto& [role, trouble, term, commit, base, last] = state->status;
+      add(numbers, previous, std::max(begin_, state->at), state->node, role, trouble, term.value(),
+          commit.value(), base.value(), last.index.value(), text(terms));
+    }
+    return numbers.text;
+  }
+
+  std::string messages() {
+    Numbers numbers;
+    Instant previous;
+    for (const Journal::Message& each : journal_.messages) {
+      if (each.ended < begin_) continue;
+      const std::string fate =
+          each.fate == Fate::kDelivered ? "" : std::string(fate_text(each.fate));
+      add(numbers, previous, each.ended, (each.ended - std::max(begin_, each.sent)).count(),
+          each.from, each.to, each.kind, text(fate), each.term.value(), each.index.value(),
+          text(each.detail));
+    }
+    return numbers.text;
+  }
+
+  std::string notes() {
+    Numbers numbers;
+    Instant previous;
+    for (const Journal::Note& note : journal_.notes) {
+      if (note.at >= begin_)
+        add(numbers, previous, note.at, note.node.value_or(SIZE_MAX), text(note.text));
+    }
+    return numbers.text;
+  }
+
+  std::string calls() {
+    Numbers numbers;
+    Instant previous;
+    for (const Journal::Call& call : journal_.calls) {
+      if (call.at >= begin_)
+        add(numbers, previous, call.at, call.node, text(call.text),
+            call.answered ? (*call.answered - call.at).count() : -1, text(call.answer));
+    }
+    return numbers.text;
+  }
+
+  std::string links() {
+    Numbers numbers;
+    Instant previous;
+    for (std::size_t i = 0; i < journal_.links.size(); ++i) {
+      if (i + 1 < journal_.links.size() && journal_.links[i + 1].at <= begin_) continue;
+      add(numbers, previous, std::max(begin_, journal_.links[i].at), text(journal_.links[i].cut));
+    }
+    return numbers.text;
+  }
+
+  std::string entries() {
+    Numbers numbers;
+    for (const auto& [position, entry] : journal_.entries) {
+      if (entry.at < begin_) continue;
+      for (const std::uint64_t field :
+           {position.first.value(), position.second.value(), text(entry.text)})
+        numbers.push_back(static_cast<std::int64_t>(field));
+    }
+    return numbers.text;
+  }
+
+  const Journal& journal_;
+  Instant begin_;
+  std::vector<std::string> texts_{""};
+  std::map<std::string, std::size_t> places_{{"", 0}};
+};
+
+// Returns the times of all events, the latest first.
+std::vector<Instant> event_times(const Journal& journal) {
+  std::vector<Instant> times;
+  for (const auto& state : journal.states) times.push_back(state.at);
+  for (const auto& message : journal.messages) times.push_back(message.ended);
+  for (const auto& note : journal.notes) times.push_back(note.at);
+  for (const auto& call : journal.calls) times.push_back(call.at);
+  std::ranges::sort(times, std::ranges::greater());
+  return times;
+}
+
+// In a script element, only a '<' could end the data or begin a comment.
+std::string as_script(const Json& data) {
+  std::string script;
+  for (const char c : data.dump(-1, ' ', false, Json::error_handler_t::replace)) {
+    if (c == '<') {
+      script += "\\u003c";
+    } else {
+      script += c;
+    }
+  }
+  return script;
+}
+
+std::string filled_page(const Json& data) {
+  std::string page(page_file("report.html"));
+  const auto fill = [&](std::string_view mark, const std::string& content) {
+    page.replace(page.find(mark), mark.size(), content);
+  };
+  // The modules become one script, since a page that is a file cannot import others.
+  std::string script;
+  for (const char* name : {"run.js", "axis.js", "diagram.js", "panels.js", "main.js"}) {
+    std::string_view module = page_file(name);
+    while (!module.empty()) {
+      std::string_view line = module.substr(0, module.find('\n') + 1);
+      module.remove_prefix(line.size());
+      if (line.starts_with("export ")) line.remove_prefix(std::string_view("export ").size());
+      if (!line.starts_with("import ")) script += line;
+    }
+  }
+  fill("/*STYLE*/", std::string(page_file("report.css")));
+  fill("/*SCRIPT*/", script);
+  fill("/*DATA*/", as_script(data));
+  return page;
+}
+
+}  // namespace
+
+std::string report_page(const Journal& journal, const std::optional<Violation>& violation,
+                        std::string_view source) {
+  constexpr std::size_t kMostBytes = 5'000'000;
+  const Explanation explanation = explain(journal, violation);
+  const std::vector<Instant> times = event_times(journal);
+  Json about{{"source", harmless(source)},
+             {"headline", explanation.headline},
+             {"summary", explanation.summary},
+             {"explanation", explanation_text(explanation)},
+             {"violated", violation.has_value()},
+             {"index", explanation.index.value_or(raft::Index()).value()},
+             {"allEvents", times.size()},
+             {"culprit", explanation.culprit ? static_cast<int>(*explanation.culprit) : -1}};
+  for (std::size_t shown = 120'000;; shown = shown * 9 / 10) {
+    const Instant begin = shown < times.size() ? times[shown] + 1us : Instant();
+    Json data = PageData(journal, std::min(begin, journal.end)).take();
+    about["shownEvents"] =
+        std::ranges::count_if(times, [&](Instant time) { return time >= begin; });
+    data["about"] = about;
+    std::string page = filled_page(data);
+    if (page.size() < kMostBytes || shown == 0) return page;
+  }
+}
+
+}  // namespace anchor::sim

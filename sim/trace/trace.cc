@@ -1,0 +1,142 @@
+#include "sim/trace/trace.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "core/base/text.h"
+#include "sim/trace/grammar.h"
+
+namespace anchor::sim {
+namespace {
+
+constexpr std::string_view kMagic = "anchor-trace";
+constexpr std::string_view kVersion = "1";
+
+// Checks steps in their order.
+class StepReader {
+ public:
+  explicit StepReader(const Setup& setup) : servers_(setup.nodes + setup.spares) {}
+
+  Result<void> take(const TraceLine& line) {
+    if (line.at && *line.at < last_)
+      return failure("the time is before that of an earlier line, " + time_word(last_ - Instant()));
+    const auto phrase = read_step(line.words, servers_);
+    if (!phrase) return std::unexpected(phrase.error());
+    for (const std::string& name : phrase->used_names) {
+      if (!names_.contains(name))
+        return failure("no earlier request is named " + harmless(in_quotes(name)));
+    }
+    if (!phrase->step.name.empty()) names_.insert(phrase->step.name);
+    last_ = line.at.value_or(last_);
+    return {};
+  }
+
+ private:
+  std::size_t servers_;
+  std::set<std::string> names_;
+  Instant last_{};
+};
+
+class TraceParser {
+ public:
+  Result<void> take(std::string_view text, std::size_t number) {
+    if (text.contains('\0'))
+      return failure("this is not text in UTF-8; save a trace in that encoding");
+    auto words = split_words(text);
+    if (!words) return std::unexpected(words.error());
+    if (words->empty()) return {};
+    if (!std::exchange(begun_, true)) return check_version(*words);
+    if (is_setting(words->front())) {
+      if (steps_)
+        return failure(in_quotes(words->front()) + " belongs to the head, before the first step");
+      last_setting_ = number;
+      return read_setting(*words, trace_.setup);
+    }
+    TraceLine line{.words = *std::move(words), .number = number};
+    if (line.verb().front() >= '0' && line.verb().front() <= '9') {
+      const auto time = parse_duration(line.verb(), 0s, Syntax::kLongest);
+      if (!time)
+        return failure("the time " +
+                       harmless(in_quotes(line.verb()) + ": " + time.error().message));
+      line.at = Instant(*time);
+      line.words.erase(line.words.begin());
+    }
+    if (!steps_) steps_.emplace(trace_.setup);
+    if (auto valid = steps_->take(line); !valid) return valid;
+    if (line.verb() == "damage") trace_.setup.damaged_states = true;
+    if (line.verb() == "jump-clock") trace_.setup.clock_jumps = true;
+    trace_.lines.push_back(std::move(line));
+    return {};
+  }
+
+  Result<void> check_head() const {
+    const auto valid = check_setup(trace_.setup);
+    return valid
+               ? valid
+               : failure(std::to_string(last_setting_) + ": in the head: " + valid.error().message);
+  }
+
+  Result<Trace> finish() {
+    if (!begun_) return failure("1: " + check_version({}).error().message);
+    if (const auto valid = check_head(); !valid) return std::unexpected(valid.error());
+    return std::move(trace_);
+  }
+
+ private:
+  static Result<void> check_version(const Words& words) {
+    if (words.size() != 2 || words[0] != kMagic)
+      return failure("a trace begins with the line 'anchor-trace " + std::string(kVersion) + "'");
+    if (words[1] == kVersion) return {};
+    return failure("the trace has format " + harmless(in_quotes(words[1])) +
+                   ", and this anchor-sim reads format " + std::string(kVersion) +
+                   "; use the version that wrote it");
+  }
+
+  Trace trace_;
+  bool begun_ = false;
+  std::size_t last_setting_ = 1;
+  std::optional<StepReader> steps_;
+};
+
+}  // namespace
+
+std::size_t Trace::line_count() const {
+  return 1 + write_settings(setup).size() + lines.size();
+}
+
+Result<Trace> parse_trace(std::string_view text) {
+  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
+  TraceParser parser;
+  for (std::size_t number = 1; !text.empty(); ++number) {
+    const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
+    if (const auto taken = parser.take(text.substr(0, end), number); !taken)
+      return failure(std::to_string(number) + ": " + taken.error().message);
+    text.remove_prefix(std::min(text.size(), end + (text.substr(end).starts_with("\r\n") ? 2 : 1)));
+  }
+  return parser.finish();
+}
+
+std::string trace_text(const Trace& trace) {
+  std::string text = std::string(kMagic) + " " + std::string(kVersion) + "\n";
+  for (const Words& setting : write_settings(trace.setup)) text += join_words(setting) + "\n";
+  const bool fine = std::ranges::any_of(trace.lines, [](const TraceLine& line) {
+    return line.at && (*line.at - Instant()) % 1ms != 0us;
+  });
+  for (const TraceLine& line : trace.lines) {
+    text +=
+        (line.at ? seconds_word(*line.at, fine ? 6 : 3) + " " : "") + join_words(line.words) + "\n";
+  }
+  return text;
+}
+
+void drop_invalid_lines(Trace& trace) {
+  StepReader reader(trace.setup);
+  std::vector<TraceLine> valid;
+  for (TraceLine& line : trace.lines) {
+    if (reader.take(line)) valid.push_back(std::move(line));
+  }
+  trace.lines = std::move(valid);
+}
+
+}  // namespace anchor::sim

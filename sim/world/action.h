@@ -1,0 +1,235 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <variant>
+
+#include "core/replica/replica_io.h"
+#include "sim/world/disk.h"
+#include "sim/world/message_kind.h"
+#include "sim/world/setup.h"
+
+namespace anchor::sim {
+
+// A server's number, from zero, or one of the two roles. A role stands for the server that has it
+// when the action is performed.
+struct Server {
+  static constexpr std::size_t kLeader = kMostServers;
+  static constexpr std::size_t kFollower = kMostServers + 1;
+  friend bool operator==(const Server&, const Server&) = default;
+
+  std::size_t number = 0;
+};
+
+// A set of servers, with a bit for each number of a Server.
+struct Servers {
+  // In the second set of an action: all servers that are not in the first.
+  static constexpr std::size_t kOthers = kMostServers + 2;
+
+  static Servers all() { return {(1U << kMostServers) - 1}; }
+  static Servers of(std::size_t number) { return {1U << number}; }
+  bool has(std::size_t number) const { return (bits >> number & 1) != 0; }
+  void add(std::size_t number) { bits |= 1U << number; }
+  friend bool operator==(const Servers&, const Servers&) = default;
+
+  std::uint32_t bits = 0;
+};
+
+// After this time the world undoes the fault. Nullopt: it lasts until another action ends it.
+using Lasting = std::optional<Duration>;
+
+// --- Processes ----------------------------------------------------------------------------------
+
+// When a crash takes place.
+enum class CrashMoment : std::uint8_t {
+  kNow,
+  kInStep,
+  kInChange,  // a step with an event, such as an election
+  kInWrite,   // a step with something to store
+  kAfterWrite,
+  kAfterFileOperation,  // on a snapshot
+};
+
+struct Crash {
+  // A step's output is carried out in parts: the write, the messages, the answers.
+  static constexpr std::uint64_t kParts = 3;
+
+  Server server{};
+  // Otherwise only the process ends: its peers notice, and unsynced files stay.
+  bool power_lost = false;
+  Surviving surviving = Surviving::kNothing;
+  CrashMoment moment = CrashMoment::kNow;
+  std::uint64_t skips = 0;  // of such moments
+  std::uint64_t parts = 0;  // that are carried out before a crash within a step
+  Lasting down{};
+};
+
+struct Restart {
+  Server server{};
+};
+
+// Sets the options of the server's later starts.
+struct Configure {
+  Server server{};
+  std::optional<Duration> election_timeout{};  // nullopt: that of the setup
+  // An old version differs only in the level that it reports.
+  std::uint64_t feature_level = kv::kFeatureLevel;
+};
+
+struct Pause {
+  Server server{};
+  Lasting lasts{};
+};
+
+struct Resume {
+  Server server{};
+};
+
+struct JumpClock {
+  Server server{};
+  Duration forward{};
+};
+
+// Restarts the server at a new address, which no other server knows.
+struct Move {
+  Server server{};
+};
+
+// --- Disks --------------------------------------------------------------------------------------
+
+struct SlowDisk {
+  Server server{};
+  Duration most{};  // for a write
+  Lasting lasts{};
+};
+
+enum class Room : std::uint8_t { kAmple, kShortOfDisk, kShortOfMemory };
+
+struct SetRoom {
+  Server server{};
+  Room room = Room::kAmple;
+  Lasting lasts{};
+};
+
+// Deletes all data of the server, whether or not it is still a member.
+struct Wipe {
+  Server server{};
+};
+
+// Crashes the server. It starts with a state that its log and snapshot do not produce.
+struct Damage {
+  Server server{};
+  // Changes only the ID of the next session, and not the revision.
+  bool of_sessions = false;
+  Lasting down{};
+};
+
+// Copies the server's disk, and drops an earlier copy.
+struct CopyDisk {
+  Server server{};
+};
+
+// Starts a process with that copy, which every other member must know to be outdated. It has the
+// address of the copied server, and ends as soon as a member refuses it.
+struct StartCopy {
+  bool in_place = false;  // the server is down meanwhile
+  Lasting lasts{};
+};
+
+// Starts a process with a current copy of the server's disk, at an address of its own. Nothing is
+// promised for it among other faults, so the next fault ends it.
+struct Clone {
+  Server server{};
+  Lasting lasts{};
+};
+
+// --- The network --------------------------------------------------------------------------------
+
+struct Cut {
+  Servers first{};
+  Servers second{};
+  bool one_way = false;  // only from the first to the second
+  Lasting lasts{};
+};
+
+// Ends all cuts, and all Intercepts that have not ended yet.
+struct Heal {};
+
+// Breaks a connection. The sender notices.
+struct Reset {
+  Server from{};
+  Server to{};
+};
+
+// Lets all servers that can reach this one connect to it. Otherwise a connection begins with its
+// first message.
+struct Connect {
+  Server server{};
+};
+
+// Changes the fate of the next messages that match.
+struct Intercept {
+  enum class Effect : std::uint8_t { kDrop, kDelay, kRepeat };
+
+  Effect effect = Effect::kDrop;
+  MessageKind kind = MessageKind::kAny;
+  Servers from = Servers::all();
+  Servers to = Servers::all();
+  std::optional<raft::Term> term{};
+  std::optional<raft::Index> index{};
+  Duration late{};  // of the delayed or repeated message
+  // Nullopt: one message, or with `lasts` all in that time.
+  std::optional<std::uint64_t> count{};
+  // Ends when a server that is not in `from` leads.
+  bool until_elected = false;
+  Lasting lasts{};
+};
+
+// Ends all new faults: the background's on disks and between these servers, pending crashes, held
+// messages and copies. What is broken stays broken, even if it was to end by itself.
+struct Calm {
+  Servers servers = Servers::all();
+};
+
+// --- Clients and operators ----------------------------------------------------------------------
+
+struct Request {
+  Server server{Server::kLeader};
+  RequestBody body{};
+  Caller caller{};
+  Duration timeout = 5s;
+  // This many clients send it at once. The values of puts get a suffix, so that they differ.
+  std::uint64_t clients = 1;
+  // For AddServer: the new server does not start when it is admitted.
+  bool never_starts = false;
+};
+
+// The client of this request disconnects.
+struct Abandon {
+  RequestId request{};
+};
+
+// Connects a watcher to a server. It then reads from time to time, until the server is gone or ends
+// the watch.
+struct Watch {
+  std::uint64_t watcher = 0;
+  Server server{Server::kLeader};
+  kv::KeyRange range{};
+  bool hides_puts = false;
+  bool hides_deletes = false;
+  // Zero: after the last revision that the watcher has seen completely.
+  kv::Revision from{};
+  Caller caller{};
+  Duration every = 20ms;
+  std::uint64_t bytes = 1 << 10;  // for each read
+  bool whole_revisions = false;
+  bool drains = false;  // reads until nothing is left
+};
+
+// Everything that can be done to a world. Actors decide on actions, and traces list them.
+using Action = std::variant<Crash, Restart, Configure, Pause, Resume, JumpClock, Move, SlowDisk,
+                            SetRoom, Wipe, Damage, CopyDisk, StartCopy, Clone, Cut, Heal, Reset,
+                            Connect, Intercept, Calm, Request, Abandon, Watch>;
+
+}  // namespace anchor::sim

@@ -1,0 +1,123 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/codec/record_codec.h"
+#include "core/raft/configuration.h"
+#include "core/raft/raft_types.h"
+#include "core/raft/step.h"
+#include "core/storage/hard_state_file.h"
+#include "core/storage/recovery.h"
+#include "sim/world/snapshot_disk.h"
+
+namespace anchor::sim {
+
+// What a crash leaves: the records as bytes, and decoded values for the checkers.
+struct DiskImage {
+  struct Record {
+    raft::Term term;
+    Bytes bytes;
+  };
+  codec::StableState stable;
+  Bytes stable_bytes;
+  // Set only if the server joined an existing cluster.
+  std::optional<Bytes> membership;
+  std::vector<raft::MemberRecord> member_records;
+  bool contradicted = false;
+  raft::FeatureNote features;
+  // The second copy of the hard state, written after the transaction
+  // (core/storage/hard_state_file.h).
+  Bytes hard_state_file;
+  storage::HardStateSlot next_slot;
+  // The stored commit index, encoded and decoded.
+  std::optional<Bytes> commit_index_bytes;
+  raft::Index commit_index;
+  // The records start after this index.
+  raft::Index base;
+  std::vector<Record> records;
+  // The records up to this index are obsolete. Stored only with kv::Capability::kLongLog.
+  raft::Index discarded;
+  // The newest durable snapshot. It replaces all entries up to its position.
+  raft::LogPosition snapshot;
+
+  // Returns the index of the last record.
+  raft::Index last_record() const { return base + records.size(); }
+  raft::Index last() const { return std::max(last_record(), snapshot.index); }
+  bool covers(raft::Index index) const { return index <= snapshot.index; }
+  // Return the term or the entry of the record at `index`; nullopt if there is no such record.
+  std::optional<raft::Term> term_at(raft::Index index) const;
+  std::optional<raft::Entry> entry_at(raft::Index index) const;
+  // Returns whether the records continue from the snapshot. If not, recovery discards them.
+  bool continues_snapshot() const {
+    return snapshot.index <= base || term_at(snapshot.index) == snapshot.term;
+  }
+  // Returns whether the disk has the entry, as a record or within the snapshot. A snapshot covers
+  // committed entries only.
+  bool holds(raft::LogPosition position) const {
+    return covers(position.index) ||
+           (continues_snapshot() && term_at(position.index) == position.term);
+  }
+};
+
+// The part of an unfinished transaction that survives a crash.
+enum class Surviving : std::uint8_t { kNothing, kDatabase, kEverything };
+
+// A virtual disk with the store's guarantees. Batches are written in order; those that arrive
+// during a transaction form the next one. After a crash a transaction is there completely or not at
+// all. The second copy of the hard state is written after the transaction.
+class Disk {
+ public:
+  // Creates the directory of a member that bootstrapped the cluster.
+  Disk(codec::StableState stable, const std::vector<raft::Entry>& entries);
+  // Creates the directory of a member that joined the cluster.
+  Disk(codec::StableState stable, const raft::Configuration& members);
+
+  const DiskImage& image() const { return image_; }
+
+  void submit(raft::PersistBatch batch) { waiting_.push_back(std::move(batch)); }
+  bool busy() const { return !writing_.empty(); }
+  bool idle_with_work() const { return writing_.empty() && !waiting_.empty(); }
+
+  // Starts a transaction with all waiting batches. Requires: idle_with_work().
+  void begin();
+  // Makes the transaction durable and returns the ID of its newest batch. Calls `before` with each
+  // batch, when the image contains the earlier ones. Requires: busy().
+  raft::WriteId complete(const std::function<void(const raft::PersistBatch&)>& before = nullptr);
+
+  SnapshotDisk& snapshots() { return snapshots_; }
+  // Carries out the next operations on snapshots; see SnapshotDisk::step().
+  std::vector<SnapshotDisk::Done> step_snapshots();
+
+  // Returns a copy of the durable data, as when a running machine is cloned.
+  Disk durable_copy() const;
+  // Ends the process. If power is lost, unsynced data of the snapshot files may be lost too.
+  void crash(Surviving surviving, bool power_lost, const VirtualFiles::Choose& choose);
+
+  // Recovers with the store's code and starts a new boot, which is durable on return. Asserts that
+  // recovery succeeds, since nothing here damages the image.
+  storage::RecoveredMember boot(std::uint64_t tail_bytes);
+
+ private:
+  Disk(DiskImage image, SnapshotDisk snapshots)
+      : image_(std::move(image)), snapshots_(std::move(snapshots)) {}
+
+  void write(const raft::PersistBatch& batch);
+  void remove_obsolete(std::size_t most);
+  void store_stable();
+  void store_second_copy();
+
+  DiskImage image_;
+  // Obsolete records up to this index are being removed.
+  raft::Index compact_to_;
+  SnapshotDisk snapshots_;
+  std::vector<raft::PersistBatch> waiting_;
+  std::vector<raft::PersistBatch> writing_;
+};
+
+}  // namespace anchor::sim

@@ -1,0 +1,90 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+
+namespace anchor::sim {
+
+// How often each kind of fault happened.
+struct FaultCounts {
+  enum Kind : std::uint8_t {
+    kLost,
+    kDuplicated,  // immediately, or much later
+    kCorrupted,
+    kDelayed,
+    kCut,  // lost in a partition
+    kIntercepted,
+    kPartitions,
+    kCrowds,
+    kResets,
+    kCrashes,
+    kCrashesInStep,
+    kCrashesBetweenWrites,
+    kPauses,
+    kSlowDisks,
+    kDiskShortages,
+    kMemoryShortages,
+    kDamagedRecords,
+    kClockJumps,
+    kDamages,
+    kCopies,
+    kClones,
+    kRestores,
+    // Actions of the operator.
+    kChanges,
+    kTransfers,
+    kMoves,
+    kLostDisks,
+    kSnapshotsSaved,
+    kSavesFailed,
+    kSnapshotsReceived,
+    kSnapshotsAcrossChanges,  // the members changed while it was sent
+    kStatesDropped,
+    // Entries that leaders have read from their disks, and that starts have applied from there.
+    kEntriesRead,
+    kEntriesReplayed,
+    kKinds,
+  };
+  static constexpr std::array<const char*, kKinds> kNames = {"lost",
+                                                             "duplicated",
+                                                             "corrupted",
+                                                             "delayed",
+                                                             "cut",
+                                                             "intercepted",
+                                                             "partitions",
+                                                             "crowds",
+                                                             "resets",
+                                                             "crashes",
+                                                             "crashes_in_step",
+                                                             "crashes_between_writes",
+                                                             "pauses",
+                                                             "slow_disks",
+                                                             "disk_shortages",
+                                                             "memory_shortages",
+                                                             "damaged_records",
+                                                             "clock_jumps",
+                                                             "damages",
+                                                             "copies",
+                                                             "clones",
+                                                             "restores",
+                                                             "changes",
+                                                             "transfers",
+                                                             "moves",
+                                                             "lost_disks",
+                                                             "snapshots_saved",
+                                                             "saves_failed",
+                                                             "snapshots_received",
+                                                             "snapshots_across_changes",
+                                                             "states_dropped",
+                                                             "entries_read",
+                                                             "entries_replayed"};
+
+  void add(const FaultCounts& other) {
+    for (std::size_t i = 0; i < of.size(); ++i) of[i] += other.of[i];
+  }
+
+  std::array<std::uint64_t, kKinds> of{};
+};
+
+}  // namespace anchor::sim

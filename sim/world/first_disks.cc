@@ -1,0 +1,61 @@
+#include "sim/world/first_disks.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "sim/world/simulated_node.h"
+
+namespace anchor::sim {
+
+std::vector<kv::Command> Backup::commands(std::size_t keys) {
+  std::vector<kv::Command> commands{kv::OpenSession{}, kv::GrantLease{2s}};
+  for (std::size_t i = 0; i < 2 * keys; ++i) {
+    kv::Put put{"k" + std::to_string(i % keys), Bytes::copy_of("old-" + std::to_string(i)), {}};
+    if (i % 5 == 1) put.lease = kv::LeaseId(1);
+    if (i % 5 == 2) put.ttl = 3s;
+    commands.emplace_back(std::move(put), kv::SessionWrite{kv::SessionId(1), i + 1});
+  }
+  return commands;
+}
+
+kv::Store Backup::restored(std::size_t keys) {
+  kv::Store store;
+  for (const kv::Command& command : commands(keys)) store.apply(command);
+  store.skip_ahead(kGap);
+  return store;
+}
+
+raft::SharedConfiguration founders_of(const Setup& setup) {
+  std::vector<raft::Member> founders;
+  for (std::size_t number = 0; number < setup.nodes; ++number) {
+    const raft::ServerId id = id_of(number);
+    founders.push_back({.id = id,
+                        .incarnation = {},
+                        .address = first_address_of(id),
+                        .http_address = http_address_of(id)});
+  }
+  return std::make_shared<const raft::Configuration>(
+      raft::founding_configuration(std::move(founders)));
+}
+
+Disk founder_disk(const Setup& setup, std::size_t number) {
+  const codec::StableState stable{.cluster_id = kClusterId,
+                                  .self = {.id = id_of(number), .incarnation = {}},
+                                  .boot = {},
+                                  .hard_state = {.term = raft::Term(1), .vote = {}}};
+  if (setup.restored_keys == 0)
+    return Disk(stable, {raft::Entry{raft::Index(1), raft::Term(1), founders_of(setup)}});
+  Disk disk(stable, std::vector<raft::Entry>());
+  SnapshotSave save{Backup::kPosition, {}, Backup::restored(setup.restored_keys)};
+  save.configuration = {Backup::kPosition.index, founders_of(setup)};
+  disk.snapshots().begin_save(std::move(save));
+  while (disk.snapshots().busy()) disk.step_snapshots();
+  return disk;
+}
+
+Disk joiner_disk(const raft::Peer& peer, const raft::Configuration& members) {
+  return Disk({.cluster_id = kClusterId, .self = peer, .boot = {}, .hard_state = {}}, members);
+}
+
+}  // namespace anchor::sim

@@ -1,0 +1,84 @@
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/base/time.h"
+#include "sim/world/choices.h"
+#include "sim/world/fault_counts.h"
+#include "sim/world/setup.h"
+
+namespace anchor::sim {
+
+// One copy of a frame in transit.
+struct Delivery {
+  Instant at;
+  Bytes frame;
+  Bytes intact;  // differs from `frame` if that was corrupted
+  Instant sent;
+  // Number of the connection that carries the frame.
+  std::uint64_t connection = 0;
+};
+
+// The links between nodes, one for each direction.
+class Network {
+ public:
+  Network(std::size_t nodes, const Background& faults, Choices& choices, FaultCounts& counts);
+
+  // Returns what arrives, and when: nothing, or the frame and sometimes a duplicate.
+  // `by_copy`: whether a process with a copy of the node's disk sends it. Duplicates may be much
+  // older frames, but never those of the other process, which has connections of its own.
+  // Requires: the link is not cut.
+  std::vector<Delivery> send(std::size_t from, std::size_t to, const Bytes& frame, Instant now,
+                             bool by_copy = false);
+  // Returns whether the connection that carries the delivery still exists.
+  bool alive(std::size_t from, std::size_t to, const Delivery& delivery) const {
+    return link(from, to).connection == delivery.connection;
+  }
+
+  // `number` names the cut, and is not zero.
+  void cut(std::size_t from, std::size_t to, std::uint64_t number) { link(from, to).cut = number; }
+  // Heals the links whose latest cut has this number; without one, all links.
+  void heal(std::uint64_t number = 0);
+  bool is_cut(std::size_t from, std::size_t to) const { return link(from, to).cut != 0; }
+  bool any_cut() const {
+    return std::ranges::any_of(links_, [](const Link& each) { return each.cut != 0; });
+  }
+  bool connected(std::size_t from, std::size_t to) const {
+    return !is_cut(from, to) && !is_cut(to, from);
+  }
+  // Loses everything in transit on this link.
+  void reset(std::size_t from, std::size_t to) { ++link(from, to).connection; }
+
+  // Ends the faults of the background on this link permanently.
+  void make_perfect(std::size_t from, std::size_t to) { link(from, to).perfect = true; }
+
+ private:
+  using Past = std::array<Delivery, 8>;
+  struct Link {
+    std::uint64_t cut = 0;
+    bool perfect = false;
+    std::uint64_t connection = 0;
+    Instant last_arrival{};
+    // Some earlier frames, to be sent again: the node's own, and those of a process with a copy.
+    std::array<Past, 2> past{};
+  };
+
+  Link& link(std::size_t from, std::size_t to) { return links_[from * nodes_ + to]; }
+  const Link& link(std::size_t from, std::size_t to) const { return links_[from * nodes_ + to]; }
+  // Returns the frame again, or a much older one.
+  Delivery duplicate(Past& past, const Delivery& delivery, std::size_t of);
+  Duration delay(std::size_t of);
+  Bytes corrupted(const Bytes& frame, std::size_t of);
+
+  std::size_t nodes_;
+  const Background& faults_;
+  Choices& choices_;
+  FaultCounts& counts_;
+  std::vector<Link> links_;
+};
+
+}  // namespace anchor::sim

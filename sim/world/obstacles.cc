@@ -1,0 +1,135 @@
+#include "sim/world/obstacles.h"
+
+#include <algorithm>
+
+#include "core/replica/locks.h"
+
+namespace anchor::sim {
+
+std::string Obstacles::to(const Action& action) const {
+  return std::visit([this](const auto& kind) { return to_kind(kind); }, action);
+}
+
+std::string Obstacles::unless_stored(Server server) const {
+  const Node& node = state_.nodes[server.number];
+  return node.disk ? "" : node.id.name() + " has no data; add it first";
+}
+
+std::string Obstacles::unless_up(Server server) const {
+  const Node& node = state_.nodes[server.number];
+  return node.disk && !node.up() ? node.id.name() + " is down" : unless_stored(server);
+}
+
+std::string Obstacles::to_kind(const Restart& restart) const {
+  const Node& node = state_.nodes[restart.server.number];
+  return node.up() ? node.id.name() + " is running" : unless_stored(restart.server);
+}
+
+std::string Obstacles::to_kind(const Configure& configure) const {
+  const raft::Options& usual = state_.setup.raft;
+  const Duration timeout = configure.election_timeout.value_or(usual.election_timeout);
+  const bool near = timeout >= usual.election_timeout / 2 && timeout <= 2 * usual.election_timeout;
+  if (near && 3 * usual.heartbeat_interval < timeout) return {};
+  return "the election timeout must be from half to twice that of the others, and above three "
+         "heartbeat intervals";
+}
+
+std::string Obstacles::to_kind(const JumpClock& /*jump*/) const {
+  return state_.setup.clock_jumps ? "" : "the setup promises that clocks do not jump";
+}
+
+std::string Obstacles::to_kind(const Move& move) const {
+  const Node& node = state_.nodes[move.server.number];
+  return node.paused ? node.id.name() + " is paused" : unless_up(move.server);
+}
+
+// Also true while a node still needs a correct state: if the leader were damaged meanwhile, the
+// node would get the leader's damaged state.
+bool Obstacles::any_damaged() const {
+  return std::ranges::any_of(state_.nodes, [](const Node& node) {
+    if (node.damaged || node.starts_damaged || (node.up() && !node.replica->serves())) return true;
+    return node.disk &&
+           node.disk->image().stable.hard_state.distrusted > node.disk->image().snapshot.index;
+  });
+}
+
+// A majority must stay right. A server that lacks entries might be sent a snapshot of a state whose
+// damage has not been detected yet, so logs must stay whole.
+std::string Obstacles::to_kind(const Damage& damage) const {
+  const Setup& setup = state_.setup;
+  if (!setup.damaged_states || setup.nodes < 3 ||
+      setup.raft.trailing_bytes < raft::Options().trailing_bytes ||
+      setup.background.damaged_record_ppm != 0) {
+    return "damage is repaired only among three or more servers whose logs stay whole";
+  }
+  return any_damaged() ? "another state is still damaged" : unless_up(damage.server);
+}
+
+std::string Obstacles::to_kind(const Wipe& wipe) const {
+  if (state_.setup.damaged_states) return "a damaged state needs all other servers for its repair";
+  return unless_stored(wipe.server);
+}
+
+std::string Obstacles::to_kind(const CopyDisk& copy) const {
+  return state_.copy.up() ? "a copy is running" : unless_stored(copy.server);
+}
+
+std::string Obstacles::to_kind(const StartCopy& /*start*/) const {
+  if (state_.setup.damaged_states) return "a copy may have a damaged state";
+  return copies_.known_outdated() ? ""
+                                  : "there is no copy that all other members know to be outdated";
+}
+
+bool Obstacles::all_is_well() const {
+  const auto leader = state_.leader();
+  if (!leader || transport_.disturbed() || desk_.last_change() ||
+      state_.setup.background != Background())
+    return false;
+  return std::ranges::all_of(state_.nodes, [&](const Node& node) {
+    if (!node.up()) return !node.disk;
+    const auto known = node.replica->raft().leader();
+    return known && known->peer.id == state_.nodes[*leader].id && !node.paused && !node.doom &&
+           node.slow_disk == Duration() && node.room == Room::kAmple &&
+           !node.replica->raft().transferring();
+  });
+}
+
+std::string Obstacles::to_kind(const Clone& clone) const {
+  if (!all_is_well() || state_.setup.damaged_states || state_.setup.nodes < 3)
+    return "a clone is harmless only while three or more servers follow one leader, without faults";
+  return to_kind(CopyDisk{clone.server});
+}
+
+std::string Obstacles::to_kind(const Request& request) const {
+  const auto* read = std::get_if<Read>(&request.body);
+  if (read != nullptr && read->consistency == Consistency::kLease && !leases_promised(state_.setup))
+    return "lease reads need clocks that keep to the maximum drift";
+  if (const auto* command = std::get_if<kv::Command>(&request.body)) {
+    const auto* put = std::get_if<kv::Put>(&command->body);
+    const auto* erase = std::get_if<kv::Delete>(&command->body);
+    if ((put != nullptr && Locks::name_of(put->key)) ||
+        (erase != nullptr && Locks::name_of(erase->key)))
+      return "the checks take this key for one of a lock";
+  }
+  const auto* admin = std::get_if<raft::AdminRequest>(&request.body);
+  if (state_.setup.damaged_states && admin != nullptr &&
+      !std::holds_alternative<raft::TransferLeadership>(*admin))
+    return "a damaged state needs all other servers for its repair";
+  return unless_up(request.server);
+}
+
+std::string Obstacles::to_kind(const Abandon& abandon) const {
+  const bool open = std::ranges::any_of(
+      state_.nodes, [&](const Node& node) { return node.requests.contains(abandon.request); });
+  return open ? "" : "the request was answered";
+}
+
+std::string Obstacles::to_kind(const Watch& watch) const {
+  const Node& node = state_.nodes[watch.server.number];
+  if (watch.range.empty()) return "the range is empty";
+  if (node.up() && (!node.replica->serves() || !node.replica->rights_known()))
+    return node.id.name() + " serves no watches now";
+  return unless_up(watch.server);
+}
+
+}  // namespace anchor::sim

@@ -1,0 +1,230 @@
+#include "sim/world/processes.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/raft/snapshot.h"
+#include "sim/world/violation.h"
+
+namespace anchor::sim {
+
+Processes::Processes(WorldState& state, Transport& transport, RequestDesk& desk)
+    : state_(state),
+      transport_(transport),
+      desk_(desk),
+      disks_(state, transport),
+      addresses_(state, desk) {
+  state.take_turn = [this](Node& node) { take_turn(node); };
+  state.start = [this](Node& node) { start(node); };
+  state.reached = [this](Node& node, CrashMoment moment) {
+    if (!is_doomed(node, moment)) return;
+    state_.count(FaultCounts::kCrashesBetweenWrites);
+    meet_doom(node);
+  };
+}
+
+// --- Starting and ending ------------------------------------------------------------------------
+
+void Processes::start(Node& node) {
+  if (node.up() || !node.disk) return;
+  const Setup& setup = state_.setup;
+  const DiskImage& image = node.disk->image();
+  const codec::StableState stored = image.stable;
+  storage::RecoveredMember recovered = node.disk->boot(setup.raft.tail_bytes);
+  state_.note(node, "starts, boot " + std::to_string(recovered.raft.boot.value()));
+  damage(node, recovered.store);
+  recovered.raft.start_number = ++starts_;
+  node.replica.emplace(
+      replica_options(setup, node.options.election_timeout.value_or(setup.raft.election_timeout),
+                      state_.choices.draw(Stream::kSetup, node.number)),
+      std::move(recovered.raft), std::move(recovered.store));
+  const raft::Raft& raft = node.replica->raft();
+  raft::ServerStart hello = raft.state().start;
+  // An old version cannot open a newer directory.
+  hello.feature_level = std::max(node.options.feature_level, image.features.level);
+  node.start = std::make_shared<const raft::ServerStart>(std::move(hello));
+  node.accepted.clear();
+  node.said.clear();
+  state_.tell(&Witness::booted, node, stored);
+  state_.count(FaultCounts::kEntriesReplayed,
+               node.replica->applied_index() - raft.state().snapshot_index());
+  if (node.room != Room::kAmple) report_room(node);
+  node.peers = PeerBook(Node::kFarewell);
+  node.peers.follow(raft, state_.now());
+  node.search.emplace(PeerSearch::Options{.cluster_id = kClusterId,
+                                          .self = node.id,
+                                          .seed = starts_,
+                                          .patience = 2 * setup.raft.election_timeout});
+  state_.wake(node, state_.now());
+  if (node.is_copy) return;
+  addresses_.tend(node);
+  // Applying the log takes no simulated time, so the clients would never meet this state.
+  if (node.replica->applied_index() < image.features.access_index)
+    desk_.submit(node, {.body = Read{"k0", Consistency::kStale}});
+}
+
+void Processes::damage(Node& node, kv::Store& store) {
+  node.damaged = node.damaged && damaged_snapshots_.contains(node.disk->snapshots().digest());
+  const auto damage = std::exchange(node.starts_damaged, std::nullopt);
+  if (!damage) return;
+  const std::uint64_t sound = store.digest();
+  store.apply(damage->of_sessions ? kv::Command(kv::OpenSession{})
+                                  : kv::Command(kv::Put{"damaged", Bytes(), kv::Always{}}));
+  // A full store refuses both commands.
+  node.damaged = node.damaged || store.digest() != sound;
+}
+
+void Processes::crash(Node& node, const Crash& crash) {
+  node.doom = crash;
+  if (crash.moment != CrashMoment::kNow) return;
+  state_.count(FaultCounts::kCrashes);
+  meet_doom(node);
+}
+
+bool Processes::is_doomed(Node& node, CrashMoment moment) {
+  return node.doom && node.doom->moment == moment && node.doom->skips-- == 0;
+}
+
+void Processes::meet_doom(Node& node) {
+  const Crash crash = *node.doom;
+  stop(node, crash);
+  state_.start_after(crash.down, node);
+}
+
+void Processes::stop(Node& node, const Crash& how) {
+  if (!node.up()) return;
+  state_.note(node, how.power_lost ? "loses power" : "crashes");
+  node.disk->crash(how.surviving, how.power_lost, [&](std::uint64_t bound) {
+    return state_.choices.below(bound, Stream::kDiskAtCrash, node.number);
+  });
+  if (how.power_lost) {
+    node.clock.restart(state_.now(),
+                       state_.choices.between(0s, kLatestClockStart, Stream::kSetup, node.number));
+  }
+  for (Node& other : state_.nodes) {
+    if (how.power_lost || !other.up() || other.number == node.number) continue;
+    transport_.disconnect(node, other);
+    if (node.is_copy || !state_.network.connected(node.number, other.number)) continue;
+    // The end of the connection follows the messages that are on their way.
+    state_.in_process(other, state_.setup.background.delay_most, [this, &node, &other] {
+      if (!node.up()) state_.give(other, PeerUnreachable{node.id});
+    });
+  }
+  node.doom.reset();
+  node.snapshot_work = false;
+  node.replica.reset();
+  node.paused = false;
+  node.inputs.clear();
+  node.persisted.reset();
+  node.wake.reset();
+  node.deferred.clear();
+  node.watches = Watches(Node::kChangesLookedAt);
+  ++node.process_number;
+  desk_.drop_all(node);
+  state_.tell(&Witness::stopped, node);
+}
+
+void Processes::resume(Node& node) {
+  if (!std::exchange(node.paused, false)) return;
+  state_.note(node, "resumes");
+  node.wake.reset();
+  state_.wake(node, state_.now());
+}
+
+void Processes::set_room(Node& node, Room room) {
+  if (std::exchange(node.room, room) == room) return;
+  state_.note(node, room == Room::kAmple         ? "has free disk space and memory again"
+                    : room == Room::kShortOfDisk ? "has little disk space left"
+                                                 : "has little memory left");
+  if (node.up()) report_room(node);
+}
+
+void Processes::report_room(Node& node) {
+  state_.give(node, DiskRoom{node.room == Room::kShortOfDisk});
+  state_.give(node, node.room == Room::kShortOfMemory ? MemoryRoom::kShort : MemoryRoom::kAmple);
+}
+
+// --- Steps --------------------------------------------------------------------------------------
+
+void Processes::take_turn(Node& node) {
+  const Instant now = state_.now();
+  Timeline& timeline = state_.timeline;
+  timeline.count_event();
+  ++steps_;
+  if (node.persisted) {
+    const raft::WriteId durable = *std::exchange(node.persisted, std::nullopt);
+    transport_.send(node, node.deferred.durable(durable));
+    node.inputs.emplace_back(Persisted{durable});
+  }
+  Replica& replica = *node.replica;
+  const std::vector<Input> inputs = std::exchange(node.inputs, {});
+  check_busy(node, inputs.empty());
+  state_.tell(&Witness::stepping, node, inputs);
+  Output output = replica.step(node.clock.at(now), inputs);
+  follow_events(node, output);
+  const raft::Raft& raft = replica.raft();
+  node.peers.follow(raft, now);
+  if (raft.is_leader() && raft::room_of_log(raft.state()) != raft::LogRoom::kAmple)
+    writes_slowed_ = now;
+  state_.tell(&Witness::stepped, node, inputs, output);
+
+  timeline.note(static_cast<std::uint64_t>(now.time_since_epoch().count()) ^ node.number << 56);
+  timeline.note(raft.term().value() ^ raft.commit_index().value() << 32 ^
+                raft.log().last().index.value() << 16);
+  timeline.note(replica.store().digest() ^ replica.applied_index().value());
+  carry_out(node, std::move(output));
+  if (!node.up()) return;
+  node.wake.reset();
+  if (const auto deadline = replica.deadline()) state_.wake(node, node.clock.when(*deadline, now));
+}
+
+// Checks that steps without new inputs come to an end. A step may leave work to the next one, but a
+// process that always does so would run in an endless loop.
+void Processes::check_busy(Node& node, bool idle) {
+  constexpr std::uint32_t kMost = 100'000;
+  const bool again = idle && std::exchange(node.stepped, state_.now()) == state_.now();
+  node.idle_steps = again ? node.idle_steps + 1 : 0;
+  if (node.idle_steps < kMost) return;
+  violated(ExitCode::kLiveness, "due-for-ever", node.id.name() + " never runs out of work");
+}
+
+void Processes::follow_events(Node& node, const Output& output) {
+  for (const raft::Event& event : output.events) {
+    if (std::holds_alternative<raft::BecameLeader>(event)) ++elections_;
+    if (std::holds_alternative<raft::StateDropped>(event))
+      state_.count(FaultCounts::kStatesDropped);
+    if (std::holds_alternative<raft::ConfigurationAppended>(event) && node.leads())
+      members_changed_ = state_.now();
+    if (std::holds_alternative<raft::SnapshotInstalled>(event)) {
+      ++node.snapshots_installed;
+      node.damaged = false;
+      if (members_changed_ > node.snapshot_begun)
+        state_.count(FaultCounts::kSnapshotsAcrossChanges);
+    }
+  }
+  if (node.damaged && output.snapshot_save)
+    damaged_snapshots_.insert(output.snapshot_save->store.digest());
+}
+
+void Processes::carry_out(Node& node, Output output) {
+  const bool doomed = is_doomed(node, CrashMoment::kInStep) ||
+                      (!output.events.empty() && is_doomed(node, CrashMoment::kInChange)) ||
+                      (output.persist && is_doomed(node, CrashMoment::kInWrite));
+  const std::uint64_t parts = doomed ? node.doom->parts : Crash::kParts;
+  if (parts > 0 && output.persist) disks_.write(node, std::move(*output.persist));
+  if (parts > 1) {
+    transport_.send(node, output.messages);
+    transport_.send(node, node.deferred.hold(std::move(output.messages_after_persist)));
+    for (const raft::LogRead& read : output.log_reads) disks_.read(node, read);
+    disks_.work_on_snapshots(node, output);
+  }
+  if (parts > 2) {
+    for (const Reply& reply : output.replies) desk_.answer(node, reply);
+  }
+  if (!doomed) return;
+  state_.count(FaultCounts::kCrashesInStep);
+  meet_doom(node);
+}
+
+}  // namespace anchor::sim

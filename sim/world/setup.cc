@@ -1,0 +1,65 @@
+#include "sim/world/setup.h"
+
+#include <string>
+
+namespace anchor::sim {
+
+Result<void> check_setup(const Setup& setup) {
+  const raft::Options& raft = setup.raft;
+  const Background& background = setup.background;
+  if (setup.nodes == 0 || setup.nodes > kMostServers || setup.spares > kMostServers - setup.nodes) {
+    return failure("there must be 1 to " + std::to_string(kMostServers) +
+                   " servers, with the spares");
+  }
+  if (setup.restored_keys != 0 && (setup.nodes != 1 || setup.restored_keys > 1000))
+    return failure("a restored cluster begins with one server and at most 1,000 keys");
+  if (raft.heartbeat_interval < 1ms || 3 * raft.heartbeat_interval >= raft.election_timeout)
+    return failure(
+        "the heartbeat interval must be at least 1ms, and below a third of the election timeout");
+  if (background.delay_least > background.delay_most ||
+      background.disk_least > background.disk_most)
+    return failure("a shortest time is above its longest time");
+  if (background.straggler_ppm != 0 && background.straggler_most < background.delay_most)
+    return failure("stragglers must take longer than the longest delay");
+  if (background.drift_ppm > 500'000 || raft.max_clock_drift_ppm > 500'000)
+    return failure("clocks drift by at most 50%");
+  for (const std::uint64_t limit :
+       {raft.append_bytes, raft.window_messages, raft.window_bytes, raft.snapshot_chunk_bytes,
+        raft.snapshot_window_bytes, raft.snapshot_bytes_per_second, setup.apply_bytes,
+        setup.work_per_step, setup.snapshot_bytes, raft.uncommitted_bytes, setup.waiting_requests,
+        setup.waiting_bytes}) {
+    if (limit == 0) return failure("a limit, a window or a rate is zero");
+  }
+  if (setup.digest_interval < 1ms) return failure("the digest interval must be at least 1ms");
+  if (raft.log_bytes / 6 < setup.snapshot_bytes)
+    return failure("the log must have room for six times the entries between two snapshots");
+  // Otherwise the leader delays writes for as long as it keeps the log for a follower.
+  const bool small_log = raft.log_bytes < raft::Options().log_bytes;
+  if (small_log && raft.log_bytes / 8 < setup.snapshot_bytes + raft.trailing_bytes)
+    return failure("a small log must have room for eight times the entries that it keeps anyway");
+  return {};
+}
+
+Replica::Options replica_options(const Setup& setup, Duration election_timeout,
+                                 std::uint64_t seed) {
+  raft::Options raft = setup.raft;
+  raft.election_timeout = election_timeout;
+  if (setup.defers_snapshots) raft.deferred_bytes = raft.log_bytes / 4;
+  return {.raft = raft,
+          .seed = seed,
+          .leader_wait = 4 * setup.raft.election_timeout,
+          .waiting_requests = setup.waiting_requests,
+          .waiting_bytes = setup.waiting_bytes,
+          .apply_bytes = setup.apply_bytes,
+          .work_per_step = setup.work_per_step,
+          // There are few leases. With this limit they are still loaded in several steps.
+          .leases_per_step = 2,
+          .snapshot_bytes = setup.snapshot_bytes,
+          .long_log_bytes = setup.long_log_bytes,
+          .two_states_bytes = setup.two_states_bytes,
+          .dropped_history_bytes = 1000,
+          .digest_interval = setup.digest_interval,
+          .check_invariants = true};
+}
+
+}  // namespace anchor::sim

@@ -1,0 +1,87 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "core/base/result.h"
+#include "core/base/time.h"
+#include "core/replica/replica.h"
+
+namespace anchor::sim {
+
+// Delays and faults that are not actions: the world draws them from its seed.
+struct Background {
+  // For each message.
+  std::uint32_t loss_ppm = 0;
+  std::uint32_t duplicate_ppm = 0;
+  std::uint32_t corrupt_ppm = 0;
+  Duration delay_least = 50us;
+  Duration delay_most = 300us;
+  // Some messages take much longer, and others overtake them.
+  std::uint32_t straggler_ppm = 0;
+  Duration straggler_most{};
+  // Messages on one link arrive in the order in which they were sent, as over one TCP connection.
+  bool ordered_links = false;
+
+  Duration disk_least = 100us;
+  Duration disk_most = 400us;
+  // Probability that a read of old entries finds a damaged record.
+  std::uint32_t damaged_record_ppm = 0;
+  // Probability that the saving of a snapshot fails after a few operations.
+  std::uint32_t failed_save_ppm = 0;
+  // Maximum clock drift, fast or slow. If `drift_at_bound`, each clock drifts by exactly this much.
+  std::uint32_t drift_ppm = 0;
+  bool drift_at_bound = false;
+
+  friend bool operator==(const Background&, const Background&) = default;
+};
+
+// Maximum number of servers, including spares.
+inline constexpr std::size_t kMostServers = 16;
+
+// What a world is made from. It is the head of a trace.
+struct Setup {
+  std::uint64_t seed = 1;
+  std::size_t nodes = 3;
+  // Servers that do not exist at first and may be added.
+  std::size_t spares = 0;
+  // If not zero, the first server starts from a backup with this many keys.
+  std::size_t restored_keys = 0;
+
+  raft::Options raft{};
+  std::uint64_t apply_bytes = 1 << 20;
+  std::uint64_t work_per_step = 64 << 10;
+  std::size_t waiting_requests = 100'000;
+  std::size_t waiting_bytes = 128 << 20;
+  std::uint64_t snapshot_bytes = 64 << 20;
+  // Whether a snapshot that is larger than that waits for more entries.
+  bool defers_snapshots = false;
+  std::uint64_t long_log_bytes = 0;
+  std::uint64_t two_states_bytes = UINT64_MAX;
+  Duration digest_interval = 10s;
+
+  Background background{};
+  // Whether states may be damaged. Answers are not checked then, because those before the detection
+  // may be wrong.
+  bool damaged_states = false;
+  bool clock_jumps = false;
+  // Checks leaders' leases although the clocks are not sound, to show that the limit is needed.
+  bool trusts_any_clock = false;
+};
+
+// Fails if servers would refuse these options, or if their limits contradict each other.
+Result<void> check_setup(const Setup& setup);
+
+// Returns whether clocks never jump and drift within the bound.
+inline bool clocks_sound(const Setup& setup) {
+  return !setup.clock_jumps && setup.background.drift_ppm <= setup.raft.max_clock_drift_ppm;
+}
+
+// Returns whether lease reads may be sent, and must be linearizable.
+inline bool leases_promised(const Setup& setup) {
+  return clocks_sound(setup) || setup.trusts_any_clock;
+}
+
+Replica::Options replica_options(const Setup& setup, Duration election_timeout, std::uint64_t seed);
+
+}  // namespace anchor::sim

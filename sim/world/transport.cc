@@ -1,0 +1,238 @@
+#include "sim/world/transport.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "core/codec/message_codec.h"
+#include "core/raft/peer_checks.h"
+#include "sim/world/violation.h"
+
+namespace anchor::sim {
+
+// --- Sending ------------------------------------------------------------------------------------
+
+void Transport::send(Node& node, const std::vector<raft::Message>& messages) {
+  for (const raft::Message& message : messages) {
+    state_.tell(&Witness::sending, node, message);
+    const Bytes frame = codec::encode_message(kClusterId, message);
+    std::uint64_t header = 0;
+    std::memcpy(&header, frame.data(), sizeof header);
+    state_.timeline.note(header);
+    post(node, route(node, message.to), message, frame);
+  }
+}
+
+// Returns the process that a message reaches. A process with a copy gets what is sent to its
+// address, unless the original process runs at the same address.
+Node& Transport::route(const Node& sender, const raft::Peer& to) {
+  const auto original = std::ranges::find(state_.nodes, to.id, &Node::id);
+  ANCHOR_ASSERT(original != state_.nodes.end());
+  Node& copy = state_.copy;
+  if (!copy.up() || copy.id != to.id) return *original;
+  const auto dialled = sender.peers.addresses().find(to.id);
+  const bool to_original = original->up() && original->address == copy.address;
+  const bool to_copy =
+      dialled != sender.peers.addresses().end() && dialled->second == copy.address && !to_original;
+  return to_copy ? copy : *original;
+}
+
+// A node can answer a peer that its configurations do not list only if the peer has connected, or,
+// if the peer was removed, in reply to its hello.
+bool Transport::reaches(Node& node, const raft::Message& message, const Node& receiver) {
+  const auto said = node.said.find(message.to);
+  node.peers.reach(node.replica->raft(), message.to,
+                   said == node.said.end() ? nullptr : &said->second, state_.now());
+  if (std::holds_alternative<raft::NotMember>(message.body)) return true;
+  const auto dialled = node.peers.addresses().find(message.to.id);
+  return dialled != node.peers.addresses().end() && dialled->second == receiver.address;
+}
+
+void Transport::post(Node& from, Node& to, const raft::Message& message, const Bytes& frame) {
+  const auto ends = [&](Fate fate) {
+    state_.tell(&Witness::passed, Passage{from, to, state_.now(), frame, fate});
+  };
+  if (!reaches(from, message, to)) return ends(Fate::kNoAddress);
+  if (state_.network.is_cut(from.number, to.number)) {
+    state_.count(FaultCounts::kCut);
+    return ends(Fate::kCut);
+  }
+  if (const auto rule = take_rule(from, to, message)) {
+    state_.count(FaultCounts::kIntercepted);
+    if (rule->effect == Intercept::Effect::kDrop) return ends(Fate::kDropped);
+    hold(from, to, frame, rule->late);
+    if (rule->effect == Intercept::Effect::kDelay) return;
+  }
+  auto deliveries = state_.network.send(from.number, to.number, frame, state_.now(), from.is_copy);
+  if (deliveries.empty()) ends(Fate::kLost);
+  for (Delivery& each : deliveries) {
+    const Instant arrives = each.at;
+    state_.timeline.at(arrives, [this, &from, &to, sender = from.start,
+                                 delivery = std::move(each)] {
+      arrive(from, to, sender, delivery, state_.network.alive(from.number, to.number, delivery));
+    });
+  }
+}
+
+std::optional<Intercept> Transport::take_rule(const Node& from, const Node& to,
+                                              const raft::Message& message) {
+  if (rules_.empty()) return std::nullopt;
+  rules_.remove_if([&](const Rule& rule) {
+    const bool elected = rule.intercept.until_elected && state_.leader({~rule.intercept.from.bits});
+    return rule.left == 0 || rule.until < state_.now() || elected;
+  });
+  for (Rule& rule : rules_) {
+    const Intercept& wanted = rule.intercept;
+    if (!wanted.from.has(from.number) || !wanted.to.has(to.number) ||
+        (wanted.kind != MessageKind::kAny && wanted.kind != kind_of(message)) ||
+        (wanted.term && wanted.term != message.term) ||
+        (wanted.index && wanted.index != index_of(message))) {
+      continue;
+    }
+    --rule.left;
+    return wanted;
+  }
+  return std::nullopt;
+}
+
+// A held message outlives its connection, since Raft must bear any delay.
+void Transport::hold(Node& from, Node& to, const Bytes& frame, Duration late) {
+  const Delivery delivery{state_.now() + late, frame, frame, state_.now()};
+  held_until_ = std::max(held_until_, delivery.at);
+  state_.timeline.at(delivery.at, [=, this, &from, &to, sender = from.start, calms = state_.calms] {
+    arrive(from, to, sender, delivery, calms == state_.calms);
+  });
+}
+
+// --- Receiving ----------------------------------------------------------------------------------
+
+void Transport::arrive(Node& from, Node& to, const Start& sender, const Delivery& delivery,
+                       bool connected) {
+  // What a process with a copy has sent is lost when the process ends, as its connections are.
+  const bool broken = !connected || (from.is_copy && from.start != sender);
+  const Fate fate = !to.up() ? Fate::kReceiverDown
+                    : broken ? Fate::kConnectionBroken
+                             : receive(from, to, sender, delivery.frame);
+  state_.tell(&Witness::passed, Passage{from, to, delivery.sent, delivery.intact, fate});
+}
+
+Fate Transport::receive(Node& from, Node& to, const Start& sender, const Bytes& frame) {
+  state_.timeline.count_event();
+  if (!welcomes(to, from, *sender)) return Fate::kRefused;
+  // A damaged frame must be detected here and must not pass for another message.
+  auto message = codec::decode_message(kClusterId, frame);
+  if (!message) return Fate::kCorrupted;
+  // The sender gave its address in the hello that began the connection.
+  to.said[message->from] = from.address;
+  state_.give(to, PeerMessage{std::move(*message)});
+  return Fate::kDelivered;
+}
+
+// Returns whether the node accepts the connection. A connection begins with a hello, which says
+// from what state the sender started.
+bool Transport::welcomes(Node& node, Node& sender, const raft::ServerStart& start) {
+  const raft::Raft& raft = node.replica->raft();
+  const auto removed_at = raft::removed_at(raft, start.peer);
+  const auto accepted = node.accepted.find(start.peer);
+  if (accepted != node.accepted.end() && accepted->second == start.number) {
+    // A removed member keeps its connection for as long as it still gets answers.
+    if (!removed_at || node.peers.addresses().contains(start.peer.id)) return true;
+    node.accepted.erase(accepted);
+    node.said.erase(start.peer);
+    state_.give(node, PeerDisconnected{start});
+  }
+  const auto refusal = raft::refuse_hello(raft, kClusterId, node.id, start);
+  if (!refusal) {
+    node.accepted[start.peer] = start.number;
+    state_.give(node, PeerConnected{start});
+    return true;
+  }
+  const bool runs = sender.up() && *sender.start == start;
+  if (runs && removed_at && state_.network.connected(node.number, sender.number)) {
+    sender.peers.told_removed(node.id);
+    state_.give(sender, PeerMessage{{.from = node.start->peer,
+                                     .from_boot = node.start->boot,
+                                     .to = start.peer,
+                                     .term = {},
+                                     .body = raft::NotMember{*removed_at}}});
+  }
+  if (!runs || refusal->kind != raft::HelloRefusal::Kind::kOutdated) return false;
+  // A copy may refuse the other members too, which has no effect on them.
+  if (!sender.is_copy) {
+    check(node.is_copy, "refuses-no-newest-directory", node.id.name() + ": " + refusal->reason);
+    return false;
+  }
+  state_.note(sender, "is refused: " + refusal->reason);
+  state_.end_copy();
+  return false;
+}
+
+// --- Actions ------------------------------------------------------------------------------------
+
+void Transport::disconnect(const Node& process, Node& node) {
+  const raft::ServerStart& start = *process.start;
+  const auto accepted = node.accepted.find(start.peer);
+  if (accepted == node.accepted.end() || accepted->second != start.number) return;
+  node.accepted.erase(accepted);
+  node.said.erase(start.peer);
+  state_.give(node, PeerDisconnected{start});
+}
+
+void Transport::reset(Node& from, Node& to) {
+  state_.count(FaultCounts::kResets);
+  state_.network.reset(from.number, to.number);
+  if (!from.up()) return;
+  state_.give(from, PeerUnreachable{to.id});
+  if (to.up()) disconnect(from, to);
+}
+
+void Transport::connect_to(Node& node) {
+  for (Node& other : state_.nodes) {
+    if (&other == &node || !other.up() || other.paused) continue;
+    if (state_.network.connected(other.number, node.number)) welcomes(node, other, *other.start);
+  }
+}
+
+void Transport::cut(const Cut& cut) {
+  state_.count(FaultCounts::kPartitions);
+  const std::uint64_t number = state_.counts.of[FaultCounts::kPartitions];
+  for (std::size_t from = 0; from < state_.nodes.size(); ++from) {
+    for (std::size_t to = 0; to < state_.nodes.size(); ++to) {
+      if (from == to || !cut.first.has(from) || !cut.second.has(to)) continue;
+      state_.network.cut(from, to, number);
+      if (!cut.one_way) state_.network.cut(to, from, number);
+    }
+  }
+  state_.tell(&Witness::links_changed);
+  state_.undo_after(cut.lasts, [this, number] {
+    state_.network.heal(number);
+    state_.tell(&Witness::links_changed);
+  });
+}
+
+void Transport::intercept(const Intercept& intercept) {
+  rules_.push_back({intercept, intercept.count.value_or(intercept.lasts ? UINT64_MAX : 1),
+                    intercept.lasts ? state_.now() + *intercept.lasts : Instant::max()});
+}
+
+void Transport::heal() {
+  state_.network.heal();
+  rules_.clear();
+  state_.tell(&Witness::links_changed);
+}
+
+void Transport::calm(Servers servers) {
+  rules_.clear();
+  held_until_ = {};
+  for (std::size_t from = 0; from < state_.nodes.size(); ++from) {
+    for (std::size_t to = 0; to < state_.nodes.size(); ++to) {
+      if (servers.has(from) && servers.has(to)) state_.network.make_perfect(from, to);
+    }
+  }
+}
+
+bool Transport::disturbed() const {
+  return state_.network.any_cut() || !rules_.empty() || held_until_ > state_.now();
+}
+
+}  // namespace anchor::sim

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <vector>
+
+#include "sim/world/world_state.h"
+
+namespace anchor::sim {
+
+// Carries the nodes' messages over the network, and accepts their connections as a server does.
+class Transport {
+ public:
+  explicit Transport(WorldState& state) : state_(state) {}
+
+  void send(Node& node, const std::vector<raft::Message>& messages);
+  // Tells the node that the process's connection to it has ended.
+  void disconnect(const Node& process, Node& node);
+  void reset(Node& from, Node& to);
+  void connect_to(Node& node);
+
+  // Both require: the sets have no roles.
+  void cut(const Cut& cut);
+  void intercept(const Intercept& intercept);
+  void heal();
+  void calm(Servers servers);
+  // Returns whether messages may be lost or late because of an action.
+  bool disturbed() const;
+
+ private:
+  using Start = std::shared_ptr<const raft::ServerStart>;
+  struct Rule {
+    Intercept intercept;
+    std::uint64_t left = 0;
+    Instant until;
+  };
+
+  bool reaches(Node& node, const raft::Message& message, const Node& receiver);
+  Node& route(const Node& sender, const raft::Peer& to);
+  // Returns the rule that decides about the message, and uses it up.
+  std::optional<Intercept> take_rule(const Node& from, const Node& to,
+                                     const raft::Message& message);
+  void post(Node& from, Node& to, const raft::Message& message, const Bytes& frame);
+  void hold(Node& from, Node& to, const Bytes& frame, Duration late);
+  void arrive(Node& from, Node& to, const Start& sender, const Delivery& delivery, bool connected);
+  Fate receive(Node& from, Node& to, const Start& sender, const Bytes& frame);
+  bool welcomes(Node& node, Node& sender, const raft::ServerStart& start);
+
+  WorldState& state_;
+  std::list<Rule> rules_;
+  Instant held_until_{};
+};
+
+}  // namespace anchor::sim

@@ -1,0 +1,179 @@
+#include "sim/world/world.h"
+
+#include <algorithm>
+#include <string>
+
+#include "core/base/text.h"
+#include "sim/world/first_disks.h"
+#include "sim/world/obstacles.h"
+
+namespace anchor::sim {
+namespace {
+
+bool is_of_client(const Action& action) {
+  const auto* request = std::get_if<Request>(&action);
+  if (request != nullptr) return !std::holds_alternative<raft::AdminRequest>(request->body);
+  return std::holds_alternative<Abandon>(action) || std::holds_alternative<Watch>(action) ||
+         std::holds_alternative<Connect>(action);
+}
+
+}  // namespace
+
+void World::start() {
+  if (setup().restored_keys != 0) state_.count(FaultCounts::kRestores);
+  for (std::size_t number = 0; number < setup().nodes; ++number)
+    state_.nodes[number].disk.emplace(founder_disk(setup(), number));
+  for (Node& node : state_.nodes) processes_.start(node);
+}
+
+Result<void> World::perform(const Action& action) {
+  Action resolved = action;
+  if (auto found = resolve(resolved); !found) return found;
+  std::string obstacle = Obstacles(state_, transport_, desk_, copies_).to(resolved);
+  if (!obstacle.empty()) return failure(std::move(obstacle));
+  state_.tell(&Witness::performing, action, desk_.next_id());
+  state_.timeline.count_event();
+  state_.timeline.note(action.index());
+  if (copies_.clone_runs() && !is_of_client(action)) copies_.end();
+  std::visit([this](const auto& kind) { carry_out(kind); }, resolved);
+  return {};
+}
+
+// --- Roles --------------------------------------------------------------------------------------
+
+Result<std::size_t> World::number_of(Server server) const {
+  if (server.number < nodes().size()) return server.number;
+  if (server.number == Server::kLeader) {
+    if (const auto found = leader()) return *found;
+    return failure("no server leads");
+  }
+  if (server.number != Server::kFollower)
+    return failure(id_of(server.number).name() + " does not exist");
+  const auto follower = std::ranges::find_if(nodes(), [](const Node& node) {
+    return node.up() && !node.leads() && node.replica->raft().leader();
+  });
+  if (follower == nodes().end()) return failure("no server follows a leader");
+  return follower->number;
+}
+
+Result<void> World::resolve(Server& server) const {
+  const auto number = number_of(server);
+  if (!number) return std::unexpected(number.error());
+  server.number = *number;
+  return {};
+}
+
+Result<void> World::resolve(Servers& first, Servers& second) const {
+  for (Servers* set : {&first, &second}) {
+    for (Server role : {Server{Server::kLeader}, Server{Server::kFollower}}) {
+      if (!set->has(role.number)) continue;
+      if (auto found = resolve(role); !found) return found;
+      set->add(role.number);
+    }
+  }
+  if (second.has(Servers::kOthers)) second.bits |= ~first.bits;
+  return {};
+}
+
+Result<void> World::resolve(Action& action) const {
+  if (auto* cut = std::get_if<Cut>(&action)) return resolve(cut->first, cut->second);
+  if (auto* intercept = std::get_if<Intercept>(&action))
+    return resolve(intercept->from, intercept->to);
+  if (auto* calm = std::get_if<Calm>(&action)) return resolve(calm->servers, calm->servers);
+  if (auto* reset = std::get_if<Reset>(&action)) {
+    if (auto found = resolve(reset->from); !found) return found;
+    if (auto found = resolve(reset->to); !found) return found;
+    if (reset->from.number == reset->to.number)
+      return failure("a server has no connection to itself");
+  }
+  return std::visit(
+      [this](auto& kind) -> Result<void> {
+        if constexpr (requires { kind.server; }) return resolve(kind.server);
+        return {};
+      },
+      action);
+}
+
+// --- Actions ------------------------------------------------------------------------------------
+
+void World::carry_out(const Pause& pause) {
+  Node& node = at(pause.server);
+  state_.count(FaultCounts::kPauses);
+  node.paused = true;
+  state_.note(node, "pauses");
+  state_.undo_unless_replaced(node.pauses, pause.lasts, [this, &node] { processes_.resume(node); });
+}
+
+void World::carry_out(const JumpClock& jump) {
+  Node& node = at(jump.server);
+  state_.count(FaultCounts::kClockJumps);
+  state_.note(node, "has its clock jump by " + duration_text(jump.forward));
+  node.clock.jump(now(), jump.forward);
+  // Timers run on another clock and are late at worst: the node notices the jump at its next turn.
+  if (node.up())
+    state_.wake(node, now() + state_.choices.between(0us, 10ms, Stream::kTurn, node.number));
+}
+
+void World::carry_out(const Move& move) {
+  Node& node = at(move.server);
+  state_.count(FaultCounts::kMoves);
+  processes_.stop(node);
+  node.address = node.id.name() + ":" + std::to_string(++state_.last_port);
+  state_.note(node, "moves to " + node.address);
+  processes_.start(node);
+}
+
+void World::carry_out(const SlowDisk& slow) {
+  Node& node = at(slow.server);
+  state_.count(FaultCounts::kSlowDisks);
+  node.slow_disk = slow.most;
+  state_.note(node, "has a slow disk");
+  state_.undo_unless_replaced(node.slow_disks, slow.lasts, [this, &node] { speed_up_disk(node); });
+}
+
+void World::speed_up_disk(Node& node) {
+  if (std::exchange(node.slow_disk, {}) != Duration()) state_.note(node, "has a fast disk again");
+}
+
+void World::carry_out(const SetRoom& room) {
+  Node& node = at(room.server);
+  if (room.room != Room::kAmple)
+    state_.count(room.room == Room::kShortOfDisk ? FaultCounts::kDiskShortages
+                                                 : FaultCounts::kMemoryShortages);
+  processes_.set_room(node, room.room);
+  state_.undo_unless_replaced(node.shortages, room.lasts,
+                              [this, &node] { processes_.set_room(node, Room::kAmple); });
+}
+
+void World::carry_out(const Wipe& wipe) {
+  Node& node = at(wipe.server);
+  const auto leads = leader();
+  if (leads && nodes()[*leads].replica->raft().configuration().has(node.disk->image().stable.self))
+    state_.count(FaultCounts::kLostDisks);
+  last_wipe_ = now();
+  processes_.stop(node);
+  state_.tell(&Witness::wiping, node);
+  node.disk.reset();
+  state_.note(node, "is wiped");
+}
+
+void World::carry_out(const Damage& damage) {
+  Node& node = at(damage.server);
+  state_.count(FaultCounts::kDamages);
+  processes_.stop(node);
+  node.starts_damaged = damage;
+  state_.start_after(damage.down, node);
+}
+
+void World::carry_out(const Calm& calm) {
+  ++state_.calms;
+  copies_.end();
+  transport_.calm(calm.servers);
+  desk_.forget_joiners();
+  for (Node& node : state_.nodes) {
+    node.doom.reset();
+    speed_up_disk(node);
+  }
+}
+
+}  // namespace anchor::sim

@@ -1,0 +1,239 @@
+#include "sim/trace/trace.h"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <string>
+
+#include "core/base/random.h"
+#include "sim/trace/grammar.h"
+#include "sim/trace/shrink.h"
+#include "tests/paths.h"
+#include "tests/sim/traces.h"
+
+namespace anchor::sim::trace_test {
+namespace {
+
+class RecordedRun : public testing::TestWithParam<std::size_t> {};
+
+TEST_P(RecordedRun, HasSameHashWhenItsTextIsReplayed) {
+  const auto [result, trace] =
+      record({.seed = 2 + GetParam(), .time = 3s, .profile = &profiles()[GetParam()]});
+  const std::string text = trace_text(trace);
+  EXPECT_EQ(trace_text(parsed(text)), text);
+  const SimulationResult again = replay(parsed(text));
+  EXPECT_EQ(again.hash, result.hash);
+  EXPECT_EQ(again.events, result.events);
+}
+
+INSTANTIATE_TEST_SUITE_P(Trace, RecordedRun, testing::Range<std::size_t>(0, profiles().size()),
+                         [](const auto& each) { return std::string(profiles()[each.param].name); });
+
+TEST(Trace, RecordingDoesNotChangeRun) {
+  const SimulationOptions options{.seed = 2, .time = 3s, .profile = find_profile("default")};
+  EXPECT_EQ(record(options).result.hash, simulate(options).hash);
+}
+
+TEST(Trace, NoRemovalOfLinesInventsViolation) {
+  Random random(1);
+  for (const char* profile : {"access", "copies", "clones", "damage", "members", "restored"}) {
+    Trace trace = record({.seed = 3, .time = 4s, .profile = find_profile(profile)}).trace;
+    std::erase_if(trace.lines, [&](const TraceLine& line) {
+      return line.verb() != "recover" && random.one_in(3);
+    });
+    const auto violation = replay(trace).violation;
+    EXPECT_FALSE(violation) << profile << ": " << violation->invariant;
+  }
+}
+
+TEST(Trace, RegressionsHold) {
+  std::size_t count = 0;
+  for (const auto& file : std::filesystem::directory_iterator(source_path("tests/regressions"))) {
+    const std::string text = file_text(file.path());
+    EXPECT_TRUE(text.contains("expect ")) << file.path();
+    EXPECT_EQ(verdict_of(parsed(text)), "held") << file.path();
+    ++count;
+  }
+  EXPECT_GT(count, 5U);
+}
+
+TEST(Trace, ManualNamesEveryVerbAndSetting) {
+  const std::string manual = file_text(source_path("docs/internals/traces.md"));
+  for (const std::string& verb : all_verbs())
+    EXPECT_TRUE(manual.contains("`" + verb + "`") || manual.contains("`" + verb + " ")) << verb;
+}
+
+TEST(Trace, MistakeIsReportedWithItsLine) {
+  const auto expect = [](const std::string& lines, const std::string& message) {
+    const auto trace = parse_trace("anchor-trace 1\r\n\n# a comment\n" + lines);
+    ASSERT_FALSE(trace) << lines;
+    EXPECT_TRUE(trace.error().message.starts_with(message)) << trace.error().message;
+  };
+  expect("crahs n1", "4: unknown word 'crahs'; did you mean 'crash'?");
+  expect("crash n4", "4: 'n4' does not exist");
+  expect("crash", "4: expected a server after 'crash'");
+  expect("crash n1 powr", "4: unexpected 'powr'; did you mean 'power'?");
+  expect("cut n1 n2", "4: expected 'from' after 'n1'");
+  expect("heal\nservers 5", "5: 'servers' belongs to the head");
+  expect("2s heal\n1s heal", "5: the time is before");
+  expect("2s", "4: expected a step");
+  expect("wait 5", "4: '5'");
+  expect("wait 2h", "4: '2h'");
+  expect("expect answer okay", "4: unexpected 'okay'");
+  expect("put k \"v", "4: a quote is not closed");
+  expect("put k v lease l", "4: no earlier request is named 'l'");
+  expect("txn then (put k v", "4: a parenthesis is not closed");
+  expect("put k v)", "4: unexpected ')'");
+  expect("servers 3\nheartbeat-interval 200ms\nheal", "5: in the head: the heartbeat interval");
+  expect("servers 17", "4: in the head: there must be 1 to 16 servers");
+  expect("\x1b[2J", "4: unknown word '\\x1b[2J'");
+  std::string deep = "txn";
+  for (int depth = 0; depth < 10'000; ++depth) deep += " then (txn";
+  expect(deep, "4: too many parentheses");
+  EXPECT_TRUE(
+      parse_trace("anchor-trace 0\n").error().message.starts_with("1: the trace has format '0'"));
+  EXPECT_TRUE(parse_trace("").error().message.starts_with("1: a trace begins with"));
+}
+
+TEST(Trace, AnyBytesSurviveAsOneHarmlessWord) {
+  Random random(1);
+  for (int round = 0; round < 2000; ++round) {
+    std::string bytes(random.below(6), ' ');
+    for (char& c : bytes)
+      c = random.one_in(2) ? "\"\\#( x"[random.below(6)] : static_cast<char>(random.below(256));
+    const std::string word = word_of(bytes);
+    EXPECT_EQ(harmless(word), word);
+    ASSERT_EQ(split_words(word), Words{word});
+    EXPECT_EQ(bytes_of_word(word), bytes);
+  }
+  EXPECT_EQ(word_of("Zoë"), "Zoë");
+  EXPECT_EQ(word_of("a\u202e"), R"("a\xe2\x80\xae")");
+}
+
+TEST(Trace, FailedExpectationNamesLineAndWhatHoldsInstead) {
+  const auto instead = [](const std::string& expectation) {
+    const std::string verdict =
+        verdict_of(trace_of("elect n2\nput k v\nget k\nexpect " + expectation + " within 1s"));
+    EXPECT_TRUE(
+        verdict.starts_with("expectation: line 5: expect " + expectation + " within 1s, but "))
+        << verdict;
+    return verdict.substr(verdict.find("but ") + 4);
+  };
+  EXPECT_EQ(instead("n1 leads"), "n2 leads");
+  EXPECT_EQ(instead("no-leader"), "n2 leads");
+  EXPECT_EQ(instead("n2 follows"), "n2 leads");
+  EXPECT_EQ(instead("n2 down"), "n2 is up");
+  EXPECT_EQ(instead("n2 term 7"), "it is 2");
+  EXPECT_EQ(instead("n2 commit 1"), "it is 3");
+  EXPECT_EQ(instead("n2 log 1,2"), "its log is 1,2,2");
+  EXPECT_EQ(instead("key k is w"), "it is v");
+  EXPECT_EQ(instead("key k absent"), "it is v");
+  EXPECT_EQ(instead("answer found is w"), "the answer is: found v at revision 2, index 3");
+  EXPECT_EQ(instead("violation digest"), "all invariants held");
+  EXPECT_TRUE(
+      verdict_of(trace_of("put k v ttl 1s\nexpect key k is v for 2s")).starts_with("expectation"));
+}
+
+TEST(Trace, NamesStandForWhatAnswersBring) {
+  EXPECT_EQ(verdict_of(trace_of(R"(grant 5s named l
+    session-open named s
+    put k v lease l session s named first
+    put k w session s again
+    expect key k is v
+    put k x if-revision first lease l session s
+    get k revision latest-1
+    expect answer found is v
+    lock m named held
+    unlock m held
+    expect answer ok
+    revoke l
+    expect key k absent within 0s)")),
+            "held");
+}
+
+TEST(Trace, StepWithoutSubjectOrPromiseIsSkipped) {
+  EXPECT_EQ(verdict_of(trace_of("crash n1\nput k v at n1")), "3 skipped: n1 is down");
+  EXPECT_EQ(verdict_of(trace_of("get k named g\nrevoke g")),
+            "3 skipped: 'g' has no lease at this time");
+  EXPECT_EQ(verdict_of(trace_of("get k as anna")),
+            "2 skipped: the user 'anna' does not exist at this time");
+  EXPECT_EQ(verdict_of(trace_of("damage n1\ndamage n2")),
+            "3 skipped: another state is still damaged");
+  EXPECT_EQ(verdict_of(trace_of("wipe n1\nwipe n2\nrecover")),
+            "4 skipped: no quorum has its disks any more");
+  EXPECT_TRUE(
+      verdict_of(trace_of("copy-disk n1\nstart-copy")).starts_with("3 skipped: there is no copy"));
+  EXPECT_TRUE(verdict_of(trace_of("get k by-lease\njump-clock n1 1s"))
+                  .starts_with("2 skipped: lease reads need"));
+}
+
+TEST(Trace, StepWithoutTimeWaitsForItsRole) {
+  EXPECT_EQ(verdict_of(trace_of("cut leader from follower\ncrash leader")), "held");
+}
+
+TEST(Trace, SkippedRequestHasNoAnswer) {
+  EXPECT_TRUE(verdict_of(trace_of("get a named g\nput a 1\nrevoke g\nexpect answer ok"))
+                  .ends_with("there is no answer"));
+}
+
+TEST(Trace, EndOfFaultLeavesLaterFaultAlone) {
+  for (const std::string fault : {"cut n1 from others", "pause n1", "crash n1"}) {
+    const std::string undo = fault == "crash n1" ? "restart n1" : "heal";
+    EXPECT_EQ(verdict_of(trace_of("servers 2\n" + fault + " for 1s\n" + undo + "\n" + fault +
+                                  "\nexpect no-leader for 4s")),
+              "held")
+        << fault;
+  }
+}
+
+TEST(Trace, OwnKeysBesideLockViolateNothing) {
+  EXPECT_EQ(
+      verdict_of(trace_of(
+          "put lock/x/owner me\nlock x\ndelete-range prefix lock/\nlock x\nexpect answer ok")),
+      "held");
+}
+
+TEST(Trace, ReplayStopsAtLineOrTime) {
+  EXPECT_EQ(replay(trace_of("recover"), {.until = Instant(2s)}).simulated, 2s);
+  const Trace trace = trace_of("1s heal\n2s heal\n3s expect no-leader");
+  EXPECT_EQ(replay(trace, {.last_line = 3}).simulated, 2s);
+  EXPECT_EQ(replay(trace, {.until = Instant(1500ms)}).simulated, 1500ms);
+  EXPECT_TRUE(replay(trace).violation);
+}
+
+std::optional<Failure> failure_of(const Trace& trace) {
+  const SimulationResult result = replay(trace);
+  return result.violation
+             ? std::optional(Failure{cause_of(*result.violation), Instant(result.simulated)})
+             : std::nullopt;
+}
+
+// Clocks beyond their bound give a real violation without a bug in the code.
+TEST(Shrink, KeepsInvariantAndLeavesFewLines) {
+  Recording run;
+  for (std::uint64_t seed = 1; !run.result.violation; ++seed)
+    run = record({.seed = seed, .time = 2s, .profile = find_profile("skew")});
+  int tests = 0;
+  const Trace shrunk = shrink(run.trace, failure_of(run.trace).value(),
+                              {failure_of, [&] { return ++tests < 1000; }});
+  EXPECT_GT(run.trace.line_count(), 200U);
+  EXPECT_LE(shrunk.line_count(), 40U);
+  EXPECT_EQ(failure_of(parsed(trace_text(shrunk))).value().cause, run.result.violation->invariant);
+}
+
+TEST(Shrink, RefusesCandidatesThatFailForAnotherCause) {
+  const auto test = [](const Trace& trace) {
+    const std::string text = trace_text(trace);
+    return std::optional(Failure{
+        text.contains("crash n") && text.contains(" for 2s") ? "wanted" : "other", Instant(9s)});
+  };
+  const Trace trace = trace_of(
+      "servers 4\nloss 1%\n1s heal\n2s crash n3 power\n3s put k v\n4s pause n1 for 2s\n9s end");
+  const Trace shrunk = shrink(trace, test(trace).value(), {test, [] { return true; }});
+  ASSERT_EQ(shrunk.lines.size(), 3U);
+  EXPECT_EQ(join_words(shrunk.lines[0].words), "crash n1");
+  EXPECT_EQ(write_settings(shrunk.setup), (std::vector<Words>{{"servers", "1"}}));
+}
+
+}  // namespace
+}  // namespace anchor::sim::trace_test
