@@ -3,12 +3,13 @@ include(GNUInstallDirs)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME runtime)
 set(share ${CMAKE_INSTALL_DATADIR})
 
-install(TARGETS anchor anchorctl)
+install(TARGETS anchor anchorctl anchor-sim)
 
 set(manuals ${CMAKE_CURRENT_BINARY_DIR}/manuals)
 add_custom_command(OUTPUT ${manuals}/anchorctl.fish
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/manuals/generate.sh $<TARGET_FILE_DIR:anchor> ${manuals}
-  DEPENDS anchor anchorctl manuals/generate.sh manuals/help_to_man.awk manuals/anchor.roff
+  DEPENDS anchor anchorctl anchor-sim
+    manuals/generate.sh manuals/help_to_man.awk manuals/anchor.roff
   COMMENT "Generating man pages and completions"
   VERBATIM)
 add_custom_target(anchor_manuals ALL DEPENDS ${manuals}/anchorctl.fish)

@@ -23,6 +23,7 @@ mkdir -p "$output/man1"
 write_pages anchor
 cat "$here/anchor.roff" >>"$output/man1/anchor.1"
 write_pages anchorctl
+write_pages anchor-sim
 for shell in bash zsh fish; do
   "$programs/anchorctl" completion "$shell" >"$output/anchorctl.$shell"
 done

@@ -62,7 +62,7 @@ sub(/^Usage: /, "") {
 /^[A-Z].*:$/ {
   enter("VERBS")
   # Only the program's own page has several groups of verbs.
-  if (name !~ /-/) emit(".SS " substr($0, 1, length($0) - 1))
+  if (name == "anchorctl") emit(".SS " substr($0, 1, length($0) - 1))
   next
 }
 
