@@ -134,7 +134,7 @@ patch_source() { patch --directory="$scratch/source" --strip=1 --silent --fuzz=0
 
 # Tests one patch and prints its line. Fails if the result is not the expected one.
 try() {
-  local id=$1 file=$2 expected=caught verdict=missed invariant=- seeds cpu seed more= sound=true
+  local id=$1 file=$2 expected=caught verdict=missed invariant=- seeds cpu seed more='' sound=true
   [[ $id == control-* ]] && expected=missed
   if ! patch_source <"$file" >"$scratch/patch.log" 2>&1; then
     printf '%s\tdoes not apply\t-\t-\t-\n' "$id"
