@@ -25,7 +25,7 @@ class LeaseChecks {
   void committed(const kv::Command& command, const kv::CommandResult& result, const Model& model,
                  raft::Index index, Instant now);
   void granted(kv::LeaseId id, Duration ttl, Instant now);
-  // Call when the first entry of a term is committed. Its leader counts all times anew.
+  // Call when the first entry of a term is committed. The new leader restarts all lease timers.
   void leader_changed(Instant now) { leader_since_ = now; }
   // Call when a client sends the query.
   void asked(const kv::LeaseQuery& query);
