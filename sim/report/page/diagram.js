@@ -31,6 +31,10 @@ export const colourOf = (term, pale) =>
 const captionOf = ({ role, term, trouble }) =>
   role === 'down' ? role : `${trouble ? `${trouble}: ` : ''}${role}, term ${term}`;
 
+/** Whether a step of the trace shows as a shaded area. @param {RunEvent} event */
+const hasOwnShape = ({ server, label = '' }) =>
+  server < 0 && /^(cut|heal|crash|pause|resume|restart)\b/.test(label);
+
 export class Diagram {
   /** @param {HTMLCanvasElement} canvas @param {Run} run @param {View} view */
   constructor(canvas, run, view) {
@@ -142,8 +146,9 @@ export class Diagram {
 
   drawTimes() {
     const { pen } = this;
-    const decimals = this.timeAt(this.width) - this.timeAt(0) > 2e4 ? 3 : 6;
-    for (let x = MARGIN; x < Math.min(this.width - 50, this.xOf(this.run.end) + 1); x += 110) {
+    const room = 110;
+    for (let x = MARGIN; x < Math.min(this.width - 50, this.xOf(this.run.end) + 1); x += room) {
+      const decimals = this.timeAt(x + room) - this.timeAt(x) > 1000 ? 3 : 6;
       pen.fillStyle = '#0000000d';
       pen.fillRect(x, 0, 1, this.height);
       pen.fillStyle = '#566070';
@@ -182,9 +187,13 @@ export class Diagram {
     const right = this.timeAt(this.width);
     const end = countWhile(events, ({ at }) => at <= right);
     const stride = Math.ceil((end - first) / MOST_DRAWN);
+    const standsOut = (/** @type {RunEvent} */ event) =>
+      event === selected ||
+      event.type === 'violation' ||
+      (matches.size < MOST_DRAWN && matches.has(event));
     const shown = events
       .slice(first, end)
-      .filter((event, i) => i % stride === 0 || event === selected || event.type === 'violation');
+      .filter((event, i) => i % stride === 0 || standsOut(event));
     // Messages that are still on their way at the right edge.
     shown.push(...events.slice(end, end + 200).filter(({ sent }) => (sent ?? Infinity) <= right));
     const related = (/** @type {RunEvent} */ event) => !horizon.length || isInPast(event, horizon);
@@ -205,7 +214,7 @@ export class Diagram {
     const labelled = this.targets.filter(
       ({ event }) =>
         event === selected ||
-        (this.scale > 3 && event.type !== 'note' && event.server >= 0 && related(event)),
+        (this.scale > 3 && event.type !== 'note' && related(event) && !hasOwnShape(event)),
     );
     for (const target of labelled.reverse().sort((a, b) => rank(a.event) - rank(b.event)))
       this.drawLabel(target);

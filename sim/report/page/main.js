@@ -11,13 +11,15 @@ const [FEWEST_PLACES, FIRST_PLACES] = [12, 150];
 const inputOf = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (byId(id));
 const run = new Run(JSON.parse(byId('data').textContent ?? ''));
 const canvas = /** @type {HTMLCanvasElement} */ (byId('diagram'));
+// Without a violation, the last fault is what a reader came for.
+const opening = run.events.filter(({ type }) => type === 'violation' || type === 'fault').at(-1);
 /** @type {View} */
 const view = {
   axis: new Axis(run, []),
   events: [],
   left: 0,
   span: FIRST_PLACES,
-  selected: run.events.at(-1) ?? { type: 'note', at: run.end, server: -1, text: '' },
+  selected: opening ?? run.events.at(-1) ?? { type: 'note', at: run.end, server: -1, text: '' },
   horizon: [],
   matches: new Set(),
 };

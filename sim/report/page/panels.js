@@ -77,7 +77,8 @@ export function showLogs(run, time) {
       cell.style.background = colourOf(term, index > state.commit);
       if (index <= state.commit) cell.style.color = '#fff';
     }
-    if (state.last > last) append(row, 'td', `\u2026${state.last}`);
+    if (state.last > last || state.last < indexes[0])
+      append(row, 'td', `ends at ${state.last}`, 'ends');
   }
   byId('logs-time').textContent = secondsOf(time);
   describeEntries(run, time, blamed || newest);
