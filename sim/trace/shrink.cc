@@ -45,6 +45,27 @@ std::string without_server(const std::string& word, std::size_t gone, std::size_
   return list;
 }
 
+// Removes each option with this keyword, such as "at n1", from a line.
+void drop_option(Words& words, const std::string& keyword) {
+  while (std::ranges::count(words, keyword) > 0) {
+    const auto phrase = read_step(words, kMostServers);
+    if (!phrase) return;
+    const auto part =
+        std::ranges::find(phrase->optional_parts, keyword,
+                          [&](const Syntax::Span& span) { return words[span.begin]; });
+    if (part == phrase->optional_parts.end()) return;
+    words.erase(place_in(words, part->begin), place_in(words, part->end));
+  }
+}
+
+bool is_of_client(const TraceLine& line) {
+  const auto phrase = read_step(line.words, kMostServers);
+  const auto* action = phrase ? std::get_if<Action>(&phrase->step.what) : nullptr;
+  const auto* request = std::get_if<Request>(action);
+  return request != nullptr ? !std::holds_alternative<raft::AdminRequest>(request->body)
+                            : std::get_if<Watch>(action) != nullptr;
+}
+
 // Removing a line changes the timing of all that follows, so a failure may vanish by chance. Where
 // systematic passes are stuck, random cuts with other seeds therefore get a try.
 class Shrinker {
@@ -54,6 +75,7 @@ class Shrinker {
 
   Trace run() {
     cut_tail();
+    leave_time();
     constexpr std::size_t kFew = 12;
     constexpr std::size_t kMany = 150;
     for (std::size_t idle_rounds = 0;
@@ -61,7 +83,9 @@ class Shrinker {
          options_.may_go_on();) {
       const auto before = size();
       if (idle_rounds == 0) {
+        drop_faults();
         drop_verbs();
+        drop_options();
         drop_lines();
         drop_settings();
         drop_servers();
@@ -92,16 +116,27 @@ class Shrinker {
     return true;
   }
 
-  // Drops what follows the failure. Some time is left, for candidates that fail a little later.
+  // Leaves some time after the failure, for candidates that fail a little later.
+  Instant latest_end() const {
+    return std::chrono::ceil<std::chrono::seconds>(failure_.at +
+                                                   4 * best_.setup.raft.election_timeout);
+  }
+
+  // A recorded run ends at the moment of its failure.
+  void leave_time() {
+    if (best_.lines.empty() || best_.lines.back().verb() != "end") return;
+    Trace candidate = best_;
+    candidate.lines.back().at = latest_end();
+    attempt(std::move(candidate));
+  }
+
+  // Drops what follows the failure.
   void cut_tail() {
     Lines& lines = best_.lines;
     const auto later =
         std::ranges::find_if(lines, [&](const TraceLine& line) { return line.at > failure_.at; });
     if (later == lines.end()) return;
-    const Duration slack = 4 * best_.setup.raft.election_timeout;
-    const Instant end =
-        std::min<Instant>(std::chrono::ceil<std::chrono::seconds>(failure_.at + slack),
-                          time_before(lines, lines.size()));
+    const Instant end = std::min(latest_end(), time_before(lines, lines.size()));
     lines.erase(later, lines.end());
     lines.push_back({end, {"end"}});
   }
@@ -125,6 +160,28 @@ class Shrinker {
       bring_forward(candidate.lines, first,
                     time_before(best_.lines, end) - time_before(best_.lines, first));
     return candidate;
+  }
+
+  // Many bugs need no fault. Without any, the rest no longer depends on chance.
+  void drop_faults() {
+    Trace candidate = without_lines([&](std::size_t i) { return !is_of_client(best_.lines[i]); });
+    for (TraceLine& line : candidate.lines) drop_option(line.words, "at");
+    for (const bool keeps_limits : {false, true}) {
+      candidate.setup = keeps_limits ? best_.setup : Setup();
+      candidate.setup.background = {};
+      if (candidate.line_count() < best_.line_count() && attempt(candidate)) return;
+    }
+  }
+
+  // Drops the options that tie requests to other lines or to timing, from all lines at once.
+  void drop_options() {
+    for (const std::string keyword : {"as", "session", "lease", "timeout", "at"}) {
+      Trace candidate = best_;
+      for (TraceLine& line : candidate.lines) drop_option(line.words, keyword);
+      if (!std::ranges::equal(candidate.lines, best_.lines, {}, &TraceLine::words,
+                              &TraceLine::words))
+        attempt(std::move(candidate));
+    }
   }
 
   // Drops all lines of a kind at once, the most frequent kinds first.
