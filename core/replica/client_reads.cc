@@ -51,7 +51,6 @@ bool PendingReads::ask_leader(ReplicaState& replica, bool by_lease) {
     asked_ = Question{
         .first_context = context, .first_asked = now, .reads = std::exchange(unasked_, {})};
   }
-
   asked_->asked = now;
   asked_->term = term;
   replica.raft.request_read_index(context, by_lease);

@@ -23,12 +23,13 @@ struct ClientMemory {
   // Zero if no session is open. `sequence` is the number of its last answered write.
   kv::SessionId session{};
   std::uint64_t sequence = 0;
-  bool in_session = false;   // whether the request in flight is the session's next write
-  bool foreign = false;      // whether its answer tells nothing about the client's own affairs
-  kv::LeaseId lease{};       // zero if the client has none
-  kv::LeaseId last_lease{};  // the last that it has seen, which may have ended
-  std::string lock{};        // that the client holds or requests
-  LockAcquired locked{};     // token zero if the client holds none
+  bool in_session = false;     // whether the request in flight is the session's next write
+  bool foreign = false;        // whether its answer tells nothing about the client's own affairs
+  kv::LeaseId lease{};         // zero if the client has none
+  kv::LeaseId last_lease{};    // the last that it has seen, which may have ended
+  std::string lock{};          // that the client holds or requests
+  LockAcquired locked{};       // token zero if the client holds none
+  ReleaseLock last_release{};  // of the last lock that it held
   std::optional<RequestBody> old_request{};
 
  private:

@@ -136,6 +136,7 @@ void add_node_faults(Mix& mix, Choices& choices) {
     faults.pauses = {.every = one_of({500ms, 2000ms, 5000ms}, choices),
                      .longest = one_of({100ms, 1000ms, 4000ms}, choices)};
   }
+  mix.background.slice_most = std::array{0us, 300us, 10'000us}[choices.below(3, Stream::kSlices)];
   if (coin(choices)) mix.background.drift_ppm = one_of({1'000, 10'000, 50'000, 200'000}, choices);
   mix.background.drift_at_bound = coin(choices);
   // Rarely, since nothing that depends on clocks is promised then.
@@ -219,8 +220,38 @@ Mix draw_restored(Choices& choices) {
   return with_sound_clocks(mix);
 }
 
+// Leaders and members change all the time. With so few requests, a run costs little.
+Mix draw_churn(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  mix.nodes = one_of({1, 2, 3, 3, 3, 5}, choices);
+  mix.clients = 1 + choices.below(2, Stream::kMix);
+  mix.watchers = 0;
+  mix.think_most = 500ms;
+  mix.access_changes_every = {};
+  mix.raft.election_timeout = 150ms;
+  mix.raft.heartbeat_interval = 35ms;
+  mix.spares = one_of({1, 2}, choices);
+  mix.faults.changes = {.every = 100ms, .longest = 100ms};
+  if (coin(choices)) add_snapshots(mix, choices);
+  add_network_faults(mix, choices);
+  mix.faults.late_repeats = {};
+  mix.faults.intercepts = {.every = one_of({20ms, 100ms}, choices), .longest = {}};
+  mix.faults.partitions = {.every = one_of({200ms, 600ms}, choices), .longest = 600ms};
+  mix.faults.crowd = one_of({0, 5, 40}, choices);
+  if (mix.faults.crowd > 5) {
+    // Deposed leaders have long logs, and the others compact what would contradict them.
+    mix.faults.changes.every = 1000ms;
+    mix.nodes = std::max<std::size_t>(3, mix.nodes);
+    mix.raft.append_bytes = 1;
+    if (coin(choices)) add_deposed_leaders(mix, choices);
+  }
+  if (coin(choices)) mix.faults.crashes = {.every = 1000ms, .longest = 500ms};
+  return mix;
+}
+
 Mix draw_everything(Choices& choices) {
-  const std::uint64_t special = choices.below(20, Stream::kMix);
+  const std::uint64_t special = choices.below(16, Stream::kMix);
+  if (special >= 12) return draw_churn(choices);
   if (special == 0) return draw_damage(choices);
   if (special == 1) return draw_clones(choices);
   if (special == 2) return draw_restored(choices);
@@ -339,6 +370,7 @@ constexpr std::array kProfiles = {
     Profile{"snapshots", "early log compaction, and snapshots sent to servers that lack entries",
             draw_snapshots},
     Profile{"members", "servers join, leave, are replaced and transfer leadership", draw_members},
+    Profile{"churn", "leaders and members change all the time, with few requests", draw_churn},
     Profile{"restored", "a cluster that is restored from a backup, and then grows", draw_restored},
     Profile{"leases", "lease reads while leaders are deposed, with the maximum clock drift",
             draw_leases},

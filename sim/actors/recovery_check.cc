@@ -43,6 +43,7 @@ class RecoveryCheck {
   void wait_until(const Done& done, Duration longest);
   Duration sending_time() const;
   bool settled() const;
+  bool most_states_are_right() const;
   bool takes_writes() const;
   const Replica* find_leader() const;
   const raft::Raft& core_leader() const;
@@ -91,6 +92,7 @@ bool RecoveryCheck::run() {
   const Duration pending =
       std::max(Duration(), driver_.world().desk().last_deadline() - driver_.now());
   wait_until([&] { return settled(); }, 40 * timeout_ + 10s + pending + sending_time());
+  if (setup_.damaged_states && !most_states_are_right()) return false;
   // A new leader sends a snapshot to a server that is gone, and keeps its log for that server as
   // long as it may still answer.
   driver_.run_until(driver_.now() + 2 * timeout_);
@@ -200,6 +202,15 @@ bool RecoveryCheck::settled() const {
     }
   }
   return true;
+}
+
+// While one state is damaged, another server may have dropped its own to make room for a snapshot.
+// Among three, only an operator can then tell which of the remaining two is right.
+bool RecoveryCheck::most_states_are_right() const {
+  const auto right = std::ranges::count_if(driver_.world().nodes(), [](const Node& node) {
+    return node.up() && !node.damaged && !node.replica->raft().state().state_is_dropped();
+  });
+  return 2 * static_cast<std::size_t>(right) > setup_.nodes;
 }
 
 // Returns whether the leader's log is so short that writes are not delayed.

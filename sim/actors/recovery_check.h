@@ -9,7 +9,7 @@ namespace anchor::sim {
 // then serve clients with this load. Dismisses all other actors. What it does depends only on the
 // world and on `load`, so that a trace needs one line for it.
 //
-// Returns false if no quorum has its disks any more, so that nothing is promised.
+// Returns false if no quorum has its data any more, so that nothing is promised.
 bool check_recovery(Driver& driver, const Load& load);
 
 }  // namespace anchor::sim

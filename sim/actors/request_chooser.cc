@@ -91,36 +91,50 @@ kv::Transaction RequestChooser::choose_transaction() {
 }
 
 // Returns a revision that is large enough for what the history and the watches do in bulk.
-kv::Transaction RequestChooser::choose_many_puts() {
+kv::Transaction RequestChooser::choose_many_writes() {
   kv::Transaction transaction;
   const kv::LeaseId lease = draw(2) == 0 ? client_.lease : kv::LeaseId();
-  for (std::uint64_t key = std::min<std::uint64_t>(load_.keys, 60); key > 0; --key) {
-    if (draw(8) != 0)
-      transaction.success.emplace_back(
-          kv::PutOperation{key_name(key - 1),
-                           Bytes::copy_of("m" + std::to_string(++client_.ordinal)), false, lease});
+  const std::uint64_t deletes_in_eight = std::array{0U, 0U, 4U, 8U}[draw(4)];
+  const std::uint64_t count = std::min<std::uint64_t>(load_.keys, 60);
+  const std::uint64_t first = draw(load_.keys - count + 1);
+  for (std::uint64_t key = first + count; key-- > first;) {
+    if (draw(8) == 0) continue;
+    if (draw(8) < deletes_in_eight) {
+      transaction.success.emplace_back(kv::DeleteOperation{kv::KeyRange::of_key(key_name(key))});
+    } else {
+      transaction.success.emplace_back(kv::PutOperation{
+          key_name(key), Bytes::copy_of("m" + std::to_string(++client_.ordinal)), false, lease});
+    }
   }
   return transaction;
 }
 
-// The limits are either small or large.
+// Some commands are invalid: they name a setting twice, or have a value that is too large.
 kv::ChangeSettings RequestChooser::choose_settings() {
+  kv::ChangeSettings change{{choose_setting()}};
+  while (draw(3) == 0) change.values.push_back(choose_setting());
+  if (draw(8) == 0) change.values.back().value = UINT64_MAX;
+  return change;
+}
+
+// The limits are either small or large.
+kv::SettingValue RequestChooser::choose_setting() {
   const bool small = draw(2) == 0;
   switch (draw(6)) {
     case 5:
-      return {{{"lease_count", small ? 1 + draw(6) : 1000}}};
+      return {"lease_count", small ? 1 + draw(6) : 1000};
     case 0:
-      return {{{"history_revisions", small ? draw(30) : 100'000}}};
+      return {"history_revisions", small ? draw(30) : 100'000};
     case 1:
-      return {{{"history_bytes", small ? draw(10'000) : 1 << 20}}};
+      return {"history_bytes", small ? draw(10'000) : 1 << 20};
     case 2:
-      return {{{"session_ttl_ms", 1000 + draw(3000)}}};
+      return {"session_ttl_ms", 1000 + draw(3000)};
     case 3: {
       const std::uint64_t nearly_full = std::max<std::uint64_t>(4296, driver_.model().size_bytes());
-      return {{{"quota_bytes", small ? nearly_full - 200 + draw(1000) : 1 << 30}}};
+      return {"quota_bytes", small ? nearly_full - 200 + draw(1000) : 1 << 30};
     }
     default:
-      return {{{"session_count", small ? 1 + draw(4) : 1000}}};
+      return {"session_count", small ? 1 + draw(4) : 1000};
   }
 }
 
@@ -142,6 +156,8 @@ std::optional<RequestBody> RequestChooser::use_lease() {
 std::optional<RequestBody> RequestChooser::use_lock() {
   const std::uint64_t kind = draw(50);
   if (client_.locked.token == kv::Revision()) {
+    // A release comes again, or comes after the lease has ended.
+    if (kind == 2 && client_.last_release.token != kv::Revision()) return client_.last_release;
     if (kind > 1) return std::nullopt;
     // The leases of one lock are too long to end by themselves: entries that block it must be
     // deleted.
@@ -150,9 +166,10 @@ std::optional<RequestBody> RequestChooser::use_lock() {
     const Duration ttl = std::chrono::seconds(lock == 2 ? 600 : 1 + draw(3));
     return AcquireLock{client_.lock, ttl, draw(5) * 700ms};
   }
+  client_.last_release = {client_.lock, client_.locked.token};
   // The client then has the lock until its lease ends.
   if (kind == 0) client_.locked = {};
-  if (kind == 1) return ReleaseLock{client_.lock, client_.locked.token};
+  if (kind == 1) return client_.last_release;
   if (kind > 7) return std::nullopt;
   return kv::LeaseQuery{.id = client_.locked.lease, .keep_alive = kind > 2};
 }
@@ -234,7 +251,7 @@ RequestBody RequestChooser::choose_new() {
 kv::CommandBody RequestChooser::choose_write() {
   const std::uint64_t kind = draw(20);
   if (kind == 0) return kv::DeleteRange{choose_range()};
-  if (kind == 1 && draw(4) == 0) return choose_many_puts();
+  if (kind == 1 && draw(3) == 0) return choose_many_writes();
   if (kind < 5) return choose_transaction();
 
   const auto seen = client_.seen.find(client_.key);

@@ -37,8 +37,9 @@ class RequestChooser {
   kv::KeyRange choose_range();
   kv::Operation choose_operation();
   kv::Transaction choose_transaction();
-  kv::Transaction choose_many_puts();
+  kv::Transaction choose_many_writes();
   kv::ChangeSettings choose_settings();
+  kv::SettingValue choose_setting();
   std::optional<RequestBody> use_lease();
   std::optional<RequestBody> use_lock();
   std::optional<kv::CommandBody> use_session();

@@ -72,6 +72,7 @@ class AccessChecks {
   // Call after ClusterChecker::stepped().
   void stepped(std::size_t node, const Replica& replica, const std::vector<Input>& inputs,
                const Output& output);
+  void finish() const { stores_.finish(store_); }
   // Call after each read of a watch.
   void watched(std::size_t node, const Caller& caller, const kv::KeyRange& keys, bool denied);
 

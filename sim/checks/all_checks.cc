@@ -44,6 +44,7 @@ void AllChecks::finish() {
       check(node.replica->store().digest() == node.replica->store().recomputed_digest(),
             "digest-recomputed", node.id.name());
   }
+  if (access_) access_->finish();
   if (keys_) searched_ = keys_->check_all();
 }
 
@@ -83,6 +84,18 @@ void AllChecks::stepping(const Node& node, const std::vector<Input>& /*inputs*/)
   served_before_step_ = node.replica->serves();
 }
 
+// A leader takes no writes during a transfer. The next fault would mostly hide one without an end.
+void AllChecks::check_transfer(const Node& node, const Output& output) {
+  const raft::Raft& raft = node.replica->raft();
+  Instant& began = transfers_began_[node.number];
+  for (const raft::Event& event : output.events) {
+    if (std::holds_alternative<raft::TransferStarted>(event)) began = raft.state().now;
+  }
+  if (raft.transferring() && raft.state().now - began > 2 * raft.state().options.election_timeout)
+    violated(ExitCode::kLiveness, "transfer-ends",
+             node.id.name() + " still transfers leadership after two election timeouts");
+}
+
 // Checks that a server that distrusts its state answers no reads.
 void AllChecks::check_silence(const Node& node, const Output& output) const {
   const bool trusts = node.replica->serves() || node.replica->raft().state().state_is_dropped();
@@ -99,9 +112,12 @@ void AllChecks::stepped(const Node& node, const std::vector<Input>& inputs, cons
   if (node.is_copy) return;
   checker_.set_time(world_.now());
   check_silence(node, output);
+  check_transfer(node, output);
   checker_.stepped(node.number, *node.replica, output, node.damaged);
   check_clocks(world_.nodes(), node, output, checker_, setup_, world_.now());
   check_refusals(node, inputs, output);
+  check(!world_.clone_runs() || node.replica->raft().leader().has_value(), "clone-has-no-effect",
+        [&] { return node.id.name() + " has lost its leader"; });
   if (access_) access_->stepped(node.number, *node.replica, inputs, output);
 }
 

@@ -49,6 +49,7 @@ class AllChecks final : public Witness {
   void watch_read(const Node& node, const Watch& watch, const WatchRead& read) override;
 
  private:
+  void check_transfer(const Node& node, const Output& output);
   void check_silence(const Node& node, const Output& output) const;
 
   const World& world_;
@@ -63,6 +64,7 @@ class AllChecks final : public Witness {
   std::optional<KeyHistories> keys_;    // only for a sample of the seeds
   std::uint64_t searched_ = 0;
   std::map<RequestId, OperationId> operations_;
+  std::map<std::size_t, Instant> transfers_began_;  // by node, on its own clock
   bool served_before_step_ = false;
   // By node: the locks that clients requested from its process, without a known outcome.
   std::vector<std::multiset<std::string>> lines_;

@@ -17,6 +17,20 @@ auto at(std::size_t node, raft::Index index) {
       [=] { return "n" + std::to_string(node + 1) + ", index " + std::to_string(index.value()); };
 }
 
+// The same as a sentence, such as "n2 commits index 3 ...".
+auto does(std::size_t node, const char* what, raft::Index index, const char* how) {
+  return [=] {
+    return id_of(node).name() + " " + what + " index " + std::to_string(index.value()) + how;
+  };
+}
+
+auto leads_without(std::size_t node, raft::Term term, raft::Index index) {
+  return [=] {
+    return id_of(node).name() + " leads in term " + std::to_string(term.value()) +
+           " without the committed entry at index " + std::to_string(index.value());
+  };
+}
+
 std::uint64_t payload_hash(const raft::Entry& entry) {
   if (const auto* command = std::get_if<raft::Command>(&entry.payload)) {
     return hash_bytes(command->payload.view(), 1);
@@ -91,7 +105,8 @@ void ClusterChecker::stepped(std::size_t node, const Replica& replica, const raf
     const raft::Index from = *output.persist->truncate_from;
     check(view.leads != raft.term() || view.leads == raft::Term(), "leader-append-only",
           at(node, from));
-    check(from > view.commit_index, "truncates-committed", at(node, from));
+    check(from > view.commit_index, "truncates-committed",
+          does(node, "cuts its log from", from, ", which is committed"));
     view.chain.resize(std::min<std::size_t>(view.chain.size(), from.value() - 1));
   }
   follow_log(node, raft);
@@ -159,7 +174,9 @@ void ClusterChecker::follow_log(std::size_t node, const raft::Raft& raft) {
     if (same_term == known.end()) {
       known.push_back({entry.term, chain.back()});
     } else {
-      check(same_term->chain == chain.back(), "log-matching", at(node, index));
+      check(same_term->chain == chain.back(), "log-matching",
+            does(node, "has the same term at", index,
+                 " as another log, but other entries up to there"));
     }
   }
 }
@@ -168,7 +185,8 @@ void ClusterChecker::follow_log(std::size_t node, const raft::Raft& raft) {
 void ClusterChecker::check_durable(std::size_t node, const raft::Log& log) const {
   const raft::Index durable = log.durable_index();
   if (durable == raft::Index()) return;
-  check(disks_[node]->holds({durable, *log.term_at(durable)}), "durable-index", at(node, durable));
+  check(disks_[node]->holds({durable, *log.term_at(durable)}), "durable-index",
+        does(node, "takes", durable, " for durable, but its disk lacks it"));
 }
 
 void ClusterChecker::check_leadership(std::size_t node, const raft::Raft& raft) {
@@ -186,8 +204,7 @@ void ClusterChecker::check_leadership(std::size_t node, const raft::Raft& raft) 
       const CommittedEntry& entry = committed_at(index);
       if (entry.commit_term >= term) continue;
       check(view.chain.size() >= index.value() && view.chain[index.value() - 1] == entry.chain,
-            "leader-completeness",
-            [&] { return at(node, index)() + ", term " + std::to_string(term.value()); });
+            "leader-completeness", leads_without(node, term, index));
     }
   }
   check(leadership.node == node, "election-safety",
@@ -222,7 +239,8 @@ void ClusterChecker::check_commits(std::size_t node, const raft::Raft& raft) {
       check(view.chain[index.value() - 1] == committed_at(index).chain &&
                 (index < raft.log().base().index ||
                  raft.log().term_at(index) == committed_at(index).term),
-            "state-machine-safety", at(node, index));
+            "state-machine-safety",
+            does(node, "commits", index, ", where another entry is committed already"));
     }
   }
   view.commit_index = raft.commit_index();
@@ -234,14 +252,14 @@ void ClusterChecker::add_commit(std::size_t node, const raft::Raft& raft, raft::
   const raft::Configuration& in_force =
       *raft.log().configuration_at(raft.commit_index()).configuration;
   check(durable_on_quorum(raft.configuration(), entry) || durable_on_quorum(in_force, entry),
-        "committed-not-durable", at(node, index));
+        "committed-not-durable", does(node, "commits", index, " before a quorum has it on disk"));
 
   // The leaders of later terms must have the entry already.
   const std::uint64_t chain = nodes_[node].chain[index.value() - 1];
   for (auto later = leaderships_.upper_bound(raft.term()); later != leaderships_.end(); ++later) {
     const auto& log = later->second.chain;
     check(log.size() >= index.value() && log[index.value() - 1] == chain, "leader-completeness",
-          [&] { return at(node, index)() + ", term " + std::to_string(later->first.value()); });
+          leads_without(later->second.node, later->first, index));
   }
 
   if (!committed_.empty() && committed_.back().term != entry.term) leases_.leader_changed(now_);
@@ -309,7 +327,9 @@ void ClusterChecker::check_acknowledged(std::size_t node, const raft::Raft& raft
     if (disk == nullptr || disk->stable.hard_state.term > raft.term()) continue;
     const std::optional<raft::Term> term = raft.log().term_at(progress.match);
     check(progress.match <= disk->last() && (!term || disk->holds({progress.match, *term})),
-          "match-is-durable", [&] { return at(node, progress.match)() + ", " + id.name(); });
+          "match-is-durable", [&] {
+            return does(node, "believes that", progress.match, " is on the disk of ")() + id.name();
+          });
   }
 }
 
@@ -358,7 +378,8 @@ void ClusterChecker::check_digest(std::size_t node, const Replica& replica, bool
   if (digests_.size() <= index.value()) digests_.resize(index.value() + 1);
   std::uint64_t& digest = digests_[index.value()];
   if (digest == 0) digest = replica.store().digest();
-  check(digest == replica.store().digest(), "digest", at(node, index));
+  check(digest == replica.store().digest(), "digest",
+        does(node, "has another state after", index, " than a server before it"));
 }
 
 void ClusterChecker::sending(std::size_t node, const raft::Message& message) {
@@ -410,7 +431,7 @@ void ClusterChecker::writing(std::size_t node, const raft::PersistBatch& batch) 
   // committed the entry.
   if (disks_[node]->stable.hard_state.term < committed_at(from).commit_term) return;
   check(disks_[node]->covers(from) || disks_[node]->term_at(from) != committed_at(from).term,
-        "truncates-committed", at(node, from));
+        "truncates-committed", does(node, "cuts its log from", from, ", which is committed"));
 }
 
 }  // namespace anchor::sim

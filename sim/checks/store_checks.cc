@@ -68,6 +68,11 @@ void StoreChecks::reached(const kv::Store& store) {
   check_contents(store, index);
 }
 
+void StoreChecks::finish(const kv::Store& store) const {
+  const raft::Index index(measures_.size() - 1);
+  if (index == checker_.commit_index()) check_contents(store, index);
+}
+
 void StoreChecks::check_counts(const kv::Store& store, raft::Index index) const {
   const Model& model = checker_.model();
   const auto expect = [&](const char* what, std::uint64_t found, std::uint64_t expected) {
@@ -103,6 +108,7 @@ void StoreChecks::check_contents(const kv::Store& store, raft::Index index) cons
            "a session");
   }
   expect(store.settings() == model.settings(), "its settings");
+  store.tree().check_invariants();
   check(store.digest() == store.recomputed_digest(), "digest-recomputed",
         [&] { return "the store" + at_index(index); });
 }

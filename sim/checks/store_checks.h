@@ -19,6 +19,8 @@ class StoreChecks {
   void applied(raft::Index index, const kv::CommandResult& result) const;
   // Call for each committed index in turn, from zero on, with the store after that entry.
   void reached(const kv::Store& store);
+  // Call at the end of a run, with the store that was last given to reached().
+  void finish(const kv::Store& store) const;
   // Call after each step and start.
   void compare(const Replica& replica) const;
 

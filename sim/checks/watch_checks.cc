@@ -68,8 +68,11 @@ void WatchChecks::check_shown_before(const Watch& watch, Place& place,
     check(place.next > model_.compacted(model_.index_of(place.next)) ||
               !model_.changed_at(place.next).empty(),
           "watch-complete", watcher_at(watch, place.next));
-    check(place.seen == wanted(watch, place.next).size(), "watch-complete",
-          watcher_at(watch, place.next));
+    const std::vector<std::string> keys = wanted(watch, place.next);
+    check(place.seen == keys.size(), "watch-complete", [&] {
+      return watcher_at(watch, place.next)() + " was not shown the change of " +
+             keys.at(place.seen);
+    });
     place.seen = 0;
   }
 }

@@ -72,7 +72,7 @@ void print_text(const OrderedJson& result) {
   }
   std::cout << "seeds " << result["seeds"] << ", simulated " << result["simulated_seconds"]
             << " s, events " << result["events"] << " (" << result["events_per_second"]
-            << " a second), elections " << result["elections"] << ", without a quorum's disks "
+            << " a second), elections " << result["elections"] << ", without a quorum's data "
             << result["without_quorum"] << '\n';
   const auto list = [](const char* title, const OrderedJson& counts) {
     std::cout << title;

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "sim/report/promises.h"
+#include "sim/checks/promises.h"
 #include "sim/trace/words.h"
 
 namespace anchor::sim {
@@ -169,7 +169,8 @@ std::optional<raft::Index> index_in(std::string_view detail) {
 // The checks of these invariants run between the events, so no step is to blame.
 bool is_checked_afterwards(const Violation& violation) {
   const std::string& id = violation.invariant;
-  return (violation.kind == ExitCode::kLiveness && id != "due-for-ever" && id != "comes-to-rest") ||
+  return (violation.kind == ExitCode::kLiveness && id != "transfer-ends" && id != "due-for-ever" &&
+          id != "comes-to-rest") ||
          id == "expectation" || id == "no-order-explains";
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/base/similar_word.h"
 #include "core/base/text.h"
+#include "sim/checks/promises.h"
 #include "sim/trace/request_grammar.h"
 
 namespace anchor::sim {
@@ -175,6 +176,8 @@ void convert_expectation(Syntax& syntax, Expect& expect) {
   } else if (expect.kind == kLog || expect.kind >= kKey) {
     syntax.convert(expect.text);
   }
+  if (expect.kind == kViolation && promise_of(expect.text) == nullptr)
+    Syntax::fail("there is no invariant " + harmless(expect.text) + "; replay prints the right id");
   if (expect.kind != kKey && expect.kind != kAnswer) return;
   if (syntax.next_is("is", expect.value.has_value()))
     return syntax.convert(syntax.reads() ? expect.value.emplace() : *expect.value);
@@ -308,6 +311,7 @@ void visit_settings(const Visit& visit) {
   of_background("longest-straggler", &Background::straggler_most);
   of_background("shortest-write", &Background::disk_least);
   of_background("longest-write", &Background::disk_most);
+  of_background("longest-slice", &Background::slice_most);
   of_background("damaged-records", &Background::damaged_record_ppm);
   of_background("failed-saves", &Background::failed_save_ppm);
   of_background("clock-drift", &Background::drift_ppm);

@@ -248,14 +248,14 @@ void describe_part(Syntax& syntax, kv::GrantLease& grant) {
 
 void describe_part(Syntax& syntax, kv::ChangeSettings& change) {
   if (!syntax.at_operands()) return;
-  if (syntax.reads()) change.values.resize(1);
-  for (kv::SettingValue& each : change.values) {
-    Keywords<kv::kSettings.size()> names;
-    std::ranges::transform(kv::kSettings, names.begin(), &kv::Setting::name);
+  Keywords<kv::kSettings.size()> names;
+  std::ranges::transform(kv::kSettings, names.begin(), &kv::Setting::name);
+  for (std::size_t i = 0; i == 0 || syntax.next_is("and", i < change.values.size()); ++i) {
+    kv::SettingValue& each = syntax.reads() ? change.values.emplace_back() : change.values.at(i);
     auto number = static_cast<std::size_t>(std::ranges::find(names, each.name) - names.begin());
     syntax.choose(number, names);
     each.name = names.at(number);
-    syntax.convert(each.value, kv::kSettings.at(number).least, kv::kSettings.at(number).most);
+    syntax.convert(each.value);
   }
 }
 

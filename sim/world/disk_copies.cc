@@ -32,7 +32,7 @@ Node& DiskCopies::original() {
 
 void DiskCopies::start_copy(const StartCopy& start_copy) {
   state_.count(FaultCounts::kCopies);
-  is_clone_ = false;
+  state_.copy.is_clone = false;
   Node& node = original();
   if (start_copy.in_place) processes_.stop(node);
   start(node, node.address, start_copy.lasts);
@@ -41,7 +41,7 @@ void DiskCopies::start_copy(const StartCopy& start_copy) {
 
 void DiskCopies::start_clone(const Node& node, Lasting lasts) {
   state_.count(FaultCounts::kClones);
-  is_clone_ = true;
+  state_.copy.is_clone = true;
   copy(node);
   start(node, node.id.name() + ":" + std::to_string(++state_.last_port), lasts);
 }

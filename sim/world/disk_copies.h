@@ -21,7 +21,7 @@ class DiskCopies {
   void start_copy(const StartCopy& start);
   // Requires: as copy().
   void start_clone(const Node& node, Lasting lasts);
-  bool clone_runs() const { return state_.copy.up() && is_clone_; }
+  bool clone_runs() const { return state_.copy.up() && state_.copy.is_clone; }
   void end();
 
  private:
@@ -31,7 +31,6 @@ class DiskCopies {
   WorldState& state_;
   Processes& processes_;
   std::optional<Disk> copied_;
-  bool is_clone_ = false;
 };
 
 }  // namespace anchor::sim

@@ -80,6 +80,20 @@ std::string Obstacles::to_kind(const StartCopy& /*start*/) const {
                                   : "there is no copy that all other members know to be outdated";
 }
 
+// Returns whether neither is about to give up on the other because of a fault that has just ended.
+bool Obstacles::is_in_touch(const Node& node, const Node& leads) const {
+  const auto recent = [&](const Node& each) {
+    return each.clock.at(state_.now()) - each.replica->raft().state().options.election_timeout / 2;
+  };
+  const auto* follower = std::get_if<raft::Follower>(&node.replica->raft().role());
+  const raft::Progress* progress =
+      std::get<raft::Leader>(leads.replica->raft().role()).follower(node.id);
+  if (!node.accepted.contains(leads.start->peer) || !leads.accepted.contains(node.start->peer))
+    return false;
+  return follower != nullptr && follower->heard > recent(node) && progress != nullptr &&
+         progress->last_heard > recent(leads);
+}
+
 bool Obstacles::all_is_well() const {
   const auto leader = state_.leader();
   if (!leader || transport_.disturbed() || desk_.last_change() ||
@@ -88,6 +102,7 @@ bool Obstacles::all_is_well() const {
   return std::ranges::all_of(state_.nodes, [&](const Node& node) {
     if (!node.up()) return !node.disk;
     const auto known = node.replica->raft().leader();
+    if (node.number != *leader && !is_in_touch(node, state_.nodes[*leader])) return false;
     return known && known->peer.id == state_.nodes[*leader].id && !node.paused && !node.doom &&
            node.slow_disk == Duration() && node.room == Room::kAmple &&
            !node.replica->raft().transferring();

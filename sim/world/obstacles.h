@@ -46,6 +46,7 @@ class Obstacles {
   std::string unless_up(Server server) const;
   std::string unless_stored(Server server) const;
   bool any_damaged() const;
+  bool is_in_touch(const Node& node, const Node& leads) const;
   bool all_is_well() const;
 
   const WorldState& state_;

@@ -176,7 +176,13 @@ void Processes::take_turn(Node& node) {
   carry_out(node, std::move(output));
   if (!node.up()) return;
   node.wake.reset();
-  if (const auto deadline = replica.deadline()) state_.wake(node, node.clock.when(*deadline, now));
+  const auto deadline = replica.deadline();
+  if (!deadline) return;
+  Instant next = node.clock.when(*deadline, now);
+  if (const Duration most = state_.setup.background.slice_most;
+      next <= now && most != Duration{} && state_.calms == 0)
+    next = now + state_.choices.between(0us, most, Stream::kSlices, node.number);
+  state_.wake(node, next);
 }
 
 // Checks that steps without new inputs come to an end. A step may leave work to the next one, but a

@@ -29,6 +29,9 @@ struct Background {
   std::uint32_t damaged_record_ppm = 0;
   // Probability that the saving of a snapshot fails after a few operations.
   std::uint32_t failed_save_ppm = 0;
+  // Maximum time until a server goes on with work that a step has left, so that deadlines, messages
+  // and faults come between its slices.
+  Duration slice_most{};
   // Maximum clock drift, fast or slow. If `drift_at_bound`, each clock drifts by exactly this much.
   std::uint32_t drift_ppm = 0;
   bool drift_at_bound = false;

@@ -52,6 +52,7 @@ struct Node {
   // A process that runs with a copy of that node's disk. It must have no effect, and is not
   // checked.
   bool is_copy = false;
+  bool is_clone = false;  // the copy is current, and its original runs
   // Nullopt if the server does not exist yet or has lost all its data.
   std::optional<Disk> disk{};
   DriftingClock clock;

@@ -143,6 +143,11 @@ bool Transport::welcomes(Node& node, Node& sender, const raft::ServerStart& star
   }
   const auto refusal = raft::refuse_hello(raft, kClusterId, node.id, start);
   if (!refusal) {
+    // Only the leader and a follower hear each other, and so can tell a clone from a restart.
+    const bool displaces = sender.is_clone && node.accepted.contains(start.peer) &&
+                           (node.leads() || state_.nodes[sender.number].leads());
+    check(!displaces, "clone-has-no-effect",
+          [&] { return node.id.name() + " accepts a second process of " + sender.id.name(); });
     node.accepted[start.peer] = start.number;
     state_.give(node, PeerConnected{start});
     return true;

@@ -51,6 +51,7 @@ class World {
   bool has_roles_of(Action action) const { return resolve(action).has_value(); }
   // Returns when the members were last asked to change, or a server lost its disk.
   std::optional<Instant> last_change() const { return std::max(desk_.last_change(), last_wipe_); }
+  bool clone_runs() const { return copies_.clone_runs(); }
 
  private:
   Result<void> resolve(Server& server) const;

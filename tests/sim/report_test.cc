@@ -5,8 +5,8 @@
 #include <regex>
 #include <string>
 
+#include "sim/checks/promises.h"
 #include "sim/report/explanation.h"
-#include "sim/report/promises.h"
 #include "tests/paths.h"
 #include "tests/sim/traces.h"
 

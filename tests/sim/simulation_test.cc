@@ -25,9 +25,9 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x8858f335ec0e377a, 0x6688fd28c8930f5c,
-                                                    0x00b4aa1d77818baa, 0x575842fab769789b,
-                                                    0x78b10a2a6e42093b};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0xa5d87ebd016aae31, 0xb9ddf6d5ce3fd368,
+                                                    0x97854817dc6f6072, 0xaf0be93cdade0b33,
+                                                    0x3f209666317afe8b};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

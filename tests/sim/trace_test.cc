@@ -36,7 +36,8 @@ TEST(Trace, RecordingDoesNotChangeRun) {
 
 TEST(Trace, NoRemovalOfLinesInventsViolation) {
   Random random(1);
-  for (const char* profile : {"access", "copies", "clones", "damage", "members", "restored"}) {
+  for (const char* profile :
+       {"access", "churn", "copies", "clones", "damage", "members", "restored"}) {
     Trace trace = record({.seed = 3, .time = 4s, .profile = find_profile(profile)}).trace;
     std::erase_if(trace.lines, [&](const TraceLine& line) {
       return line.verb() != "recover" && random.one_in(3);
@@ -80,6 +81,8 @@ TEST(Trace, MistakeIsReportedWithItsLine) {
   expect("wait 5", "4: '5'");
   expect("wait 2h", "4: '2h'");
   expect("expect answer okay", "4: unexpected 'okay'");
+  expect("expect violation lease-raed", "4: there is no invariant lease-raed");
+  expect("set lease_count 5 and", "4: expected ");
   expect("put k \"v", "4: a quote is not closed");
   expect("put k v lease l", "4: no earlier request is named 'l'");
   expect("txn then (put k v", "4: a parenthesis is not closed");
@@ -160,7 +163,7 @@ TEST(Trace, StepWithoutSubjectOrPromiseIsSkipped) {
   EXPECT_EQ(verdict_of(trace_of("damage n1\ndamage n2")),
             "3 skipped: another state is still damaged");
   EXPECT_EQ(verdict_of(trace_of("wipe n1\nwipe n2\nrecover")),
-            "4 skipped: no quorum has its disks any more");
+            "4 skipped: no quorum has its data any more");
   EXPECT_TRUE(
       verdict_of(trace_of("copy-disk n1\nstart-copy")).starts_with("3 skipped: there is no copy"));
   EXPECT_TRUE(verdict_of(trace_of("get k by-lease\njump-clock n1 1s"))
@@ -219,6 +222,33 @@ TEST(Shrink, KeepsInvariantAndLeavesFewLines) {
   EXPECT_GT(run.trace.line_count(), 200U);
   EXPECT_LE(shrunk.line_count(), 40U);
   EXPECT_EQ(failure_of(parsed(trace_text(shrunk))).value().cause, run.result.violation->invariant);
+}
+
+TEST(Shrink, KeepsCandidatesThatFailLaterThanRecordedRun) {
+  const auto test = [](const Trace& trace) -> std::optional<Failure> {
+    const std::string text = trace_text(trace);
+    const Instant at(text.contains("heal") ? 3s : 3100ms);
+    if (!text.contains("put k") || trace.lines.back().at < at) return std::nullopt;
+    return Failure{"wanted", at};
+  };
+  const Trace trace = trace_of("1s heal\n2s put k v\n3s end");
+  const Trace shrunk = shrink(trace, test(trace).value(), {test, [] { return true; }});
+  EXPECT_FALSE(trace_text(shrunk).contains("heal"));
+}
+
+TEST(Shrink, DropsAllFaultsAndUsersAtOnce) {
+  // Fails only with both faults or neither, and with both users or neither.
+  const auto test = [](const Trace& trace) -> std::optional<Failure> {
+    const std::string text = trace_text(trace);
+    const bool fails = text.contains("put a") && text.contains("put b") &&
+                       text.contains("pause") == text.contains("loss") &&
+                       text.contains("as u1") == text.contains("as u2");
+    return fails ? std::optional(Failure{"wanted", Instant(4s)}) : std::nullopt;
+  };
+  const Trace trace = trace_of("loss 1%\n1s put a v as u1\n2s pause n1\n3s put b v as u2\n4s end");
+  const std::string shrunk =
+      trace_text(shrink(trace, test(trace).value(), {test, [] { return true; }}));
+  EXPECT_FALSE(shrunk.contains("pause") || shrunk.contains(" as ")) << shrunk;
 }
 
 TEST(Shrink, RefusesCandidatesThatFailForAnotherCause) {

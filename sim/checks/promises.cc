@@ -1,4 +1,4 @@
-#include "sim/report/promises.h"
+#include "sim/checks/promises.h"
 
 #include <array>
 #include <ranges>
@@ -50,6 +50,8 @@ constexpr auto kPromises = std::to_array<Promise>({
      "3.8"},
     {"refuses-no-newest-directory",
      "No member takes a server with its newest data for an old copy.", ""},
+    {"clone-has-no-effect",
+     "A second process with a copy of a running member's data does not disturb the cluster.", ""},
     {"linearizability no-order-explains",
      "Each operation takes effect at one instant between its call and its answer.", "6.3"},
     {"answers-the-request answered-once",
@@ -102,6 +104,7 @@ constexpr auto kPromises = std::to_array<Promise>({
     {"healthy-core-keeps-up", "A member that has caught up needs no further snapshot.", "5.1"},
     {"watchers-shown-all", "In a healthy quorum, every watch shows all committed changes.", ""},
     {"what-is-idle-ends", "Sessions and leases end when no client uses them.", "6.3"},
+    {"transfer-ends", "A leader gives up a transfer of leadership that does not succeed.", "3.10"},
     {"due-for-ever comes-to-rest", "Work and messages do not cause ever more of them.", ""},
     {"assertion crash", "No assertion of the code fails, and the process does not crash.", ""},
     {"deterministic", "The same seed gives the same run.", ""},
