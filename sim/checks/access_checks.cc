@@ -44,7 +44,7 @@ std::uint64_t level_set_by(const raft::Entry& entry) {
   if (bytes == nullptr) return 0;
   const auto command = kv::decode_command(bytes->payload);
   const auto* change = command ? std::get_if<kv::ChangeSettings>(&command->body) : nullptr;
-  if (change == nullptr) return 0;
+  if (change == nullptr || !is_valid(*change, {})) return 0;
   const auto level = std::ranges::find(change->values, "feature_level", &kv::SettingValue::name);
   return level == change->values.end() ? 0 : level->value;
 }

@@ -6,15 +6,16 @@
 #include "core/kv/history.h"
 
 namespace anchor::sim {
-namespace {
 
-bool may_set(const kv::SettingValue& wanted, const kv::Settings& now) {
-  const auto setting = std::ranges::find(kv::kSettings, wanted.name, &kv::Setting::name);
-  if (setting == kv::kSettings.end() || wanted.value > setting->most) return false;
-  return wanted.value >= (wanted.name == "feature_level" ? now.feature_level : setting->least);
+bool is_valid(const kv::ChangeSettings& change, const kv::Settings& before) {
+  return std::ranges::all_of(change.values, [&](const kv::SettingValue& wanted) {
+    const auto setting = std::ranges::find(kv::kSettings, wanted.name, &kv::Setting::name);
+    return setting != kv::kSettings.end() && wanted.value <= setting->most &&
+           wanted.value >=
+               (wanted.name == "feature_level" ? before.feature_level : setting->least) &&
+           std::ranges::count(change.values, wanted.name, &kv::SettingValue::name) == 1;
+  });
 }
-
-}  // namespace
 
 kv::ItemRef Model::as_item(const std::string& key, const KeyValue& state) {
   return kv::Item::create(key, state.value.view(),
@@ -76,11 +77,7 @@ kv::CommandResult Model::run(const kv::CommandBody& body) {
     return kv::RangeDeleted{finish(), deleted};
   }
   if (const auto* command = std::get_if<kv::ChangeSettings>(&body)) {
-    if (!std::ranges::all_of(command->values, [&](const kv::SettingValue& each) {
-          return may_set(each, settings_) &&
-                 std::ranges::count(command->values, each.name, &kv::SettingValue::name) == 1;
-        }))
-      return kv::InvalidCommand{};
+    if (!is_valid(*command, settings_)) return kv::InvalidCommand{};
     for (const auto& [name, value] : command->values)
       settings_.*std::ranges::find(kv::kSettings, name, &kv::Setting::name)->value = value;
     limit_history();

@@ -219,6 +219,7 @@ class Model {
 
 // Returns whether the command is invalid below feature level 4, whatever its sizes are.
 bool is_of_etcd_level(const kv::CommandBody& body);
+bool is_valid(const kv::ChangeSettings& change, const kv::Settings& before);
 bool has_view_or_nesting(const kv::Transaction& transaction);
 
 // Returns whether the store's item is the same as the model's.

@@ -13,8 +13,9 @@
 # Prints one line for each patch, tab-separated: id, caught or missed, seeds, CPU seconds,
 # invariant. With --fuzz and --chaos, the third column counts inputs and operations. --shrink adds
 # the lines of the shrunk trace, the seconds for that, and "sound" if the trace holds without the
-# bug; the traces stay in build-mutants/traces/. Exits with 0 if all bugs are caught, no control is,
-# and all traces are sound. Several runs at once need a directory each: --scratch DIRECTORY.
+# bug; --fuzz adds only the last. The traces stay in build-mutants/traces/. Exits with 0 if all bugs
+# are caught, no control is, and all traces are sound. Several runs at once need a directory each:
+# --scratch DIRECTORY.
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -125,8 +126,16 @@ shrink_finding() {
   rm -f "$trace"
   "$build/anchor-sim" run --seed "$2" --time 20s --trace "$scratch/whole.trace" &>/dev/null || true
   "$build/anchor-sim" shrink "$scratch/whole.trace" -o "$trace" >/dev/null || true
-  "$scratch/correct-sim" replay "$trace" &>/dev/null || soundness=unsound
+  "$scratch/correct-$target" replay "$trace" &>/dev/null || soundness=unsound
   printf '\t%s\t%s\t%s' "$(wc -l <"$trace")" $((SECONDS - began)) $soundness
+  [[ $soundness == sound ]]
+}
+
+# Prints a further column. Fails if the fuzzer's finding also fails without the bug.
+check_fuzzed() {
+  local soundness=sound
+  "$scratch/correct-$target" "$scratch/traces/$1.fuzzed.trace" &>/dev/null || soundness=unsound
+  printf '\t%s' $soundness
   [[ $soundness == sound ]]
 }
 
@@ -150,6 +159,8 @@ try() {
   seed=$(sed -n 's/^violated seed=\([0-9]*\) .*/\1/p' "$scratch/run.log" | head -n 1)
   if $shrink && [[ $search == seeds && -n $seed ]]; then
     more=$(shrink_finding "$id" "$seed") || sound=false
+  elif [[ $search == fuzz && -n $seed ]]; then
+    more=$(check_fuzzed "$id") || sound=false
   fi
   patch_source --reverse <"$file"
   cpu=$(awk '{ printf "%.1f", $1 + $2 }' "$scratch/time.log")
@@ -171,7 +182,7 @@ try() {
 copy_sources
 mkdir -p "$scratch/traces"
 build || { cat "$scratch/build.log" >&2; exit 1; }
-! $shrink || cp "$build/anchor-sim" "$scratch/correct-sim"
+cp "$build/$target" "$scratch/correct-$target"
 failed=0
 for file in "${files[@]}"; do
   try "${file%.patch}" "$root/tests/mutants/$file" || failed=1

@@ -125,5 +125,14 @@ TEST_F(Slices, ReadEndsAtItsDeadline) {
   EXPECT_GT(leader_.replica().deadline(), leader_.now());
 }
 
+TEST_F(Slices, ReadDoesNotContinueWorkOfOneThatHasTimedOut) {
+  scan(1ms);
+  commit(kv::Put{"k99", {}, kv::Always{}});
+  const RequestId second = scan();
+  leader_.wait(1ms);
+  step_until_answered(second);
+  EXPECT_FALSE(result<kv::TransactionDone>(second).succeeded);
+}
+
 }  // namespace
 }  // namespace anchor::slices_test
