@@ -49,7 +49,7 @@ const std::vector<Part> kLayers{
     {"sim/checks", {"sim/model", "sim/world"}},
     {"sim/actors", {"sim/checks", "sim/model", "sim/world"}},
     {"sim/trace", {"sim/actors", "sim/checks", "sim/world"}},
-    {"sim/report", {"sim/actors", "sim/trace", "sim/world"}},
+    {"sim/report", {"sim/actors", "sim/checks", "sim/trace", "sim/world"}},
     {"sim/program", {"sim/actors", "sim/report", "sim/trace", "sim/world"}},
 
     {"io/system", {}},
