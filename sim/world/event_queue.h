@@ -22,13 +22,13 @@ class EventQueue {
 
   void schedule(Instant at, Event event) {
     heap_.push_back({at, ++last_ordinal_, std::move(event)});
-    std::ranges::push_heap(heap_, std::ranges::greater{}, &Entry::order);
+    std::ranges::push_heap(heap_, kLater);
   }
 
   // Requires: not empty.
   Event take() {
     ANCHOR_ASSERT(!heap_.empty());
-    std::ranges::pop_heap(heap_, std::ranges::greater{}, &Entry::order);
+    std::ranges::pop_heap(heap_, kLater);
     Event event = std::move(heap_.back().event);
     heap_.pop_back();
     return event;
@@ -39,7 +39,9 @@ class EventQueue {
     Instant at;
     std::uint64_t ordinal;
     Event event;
-    std::pair<Instant, std::uint64_t> order() const { return {at, ordinal}; }
+  };
+  static constexpr auto kLater = [](const Entry& a, const Entry& b) {
+    return a.at != b.at ? a.at > b.at : a.ordinal > b.ordinal;
   };
 
   std::vector<Entry> heap_;
