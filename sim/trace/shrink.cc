@@ -118,8 +118,9 @@ class Shrinker {
 
   // Leaves some time after the failure, for candidates that fail a little later.
   Instant latest_end() const {
-    return std::chrono::ceil<std::chrono::seconds>(failure_.at +
-                                                   4 * best_.setup.raft.election_timeout);
+    const Instant later = failure_.at + 4 * best_.setup.raft.election_timeout;
+    return std::min<Instant>(std::chrono::ceil<std::chrono::seconds>(later),
+                             Instant(Syntax::kLongest));
   }
 
   // A recorded run ends at the moment of its failure.

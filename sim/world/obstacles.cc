@@ -97,10 +97,12 @@ bool Obstacles::is_in_touch(const Node& node, const Node& leads) const {
 bool Obstacles::all_is_well() const {
   const auto leader = state_.leader();
   if (!leader || transport_.disturbed() || desk_.last_change() ||
-      state_.setup.background != Background())
+      state_.setup.background != Background() ||
+      state_.disks_busy_until > state_.now() + Background().disk_most)
     return false;
+  const raft::Configuration& members = state_.nodes[*leader].replica->raft().configuration();
   return std::ranges::all_of(state_.nodes, [&](const Node& node) {
-    if (!node.up()) return !node.disk;
+    if (!node.up()) return members.find(node.id) == nullptr;
     const auto known = node.replica->raft().leader();
     if (node.number != *leader && !is_in_touch(node, state_.nodes[*leader])) return false;
     return known && known->peer.id == state_.nodes[*leader].id && !node.paused && !node.doom &&

@@ -170,6 +170,16 @@ TEST(Trace, StepWithoutSubjectOrPromiseIsSkipped) {
                   .starts_with("2 skipped: lease reads need"));
 }
 
+TEST(Trace, CloneIsSkippedWhileEarlierFaultStillHasEffect) {
+  for (const std::string fault : {"slow-disk n1 500ms for 5ms\nput k v timeout 1ms\nwait 10ms",
+                                  "wipe n2\nwipe n3", "reset n2 to n1"}) {
+    const std::string verdict =
+        verdict_of(trace_of("elect n1\nwait 1s\n" + fault + "\nclone n1\nwait 2s"));
+    EXPECT_TRUE(verdict.contains("skipped: a clone is harmless only")) << fault << ": " << verdict;
+  }
+  EXPECT_EQ(verdict_of(trace_of("elect n1\nwait 1s\nclone n1\nwait 2s")), "held");
+}
+
 TEST(Trace, StepWithoutTimeWaitsForItsRole) {
   EXPECT_EQ(verdict_of(trace_of("cut leader from follower\ncrash leader")), "held");
 }
