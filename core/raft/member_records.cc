@@ -111,7 +111,12 @@ std::optional<StartRefusal> refuse_start(const State& state, const Role& role,
   // These records may belong to a history that the majority does not have.
   if (state.contradicted) return std::nullopt;
   MemberRecords records({});
-  if (const MemberRecord* stored = state.member_records.find(start.peer)) records.raise(*stored);
+  if (const MemberRecord* stored = state.member_records.find(start.peer)) {
+    // Checked alone too: a later boot without a start number would hide its term and index.
+    if (auto why = outdated(*stored, start))
+      return StartRefusal{StartRefusal::Kind::kOutdated, *std::move(why)};
+    records.raise(*stored);
+  }
   if (const auto* leader = std::get_if<Leader>(&role)) {
     const Progress* progress = leader->follower(start.peer.id);
     const bool current = progress != nullptr && progress->peer == start.peer;
