@@ -110,24 +110,16 @@ std::optional<StartRefusal> refuse_start(const State& state, const Role& role,
   }
   // These records may belong to a history that the majority does not have.
   if (state.contradicted) return std::nullopt;
-  MemberRecords records({});
-  if (const MemberRecord* stored = state.member_records.find(start.peer)) {
-    // Checked alone too: a later boot without a start number would hide its term and index.
-    if (auto why = outdated(*stored, start))
-      return StartRefusal{StartRefusal::Kind::kOutdated, *std::move(why)};
-    records.raise(*stored);
-  }
-  if (const auto* leader = std::get_if<Leader>(&role)) {
+  // Each record is checked alone: merged, a later boot would hide the other's term and index.
+  const MemberRecord* stored = state.member_records.find(start.peer);
+  auto why = stored != nullptr ? outdated(*stored, start) : std::nullopt;
+  if (const auto* leader = std::get_if<Leader>(&role); leader != nullptr && !why) {
     const Progress* progress = leader->follower(start.peer.id);
     const bool current = progress != nullptr && progress->peer == start.peer;
     const auto seen = current ? seen_in_term(state, *progress) : std::nullopt;
-    if (seen) records.raise(*seen);
+    if (seen) why = outdated(*seen, start);
   }
-  if (const MemberRecord* known = records.find(start.peer)) {
-    if (auto why = outdated(*known, start)) {
-      return StartRefusal{StartRefusal::Kind::kOutdated, *std::move(why)};
-    }
-  }
+  if (why) return StartRefusal{StartRefusal::Kind::kOutdated, *std::move(why)};
   // A copied data directory can pass the checks above if its boot number exceeds the original's. A
   // process that is connected and answers has priority.
   const ServerStart* connected = connected_process(state, start.peer);
