@@ -52,6 +52,14 @@ class ServerId {
   bool empty() const { return name_.empty(); }
 
   auto operator<=>(const ServerId&) const = default;
+  // Names are short, and compared in every step: this loop is faster than a call of memcmp.
+  bool operator==(const ServerId& other) const {
+    if (name_.size() != other.name_.size()) return false;
+    for (std::size_t i = name_.size(); i > 0; --i) {
+      if (name_[i - 1] != other.name_[i - 1]) return false;
+    }
+    return true;
+  }
 
  private:
   std::string name_;
