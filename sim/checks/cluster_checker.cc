@@ -13,8 +13,7 @@ namespace {
 
 // Returns a function that describes the place.
 auto at(std::size_t node, raft::Index index) {
-  return
-      [=] { return "n" + std::to_string(node + 1) + ", index " + std::to_string(index.value()); };
+  return [=] { return id_of(node).name() + ", index " + std::to_string(index.value()); };
 }
 
 // The same as a sentence, such as "n2 commits index 3 ...".

@@ -6,6 +6,8 @@
 namespace anchor::sim {
 namespace {
 
+constexpr bool kAfterwards = true;
+
 constexpr auto kPromises = std::to_array<Promise>({
     {"election-safety", "Each term has at most one leader.", "3.4"},
     {"leader-append-only", "A leader never removes or overwrites entries of its own log.", "3.5"},
@@ -52,8 +54,10 @@ constexpr auto kPromises = std::to_array<Promise>({
      "No member takes a server with its newest data for an old copy.", ""},
     {"clone-has-no-effect",
      "A second process with a copy of a running member's data does not disturb the cluster.", ""},
-    {"linearizability no-order-explains",
+    {"linearizability",
      "Each operation takes effect at one instant between its call and its answer.", "6.3"},
+    {"no-order-explains", "Some order of the operations explains every answer that clients got.",
+     "6.3", kAfterwards},
     {"answers-the-request answered-once",
      "Each answer fits its request, and each answer to a write has a committed entry of its own.",
      "6.3"},
@@ -75,7 +79,7 @@ constexpr auto kPromises = std::to_array<Promise>({
     {"lock-out-of-turn lock-told-as-it-is",
      "Clients get a lock in the order of its queue, and answers agree with that queue.", ""},
     {"lock-stays-blocked",
-     "A client that has stopped waiting for a lock does not block the others.", ""},
+     "A client that has stopped waiting for a lock does not block the others.", "", kAfterwards},
     {"watch-ordered watch-atomic watch-complete",
      "A watch shows each change of its keys once, in order and in whole revisions.", ""},
     {"watch-shows-what-was-committed watch-shows-what-was-written watch-shows-what-was-before",
@@ -95,20 +99,23 @@ constexpr auto kPromises = std::to_array<Promise>({
     {"digest-recomputed digest-covers-state", "The digest stands for the whole state.", ""},
     {"distrusts-itself answers-though-distrusted",
      "A server distrusts its state only if that is damaged, and then serves no reads.", ""},
-    {"leader-elected", "A healthy quorum elects a leader.", "3.4"},
-    {"stable-leader", "Servers outside a healthy quorum do not disturb its leader.", "9.6"},
+    {"leader-elected", "A healthy quorum elects a leader.", "3.4", kAfterwards},
+    {"stable-leader", "Servers outside a healthy quorum do not disturb its leader.", "9.6",
+     kAfterwards},
     {"healthy-core-serves every-request-answered healthy-core-takes-writes",
-     "A healthy quorum answers and serves every request.", "2.1"},
+     "A healthy quorum answers and serves every request.", "2.1", kAfterwards},
     {"core-catches-up data-stays-fresh",
-     "Every member of a healthy quorum gets and applies the leader's log.", "3.5"},
-    {"healthy-core-keeps-up", "A member that has caught up needs no further snapshot.", "5.1"},
-    {"watchers-shown-all", "In a healthy quorum, every watch shows all committed changes.", ""},
-    {"what-is-idle-ends", "Sessions and leases end when no client uses them.", "6.3"},
+     "Every member of a healthy quorum gets and applies the leader's log.", "3.5", kAfterwards},
+    {"healthy-core-keeps-up", "A member that has caught up needs no further snapshot.", "5.1",
+     kAfterwards},
+    {"watchers-shown-all", "In a healthy quorum, every watch shows all committed changes.", "",
+     kAfterwards},
+    {"what-is-idle-ends", "Sessions and leases end when no client uses them.", "6.3", kAfterwards},
     {"transfer-ends", "A leader gives up a transfer of leadership that does not succeed.", "3.10"},
     {"due-for-ever comes-to-rest", "Work and messages do not cause ever more of them.", ""},
     {"assertion crash", "No assertion of the code fails, and the process does not crash.", ""},
     {"deterministic", "The same seed gives the same run.", ""},
-    {"expectation", "The trace's expect and elect lines hold.", ""},
+    {"expectation", "The trace's expect and elect lines hold.", "", kAfterwards},
 });
 
 }  // namespace

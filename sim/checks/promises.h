@@ -10,6 +10,8 @@ struct Promise {
   std::string_view text;
   // In Ongaro's dissertation; empty if the promise goes beyond Raft.
   std::string_view section;
+  // Whether its checks run between the events, so that no step of a server is to blame.
+  bool checked_afterwards = false;
 };
 
 // Returns null if there is no such invariant.

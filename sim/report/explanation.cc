@@ -166,14 +166,6 @@ std::optional<raft::Index> index_in(std::string_view detail) {
   return number ? std::optional(raft::Index(*number)) : std::nullopt;
 }
 
-// The checks of these invariants run between the events, so no step is to blame.
-bool is_checked_afterwards(const Violation& violation) {
-  const std::string& id = violation.invariant;
-  return (violation.kind == ExitCode::kLiveness && id != "transfer-ends" && id != "due-for-ever" &&
-          id != "comes-to-rest") ||
-         id == "expectation" || id == "no-order-explains";
-}
-
 std::string activity_text(const Journal::Activity& activity) {
   constexpr std::size_t kMostInputs = 3;
   std::string text = "It happened when " + id_of(*activity.node).name() + " " + activity.what;
@@ -211,7 +203,7 @@ Explanation explain(const Journal& journal, const std::optional<Violation>& viol
                                                              std::string(promise->section) + ")"));
     }
     page.summary.push_back("The check found: " + harmless(violation->detail) + ".");
-    if (!is_checked_afterwards(*violation)) page.culprit = journal.activity.node;
+    if (promise == nullptr || !promise->checked_afterwards) page.culprit = journal.activity.node;
     if (page.culprit) page.summary.push_back(activity_text(journal.activity));
 
     page.index = index_in(violation->detail);

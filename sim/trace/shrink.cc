@@ -58,12 +58,10 @@ void drop_option(Words& words, const std::string& keyword) {
   }
 }
 
-bool is_of_client(const TraceLine& line) {
+bool is_client_work(const TraceLine& line) {
   const auto phrase = read_step(line.words, kMostServers);
   const auto* action = phrase ? std::get_if<Action>(&phrase->step.what) : nullptr;
-  const auto* request = std::get_if<Request>(action);
-  return request != nullptr ? !std::holds_alternative<raft::AdminRequest>(request->body)
-                            : std::get_if<Watch>(action) != nullptr;
+  return action != nullptr && is_of_client(*action) && !std::holds_alternative<Connect>(*action);
 }
 
 // Removing a line changes the timing of all that follows, so a failure may vanish by chance. Where
@@ -165,7 +163,7 @@ class Shrinker {
 
   // Many bugs need no fault. Without any, the rest no longer depends on chance.
   void drop_faults() {
-    Trace candidate = without_lines([&](std::size_t i) { return !is_of_client(best_.lines[i]); });
+    Trace candidate = without_lines([&](std::size_t i) { return !is_client_work(best_.lines[i]); });
     for (TraceLine& line : candidate.lines) drop_option(line.words, "at");
     for (const bool keeps_limits : {false, true}) {
       candidate.setup = keeps_limits ? best_.setup : Setup();

@@ -232,4 +232,12 @@ using Action = std::variant<Crash, Restart, Configure, Pause, Resume, JumpClock,
                             SetRoom, Wipe, Damage, CopyDisk, StartCopy, Clone, Cut, Heal, Reset,
                             Connect, Intercept, Calm, Request, Abandon, Watch>;
 
+// Returns whether the action is a client's, as opposed to a fault or an operator's request.
+inline bool is_of_client(const Action& action) {
+  const auto* request = std::get_if<Request>(&action);
+  if (request != nullptr) return !std::holds_alternative<raft::AdminRequest>(request->body);
+  return std::holds_alternative<Abandon>(action) || std::holds_alternative<Watch>(action) ||
+         std::holds_alternative<Connect>(action);
+}
+
 }  // namespace anchor::sim

@@ -8,16 +8,6 @@
 #include "sim/world/obstacles.h"
 
 namespace anchor::sim {
-namespace {
-
-bool is_of_client(const Action& action) {
-  const auto* request = std::get_if<Request>(&action);
-  if (request != nullptr) return !std::holds_alternative<raft::AdminRequest>(request->body);
-  return std::holds_alternative<Abandon>(action) || std::holds_alternative<Watch>(action) ||
-         std::holds_alternative<Connect>(action);
-}
-
-}  // namespace
 
 void World::start() {
   if (setup().restored_keys != 0) state_.count(FaultCounts::kRestores);
