@@ -182,9 +182,11 @@ void AccessChecks::check_state(const Replica& replica, bool restored) {
   if (restored) {
     check(model_.rights(index).same_as(replica.store().access()), "users-match-log", who);
     if (!model_.rights(index).users.empty()) ++counts_.of[AccessCounts::kRestores];
-    etcd_.restored(replica);
   }
-  if (!replica.raft().state().state_is_dropped()) stores_.compare(replica);
+  // The step that has installed a snapshot may drop its keys again, to make room for the next.
+  if (replica.raft().state().state_is_dropped()) return;
+  if (restored) etcd_.restored(replica);
+  stores_.compare(replica);
 }
 
 void AccessChecks::check_note(const Process& process, const Replica& replica) const {
@@ -255,7 +257,7 @@ bool AccessChecks::allows(const Request& request, raft::Index index) const {
     if (range != nullptr) return rights.allows(caller, kv::Right::kRead, *range);
     if (const auto* transaction = std::get_if<ReadTransaction>(&read->of)) {
       // An invalid transaction is refused before its keys are looked at.
-      const bool valid = kv::fault_in(**transaction, true).empty();
+      const bool valid = kv::fault_in(**transaction, true, true).empty();
       kv::Command reading(valid ? **transaction : kv::Transaction());
       reading.caller = caller;
       return rights.allows(reading);
