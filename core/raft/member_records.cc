@@ -22,6 +22,16 @@ void records_changed(State& state) {
   state.member_records_changed = true;
 }
 
+void record_start(State& state, const ServerStart& start) {
+  if (start.number == 0 || !state.configuration().has(start.peer)) return;
+  const bool changed = state.member_records.raise({.peer = start.peer,
+                                                   .boot = start.boot,
+                                                   .start_number = start.number,
+                                                   .term = {},
+                                                   .index = {}});
+  if (changed) records_changed(state);
+}
+
 // Returns a record of the follower's progress in this term; nullopt if it has not answered yet.
 std::optional<MemberRecord> seen_in_term(const State& state, const Progress& progress) {
   if (progress.boot == Boot()) return std::nullopt;
@@ -133,20 +143,18 @@ const ServerStart* connected_process(const State& state, const Peer& peer) {
   return found == state.connected.end() ? nullptr : &found->second;
 }
 
-void process_disconnected(State& state, const ServerStart& start) {
+void process_disconnected(State& state, bool leads, const ServerStart& start) {
   const ServerStart* connected = connected_process(state, start.peer);
-  if (connected != nullptr && *connected == start) state.connected.erase(start.peer);
+  if (connected == nullptr || *connected != start) return;
+  // Later, its boot would be recorded without its start number, and would admit any copy with it.
+  const MemberRecord* stored = state.member_records.find(start.peer);
+  if (leads && (stored == nullptr || stored->boot < start.boot)) record_start(state, start);
+  state.connected.erase(start.peer);
 }
 
 void process_connected(State& state, bool leads, const ServerStart& start) {
   state.connected[start.peer] = start;
-  if (!leads || start.number == 0 || !state.configuration().has(start.peer)) return;
-  const bool changed = state.member_records.raise({.peer = start.peer,
-                                                   .boot = start.boot,
-                                                   .start_number = start.number,
-                                                   .term = {},
-                                                   .index = {}});
-  if (changed) records_changed(state);
+  if (leads) record_start(state, start);
 }
 
 void record_members(State& state, Leader& leader) {

@@ -99,8 +99,9 @@ bool follower_answers(const State& state, const Leader& leader, const ServerStar
 // Call when a connection from the process was accepted. The leader records the start immediately,
 // so that no other process is accepted with the same boot.
 void process_connected(State& state, bool leads, const ServerStart& start);
-// Call when that connection has ended. Has no effect if another process has connected meanwhile.
-void process_disconnected(State& state, const ServerStart& start);
+// Call when that connection has ended. Has no effect if another process has connected meanwhile. A
+// leader that was elected after the process had connected records the start now.
+void process_disconnected(State& state, bool leads, const ServerStart& start);
 // Updates the leader's records, at most once a second. Does nothing if this process has no start
 // number.
 void record_members(State& state, Leader& leader);

@@ -79,7 +79,7 @@ class Raft {
   // Call when a connection from that process was accepted.
   void connected(const ServerStart& start) { process_connected(state_, is_leader(), start); }
   // Call when that connection has ended. Has no effect if another process has connected meanwhile.
-  void disconnected(const ServerStart& start) { process_disconnected(state_, start); }
+  void disconnected(const ServerStart& start) { process_disconnected(state_, is_leader(), start); }
 
   // Appends a command to the log of this leader and returns its position. The command is committed
   // once an entry with this index and this term is committed.
