@@ -37,7 +37,7 @@ void check_bucket(const Bolt& database, const char* bucket, std::size_t file_byt
 void check_import(const std::function<Result<void>(KeySet&)>& read) {
   KeySet keys(KeySet::Renaming{});
   if (!read(keys)) return;
-  const auto store = keys.to_store();
+  const auto store = keys.to_store({.feature_level = kv::kFeatureLevel});
   ANCHOR_ASSERT(!store || store->digest() == store->recomputed_digest());
 }
 

@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/kv/store.h"
+#include "server/etcd/etcd_probes.h"
 #include "server/etcd/etcd_transactions.h"
 
 namespace anchor::etcd {
@@ -54,6 +55,11 @@ void parse(std::string_view input, Form form) {
     run(request, 1);
     run(request, kv::level_of(kv::Capability::kExtendedCommands));
   }
+  // The size chooses among the other methods.
+  const auto method = static_cast<Method>(input.size() % std::to_underlying(Method::kVersion));
+  audited_details({method, form, false, {}, decode_request(method, form, Bytes::copy_of(input))});
+  const io::HttpRequest probe{.target = input};
+  if (is_probe(probe)) render_probe(parse_probe(probe), {}, nullptr);
   pb::WatchRequest watch;
   for (const Bytes& object : split_json_objects(Bytes::copy_of(input))) {
     if (const auto fault = decode(object.text(), form, watch)) render_status(*fault, Form::kJson);

@@ -1,5 +1,7 @@
 find_package(OpenSSL 3 REQUIRED)
 find_package(simdjson REQUIRED)
+find_path(PROTOZERO protozero/pbf_writer.hpp REQUIRED)
+pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 
@@ -15,5 +17,6 @@ add_library(anchor_io STATIC ${sources})
 target_link_libraries(anchor_io
   PUBLIC anchor_core anchor_proto_rpc anchor_llhttp PkgConfig::UV PkgConfig::LMDB Threads::Threads
     nlohmann_json::nlohmann_json
-  PRIVATE OpenSSL::SSL PkgConfig::NGHTTP2 simdjson::simdjson anchor_warnings)
+  PRIVATE OpenSSL::SSL PkgConfig::CRYPT
+    PkgConfig::NGHTTP2 simdjson::simdjson anchor_warnings)
 anchor_compile_together(anchor_io 1)

@@ -14,6 +14,9 @@ struct AdminRequest {
       httpAddress @2 :Text;
       joinToken @3 :UInt64;
       learner @4 :Bool;
+      number @14 :UInt64;
+      urls @15 :Record.MemberUrls;
+      onlyIfAdded @16 :Bool;
     }
     moveServer :group {
       id @5 :Text;
@@ -21,6 +24,8 @@ struct AdminRequest {
       address @7 :Text;
       httpAddress @8 :Text;
       startNumber @13 :UInt64;  # of the moved process; zero: sent by an operator
+      urls @17 :Record.MemberUrls;
+      keepsAddress @18 :Bool;
     }
     removeServer :group {
       id @9 :Text;

@@ -346,8 +346,18 @@ struct ChangeAccess {
     recoverRoot @11 :Void;
     switchAccess @12 :Bool;
     changeOwnPassword @13 :Void;  # feature level 5
-    replaceOwnToken @14 :Void;  # feature level 5
+    replaceOwnToken @14 :Void;  # feature level 5, like those that follow
+    addRole @15 :Void;
+    grantRole @16 :Bool;  # false: revoke; `roles` has the one role
+    grantKeys @17 :GrantKeys;
+    enableForRoot @18 :Void;
   }
+}
+
+struct GrantKeys {
+  keys @0 :KeyRange;
+  reads @1 :Bool;
+  writes @2 :Bool;
 }
 
 struct AccessChanged {

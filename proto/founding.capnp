@@ -15,6 +15,7 @@ struct FoundingProposal {
   clusterId @0 :UInt64;
   founders @1 :List(Founder);
   featureLevel @2 :UInt64 = 1;
+  acceptsHosts @3 :Bool;  # feature level 5
 }
 
 struct FoundingRequest {

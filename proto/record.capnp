@@ -11,6 +11,25 @@ struct Member {
   httpAddress @3 :Text;
   joinToken @4 :UInt64;
   awaitsPromotion @5 :Bool;
+  # The other fields need feature level 5.
+  acceptsHosts @6 :Bool;  # of the configuration, whose struct must keep its size
+  number @7 :UInt64;
+  urls @8 :MemberUrls;
+}
+
+# A Member of the size that released servers write: the bytes of their snapshots are frozen.
+struct ShortMember {
+  id @0 :Text;
+  incarnation @1 :UInt64;
+  address @2 :Text;
+  httpAddress @3 :Text;
+  joinToken @4 :UInt64;
+  awaitsPromotion @5 :Bool;
+}
+
+struct MemberUrls {
+  peer @0 :List(Text);
+  client @1 :List(Text);
 }
 
 struct Configuration {

@@ -1,5 +1,6 @@
 find_package(CLI11 REQUIRED)
 find_package(spdlog REQUIRED)
+pkg_check_modules(YAML_CPP REQUIRED IMPORTED_TARGET yaml-cpp)
 pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus)
 # Only the core of prometheus-cpp, without its HTTP server and client.
 pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
@@ -21,7 +22,7 @@ add_library(anchor_server STATIC ${sources})
 target_link_libraries(anchor_server
   PUBLIC anchor_io nlohmann_json::nlohmann_json PkgConfig::PROMETHEUS
   PRIVATE anchor_etcd anchor_console anchor_allocator PkgConfig::SYSTEMD
-    spdlog::spdlog CLI11::CLI11 PkgConfig::TOML anchor_warnings)
+    spdlog::spdlog CLI11::CLI11 PkgConfig::TOML PkgConfig::YAML_CPP anchor_warnings)
 anchor_compile_together(anchor_server 2)
 target_link_libraries(anchor_server PRIVATE resolv)
 # The resolver's headers define macros such as DELETE and STATUS.

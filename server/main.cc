@@ -80,18 +80,13 @@ int run(anchor::server::Options options, const anchor::server::RunHooks& hooks) 
   memory.expect(server::stored_state_bytes(options.dir));
   auto begun = server::start_up(options);
   if (!begun) return ends(begun.error(), options);
-  auto certificates = server::CertificateFiles::load(options, begun->id);
-  if (!certificates) {
-    return ends({server::kExitUsage, "anchor: TLS: " + certificates.error().message + "\n"},
-                options);
-  }
   if (hooks.begun) hooks.begun();
   server::Log log(options.log_level, options.log_format, begun->id);
   for (const std::string& name : options.unknown_variables) {
     log.warn(name + " in the environment is not an option: see anchor --help");
   }
-  const bool ran = server::Server(options, std::move(*begun), *std::move(certificates), memory, log)
-                       .run(hooks.listening);
+  for (const std::string& note : options.notes) log.info(note);
+  const bool ran = server::Server(options, std::move(*begun), memory, log).run(hooks.listening);
   if (!ran) return server::kExitFailed;
   log.info("stopped");
   return 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iostream>
+#include <set>
 #include <utility>
 
 #include "core/base/text.h"
@@ -27,8 +28,7 @@ constexpr const char* kAccessWithoutTls =
 
 }  // namespace
 
-Server::Server(const Options& options, StartUp start_up, CertificateFiles certificates,
-               MemoryWatch& memory, Log& log)
+Server::Server(const Options& options, StartUp start_up, MemoryWatch& memory, Log& log)
     : options_(options),
       id_(start_up.id),
       memory_(memory),
@@ -37,7 +37,7 @@ Server::Server(const Options& options, StartUp start_up, CertificateFiles certif
       io_threads_(std::min(options.io_threads.value_or(default_io_threads()),
                            most_io_threads(descriptor_limit_))),
       directory_(std::move(start_up.directory)),
-      certificates_(std::move(certificates)),
+      certificates_(std::move(start_up.certificates)),
       admission_(loop_.get(), options, id_, log, connection_log_,
                  {.answer_founder = std::bind_front(&Server::answer_founder, this),
                   .shuts_down = [this] { return shutdown_.begun(); }}),
@@ -102,21 +102,41 @@ bool Server::run(const std::function<void()>& listening) {
   return listens;
 }
 
-bool Server::listen() {
-  const auto complain = [&](const char* flag, const Error& error) {
-    std::cerr << "anchor: " << flag << ": " << error.message << '\n';
-    return false;
+Result<void> Server::open_ports() {
+  struct Port {
+    const char* flag;
+    io::HostPort address;
+    std::optional<io::HttpEntrance> entrance{};  // nullopt: for peers
   };
-  if (auto listening = transport_.listen(options_.listen, options_.port); !listening) {
-    return complain("--port", listening.error());
+  using enum io::HttpPort;
+  std::vector<Port> ports;
+  for (const io::Url& url : options_.listen_peer_urls)
+    ports.push_back({"--listen-peer-urls", url.address});
+  if (ports.empty()) ports.push_back({"--port", {options_.listen, options_.port}});
+  for (const io::Url& url : options_.listen_client_urls)
+    ports.push_back({"--listen-client-urls", url.address, {{kAsEtcd, !url.tls}}});
+  if (options_.listen_client_urls.empty())
+    ports.push_back({"--http-port", {options_.http_listen, options_.http_port}, {{kUsual}}});
+  if (options_.etcd_port != 0)
+    ports.push_back({"--etcd-port", {options_.http_listen, options_.etcd_port}, {{kBesideUsual}}});
+  for (const io::Url& url : options_.listen_metrics_urls)
+    ports.push_back({"--listen-metrics-urls", url.address, {{kMetrics, !url.tls}}});
+  std::set<std::pair<std::string_view, std::string>> opened;
+  for (const auto& [flag, address, entrance] : ports) {
+    // A list may name an address twice.
+    if (!opened.emplace(flag, io::to_text(address)).second) continue;
+    const Result<void> listens = entrance
+                                     ? clients_.http().listen(address.host, address.port, *entrance)
+                                     : transport_.listen(address.host, address.port);
+    if (!listens) return failure(flag + (": " + listens.error().message));
   }
-  if (auto listening = clients_.http().listen(options_.http_listen, options_.http_port);
-      !listening) {
-    return complain("--http-port", listening.error());
-  }
-  if (options_.etcd_port != 0) {
-    auto listening = clients_.http().listen(options_.http_listen, options_.etcd_port, true);
-    if (!listening) return complain("--etcd-port", listening.error());
+  return {};
+}
+
+bool Server::listen() {
+  if (const Result<void> opened = open_ports(); !opened) {
+    std::cerr << "anchor: " << opened.error().message << '\n';
+    return false;
   }
   Fields fields;
   fields.add("version", version());
@@ -170,6 +190,9 @@ bool Server::turn() {
 void Server::tick() {
   clients_.tick();
   const Instant now = io::loop_time(loop_.get());
+  if (node() != nullptr && node()->replica().data_age() &&
+      quota_.follow(now, node()->settings().quota_bytes))
+    log_.warn(quota_.warning()->text + ": " + quota_.warning()->next);
   if (const auto diagnosis = clients_.diagnosis()) {
     return service_manager_.alive(now, diagnosis->verdict());
   }
@@ -199,6 +222,7 @@ std::vector<monitor::Warning> Server::warnings() const {
   if (options_.tls.transition) all.push_back({kAcceptsPlain, kEndTransition, true});
   const auto* member = std::get_if<AsMember>(&phase_);
   if (member == nullptr || !member->addresses) return all;
+  if (quota_.warning()) all.push_back(*quota_.warning());
   if (auto doubt = admission_.doubt_about_cluster()) all.push_back({*std::move(doubt)});
   if (!member->addresses->refusal().empty()) {
     all.push_back({member->addresses->refusal(), "correct its --advertise and --http-advertise"});
@@ -207,7 +231,7 @@ std::vector<monitor::Warning> Server::warnings() const {
     all.push_back({"cannot save a snapshot, so its log grows",
                    "check its disk; 'anchorctl events' has the error"});
   }
-  if (member->node->access().enabled() && !options_.tls.enabled()) {
+  if (member->node->access().enabled() && !options_.tls.for_peers()) {
     all.push_back({kAccessWithoutTls, "set up TLS: see docs/operate/tls.md", true});
   }
   return all;
@@ -228,6 +252,9 @@ void Server::become_founder(FoundCluster beginning) {
 
 void Server::become_joiner(JoinCluster beginning) {
   log_.info("asking to join the cluster of --peers");
+  // An etcd never adds itself, so its users do not expect that of a wrong --initial-cluster.
+  std::get<raft::AddServer>(beginning.options.request.request).only_if_added =
+      certificates_.names_only_host() || !options_.advertise_peer_urls.empty();
   const auto rejected = [this](const std::string& why) {
     exit_with(log_, kExitIdentity,
               why + ": run 'anchorctl member remove " + id_ + "', then start this server again");
@@ -249,13 +276,19 @@ Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
         log_, kExitMemory,
         "the data in memory is damaged: start the server again, and test the machine's memory");
   };
+  const bool by_host = accepts_hosts(opened.recovered);
+  if (by_host != certificates_.accepts_hosts()) {
+    if (const auto fits = certificates_.set_accepts_hosts(by_host); !fits)
+      exit_with(log_, kExitUsage, "TLS: " + fits.error().message);
+    use_certificates();
+  }
   // Never zero, which stands for an older version without start numbers.
   opened.recovered.start_number = fresh_seed() | 1;
   if (const auto stored = forget_other_histories(options_, opened, log_); !stored) {
     disk_failed(stored.error());
   }
   log_recovery(opened, log_);
-  if (opened.recovered.features.access_index != raft::Index() && !options_.tls.enabled()) {
+  if (opened.recovered.features.access_index != raft::Index() && !options_.tls.for_peers()) {
     log_.warn(kAccessWithoutTls);
   }
   const Node::Options options{
@@ -278,8 +311,8 @@ Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
   if (const auto warning = lone_server_warning(options_, member.raft().configuration())) {
     log_.warn(*warning);
   }
-  phase.addresses =
-      std::make_unique<AddressChange>(loop_.get(), options_, member, admission_, transport_, log_);
+  phase.addresses = std::make_unique<AddressChange>(
+      loop_.get(), options_, certificates_.names_only_host(), member, admission_, transport_, log_);
   return phase;
 }
 

@@ -19,6 +19,7 @@
 #include "server/discovery/peer_admission.h"
 #include "server/discovery/start_up.h"
 #include "server/node/node.h"
+#include "server/node/quota_check.h"
 #include "server/options/options.h"
 #include "server/process/connection_log.h"
 #include "server/process/server_log.h"
@@ -33,8 +34,7 @@ namespace anchor::server {
 class Server {
  public:
   // All references must outlive the server.
-  Server(const Options& options, StartUp start_up, CertificateFiles certificates,
-         MemoryWatch& memory, Log& log);
+  Server(const Options& options, StartUp start_up, MemoryWatch& memory, Log& log);
 
   // Runs the server until a signal ends it. Calls `listening` once peers and clients can connect.
   // Returns false if it cannot listen, after printing why.
@@ -65,6 +65,7 @@ class Server {
   Shutdown::Steps shutdown_steps();
 
   bool listen();
+  Result<void> open_ports();
   void begin();
   bool turn();
   void tick();
@@ -98,6 +99,7 @@ class Server {
   io::DataDirectory directory_;
   CertificateFiles certificates_;
   ServiceManager service_manager_;
+  QuotaCheck quota_{options_};
 
   // Each part is destroyed before those above it, which it may use.
   io::EventLoop loop_;

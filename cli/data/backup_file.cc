@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "cli/data/bolt.h"
+#include "cli/data/import_sources.h"
 #include "cli/data/unpacked_input.h"
 #include "cli/input.h"
 #include "core/codec/frame.h"
@@ -22,7 +23,7 @@ Failure not_a_snapshot(const std::string& name, std::string_view start) {
     return is(*wrapping, "anchorctl itself unpacks only gzip and zstd; '-' reads from a pipe");
   if (Bolt::recognises(start))
     return is("a database of etcd or another program, not a snapshot of anchor",
-              "'anchorctl import' reads it");
+              "'anchorctl import' reads it; a database cannot be read from a pipe");
   if (!start.contains('\0'))
     return is(
         "text, not a snapshot",
@@ -31,10 +32,29 @@ Failure not_a_snapshot(const std::string& name, std::string_view start) {
           "if it is encrypted or packed, undo that first; otherwise use another backup"};
 }
 
-std::expected<storage::Snapshot, Failure> read_snapshot(std::istream& from, const std::string& name,
+// Reads a file that anchor has written in etcd's format.
+std::expected<storage::Snapshot, Failure> read_etcd_format(const std::string& path,
+                                                           std::uint64_t size_bytes,
+                                                           const Context& context) {
+  KeySet keys({});
+  const Result<void> read = read_sources({{path}, "", {}}, context.console.in, keys);
+  if (read && !keys.origin()) {
+    return std::unexpected(
+        Failure{ExitCode::kLocalFile,
+                path + " is a database of etcd or another program, not a snapshot of anchor",
+                "'anchorctl import' reads it"});
+  }
+  auto store = read ? keys.to_store(keys.origin()->settings) : std::unexpected(read.error());
+  if (!store) return std::unexpected(Failure{ExitCode::kLocalFile, store.error().message});
+  for (const std::string& note : keys.notes()) print_note(note, context);
+  const storage::SnapshotMeta& meta = keys.origin()->meta;
+  return storage::Snapshot{meta, *std::move(store), {meta.position, size_bytes}};
+}
+
+std::expected<storage::Snapshot, Failure> read_snapshot(UnpackedInput& input,
+                                                        const std::string& name,
                                                         std::uint64_t size_bytes,
                                                         ProgressBar& bar) {
-  UnpackedInput input(from);
   const std::string start(input.peek());
   storage::SnapshotReader reader;
   codec::FrameGatherer frames(storage::kSnapshotFrameBytes);
@@ -93,9 +113,11 @@ std::expected<storage::Snapshot, Failure> load_snapshot(const std::string& path,
     const auto size = std::filesystem::file_size(path, unknown);
     if (!unknown) size_bytes = size;
   }
+  UnpackedInput input(from_input ? context.console.in : file);
+  if (size_bytes > 0 && Bolt::recognises(input.peek()))
+    return read_etcd_format(path, size_bytes, context);
   ProgressBar bar(context);
-  return from_input ? read_snapshot(context.console.in, "standard input", 0, bar)
-                    : read_snapshot(file, path, size_bytes, bar);
+  return read_snapshot(input, from_input ? "standard input" : path, size_bytes, bar);
 }
 
 }  // namespace anchor::cli

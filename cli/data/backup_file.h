@@ -13,7 +13,8 @@ namespace anchor::cli {
 bool starts_with_frame(std::string_view bytes);
 
 // Reads and verifies a snapshot file, which may be compressed; "-" is standard input. Builds the
-// complete state, so it needs as much memory as a server.
+// complete state, so it needs as much memory as a server. The file may be one that anchor has
+// written in etcd's format.
 std::expected<storage::Snapshot, Failure> load_snapshot(const std::string& path,
                                                         const Context& context);
 

@@ -4,8 +4,10 @@
 #include <map>
 #include <string>
 
+#include "cli/data/etcd_access.h"
 #include "cli/data/protobuf.h"
 #include "core/base/text.h"
+#include "io/etcd/etcd_snapshot.h"
 
 namespace anchor::cli {
 namespace {
@@ -32,7 +34,8 @@ struct EtcdState {
     if (!lease) return std::unexpected(lease.error());
     const std::uint64_t id = lease->numbers[kEtcdLeaseId];
     leases[id] =
-        keys.lease(id, 1000 * std::min(lease->numbers[kEtcdTtlSeconds], UINT64_MAX / 1000));
+        keys.etcd_lease(static_cast<std::int64_t>(id),
+                        1000 * std::min(lease->numbers[kEtcdTtlSeconds], UINT64_MAX / 1000));
     return {};
   }
 
@@ -73,29 +76,67 @@ struct EtcdState {
   }
 };
 
-Result<void> note_what_stays(const Bolt& database, KeySet& keys) {
-  std::string left = "the history of the keys, the members";
-  for (const auto& [bucket, name] :
-       {std::pair("authUsers", " user"), std::pair("authRoles", " role"),
-        std::pair("alarm", " alarm")}) {
-    std::uint64_t count = 0;
-    auto read = database.for_each(bucket, [&](std::string_view, std::string_view) -> Result<void> {
-      ++count;
-      return {};
-    });
-    if (!read) return read;
-    if (count > 0) left += ", " + grouped(count) + name + (count > 1 ? "s" : "");
-  }
-  keys.note("not imported from etcd: " + left);
-  return database.for_each(
-      "auth", [&](std::string_view name, std::string_view value) -> Result<void> {
-        if (name == "authEnabled" && value == "\x01") {
-          keys.note(
-              "etcd had authentication switched on, but its users and rights do not protect these "
-              "keys in anchor; create them with 'anchorctl role set' and 'user add'");
-        }
-        return {};
-      });
+using BucketRecords = std::map<std::string_view, std::string_view>;
+
+Result<BucketRecords> records_of(const Bolt& database, std::string_view bucket) {
+  BucketRecords records;
+  const auto read = database.for_each(bucket, [&](auto key, auto value) -> Result<void> {
+    records.emplace(key, value);
+    return {};
+  });
+  if (!read) return std::unexpected(read.error());
+  return records;
+}
+
+// Reads the leases with their owners, exact TTLs and serials.
+Result<void> read_anchor_leases(const Bolt& database, kv::LeaseId next, EtcdState& state) {
+  kv::Leases leases;
+  leases.restore_next_id(next);
+  std::map<std::uint64_t, kv::LeaseId> ids;
+  const auto restore = [&](std::string_view key, std::string_view value) -> Result<void> {
+    const kv::Ownership ownership{UserId(big_endian_number(value))};
+    value.remove_prefix(std::min(value.size(), kv::kNumberBytes));
+    if (key.size() != kv::kNumberBytes || value.size() > kv::kKeyBytes ||
+        !leases.restore(kv::Item::create(key, as_bytes(value), ownership.fields()))) {
+      return failure("a lease is damaged");
+    }
+    const kv::LeaseId id(big_endian_number(key));
+    ids[static_cast<std::uint64_t>(kv::etcd_id_of(id))] = id;
+    return {};
+  };
+  Result<void> read = database.for_each(io::kAnchorLeasesBucket, restore);
+  if (read && state.keys.take_leases(std::move(leases))) state.leases = std::move(ids);
+  return read;
+}
+
+// Reads what anchor has added to a file of its own. etcd keeps these buckets but does not update
+// them, so they count only until etcd has restored the file. That adds members.
+Result<void> read_anchor_part(const Bolt& database, EtcdState& state) {
+  auto own = records_of(database, io::kAnchorBucket);
+  const auto members = records_of(database, "members");
+  auto meta = records_of(database, "meta");
+  if (!own || !members || !meta)
+    return std::unexpected((!own ? own : !meta ? meta : members).error());
+  if (own->empty()) return {};
+  const auto outdated = [&state]() -> Result<void> {
+    state.keys.note(
+        "etcd has used this database since anchor wrote it, so only etcd's users count: anchor's "
+        "tokens, other rights and settings are not restored");
+    return {};
+  };
+  if (!members->empty()) return outdated();
+  storage::SnapshotReader reader;
+  const Result<void> taken = reader.take(as_bytes((*own)[io::kAnchorStateKey]));
+  const auto snapshot = taken ? reader.finish() : std::unexpected(taken.error());
+  if (!snapshot) return failure("anchor's part cannot be read: " + snapshot.error().message);
+  if (snapshot->meta.position.index.value() != big_endian_number((*meta)["consistent_index"]))
+    return outdated();
+  state.keys.set_origin(
+      {snapshot->meta, snapshot->store.settings(), snapshot->store.sessions().next_id()});
+  state.keys.set_access(snapshot->store.access());
+  const kv::LeaseId next(big_endian_number((*own)[io::kAnchorNextLeaseKey]));
+  if (next == kv::LeaseId()) return failure("anchor's part lacks the id of the next lease");
+  return read_anchor_leases(database, next, state);
 }
 
 }  // namespace
@@ -117,13 +158,19 @@ Result<void> verify_etcd_file(std::string_view bytes, KeySet& keys) {
 
 Result<void> read_etcd(const Bolt& database, KeySet& keys) {
   EtcdState state{keys};
-  Result<void> read = database.for_each("lease", std::bind_front(&EtcdState::add_lease, &state));
+  keys.set_has_database();
+  Result<void> read = read_anchor_part(database, state);
+  if (read && state.leases.empty())
+    read = database.for_each("lease", std::bind_front(&EtcdState::add_lease, &state));
   if (read) read = database.for_each("key", std::bind_front(&EtcdState::add_change, &state));
   if (read) read = database.for_each("meta", std::bind_front(&EtcdState::add_meta, &state));
   for (const auto& [key, record] : state.newest) {
     if (read) read = state.add_key(*read_protobuf(record));
   }
-  return read ? note_what_stays(database, keys) : read;
+  if (!read || keys.origin()) return read;
+  keys.set_access(read_etcd_users(database));
+  keys.note("not imported from etcd: the history of the keys, the members, alarms");
+  return {};
 }
 
 }  // namespace anchor::cli

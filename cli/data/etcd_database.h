@@ -11,7 +11,8 @@ namespace anchor::cli {
 // none. Requires: `bytes` are those of a MappedFile.
 Result<void> verify_etcd_file(std::string_view bytes, KeySet& keys);
 
-// Reads the current keys of an etcd v3 database, with their revisions, versions and leases.
+// Reads the current keys of an etcd v3 database, with their revisions, versions and leases,
+// and its users. If anchor has written the file, also reads its other credentials and its settings.
 Result<void> read_etcd(const Bolt& database, KeySet& keys);
 
 }  // namespace anchor::cli

@@ -1,6 +1,7 @@
 #include "cli/data/key_set.h"
 
 #include <algorithm>
+#include <set>
 
 #include "core/base/text.h"
 #include "io/http/json_bytes.h"
@@ -28,10 +29,35 @@ Result<void> KeySet::add(std::string_view key, std::string_view value,
 kv::LeaseId KeySet::lease(std::uint64_t source_id, std::uint64_t ttl_ms) {
   const auto [known, added] = source_leases_.try_emplace(source_id);
   if (!added) return known->second;
+  return known->second = leases_.grant(limited_ttl(ttl_ms), /*of_key=*/false);
+}
+
+kv::LeaseId KeySet::etcd_lease(std::int64_t etcd_id, std::uint64_t ttl_ms) {
+  const kv::LeaseId id = kv::lease_of_etcd_id(etcd_id);
+  if (!kv::level_has(level_, kv::Capability::kExtendedCommands) || id == kv::LeaseId() ||
+      leases_.find(id)) {
+    note(
+        "a lease got a new id, so its holder cannot renew it: its id is taken, or the feature "
+        "level is below 4");
+    return lease(static_cast<std::uint64_t>(etcd_id), ttl_ms);
+  }
+  const bool knows_holders = kv::level_has(level_, kv::Capability::kEtcdUsers);
+  leases_.grant_with_id(id, limited_ttl(ttl_ms), knows_holders ? kv::kUnknownHolder : UserId());
+  return id;
+}
+
+bool KeySet::take_leases(kv::Leases leases) {
+  if (leases_.size() > 0 || without_users_ || !origin_ || level_ < origin_->settings.feature_level)
+    return false;
+  leases_ = std::move(leases);
+  return true;
+}
+
+Duration KeySet::limited_ttl(std::uint64_t ttl_ms) {
   const auto limited =
       std::clamp<std::uint64_t>(ttl_ms, kv::kLeaseTtlLeast / 1ms, kv::kLeaseTtlMost / 1ms);
   if (limited != ttl_ms) note("changed the TTL of a lease to fit between 1 second and 366 days");
-  return known->second = leases_.grant(std::chrono::milliseconds(limited), /*of_key=*/false);
+  return std::chrono::milliseconds(limited);
 }
 
 void KeySet::note(const std::string& text) {
@@ -52,14 +78,31 @@ std::vector<std::string> KeySet::notes() const {
   return texts;
 }
 
+Result<void> KeySet::check_access(const kv::Settings& settings) const {
+  if (!access_) return std::unexpected(access_.error());
+  if (access_->version() == 0) return {};
+  const std::uint64_t level =
+      origin_ ? origin_->settings.feature_level : kv::level_of(kv::Capability::kEtcdUsers);
+  if (settings.feature_level < level)
+    return failure("the users and roles need feature level " + std::to_string(level));
+  if (renaming_.strip.empty() && renaming_.prefix.empty()) return {};
+  return failure("the roles name keys that --strip or --prefix would rename");
+}
+
 Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
+  if (const auto fits = check_access(settings); !fits) {
+    return failure(fits.error().message +
+                   ". Correct that, or use --without-users for a cluster that is open to everyone");
+  }
   if (revision_.value() > io::kLastNumber / 2) return failure("the source's revision is too high");
   kv::Store::Restorer restorer({.revision = revision_,
                                 .compacted = revision_,
                                 .next_lease = leases_.next_id(),
-                                .next_session = kv::SessionId(1),
+                                .next_session = origin_ ? origin_->next_session : kv::SessionId(1),
                                 .settings = settings});
+  std::set<kv::LeaseId> used;
   for (auto at = keys_.begin(); at.valid(); at.next()) {
+    used.insert(at.item()->lease());
     if (!settings.has(kv::Capability::kExtendedCommands) &&
         at.item()->value().size() > kv::kValueBytes) {
       return failure("the value of " + in_quotes(at.item()->key()) +
@@ -69,9 +112,13 @@ Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
       return error_at(in_quotes(at.item()->key()), added.error());
   }
   for (auto at = leases_.table().tree().begin(); at.valid(); at.next()) {
+    const kv::Lease lease = *kv::Leases::lease_of(*at.item());
+    if (lease.of_key && !used.contains(lease.id)) continue;
     if (const auto added = restorer.add_lease(at.item()); !added)
       return std::unexpected(added.error());
   }
+  for (auto at = access_->records().begin(); at.valid(); at.next())
+    restorer.add_access_record(at.item());
   return restorer.finish();
 }
 

@@ -61,10 +61,15 @@ void NewCluster::declare_member(Arguments& arguments) {
 }
 
 void NewCluster::declare_revision_gap(Arguments& arguments) {
-  arguments.number("--revision-gap",
-                   "number of revisions, lease ids and session ids to skip, because clients may "
-                   "have seen newer ones (default 1000000000)",
-                   {.low = 1, .high = 1'000'000'000'000'000}, revision_gap);
+  arguments.number(
+      "--revision-gap",
+      revision_gap == 0
+          ? "with --into: number of revisions to skip, if clients have seen newer ones than the "
+            "source has (default 0)"
+          : "number of revisions, lease ids and session ids to skip, because clients may "
+            "have seen newer ones (default 1000000000)",
+      {.low = std::min<std::uint64_t>(revision_gap, 1), .high = 1'000'000'000'000'000},
+      revision_gap);
 }
 
 Result<void> NewCluster::check() const {
@@ -87,14 +92,14 @@ std::expected<Json, Failure> NewCluster::write(kv::Store store,
   }
   std::random_device entropy;
   raft::ClusterId id(std::uniform_int_distribution<std::uint64_t>(1)(entropy));
-  if (predecessor) {
+  if (revision_gap > 0) {
     if (store.revision().value() > io::kLastNumber / 2 - revision_gap) {
       return std::unexpected(Failure{ExitCode::kUsage, "the new revision would be too high",
                                      "use a smaller --revision-gap"});
     }
     store.skip_ahead(revision_gap);
-    id = successor_id(*predecessor, id.value());
   }
+  if (predecessor) id = successor_id(*predecessor, id.value());
   Json description{{"directory", directory},
                    {"cluster_id", hex16(id.value())},
                    {"revision", store.revision().value()},

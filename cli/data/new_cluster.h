@@ -19,13 +19,13 @@ struct NewCluster {
 
   // Declares --id, --advertise and --http-advertise.
   void declare_member(Arguments& arguments);
+  // Without a default gap, zero is allowed.
   void declare_revision_gap(Arguments& arguments);
   // Returns an error if the directory, the id or an address is missing.
   Result<void> check() const;
 
   // Writes the directory. Returns a description, with the command that starts the server.
-  // `predecessor` is the cluster of anchor that the data comes from, if any; then the revisions and
-  // ids skip the gap.
+  // `predecessor` is the cluster of anchor that the data comes from, if any.
   std::expected<nlohmann::ordered_json, Failure> write(
       kv::Store store, std::optional<raft::ClusterId> predecessor) const;
 };

@@ -4,8 +4,9 @@
 
 namespace anchor::cli {
 
-Result<ProtobufFields> read_protobuf(
-    std::string_view message, const std::function<Result<void>(std::string_view)>& repeated) {
+Result<ProtobufFields> read_protobuf(std::string_view message,
+                                     const std::function<Result<void>(std::string_view)>& repeated,
+                                     std::size_t repeated_field) {
   ProtobufFields fields;
   protozero::pbf_reader reader(message.data(), message.size());
   try {
@@ -17,8 +18,8 @@ Result<ProtobufFields> read_protobuf(
       } else if (wanted && reader.has_wire_type(protozero::pbf_wire_type::length_delimited)) {
         const protozero::data_view value = reader.get_view();
         fields.bytes[field] = {value.data(), value.size()};
-        if (field != 1 || !repeated) continue;
-        if (const auto taken = repeated(fields.bytes[1]); !taken)
+        if (field != repeated_field || !repeated) continue;
+        if (const auto taken = repeated(fields.bytes[field]); !taken)
           return std::unexpected(taken.error());
       } else {
         reader.skip();

@@ -16,8 +16,10 @@ struct ProtobufFields {
   std::array<std::string_view, 8> bytes{};  // point into the message
 };
 
-// Parses a message. If `repeated` is set, calls it for each length-delimited value of field 1.
+// Parses a message. If `repeated` is set, calls it for each length-delimited value of the field
+// `repeated_field`.
 Result<ProtobufFields> read_protobuf(
-    std::string_view message, const std::function<Result<void>(std::string_view)>& repeated = {});
+    std::string_view message, const std::function<Result<void>(std::string_view)>& repeated = {},
+    std::size_t repeated_field = 1);
 
 }  // namespace anchor::cli

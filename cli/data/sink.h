@@ -2,6 +2,7 @@
 
 #include <expected>
 #include <fstream>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -19,10 +20,14 @@ class Sink {
  public:
   static std::expected<Sink, Failure> open(const std::string& path, bool to_output,
                                            Console& console);
+  // Passes the bytes to a function instead.
+  using Take = std::function<Result<void>(std::string_view)>;
+  explicit Sink(Take take) : take_(std::move(take)) {}
 
   Result<void> append(std::string_view bytes) {
     if (file_) return file_->append(as_bytes(bytes));
     streamed_ = true;
+    if (take_) return take_(bytes);
     stream_->write(bytes.data(), std::ssize(bytes));
     return written();
   }
@@ -30,6 +35,7 @@ class Sink {
   bool restart() { return file_ ? file_->restart().has_value() : !streamed_; }
   Result<void> finish() {
     if (file_) return file_->finish();
+    if (take_) return {};
     stream_->flush();
     return written();
   }
@@ -45,6 +51,7 @@ class Sink {
     return opened_ ? failure("cannot write to the pipe or device") : failure(output_failed().cause);
   }
 
+  Take take_;
   std::unique_ptr<AtomicFile> file_;
   std::unique_ptr<std::ofstream> opened_;
   std::ostream* stream_ = nullptr;

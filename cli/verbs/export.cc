@@ -3,6 +3,7 @@
 #include <set>
 
 #include "cli/data/backup_file.h"
+#include "cli/data/etcd_export.h"
 #include "cli/data/key_files.h"
 #include "cli/data/new_directory.h"
 #include "cli/data/sink.h"
@@ -101,12 +102,10 @@ Exported list_store(const kv::Store& store, const std::string& prefix, const Tak
 }
 
 // Reads a snapshot file or a stopped server's directory.
-std::expected<kv::Store, Failure> load_store(const std::string& path, const Context& context) {
-  if (std::error_code missing; !std::filesystem::is_directory(path, missing)) {
-    auto snapshot = load_snapshot(path, context);
-    if (!snapshot) return std::unexpected(snapshot.error());
-    return std::move(snapshot->store);
-  }
+std::expected<storage::Snapshot, Failure> load_state(const std::string& path,
+                                                     const Context& context) {
+  if (std::error_code missing; !std::filesystem::is_directory(path, missing))
+    return load_snapshot(path, context);
   const auto data = io::read_data_directory(path);
   if (!data)
     return std::unexpected(Failure{ExitCode::kLocalFile, path + ": " + data.error().message});
@@ -119,7 +118,9 @@ std::expected<kv::Store, Failure> load_store(const std::string& path, const Cont
   if (data->log.last().index > data->commit_index)
     print_note("the export includes log entries that this server did not know to be committed",
                context);
-  return data->state;
+  const storage::SnapshotMeta meta{data->cluster_id, data->log.last(),
+                                   data->log.configuration_index(), data->log.configuration()};
+  return storage::Snapshot{meta, data->state, {}};
 }
 
 // Returns whether `path` is `place`, or lies in that directory.
@@ -135,16 +136,17 @@ bool is_within(const std::string& path, const std::string& place) {
 class ExportVerb final : public Verb {
  public:
   VerbHelp help() const override {
-    return {"export", "write keys and values as JSON lines, CSV, files, or for Consul",
+    return {"export", "write keys and values as JSON lines, CSV, files, or for Consul or etcd",
             "anchorctl export > keys.jsonl              all keys, at one revision\n"
             "anchorctl export app/ --format dir -o app  a file for each key\n"
+            "anchorctl export --format etcd -o etcd.db  a snapshot that etcd restores\n"
             "anchorctl export --from anchor.snap --format csv    needs no server"};
   }
   void declare(Arguments& arguments) override {
     arguments.text("prefix", "PREFIX", "export only the keys with this prefix", prefix_);
     arguments.text("--from", "FILE|DIR|-",
                    "read a snapshot file or a stopped server's data directory", from_);
-    arguments.choice("--format", "jsonl|csv|dir|consul",
+    arguments.choice("--format", "jsonl|csv|dir|consul|etcd",
                      "the format (default jsonl, or csv for a file *.csv)", format_);
     arguments.flag("--exact", "csv: put no apostrophe before cells that a spreadsheet would run",
                    exact_);
@@ -156,13 +158,17 @@ class ExportVerb final : public Verb {
     if (std::set<std::string>{"json", "jsonl", "csv", "table", "raw"}.contains(path_))
       return failure("-o of export takes a path; use --format, or -o ./" + path_);
     if (format_ == "dir" && path_ == "-") return failure("--format dir requires -o DIR");
+    if (format_ == "etcd" && !prefix_.empty())
+      return failure("--format etcd writes the whole store, and takes no prefix");
     if (from_ && path_ != "-" && is_within(path_, *from_))
       return failure("-o must be outside the source, which is only read");
     return io::check_no_tilde(path_);
   }
   bool asks_servers() const override { return !from_; }
   ExitCode run(const Context& context) const override {
-    const Exported done = format_ == "dir" ? write_files(context) : write_text(context);
+    const Exported done = format_ == "dir"    ? write_files(context)
+                          : format_ == "etcd" ? write_database(context)
+                                              : write_text(context);
     return done ? ExitCode::kOk : report(done.error(), context);
   }
 
@@ -174,6 +180,7 @@ class ExportVerb final : public Verb {
                         const std::function<Exported(const ExportedKey&)>& write) const;
   Exported write_text(const Context& context) const;
   Exported write_files(const Context& context) const;
+  Exported write_database(const Context& context) const;
 
   std::string prefix_;
   std::optional<std::string> from_;
@@ -198,8 +205,8 @@ Exported ExportVerb::for_each_key(const Context& context,
   };
   Exported done;
   if (from_) {
-    const auto store = load_store(*from_, context);
-    done = store ? list_store(*store, prefix_, take) : std::unexpected(store.error());
+    const auto state = load_state(*from_, context);
+    done = state ? list_store(state->store, prefix_, take) : std::unexpected(state.error());
   } else {
     done = list_cluster({.prefix = prefix_}, context, take);
   }
@@ -254,6 +261,19 @@ Exported ExportVerb::write_files(const Context& context) const {
           return written ? check_signals() : std::unexpected(unwritable(written.error()));
         });
       });
+}
+
+Exported ExportVerb::write_database(const Context& context) const {
+  if (is_standard_output(path_) && context.console.out_is_terminal) {
+    return std::unexpected(Failure{ExitCode::kUsage,
+                                   "a snapshot is binary data, and standard output is a terminal",
+                                   "redirect standard output, or give -o FILE"});
+  }
+  auto sink = Sink::open(path_, is_standard_output(path_), context.console);
+  if (!sink) return std::unexpected(sink.error());
+  auto state = from_ ? load_state(*from_, context) : download_state(context);
+  return state ? export_for_etcd(*std::move(state), *sink, context)
+               : std::unexpected(state.error());
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "cli/http/answer.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
+#include "io/etcd/etcd_rights.h"
 #include "io/storage/history_budget.h"
 
 namespace anchor::cli {
@@ -29,6 +30,34 @@ void print_planned_keys(const KeySet& keys, const Uploaded& planned, const Conte
       context.console.out << action << " " << list_text(at.item()->key(), context.console) << "\n";
     }
   }
+}
+
+// Tells what the import means for the users of the source.
+void note_users(const KeySet& keys, bool into_new_cluster, const Context& context) {
+  const Result<kv::Access>& access = keys.access();
+  if (!into_new_cluster) {
+    if (access && access->version() == 0) return;
+    print_note(
+        "the source's users and roles are not imported into a running cluster, and do not "
+        "protect these keys",
+        context, "--into DIR keeps them");
+    return;
+  }
+  if (!access->enabled()) {
+    print_note(
+        "access control is off in the new cluster: anyone who reaches it can read and change all "
+        "keys",
+        context, "see docs/operate/access-control.md before clients can reach it");
+  }
+  std::vector<std::string> names;
+  for (const auto& [name, user] : access->users()) {
+    if (!keys.origin() && !access->grants(*user, kv::Right::kOperate)) names.push_back(name);
+  }
+  if (names.empty()) return;
+  print_note("in anchor, Compact needs the right operate, which these users lack: " +
+                 io::some_names(names),
+             context,
+             "give it to those that compact, such as Kubernetes: see 'anchorctl role set --help'");
 }
 
 class ImportVerb final : public Verb {
@@ -62,6 +91,9 @@ class ImportVerb final : public Verb {
                     return directory.empty() ? failure("the name is empty") : Result<void>();
                   });
     cluster_.declare_member(arguments);
+    cluster_.declare_revision_gap(arguments);
+    arguments.flag("--without-users", "with --into: leave out the source's users and roles",
+                   without_users_);
     arguments.number("--feature-level",
                      "with --into: the new cluster's level (default: the newest)",
                      {.low = 1, .high = kv::kFeatureLevel}, feature_level_);
@@ -74,6 +106,8 @@ class ImportVerb final : public Verb {
   Result<void> check(const GlobalOptions&) const override {
     if (!asks_servers()) return cluster_.check();
     if (feature_level_) return failure("--feature-level requires --into DIR");
+    if (cluster_.revision_gap > 0 || without_users_)
+      return failure("--revision-gap and --without-users require --into DIR");
     if (cluster_.member == raft::Member()) return {};
     return failure("--id, --advertise and --http-advertise require --into DIR");
   }
@@ -88,7 +122,8 @@ class ImportVerb final : public Verb {
   ImportSources sources_;
   KeySet::Renaming renaming_;
   UploadOptions options_;
-  NewCluster cluster_;
+  NewCluster cluster_{.directory = {}, .revision_gap = 0};
+  bool without_users_ = false;
   std::optional<std::uint64_t> feature_level_;
 };
 
@@ -110,19 +145,29 @@ ExitCode ImportVerb::write_directory(const KeySet& keys, const Context& context)
   while (volume.has_relative_path() && !exists(volume, unknown)) volume = volume.parent_path();
   kv::change(settings,
              io::HistoryBudget::measure(volume, {}).first_settings(settings.feature_level));
-  auto store = keys.keys().empty() ? failure("there are no keys for a new cluster")
-                                   : keys.to_store(settings);
+  const auto& origin = keys.origin();
+  if (origin) {
+    const std::uint64_t level = settings.feature_level;
+    settings = origin->settings;
+    settings.feature_level = level;
+  }
+  // A database without keys still has a revision, and may have users.
+  const bool is_empty = keys.keys().empty() && !keys.has_database();
+  auto store = is_empty ? failure("there are no keys for a new cluster") : keys.to_store(settings);
   if (!store)
     return report({ExitCode::kLocalFile, store.error().message, "nothing was imported"}, context);
+  note_users(keys, true, context);
   if (options_.dry_run)
     return print_result(keys, {std::vector(keys.keys().size(), KeyOutcome::kCreated)}, context);
-  const auto written = cluster_.write(*std::move(store), std::nullopt);
+  const auto written = cluster_.write(
+      *std::move(store), origin ? std::optional(origin->meta.cluster_id) : std::nullopt);
   if (!written) return report(written.error(), context);
   print_new_cluster(*written, context);
-  print_note(
-      "the new cluster has no users, and access control is off: anyone who reaches it can read and "
-      "change all keys",
-      context, "see docs/operate/access-control.md before clients can reach it");
+  if (keys.has_database()) {
+    print_note("the first start decides for good which certificates the servers may have", context,
+               "to keep those of etcd, make that start with etcd's command line, or add "
+               "--peer-identity host");
+  }
   return ExitCode::kOk;
 }
 
@@ -162,7 +207,8 @@ ExitCode ImportVerb::run(const Context& context) const {
     if (const auto vacant = check_vacant(cluster_.directory); !vacant)
       return report(vacant.error(), context);
   }
-  KeySet keys(renaming_);
+  KeySet keys(renaming_, feature_level_.value_or(kv::kFeatureLevel));
+  if (without_users_) keys.leave_out_users();
   ProgressBar bar(context);
   bar.draw("import", 0, "reading");
   const Result<void> read = read_sources(sources_, context.console.in, keys);
@@ -171,6 +217,7 @@ ExitCode ImportVerb::run(const Context& context) const {
     return report({ExitCode::kLocalFile, read.error().message, "nothing was imported"}, context);
   if (keys.keys().empty()) keys.note("found no keys");
   for (const std::string& note : keys.notes()) print_note(note, context);
+  if (asks_servers()) note_users(keys, false, context);
   return asks_servers() ? print_result(keys, upload(keys, options_, context), context)
                         : write_directory(keys, context);
 }

@@ -29,6 +29,9 @@ struct RequestWriter {
     group.setHttpAddress(wire::as_capnp(add.http_address));
     group.setJoinToken(add.join_token);
     group.setLearner(add.learner);
+    group.setNumber(add.number);
+    write_urls(group.initUrls(), add.urls);
+    group.setOnlyIfAdded(add.only_if_added);
   }
   void operator()(const raft::MoveServer& move) {
     auto group = to.initMoveServer();
@@ -37,6 +40,8 @@ struct RequestWriter {
     group.setAddress(wire::as_capnp(move.address));
     group.setHttpAddress(wire::as_capnp(move.http_address));
     group.setStartNumber(move.start_number);
+    write_urls(group.initUrls(), move.urls);
+    group.setKeepsAddress(move.keeps_address);
   }
   void operator()(const raft::RemoveServer& remove) {
     auto group = to.initRemoveServer();
@@ -104,7 +109,10 @@ Result<raft::AdminRequest> read_add_server(Request::AddServer::Reader from) {
                          .address = text_of(from.getAddress()),
                          .http_address = text_of(from.getHttpAddress()),
                          .join_token = from.getJoinToken(),
-                         .learner = from.getLearner()};
+                         .learner = from.getLearner(),
+                         .number = from.getNumber(),
+                         .urls = read_urls(from.getUrls()),
+                         .only_if_added = from.getOnlyIfAdded()};
 }
 
 Result<raft::AdminRequest> read_move_server(Request::MoveServer::Reader from) {
@@ -117,7 +125,9 @@ Result<raft::AdminRequest> read_move_server(Request::MoveServer::Reader from) {
       .member = {.id = std::move(*id), .incarnation = raft::Incarnation(from.getIncarnation())},
       .address = text_of(from.getAddress()),
       .http_address = text_of(from.getHttpAddress()),
-      .start_number = from.getStartNumber()};
+      .start_number = from.getStartNumber(),
+      .urls = read_urls(from.getUrls()),
+      .keeps_address = from.getKeepsAddress()};
 }
 
 Result<raft::AdminRequest> read_transfer(capnp::Text::Reader target) {

@@ -1,5 +1,9 @@
 #include "core/codec/entry_codec.h"
 
+#include <capnp/any.h>
+
+#include <algorithm>
+
 #include "core/wire/flat_message.h"
 
 namespace anchor::codec {
@@ -8,6 +12,38 @@ namespace {
 using Ids = std::vector<raft::ServerId>;
 
 constexpr std::size_t kServerIdBytes = 255;
+
+template <typename Builder>
+void write_short_member(Builder to, const raft::Member& member) {
+  to.setId(wire::as_capnp(member.id.name()));
+  to.setIncarnation(member.incarnation.value());
+  to.setAddress(wire::as_capnp(member.address));
+  to.setHttpAddress(wire::as_capnp(member.http_address));
+  to.setJoinToken(member.join_token);
+  to.setAwaitsPromotion(member.awaits_promotion);
+}
+
+void write_members(proto::Configuration::Builder to, const raft::Configuration& configuration) {
+  const std::vector<raft::Member>& all = configuration.members;
+  const auto count = static_cast<unsigned>(all.size());
+  const auto is_short = [](const raft::Member& member) {
+    return member.number == 0 && member.urls == raft::MemberUrls();
+  };
+  if (!configuration.accepts_hosts && std::ranges::all_of(all, is_short)) {
+    auto members = capnp::AnyStruct::Builder(kj::mv(to))
+                       .getPointerSection()[0]
+                       .initAs<capnp::List<proto::ShortMember>>(count);
+    for (unsigned i = 0; i < count; ++i) write_short_member(members[i], all[i]);
+    return;
+  }
+  auto members = to.initMembers(count);
+  for (unsigned i = 0; i < count; ++i) {
+    write_short_member(members[i], all[i]);
+    members[i].setAcceptsHosts(configuration.accepts_hosts);
+    members[i].setNumber(all[i].number);
+    write_urls(members[i].initUrls(), all[i].urls);
+  }
+}
 
 }  // namespace
 
@@ -59,19 +95,25 @@ Result<std::vector<raft::MemberRecord>> read_member_records(
   return records;
 }
 
+void write_urls(proto::MemberUrls::Builder builder, const raft::MemberUrls& urls) {
+  const auto write = [](capnp::List<capnp::Text>::Builder to, const std::vector<std::string>& all) {
+    for (unsigned i = 0; i < to.size(); ++i) to.set(i, wire::as_capnp(all[i]));
+  };
+  write(builder.initPeer(static_cast<unsigned>(urls.peer.size())), urls.peer);
+  write(builder.initClient(static_cast<unsigned>(urls.client.size())), urls.client);
+}
+
+raft::MemberUrls read_urls(proto::MemberUrls::Reader reader) {
+  raft::MemberUrls urls;
+  for (const auto url : reader.getPeer()) urls.peer.emplace_back(wire::as_text(url));
+  for (const auto url : reader.getClient()) urls.client.emplace_back(wire::as_text(url));
+  return urls;
+}
+
 void write_configuration(proto::Configuration::Builder builder,
                          const raft::Configuration& configuration) {
   const auto count = [](const auto& list) { return static_cast<unsigned>(list.size()); };
-  auto members = builder.initMembers(count(configuration.members));
-  for (unsigned i = 0; i < members.size(); ++i) {
-    const raft::Member& member = configuration.members[i];
-    members[i].setId(wire::as_capnp(member.id.name()));
-    members[i].setIncarnation(member.incarnation.value());
-    members[i].setAddress(wire::as_capnp(member.address));
-    members[i].setHttpAddress(wire::as_capnp(member.http_address));
-    members[i].setJoinToken(member.join_token);
-    members[i].setAwaitsPromotion(member.awaits_promotion);
-  }
+  write_members(builder, configuration);
   write_ids(builder.initVoters(count(configuration.voters)), configuration.voters);
   write_ids(builder.initOutgoingVoters(count(configuration.outgoing_voters)),
             configuration.outgoing_voters);
@@ -89,7 +131,10 @@ Result<raft::SharedConfiguration> read_configuration(proto::Configuration::Reade
          .address = std::string(wire::as_text(member.getAddress())),
          .http_address = std::string(wire::as_text(member.getHttpAddress())),
          .join_token = member.getJoinToken(),
-         .awaits_promotion = member.getAwaitsPromotion()});
+         .awaits_promotion = member.getAwaitsPromotion(),
+         .number = member.getNumber(),
+         .urls = read_urls(member.getUrls())});
+    configuration.accepts_hosts = member.getAcceptsHosts();
   }
   const auto assign = [](Ids& to, Result<Ids> ids) {
     if (ids) to = std::move(*ids);

@@ -18,6 +18,9 @@ Result<raft::Entry> read_entry(proto::Entry::Reader reader, const Bytes& buffer)
 // Returns the approximate number of bytes that write_entry() needs.
 std::size_t entry_size_bytes(const raft::Entry& entry);
 
+void write_urls(proto::MemberUrls::Builder builder, const raft::MemberUrls& urls);
+raft::MemberUrls read_urls(proto::MemberUrls::Reader reader);
+
 void write_configuration(proto::Configuration::Builder builder,
                          const raft::Configuration& configuration);
 // Returns a valid configuration, or an error.

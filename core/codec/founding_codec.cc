@@ -18,6 +18,7 @@ void write_founder(proto::Founder::Builder to, const Founder& founder) {
 void write_proposal(proto::FoundingProposal::Builder to, const FoundingProposal& proposal) {
   to.setClusterId(proposal.cluster_id.value());
   to.setFeatureLevel(proposal.feature_level);
+  to.setAcceptsHosts(proposal.accepts_hosts);
   auto founders = to.initFounders(static_cast<unsigned>(proposal.founders.size()));
   for (unsigned i = 0; i < founders.size(); ++i) write_founder(founders[i], proposal.founders[i]);
 }
@@ -80,7 +81,8 @@ Result<Founder> read_founder(proto::Founder::Reader from) {
 Result<FoundingProposal> read_proposal(proto::FoundingProposal::Reader from) {
   FoundingProposal proposal{.cluster_id = raft::ClusterId(from.getClusterId()),
                             .founders = {},
-                            .feature_level = from.getFeatureLevel()};
+                            .feature_level = from.getFeatureLevel(),
+                            .accepts_hosts = from.getAcceptsHosts()};
   for (const proto::Founder::Reader reader : from.getFounders()) {
     auto founder = read_founder(reader);
     if (!founder) return std::unexpected(founder.error());

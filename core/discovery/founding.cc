@@ -78,6 +78,11 @@ const std::string& Founding::address_of(const Founder& founder) const {
   return moved ? seen->second.hello.founder.address : founder.address;
 }
 
+bool Founding::is_misplaced(const Founder& founder) const {
+  const auto expected = options_.addresses.find(founder.id);
+  return expected != options_.addresses.end() && expected->second != founder.address;
+}
+
 FoundingHello Founding::hello() const {
   return {.founder = options_.self,
           .nonce = nonce_,
@@ -127,6 +132,12 @@ FoundingReply Founding::consider(const FoundingProposal& proposal, Output& outpu
   if (proposal.feature_level > options_.feature_level) {
     return FoundingRefused{options_.self.id.name() + " accepts feature levels up to " +
                            std::to_string(options_.feature_level)};
+  }
+  if (proposal.accepts_hosts != options_.accepts_hosts) {
+    return FoundingRefused{options_.self.id.name() + " has another --peer-identity"};
+  }
+  if (std::ranges::any_of(proposal.founders, [&](auto& each) { return is_misplaced(each); })) {
+    return FoundingRefused{options_.self.id.name() + " expects a server at another address"};
   }
   const bool listed =
       std::ranges::find(proposal.founders, options_.self) != proposal.founders.end();
@@ -198,6 +209,17 @@ void Founding::take_hello(const FoundingHello& from, Output& output) {
     return;
   }
   if (!options_.founders.empty() && std::ranges::count(options_.founders, id) == 0) return;
+  if (is_misplaced(from.founder)) {
+    return note(Subject::kAddress,
+                id.name() + " advertises " + from.founder.address + ", but is expected at " +
+                    options_.addresses.at(id),
+                output);
+  }
+  if (options_.accepts_hosts && from.feature_level < options_.feature_level) {
+    return note(Subject::kAddress,
+                id.name() + " offers a feature level that does not accept certificates for hosts",
+                output);
+  }
   const auto before = seen_.find(id);
   const bool stayed = before != seen_.end() && before->second.hello.founder == from.founder;
   seen_[id] = {from, now_, stayed ? before->second.there_since : now_};
@@ -271,7 +293,8 @@ void Founding::propose_if_complete(Output& output) {
   if (!seen_.empty() && seen_.begin()->first < options_.self.id) return;
   FoundingProposal proposal{.cluster_id = raft::ClusterId(random_.next() | 1),
                             .founders = {options_.self},
-                            .feature_level = options_.feature_level};
+                            .feature_level = options_.feature_level,
+                            .accepts_hosts = options_.accepts_hosts};
   coordination_.emplace();
   for (const auto& [id, seen] : seen_) {
     proposal.founders.push_back(seen.hello.founder);
@@ -322,7 +345,9 @@ raft::Configuration founding_configuration(const FoundingProposal& proposal) {
                        .address = founder.address,
                        .http_address = founder.http_address});
   }
-  return raft::founding_configuration(std::move(members));
+  raft::Configuration configuration = raft::founding_configuration(std::move(members));
+  configuration.accepts_hosts = proposal.accepts_hosts;
+  return configuration;
 }
 
 raft::Entry founding_entry(const FoundingProposal& proposal) {

@@ -32,6 +32,7 @@ struct FoundingProposal {
   std::vector<Founder> founders;
   // The level at which the cluster starts: the lowest in the founders' hellos.
   std::uint64_t feature_level = 1;
+  bool accepts_hosts = false;  // as in raft::Configuration
 
   const raft::ServerId& coordinator() const { return founders.front().id; }
   friend bool operator==(const FoundingProposal&, const FoundingProposal&) = default;
@@ -102,6 +103,11 @@ class Founding {
     std::vector<raft::ServerId> founders{};
     // The highest feature level at which this server creates a cluster.
     std::uint64_t feature_level = 1;
+    // The cluster accepts certificates for hosts. All founders must agree, and none may then offer
+    // a lower feature level than this server.
+    bool accepts_hosts = false;
+    // A server with one of these ids counts only at this address.
+    std::map<raft::ServerId, std::string> addresses{};
   };
 
   // A request to an address.
@@ -146,7 +152,7 @@ class Founding {
     Instant there_since;  // since when all hellos with this id have had the same addresses
   };
   // The subject of a note.
-  enum class Subject : std::uint8_t { kView, kSameId, kProposal, kRefusal };
+  enum class Subject : std::uint8_t { kView, kSameId, kAddress, kProposal, kRefusal };
   // The state of a coordinator.
   struct Coordination {
     FoundingProposal proposal;
@@ -154,6 +160,7 @@ class Founding {
   };
 
   const std::string& address_of(const Founder& founder) const;
+  bool is_misplaced(const Founder& founder) const;
   FoundingHello hello() const;
   std::vector<raft::ServerId> seen_ids() const;
   void take_hello(const FoundingHello& from, Output& output);

@@ -22,7 +22,8 @@ const raft::Member* admitted(const raft::Configuration& configuration,
   const auto& move = std::get<raft::MoveServer>(request);
   if (!configuration.has(move.member)) return nullptr;
   const raft::Member* member = configuration.find(move.member.id);
-  const bool there = member->address == move.address && member->http_address == move.http_address;
+  const bool there = (move.keeps_address || member->address == move.address) &&
+                     member->http_address == move.http_address;
   return there ? member : nullptr;
 }
 
@@ -120,7 +121,7 @@ void Joining::take_configuration(const JoinReply& reply, const raft::Configurati
   }
   over_ = true;
   output.joined = Joined{reply.cluster_id, member->peer(), changed.configuration,
-                         reply.access_control ? changed.index : raft::Index()};
+                         reply.access_control ? changed.index : raft::Index(), changed.index};
 }
 
 void Joining::note(const std::string& text, Output& output) {

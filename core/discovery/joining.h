@@ -64,6 +64,7 @@ struct Joined {
   // Zero if access control is off. Otherwise the server must apply the log up to here before it
   // serves clients: earlier states may have no access control, or users that were removed since.
   raft::Index access_index{};
+  raft::Index configuration_index{};
 };
 
 // Asks the members one at a time. It has no clock and does no I/O.

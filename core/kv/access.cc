@@ -131,7 +131,8 @@ std::optional<Denied> Access::check(const Caller& caller, Right right, const Key
 }
 
 std::optional<Denied> Access::check_use(const Caller& caller, UserId owner) const {
-  return owner == UserId() ? check(caller, Right::kUser) : check_end(caller, owner);
+  return owner == UserId() || owner == kUnknownHolder ? check(caller, Right::kUser)
+                                                      : check_end(caller, owner);
 }
 
 // No role has kOwner, so only kRoot grants it.

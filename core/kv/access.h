@@ -58,6 +58,10 @@ struct User {
 // The role that always exists. It has the right kRoot, and cannot be changed.
 inline constexpr std::string_view kRootRole = "root";
 
+// Owns the leases that were imported from etcd, which does not record their holders. As in etcd,
+// any user may use such a lease, and may end it if it may write all of its keys.
+inline constexpr UserId kUnknownHolder{UINT64_MAX};
+
 // Limits that apply enforces. Like those in limits.h, they must never change.
 inline constexpr std::size_t kMaxUsers = 4096;
 inline constexpr std::size_t kMaxRoles = 1024;
@@ -148,7 +152,43 @@ struct ReplaceOwnToken {
   friend bool operator==(const ReplaceOwnToken&, const ReplaceOwnToken&) = default;
 };
 
+// Creates a role without rights, unless there is one with this name. Adding the role root succeeds
+// and changes nothing.
+struct AddRole {
+  std::string name;
+  friend bool operator==(const AddRole&, const AddRole&) = default;
+};
+
+// Gives a role to a user, or takes it.
+struct GrantRole {
+  std::string user;
+  std::string name;
+  bool granted = true;
+  friend bool operator==(const GrantRole&, const GrantRole&) = default;
+};
+
+// Replaces what a role may do with exactly this range. Its other rights stay.
+struct GrantKeys {
+  std::string name;
+  KeyRange keys;
+  bool reads = false;
+  bool writes = false;
+  friend bool operator==(const GrantKeys&, const GrantKeys&) = default;
+};
+
+// Switches access control on if the user root has the right kRoot, and has a credential or is the
+// caller. Any client could have created that user, so the caller needs no right meanwhile.
+struct EnableForRoot {
+  friend bool operator==(const EnableForRoot&, const EnableForRoot&) = default;
+};
+
 struct ChangeAccess {
+  // Such a change needs Capability::kEtcdUsers.
+  bool is_of_etcd() const {
+    return std::holds_alternative<AddRole>(change) || std::holds_alternative<GrantRole>(change) ||
+           std::holds_alternative<GrantKeys>(change) ||
+           std::holds_alternative<EnableForRoot>(change);
+  }
   // Such a change needs Capability::kOwnCredentials, and no right.
   bool is_of_own_credential() const {
     return std::holds_alternative<ChangeOwnPassword>(change) ||
@@ -161,7 +201,8 @@ struct ChangeAccess {
   }
 
   std::variant<SetRole, RemoveRole, AddUser, ChangeUser, RemoveUser, AddToken, RevokeToken,
-               RecoverRoot, SwitchAccess, ChangeOwnPassword, ReplaceOwnToken>
+               RecoverRoot, SwitchAccess, ChangeOwnPassword, ReplaceOwnToken, AddRole, GrantRole,
+               GrantKeys, EnableForRoot>
       change;
   friend bool operator==(const ChangeAccess&, const ChangeAccess&) = default;
 };
@@ -182,7 +223,8 @@ struct ChangeRefused {
     kExists,
     kLastRoot,
     kLimit,
-    kLevelUnknown  // a member does not know the feature level
+    kLevelUnknown,  // a member does not know the feature level
+    kNotGranted,    // the user lacks the role, or the role the range
   };
   Reason reason{};
   std::string message{};
@@ -219,6 +261,9 @@ class Access {
   const User* user_of(const Caller& caller) const;
   // Returns the owner and the number of the token with this hash; nullopt if there is none.
   std::optional<Caller> find_token(std::string_view hash) const;
+
+  // Returns whether one of the user's roles has the right, or one that includes it.
+  bool grants(const User& user, Right right) const { return tables_->grants(user, right); }
 
   // These functions return nullopt if the caller has the right, if it is a server, or if access
   // control is off. The last two take kRead or kWrite.

@@ -159,6 +159,50 @@ class Access::Editor {
     return (*this)(AddToken{caller_->name, replace.hash});
   }
 
+  Edited operator()(const AddRole& add) {
+    if (add.name == kRootRole) return AccessChanged{add.name};
+    if (!tables_.roles.contains(add.name)) return put(Role{add.name});
+    return declined(Reason::kExists, "the role " + in_quotes(add.name) + " already exists");
+  }
+
+  Edited operator()(const GrantRole& grant) {
+    std::optional<User> user = take(grant.user);
+    if (!user) return no_such("user", grant.user);
+    if (grant.granted) {
+      user->roles.push_back(grant.name);
+    } else if (std::erase(user->roles, grant.name) == 0) {
+      return declined(Reason::kNotGranted, "the user does not have this role");
+    }
+    return put(*std::move(user));
+  }
+
+  Edited operator()(const GrantKeys& grant) {
+    const auto found = tables_.roles.find(grant.name);
+    if (found == tables_.roles.end()) return no_such("role", grant.name);
+    const bool grants = grant.reads || grant.writes;
+    if (grants && grant.name == kRootRole) return AccessChanged{grant.name};
+    Role role = *found->second;
+    if (std::erase(role.read, grant.keys) + std::erase(role.write, grant.keys) == 0 && !grants)
+      return declined(Reason::kNotGranted, "the role has no right on exactly these keys");
+    if (grant.reads) role.read.push_back(grant.keys);
+    if (grant.writes) role.write.push_back(grant.keys);
+    return put(std::move(role));
+  }
+
+  Edited operator()(const EnableForRoot& /*enable*/) {
+    const auto found = tables_.users.find(kRootRole);
+    if (found == tables_.users.end()) return no_such("user", kRootRole);
+    const User& root = *found->second;
+    if (!tables_.grants(root, Right::kRoot))
+      return declined(Reason::kNotGranted, "the user root lacks the right root");
+    if (!root.password && root.tokens.empty() && caller_ != &root) {
+      return declined(Reason::kInvalid,
+                      "the user root has no credential: give it a password, or send this request "
+                      "with its client certificate");
+    }
+    return (*this)(SwitchAccess{true});
+  }
+
   // Adds a record from a snapshot. Returns whether it is valid.
   bool restore(const Item& record) {
     const Bytes value = Bytes::copy_of(record.value());

@@ -78,6 +78,23 @@ struct AccessChangeWriter {
     to.setReplaceOwnToken();
     to.setTokenHash(wire::as_data(replace.hash));
   }
+  void operator()(const AddRole& add) {
+    to.setAddRole();
+    to.setName(wire::as_data(add.name));
+  }
+  void operator()(const GrantRole& grant) {
+    to.setGrantRole(grant.granted);
+    to.setName(wire::as_data(grant.user));
+    write_role_names(to, {grant.name});
+  }
+  void operator()(const GrantKeys& grant) {
+    auto keys = to.initGrantKeys();
+    write_range(keys.initKeys(), grant.keys);
+    keys.setReads(grant.reads);
+    keys.setWrites(grant.writes);
+    to.setName(wire::as_data(grant.name));
+  }
+  void operator()(const EnableForRoot& /*enable*/) { to.setEnableForRoot(); }
 };
 
 // --- From bytes ---------------------------------------------------------------------------------
@@ -162,6 +179,19 @@ Result<ChangeAccess> read_access_change(proto::ChangeAccess::Reader from) {
       return ChangeAccess{ChangeOwnPassword{password}};
     case proto::ChangeAccess::REPLACE_OWN_TOKEN:
       return ChangeAccess{ReplaceOwnToken{token}};
+    case proto::ChangeAccess::ADD_ROLE:
+      return ChangeAccess{AddRole{name}};
+    case proto::ChangeAccess::GRANT_ROLE:
+      if (roles.size() != 1) return failure("a grant has exactly one role");
+      return ChangeAccess{GrantRole{name, roles.front(), from.getGrantRole()}};
+    case proto::ChangeAccess::GRANT_KEYS: {
+      const auto grant = from.getGrantKeys();
+      auto keys = read_range(grant.getKeys());
+      if (!keys) return std::unexpected(keys.error());
+      return ChangeAccess{GrantKeys{name, *std::move(keys), grant.getReads(), grant.getWrites()}};
+    }
+    case proto::ChangeAccess::ENABLE_FOR_ROOT:
+      return ChangeAccess{EnableForRoot{}};
   }
   return failure("this version does not support this kind of change of users or roles");
 }

@@ -32,6 +32,12 @@ enum class Capability : std::uint8_t {
   kOwnCredentials,
   // The name of a user may contain ':'.
   kColonInNames,
+  // Members have numbers and URLs, and a certificate may identify one by its host.
+  kEtcdMembers,
+  // Single grants and revocations, passwords with bcrypt, and leases that were imported from etcd.
+  kEtcdUsers,
+  // One list of a transaction may have all of its elements.
+  kLongTransactions,
 };
 
 // Returns the first level with the capability. The result is frozen once a release has that level.
@@ -51,6 +57,9 @@ constexpr std::uint64_t level_of(Capability capability) {
     case Capability::kRenewedLogins:
     case Capability::kOwnCredentials:
     case Capability::kColonInNames:
+    case Capability::kEtcdMembers:
+    case Capability::kEtcdUsers:
+    case Capability::kLongTransactions:
       break;
   }
   return 5;

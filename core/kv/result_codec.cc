@@ -298,7 +298,7 @@ Result<CommandResult> read_access_result(proto::CommandResult::Reader from) {
     if (keys && right <= Right::kRoot)
       return Denied{right, as_string(from.getDenied().getUser()), *keys};
   } else if (const ChangeRefused::Reason reason{from.getChangeRefused().getReason()};
-             reason <= ChangeRefused::Reason::kLevelUnknown) {
+             reason <= ChangeRefused::Reason::kNotGranted) {
     return ChangeRefused{reason, as_string(from.getChangeRefused().getMessage())};
   }
   return failure("this version does not support this kind of refusal");

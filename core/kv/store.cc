@@ -100,6 +100,9 @@ std::optional<CommandResult> Store::refuse(const Command& command) const {
       !settings_.has(Capability::kOwnCredentials)) {
     return InvalidCommand{};
   }
+  if (change != nullptr && change->is_of_etcd() && !settings_.has(Capability::kEtcdUsers)) {
+    return InvalidCommand{};
+  }
   const auto* login = std::get_if<LogIn>(&command.body);
   if (login != nullptr && login->renews != 0 && !settings_.has(Capability::kRenewedLogins)) {
     return InvalidCommand{};

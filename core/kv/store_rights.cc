@@ -62,7 +62,20 @@ struct RightsCheck {
   void operator()(const OpenSession&) { need(Right::kUser); }
   void operator()(const RevokeLease& revoke) {
     const auto lease = store.leases().find(revoke.id);
+    if (lease && lease->owner == kUnknownHolder && store.access().check(caller, Right::kRoot))
+      return need_all_keys_of(revoke.id);
     denied = store.access().check_end(caller, lease ? lease->owner : caller.user);
+  }
+  // The refusal does not name the key, since that would show that it exists.
+  void need_all_keys_of(LeaseId id) {
+    // The check runs in one step, so only root ends a larger lease.
+    constexpr std::size_t kMostKeys = 10'000;
+    const auto forbidden = [&](const std::string& key) {
+      return store.access().check(caller, Right::kWrite, key).has_value();
+    };
+    const bool allowed = store.leases().key_count(id) <= kMostKeys &&
+                         std::ranges::none_of(store.leases().keys(id), forbidden);
+    need(allowed ? Right::kUser : Right::kOwner);
   }
   void operator()(const CloseSession& close) {
     const auto session = store.sessions().find(close.id);

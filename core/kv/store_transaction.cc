@@ -206,7 +206,9 @@ Store::Growth Store::growth_in_session(const std::vector<Operation>& operations,
 
 std::optional<CommandResult> Store::TransactionRun::advance(Work& work) {
   if (!std::exchange(begun_, true) &&
-      !fault_in(transaction_, store_.settings().has(Capability::kExtendedCommands)).empty()) {
+      !fault_in(transaction_, store_.settings().has(Capability::kExtendedCommands),
+                store_.settings().has(Capability::kLongTransactions))
+           .empty()) {
     return InvalidCommand{};
   }
   if (!room_) {
@@ -267,7 +269,7 @@ CommandResult Store::transact(const Transaction& transaction,
 
 std::optional<CommandResult> Store::refuse_to_evaluate(const Transaction& transaction,
                                                        const Caller& caller) const {
-  if (!fault_in(transaction, true).empty()) return InvalidCommand{};
+  if (!fault_in(transaction, true, true).empty()) return InvalidCommand{};
   if (auto denied = check_rights(transaction, caller)) return *std::move(denied);
   return std::nullopt;
 }

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include <map>
 #include "core/kv/limits.h"
 
 namespace anchor::kv {
@@ -47,9 +48,11 @@ std::string numbered(std::string_view list, std::size_t number) {
 // Checks each element of a transaction by itself, and the limits on their number.
 class ElementCheck {
  public:
-  explicit ElementCheck(bool extended)
+  ElementCheck(bool extended, bool long_lists)
       : list_limit_(extended ? kExtendedOperations : kTransactionOperations),
-        value_limit_(extended ? kLargeValueBytes : kValueBytes) {}
+        value_limit_(extended ? kLargeValueBytes : kValueBytes) {
+    if (long_lists) list_limit_ = kExtendedElements;
+  }
 
   // Returns the position and the fault of the first invalid element; empty if all are valid.
   template <typename Element>
@@ -127,8 +130,8 @@ std::string fault_in_writes(const std::vector<Operation>& operations, std::strin
          " writes it";
 }
 
-std::string fault_in_lists(const Transaction& transaction, bool extended) {
-  ElementCheck check(extended);
+std::string fault_in_lists(const Transaction& transaction, bool extended, bool long_lists) {
+  ElementCheck check(extended, long_lists);
   std::string fault = check.of_list(transaction.compare, "compare");
   for (const auto& [operations, name] :
        {std::pair(&transaction.success, "success"), std::pair(&transaction.failure, "failure")}) {
@@ -141,21 +144,39 @@ std::string fault_in_lists(const Transaction& transaction, bool extended) {
 // The keys that some operations may write. It points into those operations.
 struct PossibleWrites {
   std::set<std::string_view> puts{};
-  std::vector<const KeyRange*> deletes{};
+  // By their starts. None lies within another, so their ends ascend too.
+  std::map<std::string_view, const KeyRange*> deletes{};
 
   bool puts_into(const KeyRange* range) const {
     const auto first = puts.lower_bound(range->start);
     return first != puts.end() && range->contains(*first);
   }
+  // Returns the range that reaches furthest of those that start at or before the key, or null.
+  const KeyRange* delete_before(std::string_view key) const {
+    const auto after = deletes.upper_bound(key);
+    return after == deletes.begin() ? nullptr : std::prev(after)->second;
+  }
   bool conflicts_with(const PossibleWrites& other) const {
-    return std::ranges::any_of(other.puts, [&](auto key) { return puts.contains(key); }) ||
-           std::ranges::any_of(other.deletes, [&](auto range) { return puts_into(range); }) ||
-           (!other.puts.empty() &&
-            std::ranges::any_of(deletes, [&](auto range) { return other.puts_into(range); }));
+    const auto writes = [&](std::string_view key) {
+      const KeyRange* range = delete_before(key);
+      return puts.contains(key) || (range != nullptr && range->contains(key));
+    };
+    return std::ranges::any_of(other.puts, writes) ||
+           std::ranges::any_of(other.deletes, [&](auto each) { return puts_into(each.second); });
+  }
+  void add_delete(const KeyRange* range) {
+    const auto ends_within = [](const KeyRange* inner, const KeyRange* outer) {
+      return !outer->end || (inner->end && *inner->end <= *outer->end);
+    };
+    const KeyRange* before = delete_before(range->start);
+    if (range->empty() || (before != nullptr && ends_within(range, before))) return;
+    auto next = deletes.lower_bound(range->start);
+    while (next != deletes.end() && ends_within(next->second, range)) next = deletes.erase(next);
+    deletes.emplace_hint(next, range->start, range);
   }
   void add(PossibleWrites&& other) {
     puts.merge(other.puts);
-    deletes.insert(deletes.end(), other.deletes.begin(), other.deletes.end());
+    for (const auto& each : other.deletes) add_delete(each.second);
   }
 };
 
@@ -169,7 +190,7 @@ std::optional<PossibleWrites> possible_writes(const Transaction& transaction) {
       if (const auto* put = std::get_if<PutOperation>(&operation)) {
         next->puts.insert(put->key);
       } else if (const auto* erase = std::get_if<DeleteOperation>(&operation)) {
-        next->deletes.push_back(&erase->range);
+        next->add_delete(&erase->range);
       } else if (const auto* nested = std::get_if<Transaction>(&operation)) {
         next = possible_writes(*nested);
       }
@@ -241,15 +262,15 @@ bool may_write_twice(const Transaction& transaction) {
   return !possible_writes(transaction);
 }
 
-std::string fault_in(const Transaction& transaction, bool extended) {
+std::string fault_in(const Transaction& transaction, bool extended, bool long_lists) {
   if (!extended && is_extended(transaction)) return "this transaction needs feature level 4";
-  std::string fault = fault_in_lists(transaction, extended);
+  std::string fault = fault_in_lists(transaction, extended, long_lists);
   if (fault.empty() && extended && may_write_twice(transaction)) return "a key is written twice";
   return fault;
 }
 
 std::string fault_in_flat(const Transaction& transaction) {
-  return fault_in_lists(transaction, false);
+  return fault_in_lists(transaction, false, false);
 }
 
 }  // namespace anchor::kv

@@ -115,8 +115,7 @@ inline constexpr std::size_t kTransactionPastViews = 256;
 // that it wants exceed this size. Gets return only the items that fit beside those values.
 inline constexpr std::size_t kTransactionResultBytes = 2 << 20;
 // Maximum encoded size of an answer to any command: these results and their fixed parts.
-inline constexpr std::size_t kAnswerBytes =
-    kTransactionResultBytes + 256 + 48 * kExtendedOperations;
+inline constexpr std::size_t kAnswerBytes = kTransactionResultBytes + 256 + 48 * kExtendedElements;
 
 struct PutResult {
   ItemRef previous{};
@@ -144,8 +143,9 @@ using OperationResult = std::variant<PutResult, DeleteResult, GetResult, ViewRes
 
 // Returns what is wrong with the transaction, for the client; empty if it is valid. `extended`
 // selects the rules of Capability::kExtendedCommands, which also allow larger values and deletes
-// that overlap.
-std::string fault_in(const Transaction& transaction, bool extended = false);
+// that overlap. `long_lists` adds that of Capability::kLongTransactions.
+std::string fault_in(const Transaction& transaction, bool extended = false,
+                     bool long_lists = false);
 // Does the same for a transaction with the limits of level 1, whose elements may be extended.
 std::string fault_in_flat(const Transaction& transaction);
 // Returns whether one run of the transaction could put a key twice, or put and delete it.

@@ -24,6 +24,11 @@ struct AddServer {
   // operator asks on behalf of a server that will join.
   std::uint64_t join_token = 0;
   bool learner = false;
+  // If not zero, the member is unnamed (Member::is_unnamed), and has this number and these URLs.
+  std::uint64_t number = 0;
+  MemberUrls urls{};
+  // The request is refused unless an operator has added this server at this address.
+  bool only_if_added = false;
 
   friend bool operator==(const AddServer&, const AddServer&) = default;
 };
@@ -37,6 +42,10 @@ struct MoveServer {
   // request while another process of this member is connected and responding, so a copy of the data
   // directory cannot displace the original. Zero if an operator asks.
   std::uint64_t start_number = 0;
+  // An empty list changes nothing while its address stays the same.
+  MemberUrls urls{};
+  // Only the addresses for clients change.
+  bool keeps_address = false;
 
   friend bool operator==(const MoveServer&, const MoveServer&) = default;
 };

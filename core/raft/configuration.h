@@ -9,18 +9,23 @@ namespace anchor::raft {
 
 // A server as a configuration lists it.
 struct Member {
-  ServerId id;
-  Incarnation incarnation;
+  ServerId id{};
+  Incarnation incarnation{};
   // host:port, for peers and for HTTP clients.
-  std::string address;
-  std::string http_address;
+  std::string address{};
+  std::string http_address{};
   // A random number from the server that joined as this member. The token lets the leader recognize
   // a repeated join request. Another server with the same id, or the same server after losing its
   // disk, has a different token. Zero for founders, and until a server has joined as this member.
   std::uint64_t join_token = 0;
   // The member is a learner, and becomes a voter when it has caught up.
   bool awaits_promotion = false;
+  // The member's id in etcd's API, if it was added there. It is known before the member's name.
+  std::uint64_t number = 0;
+  MemberUrls urls{};
 
+  // Returns whether the member only holds the place of a server that will join from its address.
+  bool is_unnamed() const { return number != 0 && join_token == 0; }
   Peer peer() const { return {id, incarnation}; }
   friend bool operator==(const Member&, const Member&) = default;
 };
@@ -36,6 +41,8 @@ struct Configuration {
   std::vector<ServerId> voters{};           // ascending
   std::vector<ServerId> outgoing_voters{};  // ascending; empty unless joint
   std::vector<ServerId> learners{};         // ascending; they get the log, but do not vote
+  // A certificate may identify a member by its host instead of its id. Never changes.
+  bool accepts_hosts = false;
 
   bool joint() const { return !outgoing_voters.empty(); }
   // Returns whether the server is in `voters` or `outgoing_voters`.

@@ -92,16 +92,41 @@ Answer change_member(State& state, Leader& leader, Member member, const std::str
                             change);
 }
 
+Answer not_added(const AddServer& request) {
+  return refused(AdminRefusal::kNotFound, request.id.name() + " was not added at " +
+                                              request.address +
+                                              ", and may not add itself: run 'etcdctl member add " +
+                                              request.id.name() + "' with its URL in --peer-urls");
+}
+
+// A server that joins from the address of an unnamed member takes that member's place.
 Answer add_member(State& state, Leader& leader, const AddServer& request) {
-  const Index index = state.log.last().index.next();
-  Member member{.id = request.id,
-                .incarnation = Incarnation(index.value()),
-                .address = request.address,
-                .http_address = request.http_address,
-                .join_token = request.join_token,
-                .awaits_promotion = !request.learner};
-  return append_if_possible(state, leader, with_learner(state.configuration(), std::move(member)),
+  Configuration configuration = state.configuration();
+  Member member{.address = request.address,
+                .awaits_promotion = !request.learner,
+                .number = request.number,
+                .urls = request.urls};
+  const auto unnamed = std::ranges::find_if(configuration.members, [&](const Member& each) {
+    return each.is_unnamed() && each.address == request.address;
+  });
+  if (unnamed != configuration.members.end() && request.join_token != 0) {
+    member = *unnamed;
+    configuration = without_learner(std::move(configuration), member.id);
+  } else if (request.only_if_added) {
+    return not_added(request);
+  }
+  member.id = request.id;
+  member.incarnation = Incarnation(state.log.last().index.next().value());
+  member.http_address = request.http_address;
+  member.join_token = request.join_token;
+  return append_if_possible(state, leader,
+                            with_learner(std::move(configuration), std::move(member)),
                             "adds " + request.id.name() + " at " + request.address);
+}
+
+void set_address(std::string& address, std::vector<std::string>& urls, const std::string& to,
+                 const std::vector<std::string>& to_urls = {}) {
+  if (std::exchange(address, to) != to || !to_urls.empty()) urls = to_urls;
 }
 
 // Handles AddServer for an existing member: a retry, a new address, or the first join request of a
@@ -116,9 +141,11 @@ Answer add_known_member(State& state, Leader& leader, Member member, const AddSe
                        "taken, or it has lost its data and may have voted; choose another id, or "
                        "remove the member first");
   }
+  if (request.only_if_added && request.address != member.address) return not_added(request);
   if (request.join_token != 0) member.join_token = request.join_token;
-  member.address = request.address;
-  if (!request.http_address.empty()) member.http_address = request.http_address;
+  set_address(member.address, member.urls.peer, request.address);
+  if (!request.http_address.empty())
+    set_address(member.http_address, member.urls.client, request.http_address);
   return change_member(state, leader, std::move(member),
                        request.id.name() + " is now at " + request.address);
 }
@@ -146,6 +173,11 @@ struct Change {
   Leader& leader;
 
   Answer operator()(const AddServer& request) const {
+    const std::vector<Member>& members = state.configuration().members;
+    const auto there = std::ranges::find(members, request.address, &Member::address);
+    if (request.number != 0 && there != members.end()) {
+      return refused(AdminRefusal::kIdentityTaken, there->id.name() + " has this address");
+    }
     const Member* member = state.configuration().find(request.id);
     if (member == nullptr) return add_member(state, leader, request);
     return add_known_member(state, leader, *member, request);
@@ -158,10 +190,12 @@ struct Change {
                                                   " is connected to the leader");
     }
     Member member = *state.configuration().find(request.member.id);
-    member.address = request.address;
-    member.http_address = request.http_address;
-    return change_member(state, leader, std::move(member),
-                         request.member.id.name() + " is now at " + request.address);
+    const bool lacks_urls = member.address == request.address && member.urls.peer.empty();
+    if (!request.keeps_address || lacks_urls)
+      set_address(member.address, member.urls.peer, request.address, request.urls.peer);
+    set_address(member.http_address, member.urls.client, request.http_address, request.urls.client);
+    const std::string change = member.id.name() + " is now at " + member.address;
+    return change_member(state, leader, std::move(member), change);
   }
 
   Answer operator()(const RemoveServer& request) const {

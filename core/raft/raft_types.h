@@ -77,6 +77,15 @@ struct Peer {
   auto operator<=>(const Peer&) const = default;
 };
 
+// The URLs under which etcd's API lists a member, as they were given. An empty list stands for the
+// member's address.
+struct MemberUrls {
+  std::vector<std::string> peer{};
+  std::vector<std::string> client{};
+
+  friend bool operator==(const MemberUrls&, const MemberUrls&) = default;
+};
+
 struct Configuration;
 
 // The first entry of a new leader, which lets it commit in its own term (dissertation 6.4).

@@ -58,6 +58,7 @@ struct GrpcCall {
   std::size_t reserved_bytes = 0;  // for a large message, until it is handled or taken
 
   HttpAnswered asked{};
+  bool counted = false;  // as started
   bool offered = false;  // to HttpHandler::admit()
   bool unanswered = false;
   bool abandoned = false;

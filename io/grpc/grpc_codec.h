@@ -17,6 +17,7 @@ inline constexpr std::size_t kGrpcPrefixBytes = 5;
 
 // The status codes of gRPC that anchor sends.
 enum class GrpcCode : std::uint8_t {
+  kUnknown = 2,
   kInvalidArgument = 3,
   kDeadlineExceeded = 4,
   kNotFound = 5,

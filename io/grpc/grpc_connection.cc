@@ -119,6 +119,7 @@ void GrpcConnection::on_header(Call& call, std::string_view name, std::string_vi
 void GrpcConnection::on_data(Call& call, std::string_view bytes) {
   if (!call.takes_input) return;
   if (call.streams_input && call.input.size_bytes() == 0) call.since = now_;
+  if (counts_ != nullptr) counts_->received_bytes += bytes.size();
   call.input.append(bytes);
   mark_changed(call);
 }
@@ -177,6 +178,10 @@ void GrpcConnection::attend(Call& call) {
 void GrpcConnection::mark_closed(Call& call) {
   call.open = call.takes_input = false;
   --open_count_;
+  if (call.counted) {
+    ++counts_->kinds[call.asked.kind]
+          .ended[call.ending ? call.status.code : GrpcCounts::kCancelled];
+  }
   if (call.unanswered) cancelled_.emplace(call.stream, &call);
   if (std::exchange(call.in_parts_due, false)) std::erase(parts_due_, &call);
   mark_changed(call);
@@ -221,7 +226,7 @@ void GrpcConnection::retire(Call& call) {
 
 HttpRequest GrpcConnection::request_of(const Call& call) {
   HttpRequest request = call.head.request(headers_);
-  request.etcd_port = etcd_port_;
+  request.port = port_;
   if (call.stage != Call::Stage::kHeaded) request.kind = call.asked.kind;
   return request;
 }
@@ -237,6 +242,8 @@ void GrpcConnection::examine_head(Call& call) {
                          {503, "overloaded", "too many connections; the request was not applied"}});
   }
   request.kind = call.asked.kind = handler_.kind_of(request);
+  call.counted = counts_ != nullptr;
+  if (call.counted) ++counts_->kinds[call.asked.kind].started;
   call.streams_input = handler_.streams_input(request);
   call.stage = call.streams_input ? Call::Stage::kReady : Call::Stage::kArriving;
   if (!call.streams_input) return;
@@ -455,6 +462,7 @@ void GrpcConnection::send_head(Call& call) {
 void GrpcConnection::send_data(Call& call, std::string&& data) {
   if (data.empty()) return;
   send_head(call);
+  if (counts_ != nullptr) counts_->sent_bytes += data.size();
   call.data = std::move(data);
   session_.send_data(call);
 }

@@ -12,6 +12,7 @@
 
 #include "core/base/time.h"
 #include "io/grpc/grpc_codec.h"
+#include "io/grpc/grpc_counts.h"
 #include "io/grpc/http2_session.h"
 #include "io/http/http_connection.h"
 #include "io/http/http_message.h"
@@ -58,7 +59,9 @@ class GrpcConnection final : private Http2Session::Events {
   // Tells the client to start no more calls when its first call arrives.
   void limit_to_one_request() { one_request_ = true; }
   void set_surplus(bool surplus) { surplus_ = surplus; }
-  void mark_etcd_port() { etcd_port_ = true; }
+  void set_port(HttpPort port) { port_ = port; }
+  // `counts` may be null, and must outlive the connection.
+  void set_counts(GrpcCounts* counts) { counts_ = counts; }
   void abandon();
 
   // These four functions are as in HttpServer. Call take_waiting() after them. respond() returns
@@ -176,7 +179,8 @@ class GrpcConnection final : private Http2Session::Events {
   bool broken_ = false;
   bool surplus_ = false;
   bool one_request_ = false;
-  bool etcd_port_ = false;
+  GrpcCounts* counts_ = nullptr;
+  HttpPort port_ = HttpPort::kUsual;
   std::optional<GrpcRefusal> rejection_;
 
   Instant idle_since_;

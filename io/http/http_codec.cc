@@ -132,7 +132,7 @@ void HttpCodec::begin_request() {
   head_.clear();
   line_start_ = header_start_ = target_start_ = host_start_ = 0;
   empty_line_ignored_ = false;
-  request_ = {.etcd_port = etcd_port_};
+  request_ = {.port = port_};
   headers_.clear();
   expects_continue_ = in_trailers_or_body_ = message_complete_ = false;
   body_too_large_ = framing_too_long_ = false;

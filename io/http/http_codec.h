@@ -53,8 +53,8 @@ class HttpCodec {
   // Consumes bytes from the front of `input`, at most to the end of one request. A refusal, or a
   // request without keep_alive, is the last: all input after it is consumed and ignored.
   HttpParsed parse(std::string_view& input);
-  // Sets HttpRequest::etcd_port in all requests.
-  void mark_etcd_port() { etcd_port_ = true; }
+  // Sets HttpRequest::port in all requests.
+  void set_port(HttpPort port) { port_ = port; }
 
   // Returns whether a part of a request has arrived, but not all of it.
   bool in_request() const {
@@ -95,7 +95,7 @@ class HttpCodec {
   }
 
   const HttpLimits& limits_;
-  bool etcd_port_ = false;
+  HttpPort port_ = HttpPort::kUsual;
   State state_ = State::kDone;
   llhttp_t parser_{};
 

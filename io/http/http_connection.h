@@ -155,8 +155,8 @@ class HttpConnection {
   // Marks the connection as one beyond the limit. It takes one request, and refuses that one unless
   // the handler answers it when full. Clear the mark when there is room.
   void set_surplus(bool surplus) { surplus_ = surplus; }
-  // Sets HttpRequest::etcd_port in all requests.
-  void mark_etcd_port() { codec_.mark_etcd_port(); }
+  // Sets HttpRequest::port in all requests.
+  void set_port(HttpPort port) { codec_.set_port(port); }
 
   // Returns whether the connection waits for a next request, with nothing left to answer or write.
   bool idle() const;

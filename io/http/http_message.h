@@ -33,6 +33,14 @@ struct HttpHeader {
 std::optional<std::string_view> find_header(std::span<const HttpHeader> headers,
                                             std::string_view name);
 
+// The kinds of ports for clients, which differ in some answers.
+enum class HttpPort : std::uint8_t {
+  kUsual,
+  kBesideUsual,  // a second port for etcd's clients
+  kAsEtcd,       // answers probes and /metrics as etcd does
+  kMetrics,      // answers only those
+};
+
 // A request with a well-formed head. Its views point into the codec's memory and are valid until
 // the codec's next call; the body belongs to the request.
 struct HttpRequest {
@@ -54,8 +62,8 @@ struct HttpRequest {
   // The request is a gRPC call: `headers` is its metadata, and `body` is its message without the
   // prefix, or empty if the handler streams its input.
   bool grpc = false;
-  // The connection was accepted on the port for etcd's clients.
-  bool etcd_port = false;
+  // Where the connection was accepted.
+  HttpPort port = HttpPort::kUsual;
   // The result of HttpHandler::kind_of(), once the connection has asked for it.
   std::optional<std::size_t> kind{};
 

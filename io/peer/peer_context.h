@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -98,6 +99,14 @@ class PeerTransportHandler {
   // meant to reach `receiver`.
   virtual std::optional<PeerRefusal> refuse(const PeerHello& hello,
                                             const raft::ServerId& receiver) = 0;
+  // For a peer whose certificate names no id: returns the addresses that this server has recorded
+  // for the id.
+  virtual std::vector<std::string> recorded_addresses(const raft::ServerId& /*peer*/) { return {}; }
+  // Such a peer's certificate fits none of them. Returns the refusal if the server that it
+  // claims to be was removed.
+  virtual std::optional<PeerRefusal> on_unrecorded(const PeerHello& /*hello*/) {
+    return std::nullopt;
+  }
   // A server that `refuse` accepted has connected, or this connection has ended.
   virtual void on_connected(const PeerHello& hello) = 0;
   virtual void on_disconnected(const PeerHello& hello) = 0;
@@ -154,6 +163,13 @@ struct PeerMembership {
   const raft::Peer& self() const { return start.peer; }
 };
 
+// The messages between this server and one other.
+struct PeerTraffic {
+  std::uint64_t sent_bytes = 0;
+  std::uint64_t received_bytes = 0;
+  std::uint64_t unsent_count = 0;  // dropped for lack of a connection, or of room
+};
+
 // What the parts of a transport share. Must outlive them.
 struct PeerContext {
   KjEventPort& port;
@@ -170,6 +186,8 @@ struct PeerContext {
   NameCache names{200ms};
   // Set by close(). The handler is not called after that.
   bool closing = false;
+  // Of each server to which this one has had a link.
+  std::map<raft::ServerId, PeerTraffic> traffic{};
   // All incoming connections, the oldest first.
   std::vector<PeerReception*> receptions{};
 };

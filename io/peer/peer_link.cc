@@ -32,7 +32,12 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
 
   // Returns whether the expected server has answered and accepts us.
   kj::Promise<bool> handshake() {
-    if (const std::string wrong = certificate_mismatch(gate_.stream(), link_.peer_, "");
+    // Without a record, as for a removed member, the host that was dialled counts.
+    const std::string address =
+        names_no_server(gate_.stream())
+            ? recorded_address(link_.context_, gate_.stream(), link_.peer_).value_or("")
+            : "";
+    if (const std::string wrong = certificate_mismatch(gate_.stream(), link_.peer_, address);
         !wrong.empty()) {
       link_.failed(wrong);
       return false;
@@ -223,6 +228,7 @@ void PeerLink::disconnected() {
   ANCHOR_ASSERT(connection_ == nullptr);
   was_connected_ = false;
   // Messages that waited this long are useless: their senders send them again.
+  traffic_.unsent_count += queue_.size();
   queue_.clear();
   queued_bytes_ = 0;
   if (std::exchange(sent_something_, false) && !context_.closing)
@@ -253,12 +259,16 @@ void PeerLink::send(Bytes frame, const raft::MessageBody& body) {
   if (connection_ != nullptr && !connection_->knows_level()) return;
   const bool replies = std::holds_alternative<raft::AppendAccepted>(body) ||
                        std::holds_alternative<raft::AppendRejected>(body);
-  if (replies && return_reply(frame)) return;
+  if (replies && return_reply(frame)) {
+    traffic_.sent_bytes += frame.size();
+    return;
+  }
   expects_reply_ |= std::holds_alternative<raft::AppendEntries>(body);
   const std::size_t in_flight_bytes = connection_ ? connection_->bytes_in_flight() : 0;
   queued_bytes_ += frame.size();
   queue_.push_back(std::move(frame));
   while (queued_bytes_ + in_flight_bytes > context_.options.queue_bytes && !queue_.empty()) {
+    ++traffic_.unsent_count;
     queued_bytes_ -= queue_.front().size();
     queue_.pop_front();
   }
@@ -274,6 +284,7 @@ void PeerLink::flush() {
     std::size_t batch_bytes = 0;
     const std::vector<Bytes> batch = next_batch(batch_bytes);
     connection_->deliver(batch, batch_bytes, std::exchange(expects_reply_, false));
+    traffic_.sent_bytes += batch_bytes;
     called_at_ms_ = uv_now(context_.port.loop());
     sent_something_ = true;
   }

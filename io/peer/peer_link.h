@@ -50,6 +50,7 @@ class PeerLink final : private Flushable {
   PeerContext& context_;
   const raft::ServerId peer_;
   const std::string address_;
+  PeerTraffic& traffic_ = context_.traffic[peer_];
 
   std::deque<Bytes> queue_;
   std::size_t queued_bytes_ = 0;

@@ -170,7 +170,10 @@ PeerReception::~PeerReception() noexcept(false) {
 kj::Promise<void> PeerReception::until_ended() {
   auto broken = network_.onDisconnect().then([this] {
     if (!stream_->tls_problem().empty()) return cut_off(stream_->tls_problem());
-    if (!stream_->ended_by_peer()) cut_off("received data of another protocol");
+    if (!stream_->ended_by_peer())
+      cut_off(
+          "received data of another protocol. If it is from an etcd: a cluster cannot mix etcd and "
+          "anchor");
   });
   return when_ended_.exclusiveJoin(kj::mv(broken)).exclusiveJoin(await_handshake());
 }
@@ -208,6 +211,9 @@ std::optional<PeerRefusal> PeerReception::welcome(const PeerHello& hello,
   // A server has one connection to us. It may have given up an earlier one that seems intact here.
   end_earlier_connections(hello.peer.id);
   sender_ = hello;
+  // This server may connect to that address, so the peer must not choose it.
+  if (names_no_server(*stream_))
+    sender_->address = recorded_address(context_, *stream_, hello.peer.id).value_or("");
   stream_->lift_input_limit();
   context_.handler.on_connected(hello);
   return std::nullopt;
@@ -221,22 +227,42 @@ std::optional<PeerRefusal> PeerReception::objection(const PeerHello& hello,
   }
   if (hello.peer.id.empty()) return PeerRefusal{"the handshake has no server id"};
   std::string refusal = check_claim(hello.peer.id, hello.address, hello.feature_level);
-  if (!refusal.empty()) return PeerRefusal{std::move(refusal)};
+  if (!refusal.empty()) {
+    auto removed = names_no_server(*stream_) ? context_.handler.on_unrecorded(hello) : std::nullopt;
+    return removed.value_or(PeerRefusal{std::move(refusal)});
+  }
   if (!context_.membership) return PeerRefusal{"the receiver is not in a cluster yet"};
   return context_.handler.refuse(hello, receiver);
 }
 
 std::string PeerReception::check_claim(const raft::ServerId& id, const std::string& address,
                                        std::uint64_t level) {
+  if (!names_no_server(*stream_)) return check_address(id, address, level);
+  if (const auto recorded = recorded_address(context_, *stream_, id))
+    return check_address(id, *recorded, level);
+  return refuse_claim("TLS: the certificate names no server, and no address is recorded for " +
+                      in_quotes(id.name()) +
+                      ". If it is a member and there is no leader, restart the receiver with it in "
+                      "--initial-cluster; otherwise run 'etcdctl member add'");
+}
+
+std::string PeerReception::check_address(const raft::ServerId& id, const std::string& address,
+                                         std::uint64_t level) {
   std::string refusal = certificate_mismatch(*stream_, id, address);
   if (refusal.empty()) refusal = level_mismatch(context_, id, level);
-  if (!refusal.empty()) context_.handler.on_cut_off(address_, refusal);
-  return refusal;
+  return refusal.empty() ? refusal : refuse_claim(std::move(refusal));
+}
+
+std::string PeerReception::refuse_claim(std::string reason) {
+  context_.handler.on_cut_off(address_, reason);
+  return reason;
 }
 
 // The handler answers malformed messages. Founders report their feature level when they are
 // members.
 std::string PeerReception::check_founder(const Bytes& message) {
+  // A member only answers that it is one. A server that was added without a name then asks to join.
+  if (context_.membership && names_no_server(*stream_)) return {};
   const auto request = codec::decode_founding_request(message);
   if (!request || std::holds_alternative<OutcomeQuery>(*request)) return {};
   if (const auto* hello = std::get_if<FoundingHello>(&*request)) {
@@ -250,9 +276,14 @@ std::string PeerReception::check_joiner(const Bytes& message) {
   const auto join = codec::decode_join_request(message);
   if (!join) return {};
   if (const auto* add = std::get_if<raft::AddServer>(&join->request)) {
-    return check_claim(add->id, add->address, join->feature_level);
+    // With that flag, the leader requires the address to be the recorded one.
+    if (names_no_server(*stream_) && (!add->only_if_added || add->address.empty()))
+      return refuse_claim("TLS: a server whose certificate lacks its id cannot add itself");
+    return check_address(add->id, add->address, join->feature_level);
   }
   const auto& move = std::get<raft::MoveServer>(join->request);
+  if (names_no_server(*stream_) && !move.keeps_address)
+    return refuse_claim("TLS: a server whose certificate lacks its id cannot move itself");
   return check_claim(move.member.id, move.address, join->feature_level);
 }
 
@@ -281,7 +312,9 @@ bool PeerReception::return_reply(const Bytes& frame) {
 
 void PeerReception::take_in(capnp::List<capnp::Data>::Reader frames) {
   const PeerMembership& us = *context_.membership;
+  const auto traffic = context_.traffic.find(sender_->peer.id);
   for (const auto frame : frames) {
+    if (traffic != context_.traffic.end()) traffic->second.received_bytes += frame.size();
     // The only copy: the entries of the message are slices of it.
     auto message = codec::decode_message(us.cluster_id, Bytes::copy_of(wire::as_view(frame)));
     if (!message) return cut_off("a malformed message: " + message.error().message);

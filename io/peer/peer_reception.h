@@ -58,6 +58,11 @@ class PeerReception {
   // accepted.
   std::string check_claim(const raft::ServerId& id, const std::string& address,
                           std::uint64_t level);
+  // Does the same, but takes the address as the server's own even if its certificate has no id.
+  std::string check_address(const raft::ServerId& id, const std::string& address,
+                            std::uint64_t level);
+  // Reports the reason, and returns it.
+  std::string refuse_claim(std::string reason);
   std::string check_founder(const Bytes& message);
   std::string check_joiner(const Bytes& message);
   // Cuts the connection off if no handshake comes in time.

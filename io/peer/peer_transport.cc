@@ -44,13 +44,13 @@ PeerTransport::~PeerTransport() noexcept {
 }
 
 Result<void> PeerTransport::listen(const std::string& host, std::uint16_t port) {
-  ANCHOR_ASSERT(!listener_ && !context_.closing);
+  ANCHOR_ASSERT(!context_.closing);
   auto listener = TcpListener::listen(
       context_.port.loop(), context_.open_handles, host, port,
       {.waiting = [this](const TcpAccept& into) { accept(into); },
        .failed = [this](const Error& error) { context_.handler.on_accept_failed(error); }});
   if (!listener) return std::unexpected(listener.error());
-  listener_ = std::move(*listener);
+  listeners_.push_back(std::move(*listener));
   return {};
 }
 
@@ -204,7 +204,7 @@ void PeerTransport::close(std::function<void()> closed) {
   ANCHOR_ASSERT(!context_.closing);
   context_.closing = true;
   closed_ = std::move(closed);
-  listener_.reset();
+  listeners_.clear();
   while (!context_.receptions.empty()) context_.receptions.back()->end();
   mark_dirty();
 }

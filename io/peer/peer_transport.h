@@ -38,14 +38,15 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   ~PeerTransport() noexcept override;
 
   // Starts to listen; port 0 picks a free port. Until join_cluster() only the bootstrap protocol is
-  // served, and every handshake is refused. Requires: not listening yet.
+  // served, and every handshake is refused. May be called for several addresses.
   Result<void> listen(const std::string& host, std::uint16_t port);
-  // Returns the port that the transport listens on. Requires: listening.
-  std::uint16_t port() const { return listener_->port(); }
+  // Returns the first port that the transport listens on. Requires: listening.
+  std::uint16_t port() const { return listeners_.front()->port(); }
 
   // Sets how new connections use TLS. Requires: the context expects server certificates, and
   // `allows_plain` does not change after join_cluster().
   void set_tls(TlsPolicy policy) { context_.tls = std::move(policy); }
+  bool uses_tls() const { return context_.tls.context.has_value(); }
   // Returns whether the peer port of this member, which may be this server, is known to refuse
   // plain connections.
   bool requires_tls(const raft::Peer& member) const;
@@ -71,6 +72,8 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   bool connected(const raft::ServerId& peer) const;
   // Returns how long messages took until the peer acknowledged them; null if it is not a peer.
   const DurationHistogram* round_trips(const raft::ServerId& peer) const;
+
+  const std::map<raft::ServerId, PeerTraffic>& traffic() const { return context_.traffic; }
 
   // Sets who makes and takes reports. It must live until close().
   void set_reporter(PeerReporter& reporter) { context_.reporter = &reporter; }
@@ -105,7 +108,7 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   void taskFailed(kj::Exception&& exception) override;
 
   PeerContext context_;
-  std::unique_ptr<TcpListener> listener_;
+  std::vector<std::unique_ptr<TcpListener>> listeners_;
 
   std::map<raft::ServerId, std::unique_ptr<PeerLink>> links_;
   // Removed links, until they can be destroyed where none of their promises runs.

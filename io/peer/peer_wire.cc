@@ -98,7 +98,8 @@ std::string describe(const kj::Exception& exception) {
   constexpr std::string_view kHttpAsSegmentCount = "1347703881";
   std::string text = wire::describe_exception(exception);
   if (!text.contains(kHttpAsSegmentCount)) return text;
-  return "that is an HTTP port; name the port for other servers (--port, 9001 by default)";
+  return "that is an HTTP port; name the port for other servers (--port, 9001 by default). If it "
+         "is the peer port of an etcd: a cluster cannot mix etcd and anchor";
 }
 
 std::string describe(const kj::Exception& exception, const PeerContext& context,
@@ -127,19 +128,33 @@ kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string
   return dial_named(context, address).then(kj::mv(secure));
 }
 
+bool names_no_server(const KjStream& stream) {
+  return stream.tls() != nullptr && stream.tls()->certificate() &&
+         !stream.tls()->certificate()->server_id;
+}
+
 std::string certificate_mismatch(const KjStream& stream, const raft::ServerId& id,
                                  const std::string& address) {
   if (stream.tls() == nullptr) return {};
   const std::string certified =
       stream.tls()->certificate().value_or(Certificate()).server_id.value_or("");
-  if (certified != id.name()) {
+  if (certified != id.name() && !names_no_server(stream)) {
     return "TLS: the certificate is for the server " + in_quotes(certified) + ", not for " +
            in_quotes(id.name());
   }
   const Result<HostPort> parsed = parse_host_port(address);
   if (address.empty() || (parsed && stream.tls()->certificate_covers(parsed->host))) return {};
-  return "TLS: the certificate of " + id.name() +
-         " is for another host than its advertised address " + in_quotes(address);
+  return "TLS: the certificate of " + id.name() + " is for another host than its " +
+         (certified.empty() ? "recorded" : "advertised") + " address " + in_quotes(address);
+}
+
+std::optional<std::string> recorded_address(const PeerContext& context, const KjStream& stream,
+                                            const raft::ServerId& id) {
+  const std::vector<std::string> addresses = context.handler.recorded_addresses(id);
+  for (const std::string& address : addresses) {
+    if (certificate_mismatch(stream, id, address).empty()) return address;
+  }
+  return addresses.empty() ? std::nullopt : std::optional(addresses.front());
 }
 
 std::string level_mismatch(const PeerContext& context, const raft::ServerId& id,

@@ -37,11 +37,19 @@ std::string describe(const kj::Exception& exception, const PeerContext& context,
 // Connects to the peer port at `address`, with TLS if this server has it. There is no time limit.
 kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string& address);
 
+// Returns whether the other side has a certificate without a server's id.
+bool names_no_server(const KjStream& stream);
+
 // Returns why the certificate of the other side does not belong to the server with this id and
 // address. Returns an empty text if it does, or if the connection is plain. An empty address is not
-// checked.
+// checked. If names_no_server(), the id is not checked, so the address must be a recorded one.
 std::string certificate_mismatch(const KjStream& stream, const raft::ServerId& id,
                                  const std::string& address);
+
+// Returns the recorded address of this server that the certificate covers, or else any of them;
+// nullopt if none is recorded.
+std::optional<std::string> recorded_address(const PeerContext& context, const KjStream& stream,
+                                            const raft::ServerId& id);
 
 // Returns why a server that knows only this feature level is refused; empty if it is not.
 std::string level_mismatch(const PeerContext& context, const raft::ServerId& id,

@@ -36,8 +36,9 @@ struct HttpServer::Connection {
   }
 
   bool awaits_handshake() const {
-    return tls ? !tls->established() : !received_any && !server.tls_.allows_plain;
+    return tls ? !tls->established() : !received_any && !allows_plain();
   }
+  bool allows_plain() const { return peer.entrance.never_tls || server.tls_.allows_plain; }
   bool has_output() const {
     return (grpc ? grpc->has_output() : http.has_output()) || (tls && !tls->output().empty());
   }
@@ -67,7 +68,8 @@ struct HttpServer::Connection {
     if (turned_away) return;
     grpc = std::make_unique<GrpcConnection>(id, server.options_.limits, server.handler_, now);
     grpc->set_surplus(surplus);
-    if (etcd_port) grpc->mark_etcd_port();
+    grpc->set_port(peer.entrance.port);
+    grpc->set_counts(server.options_.grpc_counts);
     if (scarce) grpc->limit_to_one_request();
     if (server.draining_) grpc->drain(now);
     grpc->receive(now, kHttp2PrefaceLine.substr(0, kHttp2PrefaceLine.size() - rest.size()));
@@ -107,7 +109,6 @@ struct HttpServer::Connection {
   bool surplus = false;
   bool scarce = false;
   bool turned_away = false;
-  bool etcd_port = false;
 };
 
 HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHandler& handler)
@@ -153,7 +154,7 @@ Result<void> HttpServer::listen(const std::string& host, std::uint16_t port) {
   return {};
 }
 
-void HttpServer::adopt(int socket, std::uint64_t id, bool etcd_port) {
+void HttpServer::adopt(int socket, std::uint64_t id, HttpEntrance entrance) {
   Connection& connection = *(connections_[id] = std::make_unique<Connection>(*this, id));
   uv_tcp_init(loop_, &connection.tcp);
   open_handles_.add();
@@ -171,8 +172,8 @@ void HttpServer::adopt(int socket, std::uint64_t id, bool etcd_port) {
   connection.scarce =
       !served || *served > options_.connection_count - options_.connection_count / 64;
   if (connection.scarce) connection.http.limit_to_one_request();
-  connection.etcd_port = etcd_port;
-  if (etcd_port) connection.http.mark_etcd_port();
+  connection.peer.entrance = entrance;
+  connection.http.set_port(entrance.port);
   if (draining_) connection.http.drain(now());
   after_progress(connection);
 }
@@ -583,14 +584,14 @@ void HttpServer::close_handle(Handle& handle) {
 
 void HttpServer::detect_tls(Connection& connection, std::string_view bytes) {
   const char first = bytes.front();
-  if (begins_tls(first) && tls_.context) {
+  if (begins_tls(first) && tls_.context && !connection.peer.entrance.never_tls) {
     connection.tls = std::make_unique<TlsEngine>(*tls_.context);
     connection.peer.uses_tls = true;
   } else if (begins_tls(first)) {
     report_tls(
         connection,
         "TLS handshake on a plain HTTP port: use http://, or start this server with --tls-cert");
-  } else if (!tls_.allows_plain) {
+  } else if (!connection.allows_plain()) {
     report_tls(connection, "plain request to an HTTP port that requires TLS");
     if (bytes.starts_with(kHttp2PrefaceLine)) connection.detect_grpc(arrival_time(), bytes);
     connection.preface_rest = {};

@@ -17,6 +17,7 @@
 
 #include "core/base/result.h"
 #include "core/base/time.h"
+#include "io/grpc/grpc_counts.h"
 #include "io/http/http_connection.h"
 #include "io/http/http_message.h"
 #include "io/http/http_output.h"
@@ -56,6 +57,8 @@ struct HttpServerOptions {
   std::function<void(const std::string& address, const std::string& reason)> tls_refused{};
   // If set, `connection_count` and `held_bytes` limit this group, which must outlive the server.
   HttpServerGroup* group = nullptr;
+  // If set, counts the gRPC calls, and must outlive the server.
+  GrpcCounts* grpc_counts = nullptr;
 
   // Returns how many connections beyond `connection_count` one server keeps open.
   std::size_t surplus_count() const {
@@ -63,11 +66,18 @@ struct HttpServerOptions {
   }
 };
 
+// The port on which a connection was accepted.
+struct HttpEntrance {
+  HttpPort port = HttpPort::kUsual;
+  bool never_tls = false;  // whatever set_tls() says
+};
+
 // The other side of a connection.
 struct HttpPeer {
   std::string address{};  // "host:port"
   bool uses_tls = false;
   std::optional<Certificate> certificate{};  // verified when it was first presented
+  HttpEntrance entrance{};
 };
 
 // Takes the answers to requests.
@@ -101,8 +111,8 @@ class HttpServer final : public HttpResponder {
   // Returns the port that the server listens on; zero before listen().
   std::uint16_t port() const { return port_; }
   // Serves a socket that was accepted elsewhere, as the connection with this unique id. Use either
-  // this function or listen(). `etcd_port` is passed on in the connection's requests.
-  void adopt(int socket, std::uint64_t id, bool etcd_port = false);
+  // this function or listen().
+  void adopt(int socket, std::uint64_t id, HttpEntrance entrance = {});
 
   // Sets how new connections use TLS.
   void set_tls(TlsPolicy policy) { tls_ = std::move(policy); }

@@ -1,10 +1,16 @@
 #include "io/tls/secrets.h"
 
+#include <crypt.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 
 #include <algorithm>
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <memory>
+#include <thread>
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
@@ -42,6 +48,20 @@ Result<std::string> scrypt(std::string_view password, std::string salt) {
   return kFormat + salt + hash;
 }
 
+constexpr std::size_t kBcryptPasswordBytes = 72;
+// Go's library writes "$2a$", and computes what libcrypt calls "$2b$".
+constexpr std::string_view kBcryptPrefix = "$2a$";
+
+// Returns the hash with the cost and the salt of `setting`, and with its prefix.
+Result<std::string> bcrypt(std::string_view password, std::string_view setting) {
+  const auto memory = std::make_unique<crypt_data>();
+  const std::string own = "$2b$" + std::string(setting.substr(kBcryptPrefix.size()));
+  const char* hash = crypt_rn(std::string(password.substr(0, kBcryptPasswordBytes)).c_str(),
+                              own.c_str(), memory.get(), sizeof(crypt_data));
+  if (hash == nullptr) return failure("cannot compute the hash of a password");
+  return std::string(setting.substr(0, kBcryptPrefix.size())) + (hash + kBcryptPrefix.size());
+}
+
 }  // namespace
 
 std::string new_token() {
@@ -75,11 +95,43 @@ Result<std::string> hash_password(std::string_view password) {
   return scrypt(password, random_secret(kSaltBytes));
 }
 
+Result<std::string> hash_password_for_etcd(std::string_view password) {
+  constexpr unsigned long kCost = 10;  // etcd's default
+  if (password.size() > kBcryptPasswordBytes || password.contains('\0'))
+    return hash_password(password);
+  const std::string salt = random_secret(kSaltBytes);
+  std::array<char, CRYPT_GENSALT_OUTPUT_SIZE> setting{};
+  if (crypt_gensalt_rn(std::string(kBcryptPrefix).c_str(), kCost, salt.data(), kSaltBytes,
+                       setting.data(), setting.size()) == nullptr) {
+    return failure("libcrypt provides no bcrypt");
+  }
+  return bcrypt(password, setting.data());
+}
+
+bool is_bcrypt_hash(std::string_view hash) {
+  constexpr std::string_view kDigits =
+      "./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+  return hash.size() == 60 && hash.starts_with("$2") && std::string_view("aby").contains(hash[2]) &&
+         hash[3] == '$' && parse_number(hash.substr(4, 2), 4, 14) && hash[6] == '$' &&
+         hash.find_first_not_of(kDigits, 7) == std::string_view::npos;
+}
+
 Result<bool> verify_password(std::string_view password, std::string_view stored) {
-  const auto hash =
-      scrypt(password, std::string(stored.empty() ? "no user" : stored.substr(1, kSaltBytes)));
+  using Clock = std::chrono::steady_clock;
+  static std::atomic<Clock::duration> scrypt_time{};
+  const Clock::time_point began = Clock::now();
+  const bool uses_bcrypt = is_bcrypt_hash(stored);
+  Result<std::string> hash;
+  if (!uses_bcrypt || scrypt_time.load() == Clock::duration()) {
+    hash = scrypt(password, std::string(stored.empty() ? "no user" : stored.substr(1, kSaltBytes)));
+    scrypt_time = Clock::now() - began;
+  }
+  if (uses_bcrypt) {
+    hash = bcrypt(password, stored);
+    std::this_thread::sleep_until(began + scrypt_time.load());
+  }
   if (!hash) return std::unexpected(hash.error());
-  return equal_in_constant_time(*hash, stored);
+  return equal_in_constant_time(*hash, stored) && !(uses_bcrypt && password.contains('\0'));
 }
 
 }  // namespace anchor::io

@@ -22,8 +22,15 @@ bool equal_in_constant_time(std::string_view a, std::string_view b);
 // 32 MiB, and fails if that memory is not available.
 Result<std::string> hash_password(std::string_view password);
 
+// Returns a bcrypt hash, which etcd can verify too. For a password that bcrypt would cut short, at
+// 72 bytes or at a zero byte, returns that of hash_password().
+Result<std::string> hash_password_for_etcd(std::string_view password);
+// Returns whether this is a bcrypt hash with a cost of at most 14. A higher one would delay all
+// logins by seconds.
+bool is_bcrypt_hash(std::string_view hash);
+
 // Returns whether `stored` is a hash of this password. Takes as long as hash_password(), even if
-// `stored` is empty, so that the time does not show whether a user exists.
+// `stored` is empty or a cheaper hash, so that the time does not show whether a user exists.
 Result<bool> verify_password(std::string_view password, std::string_view stored);
 
 }  // namespace anchor::io

@@ -202,6 +202,12 @@ bool set_protocol(SSL_CTX* context) {
                                   "TLS_CHACHA20_POLY1305_SHA256") == 1;
 }
 
+// For OpenSSL, a certificate without extended key usages has them all.
+bool has_server_auth(X509& certificate) {
+  return (X509_get_extension_flags(&certificate) & EXFLAG_XKUSAGE) != 0 &&
+         (X509_get_extended_key_usage(&certificate) & XKU_SSL_SERVER) != 0;
+}
+
 }  // namespace
 
 struct TlsEngine::Callbacks {
@@ -244,7 +250,10 @@ struct TlsEngine::Callbacks {
       const bool needs_id = (SSL_get_verify_mode(ssl) & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) != 0 &&
                             X509_STORE_CTX_get_error_depth(check) == 0;
       if (!needs_id || openssl::summary_of(*X509_STORE_CTX_get0_cert(check)).server_id) return 1;
-      X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REJECTED);
+      const bool accepts_hosts = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)) != nullptr;
+      if (accepts_hosts && has_server_auth(*X509_STORE_CTX_get0_cert(check))) return 1;
+      X509_STORE_CTX_set_error(
+          check, accepts_hosts ? X509_V_ERR_INVALID_PURPOSE : X509_V_ERR_CERT_REJECTED);
     }
     TlsEngine& self = engine(SSL_get_rbio(ssl));
     self.error_ = Error{certificate_problem(check, self.host_)};
@@ -266,7 +275,9 @@ Result<TlsContext> TlsContext::create(const CertifiedKey& own, const PemFile& au
   if (!done) return std::unexpected(done.error());
 
   int mode = expects == Expects::kNothing ? SSL_VERIFY_NONE : SSL_VERIFY_PEER;
-  if (expects == Expects::kServerCertificate) {
+  // Any pointer tells Callbacks::verify() so.
+  if (expects == Expects::kHostCertificate) SSL_CTX_set_app_data(context, context);
+  if (expects == Expects::kServerCertificate || expects == Expects::kHostCertificate) {
     mode |= SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
     // Servers connect seldom, so each of their connections is verified in full.
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
@@ -288,7 +299,13 @@ Result<void> TlsContext::verify_own_certificate(Use use) const {
                         SSL_CTX_get0_certificate(context_.get()), chain);
     X509_STORE_CTX_set_purpose(check.get(), purpose);
     X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check.get()), kSecurityLevel);
-    if (X509_verify_cert(check.get()) == 1) continue;
+    if (X509_verify_cert(check.get()) == 1) {
+      X509& own = *SSL_CTX_get0_certificate(context_.get());
+      const bool by_host =
+          SSL_CTX_get_app_data(context_.get()) != nullptr && !openssl::summary_of(own).server_id;
+      if (!by_host || has_server_auth(own)) continue;
+      X509_STORE_CTX_set_error(check.get(), X509_V_ERR_INVALID_PURPOSE);
+    }
     const bool lacks_issuer =
         X509_STORE_CTX_get_error(check.get()) == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
     return failure(certificate_problem(check.get(), "") +

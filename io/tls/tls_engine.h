@@ -27,6 +27,7 @@ class TlsContext {
     kNothing,
     kOptionalCertificate,
     kServerCertificate,  // one with a server's id (Certificate::server_id)
+    kHostCertificate,    // such a one, or any that may be used by a server
   };
 
   // `own` may be empty for a client. If `authorities` is empty, the system's CAs are trusted.

@@ -44,7 +44,10 @@ void Authenticator::decide(Attempt attempt) {
 
 Authenticator::Verdict Authenticator::judge(Attempt& attempt) {
   const Needs needs = attempt.needs;
-  if (client_auth_ == ClientAuth::kRequire && certificate_of(attempt.connection) == nullptr) {
+  const bool required =
+      (client_auth_ == ClientAuth::kRequire || client_auth_ == ClientAuth::kVerify) &&
+      !http_.peer_of(attempt.connection)->entrance.never_tls;
+  if (required && certificate_of(attempt.connection) == nullptr) {
     return certificate_required(why_no_certificate(attempt.connection));
   }
   // A server that is not in a cluster has neither users nor data.
@@ -111,7 +114,9 @@ void Authenticator::renew_held_logins() {
 }
 
 Authenticator::Verdict Authenticator::by_certificate(Attempt& attempt) {
-  if (const io::Certificate* certificate = certificate_of(attempt.connection)) {
+  const bool names_users = client_auth_ != ClientAuth::kVerify;
+  const io::Certificate* certificate = certificate_of(attempt.connection);
+  if (certificate != nullptr && names_users) {
     const kv::User* user = node_->access().find_user(certificate->common_name);
     if (user != nullptr) return accept({user->id, user->id.value()}, "certificate", attempt);
     return reject(
@@ -120,6 +125,7 @@ Authenticator::Verdict Authenticator::by_certificate(Attempt& attempt) {
   }
   if (!attempt.strict) return Caller();
   if (catches_up(attempt)) return Wait();
+  if (!names_users) return unauthenticated("this request needs a token, or a user and password");
   if (http_.peer_of(attempt.connection)->certificate) {
     return unauthenticated(why_no_certificate(attempt.connection));
   }

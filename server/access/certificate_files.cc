@@ -9,22 +9,40 @@
 
 namespace anchor::server {
 
-Result<CertificateFiles> CertificateFiles::load(const Options& options, const std::string& id) {
+Result<CertificateFiles> CertificateFiles::load(const Options& options, const std::string& id,
+                                                std::optional<bool> accepts_hosts) {
   CertificateFiles made;
-  if (!options.tls.enabled()) return made;
-  made.options_ = options.tls;
+  const TlsOptions& tls = options.tls;
+  made.accepts_hosts_ = accepts_hosts;
+  if (!accepts_hosts && tls.peer_identity != PeerIdentity::kAuto)
+    made.accepts_hosts_ = tls.peer_identity == PeerIdentity::kHost;
+  if (!tls.enabled()) return made;
+  made.options_ = tls;
   made.id_ = id;
-  for (const std::string& address : {options.advertise, options.http_advertise}) {
-    const std::string host = io::parse_host_port(address).value_or(io::HostPort()).host;
-    if (std::ranges::count(made.advertised_hosts_, host) == 0)
-      made.advertised_hosts_.push_back(host);
-  }
+  const auto host_of = [](const std::string& address) {
+    return io::parse_host_port(address).value_or(io::HostPort()).host;
+  };
+  const std::string peer_host = host_of(options.advertise);
+  const std::string client_host = host_of(options.http_advertise);
+  if (tls.for_peers()) made.advertised_hosts_.push_back({peer_host, true});
+  if (tls.for_clients() && (client_host != peer_host || tls.cert != tls.peer_cert))
+    made.advertised_hosts_.push_back({client_host, false});
   if (const Result<bool> loaded = made.update(); !loaded) return std::unexpected(loaded.error());
+  if (!made.accepts_hosts_) made.accepts_hosts_ = made.names_only_host();
   return made;
 }
 
+Result<void> CertificateFiles::set_accepts_hosts(bool accepts) {
+  if (std::exchange(accepts_hosts_, accepts) == accepts || !options_.enabled()) return {};
+  Result<Loaded> parsed = parse(loaded_.files);
+  if (!parsed) return std::unexpected(parsed.error());
+  loaded_ = *std::move(parsed);
+  return {};
+}
+
 Result<bool> CertificateFiles::update() {
-  const std::array paths{options_.cert, options_.key, options_.ca, options_.client_ca};
+  const std::array paths{options_.cert,      options_.key,      options_.ca,     options_.client_ca,
+                         options_.peer_cert, options_.peer_key, options_.peer_ca};
   Files files;
   for (std::size_t i = 0; i < files.size(); ++i) {
     Result<io::PemFile> file = io::read_pem_file(paths[i]);
@@ -41,43 +59,66 @@ Result<bool> CertificateFiles::update() {
 
 Result<CertificateFiles::Loaded> CertificateFiles::parse(const Files& files) const {
   using Expects = io::TlsContext::Expects;
-  const auto& [cert, key, ca, client_ca] = files;
-  const auto peers = io::TlsContext::create({cert, key}, ca, Expects::kServerCertificate);
-  if (!peers) return std::unexpected(peers.error());
-  // Even a required certificate is optional in the handshake, because health checks need none.
-  const auto clients = io::TlsContext::create({cert, key}, client_ca.text.empty() ? ca : client_ca,
-                                              options_.client_auth == ClientAuth::kNone
-                                                  ? Expects::kNothing
-                                                  : Expects::kOptionalCertificate);
-  if (!clients) return std::unexpected(clients.error());
-
-  Loaded loaded{files, *peers, *clients};
+  const auto& [cert, key, ca, client_ca, peer_cert, peer_key, peer_ca] = files;
+  Loaded loaded{files};
   for (const auto& [name, file] :
-       {std::pair("cert", &cert), std::pair("ca", &ca), std::pair("client_ca", &client_ca)}) {
+       {std::pair("cert", &cert), std::pair("peer_cert", &peer_cert), std::pair("ca", &ca),
+        std::pair("client_ca", &client_ca), std::pair("peer_ca", &peer_ca)}) {
+    if ((file == &peer_cert && *file == cert) || (file == &peer_ca && *file == ca)) continue;
     for (io::Certificate& each :
          io::certificates_in(*file).value_or(std::vector<io::Certificate>())) {
       loaded.certificates.push_back({name, file->path, std::move(each)});
     }
   }
-  const Result<void> checked = check_own(*peers, loaded.certificates.front().certificate);
-  if (!checked) return failure(cert.path + ": " + checked.error().message);
+  if (options_.for_peers()) {
+    const auto own = io::certificates_in(peer_cert);
+    if (!own) return std::unexpected(own.error());
+    loaded.names_id = own->front().server_id.has_value();
+    const bool by_host = accepts_hosts_.value_or(!loaded.names_id);
+    const auto peers =
+        io::TlsContext::create({peer_cert, peer_key}, peer_ca,
+                               by_host ? Expects::kHostCertificate : Expects::kServerCertificate);
+    if (!peers) return std::unexpected(peers.error());
+    Result<void> checked = check_id(own->front(), by_host);
+    if (checked) checked = peers->verify_own_certificate();
+    if (!checked) return failure(peer_cert.path + ": " + checked.error().message);
+    loaded.peers = *peers;
+  }
+  if (options_.for_clients()) {
+    // Even a required certificate is optional in the handshake, because health checks need none.
+    const auto clients = io::TlsContext::create(
+        {cert, key}, client_ca.text.empty() ? ca : client_ca,
+        options_.client_auth == ClientAuth::kNone ? Expects::kNothing
+                                                  : Expects::kOptionalCertificate);
+    if (!clients) return std::unexpected(clients.error());
+    loaded.clients = *clients;
+  }
+  if (const Result<void> checked = check_hosts(loaded); !checked)
+    return std::unexpected(checked.error());
   return loaded;
 }
 
-Result<void> CertificateFiles::check_own(const io::TlsContext& context,
-                                         const io::Certificate& own) const {
-  if (own.server_id != id_) {
-    return failure((own.server_id ? "the certificate is for the server " + in_quotes(*own.server_id)
-                                  : "this is not a server certificate") +
-                   "; this server needs one with the URI anchor://server/" + id_ +
-                   ", as 'anchorctl cert server " + id_ + "' creates it");
+Result<void> CertificateFiles::check_id(const io::Certificate& own, bool accepts_hosts) const {
+  if (own.server_id == id_ || (!own.server_id && accepts_hosts)) return {};
+  return failure((own.server_id ? "the certificate is for the server " + in_quotes(*own.server_id)
+                                : "this is not a server certificate, and the cluster was not "
+                                  "created with --peer-identity host") +
+                 "; this server needs one with the URI anchor://server/" + id_ +
+                 ", as 'anchorctl cert server " + id_ + "' creates it");
+}
+
+bool CertificateFiles::covers(const Loaded& loaded, const Host& host) {
+  const std::optional<io::TlsContext>& context = host.for_peers ? loaded.peers : loaded.clients;
+  return context && context->own_certificate_covers(host.name);
+}
+
+Result<void> CertificateFiles::check_hosts(const Loaded& loaded) const {
+  for (const Host& host : advertised_hosts_) {
+    if (covers(loaded_, host) && !covers(loaded, host))
+      return failure(path_for(host) + ": the new certificate lacks the advertised host " +
+                     host.name);
   }
-  for (const std::string& host : advertised_hosts_) {
-    const bool covered = loaded_.peers && loaded_.peers->own_certificate_covers(host);
-    if (covered && !context.own_certificate_covers(host))
-      return failure("the new certificate lacks the advertised host " + host);
-  }
-  return context.verify_own_certificate();
+  return {};
 }
 
 bool CertificateFiles::reload(Log& log, bool requested) {
@@ -100,11 +141,11 @@ bool CertificateFiles::reload(Log& log, bool requested) {
 
 std::vector<monitor::Warning> CertificateFiles::missing_hosts() const {
   std::vector<monitor::Warning> found;
-  for (const std::string& host : advertised_hosts_) {
-    if (loaded_.peers->own_certificate_covers(host)) continue;
-    found.push_back({options_.cert + " is not valid for the advertised host " + host +
+  for (const Host& host : advertised_hosts_) {
+    if (covers(loaded_, host)) continue;
+    found.push_back({path_for(host) + " is not valid for the advertised host " + host.name +
                          ", so servers and clients will refuse connections to it",
-                     "create the certificate with --host " + host});
+                     "create the certificate with --host " + host.name});
   }
   return found;
 }
@@ -118,7 +159,7 @@ std::vector<monitor::Warning> CertificateFiles::expiries() const {
     const std::string within = left == 1 ? "a day" : std::to_string(left) + " days";
     found.push_back({"the certificate " + in_quotes(certificate.common_name) + " in " + path +
                          (left > 0 ? " expires within " + within : " has expired"),
-                     file == "cert"
+                     file.ends_with("cert")
                          ? "replace it"
                          : "replace it, or remove it if it has signed nothing that is in use"});
   }

@@ -22,7 +22,16 @@ class CertificateFiles {
 
   // Fails if the files cannot be used by the server with this id. Without TLS there is nothing to
   // load, and the result allows plain connections.
-  static Result<CertificateFiles> load(const Options& options, const std::string& id);
+  // `accepts_hosts` is that of the server's cluster; nullopt if it is in none yet.
+  static Result<CertificateFiles> load(const Options& options, const std::string& id,
+                                       std::optional<bool> accepts_hosts = {});
+  // Call when the server has become a member. Fails if its certificate does not fit the cluster.
+  Result<void> set_accepts_hosts(bool accepts);
+
+  // Returns whether a certificate may identify a member by its host.
+  bool accepts_hosts() const { return accepts_hosts_.value_or(false); }
+  // Returns whether this server's certificate for peers lacks its id.
+  bool names_only_host() const { return loaded_.peers && !loaded_.names_id; }
 
   io::TlsPolicy for_peers() const { return policy(loaded_.peers); }
   io::TlsPolicy for_clients() const { return policy(loaded_.clients); }
@@ -39,10 +48,10 @@ class CertificateFiles {
   void collect(Metrics& metrics) const;
 
  private:
-  // The certificate, its key, the CAs, and the clients' CAs.
-  using Files = std::array<io::PemFile, 4>;
+  // The certificate, its key, the CAs, and the clients' CAs; then the first three for peers.
+  using Files = std::array<io::PemFile, 7>;
   struct Listed {
-    std::string file;  // "cert", "ca" or "client_ca"
+    std::string file;  // "cert", "ca", "client_ca", "peer_cert" or "peer_ca"
     std::string path;
     io::Certificate certificate;
   };
@@ -51,6 +60,12 @@ class CertificateFiles {
     std::optional<io::TlsContext> peers{};
     std::optional<io::TlsContext> clients{};
     std::vector<Listed> certificates{};  // this server's own first
+    bool names_id = false;
+  };
+  // An advertised host, and the certificate that must cover it.
+  struct Host {
+    std::string name;
+    bool for_peers = true;
   };
 
   io::TlsPolicy policy(const std::optional<io::TlsContext>& context) const {
@@ -61,11 +76,17 @@ class CertificateFiles {
   std::vector<monitor::Warning> missing_hosts() const;
   std::vector<monitor::Warning> expiries() const;
   Result<Loaded> parse(const Files& files) const;
-  Result<void> check_own(const io::TlsContext& context, const io::Certificate& own) const;
+  Result<void> check_id(const io::Certificate& own, bool accepts_hosts) const;
+  Result<void> check_hosts(const Loaded& loaded) const;
+  const std::string& path_for(const Host& host) const {
+    return host.for_peers ? options_.peer_cert : options_.cert;
+  }
+  static bool covers(const Loaded& loaded, const Host& host);
 
   TlsOptions options_;
   std::string id_;
-  std::vector<std::string> advertised_hosts_;
+  std::optional<bool> accepts_hosts_;  // nullopt: the first certificate decides
+  std::vector<Host> advertised_hosts_;
   Loaded loaded_;
   std::string logged_problem_;
   Instant next_warning_{};

@@ -83,7 +83,9 @@ bool Passwords::hash(std::string password, Setter setter,
   if (hashing_ >= (setter == Setter::kOwner ? kMaxHashingForOwner : kMaxHashing)) return false;
   ++hashing_;
   const auto hashed = std::make_shared<Result<std::string>>();
-  lane_.run([hashed, password = std::move(password)] { *hashed = io::hash_password(password); },
+  const auto compute =
+      setter == Setter::kThroughEtcd ? io::hash_password_for_etcd : io::hash_password;
+  lane_.run([hashed, compute, password = std::move(password)] { *hashed = compute(password); },
             [this, hashed, done = std::move(done)] {
               --hashing_;
               done(*hashed);

@@ -27,8 +27,8 @@ class Passwords {
   // Users without rights must leave room for administrators.
   static constexpr std::size_t kMaxHashingForOwner = 2;
 
-  // Who sets a password.
-  enum class Setter : std::uint8_t { kAdministrator, kOwner };
+  // Who sets a password. An administrator who uses etcd's API gets a hash that etcd can verify.
+  enum class Setter : std::uint8_t { kAdministrator, kOwner, kThroughEtcd };
 
   struct Waiter {
     // Asked when it is the password's turn. If no waiter needs the result, `done` gets nullopt.

@@ -21,7 +21,9 @@ std::string_view role_name(NodeStatus::Role role);
 io::HttpResponse render_status(const NodeStatus& status);
 
 // GET /metrics.
-struct MetricsRequest {};
+struct MetricsRequest {
+  bool with_etcd_series = false;
+};
 io::HttpResponse render_metrics(const Metrics& metrics);
 
 // GET /livez and /readyz.

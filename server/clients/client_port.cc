@@ -39,6 +39,7 @@ ClientPort::ClientPort(uv_loop_t* loop, const Options& options, ClientHandler& h
                .slow_request = options.slow_request,
                .handler = handler} {
   options_.group = &group_;
+  options_.grpc_counts = &grpc_counts_;
   while (lanes_.size() < group_.server_count) {
     lanes_.push_back(std::make_unique<Lane>(*this));
     lanes_.back()->side.start("io-" + std::to_string(lanes_.size()));
@@ -49,23 +50,24 @@ ClientPort::~ClientPort() = default;
 
 // --- Connections --------------------------------------------------------------------------------
 
-Result<void> ClientPort::listen(const std::string& host, std::uint16_t port, bool etcd_port) {
+Result<void> ClientPort::listen(const std::string& host, std::uint16_t port,
+                                io::HttpEntrance entrance) {
   const auto failed = [this](const Error& error) {
     if (options_.accept_failed) options_.accept_failed(error);
   };
   auto listener = io::TcpListener::listen(
       loop_, listener_handles_, host, port,
       {.failed = failed,
-       .accepted = [this, etcd_port](int socket) { assign(socket, etcd_port); },
+       .accepted = [this, entrance](int socket) { assign(socket, entrance); },
        .has_room = [this] { return has_room(); }});
   if (!listener) return std::unexpected(listener.error());
   listeners_.push_back(std::move(*listener));
   return {};
 }
 
-void ClientPort::assign(int socket, bool etcd_port) {
+void ClientPort::assign(int socket, io::HttpEntrance entrance) {
   const std::uint64_t connection = ++accepted_count_;
-  lane_of(connection).call_http(&io::HttpServer::adopt, socket, connection, etcd_port);
+  lane_of(connection).call_http(&io::HttpServer::adopt, socket, connection, entrance);
 }
 
 // Sockets on their way to a busy thread must not use up the descriptors of peers and the disk.
@@ -94,7 +96,8 @@ std::set<std::string> ClientPort::plain_hosts(std::size_t limit) const {
   std::set<std::string> hosts;
   for (const auto& [connection, peer] : context_.peers) {
     if (!allows_plain_ || hosts.size() == limit) break;
-    if (!peer.uses_tls) hosts.insert(peer.address.substr(0, peer.address.rfind(':')));
+    if (!peer.uses_tls && !peer.entrance.never_tls)
+      hosts.insert(peer.address.substr(0, peer.address.rfind(':')));
   }
   return hosts;
 }

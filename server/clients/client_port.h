@@ -38,8 +38,8 @@ class ClientPort final : public Responder {
   // Requires: closed, and the loop has ended.
   ~ClientPort() override;
 
-  // Call once for the HTTP port, and once for the port of etcd's clients if there is one.
-  Result<void> listen(const std::string& host, std::uint16_t port, bool etcd_port = false);
+  // Call once for each address.
+  Result<void> listen(const std::string& host, std::uint16_t port, io::HttpEntrance entrance = {});
   // Sets how new connections use TLS.
   void set_tls(const io::TlsPolicy& policy);
   // As in io::HttpServer.
@@ -48,6 +48,7 @@ class ClientPort final : public Responder {
   std::set<std::string> plain_hosts(std::size_t limit) const;
   // Calls `read` with the statistics of all requests. The I/O threads may have to wait meanwhile.
   void read_times(const std::function<void(const RequestTimes&)>& read);
+  const io::GrpcCounts& grpc_counts() const { return grpc_counts_; }
 
   // Answers ClientHandler::authenticate().
   void admit(std::uint64_t connection, Admission&& admission);
@@ -85,13 +86,14 @@ class ClientPort final : public Responder {
   using ShutdownStep = void (io::HttpServer::*)(std::function<void()>);
 
   Lane& lane_of(std::uint64_t connection) const { return *lanes_[connection % lanes_.size()]; }
-  void assign(int socket, bool etcd_port);
+  void assign(int socket, io::HttpEntrance entrance);
   bool has_room() const;
   // Begins `step` in every lane, and calls `done` when all have completed it.
   void in_all_lanes(ShutdownStep step, std::function<void()> done);
 
   uv_loop_t* loop_;
   io::HttpServerGroup group_;
+  io::GrpcCounts grpc_counts_{request_kinds().size()};
   io::HttpServerOptions options_;
   ClientContext context_;
   std::vector<std::unique_ptr<Lane>> lanes_;

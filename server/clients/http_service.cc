@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "io/loop/loop_handles.h"
+#include "server/clients/etcd_series.h"
 #include "server/node/node_metrics.h"
 #include "server/options/version.h"
 #include "server/process/system.h"
@@ -24,12 +25,13 @@ HttpService::HttpService(uv_loop_t* loop, const ClientPort::Options& port_option
       authenticator_(http_, passwords_, audit_, options.tls.client_auth,
                      {.admit = std::bind_front(&ClientPort::admit, &http_),
                       .expire_admissions = [this] { http_.expire_admissions(); }}) {
-  etcd_.emplace(loop, http_,
-                etcd::Service::Handlers{.health = handlers_.health,
-                                        .denied = std::bind_front(&HttpService::deny, this),
-                                        .limit_reached = [this](const std::string& text) {
-                                          audit_.limit_reached(text);
-                                        }});
+  etcd_.emplace(
+      loop, http_, passwords_, options.etcd_limits,
+      etcd::Service::Handlers{
+          .health = handlers_.health,
+          .denied = std::bind_front(&HttpService::deny, this),
+          .limit_reached = [this](const std::string& text) { audit_.limit_reached(text); },
+          .warn = [this](const std::string& text) { log_.warn(text); }});
   http_.set_serves_grpc(false);
 }
 
@@ -80,6 +82,7 @@ void HttpService::turn(Instant now) {
   if (member_) {
     member_->snapshots.turn();
     member_->pump.turn();
+    etcd_->follow_pump();
     // A state that may be wrong is not shown to clients.
     node_->serves() ? member_->watches.send_changes() : member_->watches.end();
   }
@@ -231,7 +234,7 @@ void HttpService::answer(const HealthRequest& request, io::HttpTicket ticket) {
   http_.respond(ticket, render_health(checks, request.excluded));
 }
 
-void HttpService::answer(MetricsRequest /*request*/, io::HttpTicket ticket) {
+void HttpService::answer(MetricsRequest request, io::HttpTicket ticket) {
   Metrics metrics;
   if (node_ != nullptr) {
     collect_metrics(*node_, member_->pump.size(), metrics);
@@ -240,6 +243,12 @@ void HttpService::answer(MetricsRequest /*request*/, io::HttpTicket ticket) {
   }
   http_.read_times([&](const RequestTimes& times) { times.collect(metrics); });
   handlers_.collect(metrics);
+  if (request.with_etcd_series) {
+    collect_etcd_series(node_, metrics);
+    http_.read_times([&](const RequestTimes& times) {
+      collect_grpc_series(http_.grpc_counts(), times, metrics);
+    });
+  }
   http_.respond(ticket, render_metrics(metrics));
 }
 

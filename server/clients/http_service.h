@@ -90,6 +90,7 @@ class HttpService final : public ClientHandler {
   }
   void lock_abandoned(io::HttpTicket ticket) override {
     if (member_) member_->calls.abandon(ticket);
+    etcd_->abandon(ticket);
   }
   void lock_undelivered(kv::LeaseId lease) override { member_->calls.end_lease(lease); }
   void write_failed() override { node_->requests().count_failed_write(); }

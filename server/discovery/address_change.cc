@@ -10,10 +10,12 @@
 namespace anchor::server {
 
 // Looks for members at --peers. If all members have moved, none knows the others' addresses.
-AddressChange::AddressChange(uv_loop_t* loop, const Options& options, Node& node,
-                             PeerAdmission& admission, io::PeerTransport& transport, Log& log)
+AddressChange::AddressChange(uv_loop_t* loop, const Options& options, bool names_only_host,
+                             Node& node, PeerAdmission& admission, io::PeerTransport& transport,
+                             Log& log)
     : loop_(loop),
       options_(options),
+      keeps_address_(names_only_host || !options.advertise_peer_urls.empty()),
       node_(node),
       admission_(admission),
       transport_(transport),
@@ -41,15 +43,31 @@ AddressChange::AddressChange(uv_loop_t* loop, const Options& options, Node& node
 
 void AddressChange::register_address() {
   const raft::State& state = node_.raft().state();
-  if (state.removed || state.registered_at(options_.advertise, options_.http_advertise)) return;
-  log_.info("registering the address " + options_.advertise + " (HTTP: " + options_.http_advertise +
+  const raft::Member* self = state.configuration().find(state.self.id);
+  const std::string address =
+      keeps_address_ && self != nullptr ? self->address : options_.advertise;
+  if (state.removed || state.registered_at(address, options_.http_advertise)) return;
+  log_.info("registering the address " + address + " (HTTP: " + options_.http_advertise +
             ") with the cluster");
+  send_addresses("cannot register this server's address yet",
+                 [this] { log_.info("the cluster has registered this server's address"); });
+}
+
+raft::MemberUrls AddressChange::urls() const {
+  if (!node_.settings().has(kv::Capability::kEtcdMembers)) return {};
+  return {io::texts_of(options_.advertise_peer_urls), io::texts_of(options_.advertise_client_urls)};
+}
+
+void AddressChange::send_addresses(const std::string& purpose, std::function<void()> registered) {
+  const raft::State& state = node_.raft().state();
   Joining::Options moving{
       .request = {.cluster_id = state.cluster_id,
                   .request = raft::MoveServer{.member = state.self,
                                               .address = options_.advertise,
                                               .http_address = options_.http_advertise,
-                                              .start_number = state.start.number},
+                                              .start_number = state.start.number,
+                                              .urls = urls(),
+                                              .keeps_address = keeps_address_},
                   .feature_level = kv::kFeatureLevel},
       .peers = {},
       .seed = fresh_seed()};
@@ -64,11 +82,14 @@ void AddressChange::register_address() {
   }
   // Also ask this server itself: it may be the only voter. Otherwise it hardly knows a leader yet.
   moving.peers.push_back(Joiner::kSelf);
+  sending_ = true;
   joiner_ = std::make_unique<Joiner>(
-      loop_, std::move(moving), "cannot register this server's address yet", transport_, log_,
+      loop_, std::move(moving), purpose, transport_, log_,
       Joiner::Handlers{.joined =
-                           [this](const Joined&) {
-                             log_.info("the cluster has registered this server's address");
+                           [this, registered = std::move(registered)](const Joined& joined) {
+                             sending_ = false;
+                             admission_.take_members(joined);
+                             registered();
                            },
                        .rejected =
                            [this](const std::string& why) {
@@ -82,12 +103,37 @@ void AddressChange::register_address() {
   joiner_->start();
 }
 
-// A removed member cannot register its address.
+// Requires: the state is current.
+void AddressChange::compare_with_record() {
+  const raft::Member& self = *node_.raft().configuration().find(node_.raft().state().self.id);
+  if (keeps_address_ && self.address != options_.advertise) {
+    log_.warn("this member's recorded address is " + self.address + ", not " + options_.advertise +
+              ": change it with 'etcdctl member update', or correct this server's options");
+  }
+  const raft::MemberUrls own = urls();
+  const bool lacks_peer_urls =
+      !own.peer.empty() && self.urls.peer.empty() && self.address == options_.advertise;
+  if (lacks_peer_urls || (!own.client.empty() && own.client != self.urls.client))
+    send_addresses("cannot register this server's URLs yet", [] {});
+}
+
 void AddressChange::turn() {
+  // A removed member cannot register its address.
   if (joiner_ && node_.removed()) joiner_->stop();
+  if (sending_ || stopped_ || node_.removed()) return;
+  const raft::State& state = node_.raft().state();
+  if (!compared_ && node_.settings().has(kv::Capability::kEtcdMembers) &&
+      node_.replica().data_age() && state.configuration().has(state.self)) {
+    compared_ = true;
+    return compare_with_record();
+  }
+  if (state.now < next_question_ || !admission_.take_unrecorded() || node_.raft().leader()) return;
+  next_question_ = state.now + 1s;
+  send_addresses("cannot ask for the current members yet", [] {});
 }
 
 void AddressChange::stop() {
+  stopped_ = true;
   if (joiner_) joiner_->stop();
   if (finder_) finder_->stop();
 }

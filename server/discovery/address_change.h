@@ -16,8 +16,9 @@ namespace anchor::server {
 class AddressChange {
  public:
   // All references must outlive this object, which must outlive the transport's connections.
-  AddressChange(uv_loop_t* loop, const Options& options, Node& node, PeerAdmission& admission,
-                io::PeerTransport& transport, Log& log);
+  // `names_only_host`: this server's certificate does not let it move itself.
+  AddressChange(uv_loop_t* loop, const Options& options, bool names_only_host, Node& node,
+                PeerAdmission& admission, io::PeerTransport& transport, Log& log);
 
   // Registers this member's address if the other members may not know it. They cannot ask for it,
   // since they look for this server at its old address.
@@ -29,13 +30,24 @@ class AddressChange {
   void stop();
 
  private:
+  // Sends this member's addresses to the leader, whose answer has the current members.
+  void send_addresses(const std::string& purpose, std::function<void()> registered);
+  // Returns the URLs to register, which need a feature level.
+  raft::MemberUrls urls() const;
+  void compare_with_record();
+
   uv_loop_t* const loop_;
   const Options& options_;
+  const bool keeps_address_;
   Node& node_;
   PeerAdmission& admission_;
   io::PeerTransport& transport_;
   Log& log_;
   std::string refusal_;
+  bool sending_ = false;
+  bool stopped_ = false;
+  bool compared_ = false;
+  Instant next_question_{};
   std::unique_ptr<Joiner> joiner_;      // null unless an address is registered
   std::unique_ptr<PeerFinder> finder_;  // null without --peers
 };

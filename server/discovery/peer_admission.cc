@@ -7,6 +7,7 @@
 #include "core/codec/joining_codec.h"
 #include "core/raft/peer_checks.h"
 #include "io/net/server_name.h"
+#include "io/net/url.h"
 #include "server/discovery/lone_server.h"
 #include "server/process/exit_codes.h"
 
@@ -40,10 +41,16 @@ std::variant<raft::AdminAnswer, NotNow> as_join_answer(const Outcome& outcome) {
 Result<void> check_addresses(const raft::AdminRequest& request) {
   const auto check = [](const auto& asks) {
     auto sound = io::check_dialled_address(asks.address);
+    for (const auto* urls : {&asks.urls.peer, &asks.urls.client}) {
+      const auto parsed = io::parse_urls(*urls);
+      if (!urls->empty() && !parsed) sound = std::unexpected(parsed.error());
+    }
     return sound ? io::check_dialled_address(asks.http_address) : sound;
   };
   const auto* add = std::get_if<raft::AddServer>(&request);
   if (add == nullptr) return check(std::get<raft::MoveServer>(request));
+  if (add->number != 0 || add->urls != raft::MemberUrls())
+    return failure("a server that joins has no URLs yet");
   auto sound = io::check_server_id(add->id.name());
   return sound ? check(*add) : sound;
 }
@@ -137,6 +144,35 @@ std::optional<io::PeerRefusal> PeerAdmission::refuse(const io::PeerHello& hello,
       break;
   }
   return refusal;
+}
+
+std::vector<std::string> PeerAdmission::recorded_addresses(const raft::ServerId& peer) {
+  std::vector<std::string> addresses;
+  if (node_ != nullptr) {
+    const raft::Log& log = node_->raft().log();
+    const bool lags =
+        reported_.configuration && reported_.configuration_index > log.configuration_index();
+    // A leader that has removed itself is only in the committed one.
+    for (const auto& members : {lags ? reported_.configuration : log.configuration(),
+                                log.configuration_at(node_->raft().commit_index()).configuration}) {
+      const raft::Member* member = members ? members->find(peer) : nullptr;
+      if (member != nullptr && addresses.empty()) addresses.push_back(member->address);
+    }
+    // The options may be outdated, and a leader can say who the other members are.
+    const auto leader = node_->raft().leader();
+    if (leader && leader->peer.id != peer) return addresses;
+  }
+  const auto listed = options_.peer_addresses.find(peer.name());
+  if (listed != options_.peer_addresses.end()) addresses.push_back(listed->second);
+  return addresses;
+}
+
+std::optional<io::PeerRefusal> PeerAdmission::on_unrecorded(const io::PeerHello& hello) {
+  if (node_ == nullptr || hello.cluster_id != node_->raft().state().cluster_id) return std::nullopt;
+  const auto removed_at = raft::removed_at(node_->raft(), hello.peer);
+  saw_unrecorded_ |= !removed_at;
+  if (!removed_at) return std::nullopt;
+  return io::PeerRefusal{hello.peer.id.name() + " was removed from the cluster", removed_at};
 }
 
 void PeerAdmission::note_stranger(const io::PeerHello& hello) {

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "core/discovery/joining.h"
 #include "io/peer/peer_transport.h"
@@ -40,6 +41,11 @@ class PeerAdmission final : public io::PeerTransportHandler {
   void amend(HealthCheck& member) const;
   // Returns why this member may be in the wrong cluster, and what to do. Requires: set_node().
   std::optional<std::string> doubt_about_cluster() const;
+  // Returns whether a server was refused since the last call because its certificate fits no
+  // recorded address. This server may lack the entry that has added or moved it.
+  bool take_unrecorded() { return std::exchange(saw_unrecorded_, false); }
+  // Takes a committed configuration that another member has sent.
+  void take_members(const Joined& current) { reported_ = current; }
   // Call in each turn of the loop.
   void turn();
 
@@ -50,6 +56,8 @@ class PeerAdmission final : public io::PeerTransportHandler {
   void on_peer_unreachable(const raft::ServerId& peer) override;
   std::optional<io::PeerRefusal> refuse(const io::PeerHello& hello,
                                         const raft::ServerId& receiver) override;
+  std::vector<std::string> recorded_addresses(const raft::ServerId& peer) override;
+  std::optional<io::PeerRefusal> on_unrecorded(const io::PeerHello& hello) override;
   void on_connected(const io::PeerHello& hello) override;
   void on_disconnected(const io::PeerHello& hello) override;
   void on_start_refused(const io::PeerHello& peer, raft::StartRefusal refusal) override;
@@ -93,6 +101,8 @@ class PeerAdmission final : public io::PeerTransportHandler {
   const Handlers handlers_;
   Node* node_ = nullptr;
   LogLimit strangers_;
+  bool saw_unrecorded_ = false;
+  Joined reported_;
   std::optional<DuplicateSeen> duplicate_;
   std::optional<StrangerSeen> stranger_;
   std::optional<Replaced> replaced_;

@@ -8,7 +8,7 @@
 #include "core/codec/joining_codec.h"
 #include "core/kv/command.h"
 #include "core/raft/configuration.h"
-#include "server/access/certificate_files.h"
+#include "server/discovery/etcd_directory.h"
 #include "server/process/log_events.h"
 #include "server/process/system.h"
 
@@ -28,6 +28,8 @@ Exit wrong_id(const Options& options, const std::string& what) {
 
 Founding::Options founding_options(const Options& options) {
   std::vector<raft::ServerId> founders(options.founders.begin(), options.founders.end());
+  std::map<raft::ServerId, std::string> addresses;
+  for (const auto& [id, address] : options.peer_addresses) addresses.emplace(id, address);
   return {.self = {.id = raft::ServerId(options.id),
                    .address = options.advertise,
                    .http_address = options.http_advertise},
@@ -35,7 +37,8 @@ Founding::Options founding_options(const Options& options) {
           .peers = options.peers,
           .seed = fresh_seed(),
           .founders = std::move(founders),
-          .feature_level = options.feature_level};
+          .feature_level = options.feature_level,
+          .addresses = std::move(addresses)};
 }
 
 // Continues with the proposal that this server has accepted, whatever the flags say now.
@@ -118,6 +121,13 @@ std::expected<Beginning, Exit> begin_empty(const Options& options,
     }
     return begin_joining(options, directory);
   }
+  const auto listed = options.peer_addresses.find(options.id);
+  if (listed != options.peer_addresses.end() && listed->second != options.advertise) {
+    return std::unexpected(
+        refused(kExitUsage, "this server advertises " + options.advertise +
+                                ", but --initial-cluster or --peer-addresses has " +
+                                listed->second + " for it: make them the same"));
+  }
   return FoundCluster{.options = founding_options(options), .accepted = {}};
 }
 
@@ -126,6 +136,50 @@ std::string id_of(const Options& options, const Beginning& beginning) {
   const auto* join = std::get_if<JoinCluster>(&beginning);
   if (join == nullptr) return options.id;
   return std::get<raft::AddServer>(join->options.request.request).id.name();
+}
+
+// Returns whether a restore or an import has written the directory, and no server has led with it.
+bool is_unused_copy(const raft::Recovered& recovered) {
+  return recovered.hard_state.term == raft::Term(1) && !recovered.snapshots.empty() &&
+         recovered.last_index() == recovered.base.index && recovered.base.index == raft::Index(2) &&
+         recovered.base_configuration->members.size() == 1;
+}
+
+// The first start creates the cluster of such a directory, so it decides what identifies members.
+Result<void> store_accepts_hosts(io::OpenedLogStore& opened) {
+  raft::Recovered& recovered = opened.recovered;
+  raft::Configuration configuration = *recovered.base_configuration;
+  configuration.accepts_hosts = true;
+  recovered.entries.push_back(
+      {recovered.base.index.next(), recovered.base.term,
+       std::make_shared<const raft::Configuration>(std::move(configuration))});
+  const raft::PersistBatch batch{.id = {}, .entries = recovered.entries};
+  return opened.store->commit(std::span(&batch, 1));
+}
+
+// Loads the certificates. If the server creates a cluster, they decide what identifies its members.
+std::expected<StartUp, Exit> with_certificates(const Options& options, io::DataDirectory directory,
+                                               Beginning beginning, const std::string& id) {
+  auto* found = std::get_if<FoundCluster>(&beginning);
+  auto* resume = std::get_if<ResumeMember>(&beginning);
+  const std::uint64_t level = resume != nullptr  ? resume->opened.recovered.features.level
+                              : found != nullptr ? options.feature_level
+                                                 : kv::kFeatureLevel;
+  const bool may_accept = kv::level_has(level, kv::Capability::kEtcdMembers);
+  std::optional<bool> stored;
+  if (resume != nullptr && !is_unused_copy(resume->opened.recovered))
+    stored = accepts_hosts(resume->opened.recovered);
+  if (found != nullptr && found->accepted) stored = found->accepted->accepts_hosts;
+  if (!stored && !may_accept) stored = false;
+  auto certificates = CertificateFiles::load(options, id, stored);
+  if (!certificates)
+    return std::unexpected(refused(kExitUsage, "TLS: " + certificates.error().message));
+  if (found != nullptr) found->options.accepts_hosts = certificates->accepts_hosts();
+  if (resume != nullptr && !stored && certificates->accepts_hosts()) {
+    if (const auto written = store_accepts_hosts(resume->opened); !written)
+      return std::unexpected(refused(kExitStorage, written.error().message));
+  }
+  return StartUp{std::move(directory), std::move(beginning), id, *std::move(certificates)};
 }
 
 }  // namespace
@@ -142,7 +196,22 @@ std::expected<JoinCluster, Exit> begin_joining(const Options& options,
   return joining;
 }
 
+bool accepts_hosts(const raft::Recovered& recovered) {
+  // All configurations of a cluster agree, except for the one that a restore has written.
+  const auto accepts = [](const raft::SharedConfiguration& each) {
+    return each && each->accepts_hosts;
+  };
+  return accepts(recovered.base_configuration) ||
+         (recovered.released && accepts(recovered.released->configuration())) ||
+         std::ranges::any_of(recovered.entries, [&](const raft::Entry& entry) {
+           const auto* configuration = std::get_if<raft::SharedConfiguration>(&entry.payload);
+           return configuration != nullptr && accepts(*configuration);
+         });
+}
+
 std::expected<StartUp, Exit> start_up(const Options& options) {
+  if (const auto advice = refuse_etcd_directory(options))
+    return std::unexpected(refused(kExitStorage, *advice));
   auto directory = io::DataDirectory::open(options.dir);
   if (!directory) {
     if (const auto* in_use = std::get_if<io::DirectoryInUse>(&directory.error())) {
@@ -158,13 +227,13 @@ std::expected<StartUp, Exit> start_up(const Options& options) {
   if (!*opened) {
     auto beginning = begin_empty(options, *directory);
     if (!beginning) return std::unexpected(beginning.error());
-    std::string id = id_of(options, *beginning);
-    return StartUp{std::move(*directory), std::move(*beginning), std::move(id)};
+    const std::string id = id_of(options, *beginning);
+    return with_certificates(options, std::move(*directory), std::move(*beginning), id);
   }
   if (auto known = storage::check_members_known((*opened)->recovered); !known) {
     return std::unexpected(refused(kExitStorage, known.error().message));
   }
-  std::string id = (*opened)->recovered.self.id.name();
+  const std::string id = (*opened)->recovered.self.id.name();
   if (options.id_given && options.id != id) {
     return std::unexpected(wrong_id(options, " is the directory of " + id + ", not of " +
                                                  options.id + "; an id never changes"));
@@ -175,7 +244,7 @@ std::expected<StartUp, Exit> start_up(const Options& options) {
       return std::unexpected(refused(kExitStorage, removed.error().message));
     }
   }
-  return StartUp{std::move(*directory), ResumeMember{std::move(**opened)}, std::move(id)};
+  return with_certificates(options, std::move(*directory), ResumeMember{std::move(**opened)}, id);
 }
 
 Result<void> store_proposal(const io::DataDirectory& directory,

@@ -11,6 +11,7 @@
 #include "core/discovery/joining.h"
 #include "io/storage/data_directory.h"
 #include "io/storage/log_store.h"
+#include "server/access/certificate_files.h"
 #include "server/options/options.h"
 #include "server/process/exit_codes.h"
 
@@ -37,6 +38,7 @@ struct StartUp {
   Beginning beginning;
   // The id in the data directory, or else in the options.
   std::string id;
+  CertificateFiles certificates;
 };
 
 // Opens the data directory and decides how to begin. The error says why the server cannot start.
@@ -46,6 +48,8 @@ std::expected<StartUp, Exit> start_up(const Options& options);
 // server. Requires: the directory is empty.
 std::expected<JoinCluster, Exit> begin_joining(const Options& options,
                                                const io::DataDirectory& directory);
+// Returns whether the newest configuration that a member has stored accepts certificates for hosts.
+bool accepts_hosts(const raft::Recovered& recovered);
 
 // Stores the proposal that this server has accepted, to survive a restart; nullopt removes it.
 Result<void> store_proposal(const io::DataDirectory& directory,

@@ -3,18 +3,40 @@
 #include <memory>
 #include <vector>
 
-#include "core/base/hash.h"
 #include "server/process/system.h"
 
 namespace anchor::etcd {
 
-std::uint64_t member_id_of(std::string_view name) {
-  return hash_bytes(as_bytes(name)) | 1;
+std::uint64_t member_id_of(const server::Node& node, const raft::ServerId& id) {
+  const raft::Member* member = node.raft().configuration().find(id);
+  return member != nullptr ? member_id_of(*member) : member_id_of({.id = id});
 }
 
 void Calls::set_node(server::Node& node) {
   node_ = &node;
-  member_id_ = member_id_of(node.raft().state().self.id.name());
+  member_id_ = member_id_of(node, node.raft().state().self.id);
+}
+
+// A new member replays configurations of the time before it was added.
+void Calls::turn() {
+  bytes_in_turn_.store(0, std::memory_order_relaxed);
+  const raft::SharedConfiguration& newest = node_->raft().log().configuration();
+  if (configuration_ == newest) return;
+  configuration_ = newest;
+  const raft::Peer& self = node_->raft().state().self;
+  if (node_->raft().configuration().has(self)) member_id_ = member_id_of(*node_, self.id);
+}
+
+void Calls::scan(std::function<void()> work, std::function<void()> done) {
+  if (stopped_) return;
+  scans_lane_.run(std::move(work), [this, done = std::move(done)] {
+    if (!stopped_) done();
+  });
+}
+
+void Calls::release(std::shared_ptr<const void> object) {
+  const auto holder = std::make_shared<std::shared_ptr<const void>>(std::move(object));
+  scan([holder] { holder->reset(); }, [] {});
 }
 
 pb::ResponseHeader Calls::header(kv::Revision revision) {
@@ -76,7 +98,8 @@ void Calls::limit_time(const Call& call, Duration timeout) {
   timed_.emplace(call.ticket, Timed{server::boottime_now() + timeout, call.form});
 }
 
-void Calls::fail_late_calls() {
+void Calls::tick() {
+  for (const auto& retry : std::exchange(retries_, {})) retry();
   const Instant now = server::boottime_now();
   // An answer may let the next request of its connection begin.
   std::vector<Call> late;
@@ -103,6 +126,7 @@ void Calls::stop() {
   stopped_ = true;
   lane_.stop([] {});
   events_lane_.stop([] {});
+  scans_lane_.stop([] {});
 }
 
 }  // namespace anchor::etcd

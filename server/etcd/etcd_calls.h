@@ -9,12 +9,16 @@
 #include <expected>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "io/loop/work_lane.h"
+#include "server/etcd/etcd_member_id.h"
 #include "server/etcd/etcd_ranges.h"
 #include "server/node/node.h"
+#include "server/options/etcd_limits.h"
 #include "server/requests/responder.h"
 
 namespace anchor::etcd {
@@ -26,14 +30,20 @@ struct Call {
   Caller caller{};
 };
 
-// Returns the number that stands for a member in etcd's API. It is never zero.
-std::uint64_t member_id_of(std::string_view name);
+// Returns the id of a server, which the node's configuration may lack.
+std::uint64_t member_id_of(const server::Node& node, const raft::ServerId& id);
 
 class Calls {
  public:
   // `http` must outlive all calls of this object's functions.
-  Calls(uv_loop_t* loop, server::Responder& http, server::Deny deny)
-      : http_(http), deny_(std::move(deny)), lane_(loop), events_lane_(loop) {}
+  Calls(uv_loop_t* loop, server::Responder& http, server::Deny deny,
+        const server::EtcdLimits& limits)
+      : http_(http),
+        deny_(std::move(deny)),
+        limits_(limits),
+        lane_(loop),
+        events_lane_(loop),
+        scans_lane_(loop) {}
 
   void set_node(server::Node& node);
   bool has_node() const { return node_ != nullptr; }
@@ -41,6 +51,7 @@ class Calls {
   server::Node& node() const { return *node_; }
   const kv::Store& store() const { return node_->store(); }
   server::Responder& http() const { return http_; }
+  const server::EtcdLimits& limits() const { return limits_; }
 
   // Returns the newest revision that this server has applied or told a client. A follower answers a
   // write before it applies it, but etcd's clients expect to see their writes on the same server.
@@ -81,14 +92,21 @@ class Calls {
 
   // Answers the call with an error if it has no answer after this time. It may still take effect.
   void limit_time(const Call& call, Duration timeout);
-  // Call several times a second.
-  void fail_late_calls();
+  // Calls `retry` in the next tick().
+  void later(std::function<void()> retry) { retries_.push_back(std::move(retry)); }
+  // Fails the calls whose time is over. Call about ten times a second.
+  void tick();
 
   // For the large revisions of watches, so that other answers do not wait for them.
   io::WorkLane& events_lane() { return events_lane_; }
 
+  // Runs work on the whole store on a thread of its own, and then `done`, unless the server stops.
+  void scan(std::function<void()> work, std::function<void()> done);
+  // Destroys the object on that thread: it may be the last holder of many deleted keys.
+  void release(std::shared_ptr<const void> object);
+
   // Call in each turn of the loop.
-  void turn() { bytes_in_turn_.store(0, std::memory_order_relaxed); }
+  void turn();
   // Drops the responses that wait for a worker thread. The loop must then run until it is idle.
   void stop();
 
@@ -109,7 +127,9 @@ class Calls {
 
   server::Responder& http_;
   const server::Deny deny_;
+  const server::EtcdLimits limits_;
   server::Node* node_ = nullptr;
+  raft::SharedConfiguration configuration_;  // from which the next field follows
   std::uint64_t member_id_ = 0;
   kv::Revision told_;
   std::map<io::HttpTicket, Timed> timed_;
@@ -118,6 +138,8 @@ class Calls {
   std::atomic<std::size_t> bytes_in_turn_ = 0;
   io::WorkLane lane_;
   io::WorkLane events_lane_;
+  io::WorkLane scans_lane_;
+  std::vector<std::function<void()>> retries_;
   std::size_t waiting_for_lane_ = 0;
   bool stopped_ = false;
 };

@@ -5,45 +5,30 @@
 
 #include "io/tls/secrets.h"
 #include "server/access/credentials.h"
+#include "server/etcd/etcd_probes.h"
+#include "server/options/version.h"
 #include "server/process/system.h"
 
 namespace anchor::etcd {
 namespace {
 
-// Clients choose their features by this version. Kubernetes requests progress from 3.5.13 on.
-constexpr const char* kEtcdVersion = "3.5.21";
+// Sends one status. The stream ends with an error when the server no longer serves.
+class HealthStream final : public Stream {
+ public:
+  HealthStream(Streams& streams, const Call& call, pb::HealthCheckResponse status)
+      : Stream(streams, call, false), status_(std::move(status)) {}
 
-io::HttpResponse plain_json(int status, const nlohmann::ordered_json& body) {
-  io::HttpResponse response{.status = status, .body = body.dump()};
-  response.add_header("Content-Type", "application/json");
-  return response;
-}
-
-// A write is refused before the quota is reached exactly, so the last percent counts as reached.
-bool out_of_space(const Calls& calls) {
-  const std::uint64_t quota = calls.store().settings().quota_bytes;
-  const std::uint64_t margin = std::min<std::uint64_t>(quota / 100, kv::kLargeValueBytes);
-  const raft::Raft& raft = calls.node().raft();
-  return calls.store().size_bytes() + margin >= quota || raft.quorum_short_of_disk() ||
-         raft.quorum_short_of_memory();
-}
-
-void answer_members(Calls& calls, const Call& call, const std::string& scheme) {
-  std::vector<server::ClusterMembers::Member> members = server::members_of(calls.node()).members;
-  std::ranges::sort(members, {}, [](const auto& member) { return member_id_of(member.id); });
-  pb::MemberListResponse response;
-  *response.mutable_header() = calls.header({});
-  for (const auto& member : members) {
-    auto& to = *response.add_members();
-    to.set_id(member_id_of(member.id));
-    to.set_name(member.id);
-    to.add_peerurls(scheme + member.address);
-    // A member that has not started yet has none.
-    if (!member.http_address.empty()) to.add_clienturls(scheme + member.http_address);
-    to.set_islearner(member.learner);
+ private:
+  std::optional<StreamResponse> next_response() override {
+    if (std::exchange(sent_, true)) return std::nullopt;
+    return response_of(status_);
   }
-  calls.answer(call, std::move(response));
-}
+  bool done() const override { return false; }
+  bool needs_user() const override { return false; }
+
+  const pb::HealthCheckResponse status_;
+  bool sent_ = false;
+};
 
 // Says that access control is off. The client then goes on without a token, so this server must not
 // just be behind.
@@ -59,23 +44,14 @@ void refuse_login(Calls& calls, const Call& call) {
 
 }  // namespace
 
-void member_list(Calls& calls, const Call& call, const Request& request) {
-  pb::MemberListRequest asked;
-  if (!calls.take_message(call, request, asked)) return;
-  const io::HttpPeer* client = calls.http().peer_of(call.ticket.connection);
-  const std::string scheme = client != nullptr && client->uses_tls ? "https://" : "http://";
-  if (!asked.linearizable()) return answer_members(calls, call, scheme);
-  calls.node().catch_up([&calls, call, scheme](bool caught_up) {
-    if (!caught_up) return calls.fail(call, no_leader());
-    answer_members(calls, call, scheme);
-  });
-}
-
 void status(Calls& calls, const Call& call) {
   const raft::Raft& raft = calls.node().raft();
   pb::StatusResponse response;
   *response.mutable_header() = calls.header();
-  response.set_version(kEtcdVersion);
+  response.set_version(server::kEtcdVersion);
+  response.set_storageversion(server::kEtcdClusterVersion);
+  response.set_dbsizequota(static_cast<std::int64_t>(calls.store().settings().quota_bytes));
+  response.mutable_downgradeinfo();
   response.set_dbsize(static_cast<std::int64_t>(calls.store().snapshot_bytes()));
   response.set_dbsizeinuse(response.dbsize());
   response.set_raftindex(raft.commit_index().value());
@@ -83,11 +59,11 @@ void status(Calls& calls, const Call& call) {
   response.set_raftappliedindex(calls.node().replica().applied_index().value());
   response.set_islearner(!raft.state().is_voter());
   if (const auto leader = raft.leader()) {
-    response.set_leader(member_id_of(leader->peer.id.name()));
+    response.set_leader(member_id_of(calls.node(), leader->peer.id));
   } else {
     response.add_errors(no_leader().message);
   }
-  if (out_of_space(calls)) {
+  if (out_of_space(calls.node())) {
     response.add_errors("memberID:" + std::to_string(response.header().member_id()) +
                         " alarm:NOSPACE ");
   }
@@ -104,7 +80,7 @@ void alarm(Calls& calls, const Call& call, const Request& request) {
   pb::AlarmResponse response;
   *response.mutable_header() = calls.header();
   const bool wanted = asked.action() == pb::AlarmRequest::GET && asked.alarm() != pb::CORRUPT;
-  if (wanted && out_of_space(calls)) {
+  if (wanted && out_of_space(calls.node())) {
     auto& raised = *response.add_alarms();
     raised.set_memberid(response.header().member_id());
     raised.set_alarm(pb::NOSPACE);
@@ -153,15 +129,17 @@ void auth_status(Calls& calls, const Call& call) {
   calls.answer(call, std::move(response));
 }
 
-io::HttpResponse render_version() {
-  return plain_json(200, {{"etcdserver", kEtcdVersion}, {"etcdcluster", "3.5.0"}});
-}
-
-io::HttpResponse render_health(const std::vector<server::HealthCheck>& checks) {
-  const auto failed = std::ranges::find_if(
-      checks, [](const server::HealthCheck& check) { return check.failure && !check.bearable; });
-  if (failed == checks.end()) return plain_json(200, {{"health", "true"}, {"reason", ""}});
-  return plain_json(503, {{"health", "false"}, {"reason", *failed->failure}});
+// As in etcd, only the server as a whole has a status.
+void check_health(Streams& streams, Calls& calls, const Call& call, const Request& request) {
+  pb::HealthCheckRequest asked;
+  if (!calls.take_message(call, request, asked)) return;
+  pb::HealthCheckResponse response;
+  response.set_status(asked.service().empty() ? pb::HealthCheckResponse::SERVING
+                                              : pb::HealthCheckResponse::SERVICE_UNKNOWN);
+  if (request.method == Method::kHealthWatch)
+    return streams.open(std::make_shared<HealthStream>(streams, call, response), request);
+  if (!asked.service().empty()) return calls.fail(call, {Code::kNotFound, "unknown service"});
+  calls.answer(call, std::move(response));
 }
 
 }  // namespace anchor::etcd

@@ -1,14 +1,11 @@
 #pragma once
 
-#include <vector>
+#include "server/etcd/etcd_streams.h"
 
-#include "server/etcd/etcd_calls.h"
-
-// The methods of etcd's services Cluster, Maintenance and Auth, and its two plain routes.
+// The methods of etcd's services Maintenance and Health that report on one server, and its logins.
 namespace anchor::etcd {
 
 // Each of these answers its call, now or later.
-void member_list(Calls& calls, const Call& call, const Request& request);
 void status(Calls& calls, const Call& call);
 void alarm(Calls& calls, const Call& call, const Request& request);
 // Requires: the caller was identified by the request's password.
@@ -16,8 +13,6 @@ void alarm(Calls& calls, const Call& call, const Request& request);
 void authenticate(Calls& calls, const Call& call,
                   const std::function<void(const std::string&)>& limit_reached);
 void auth_status(Calls& calls, const Call& call);
-
-io::HttpResponse render_version();
-io::HttpResponse render_health(const std::vector<server::HealthCheck>& checks);
+void check_health(Streams& streams, Calls& calls, const Call& call, const Request& request);
 
 }  // namespace anchor::etcd

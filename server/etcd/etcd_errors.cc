@@ -16,6 +16,7 @@ struct CodeNames {
 
 const CodeNames& names_of(Code code) {
   static constexpr auto kNames = std::to_array<CodeNames>({
+      {Code::kUnknown, "Unknown", 500, "Internal Server Error"},
       {Code::kInvalidArgument, "InvalidArgument", 400, "Bad Request"},
       {Code::kDeadlineExceeded, "DeadlineExceeded", 504, "Gateway Timeout"},
       {Code::kNotFound, "NotFound", 404, "Not Found"},
@@ -108,11 +109,11 @@ Status revision_compacted() {
 Status login_failed() {
   return invalid("authentication failed, invalid user ID or password");
 }
-Status needs_level(std::string_view what) {
+Status needs_level(std::string_view what, kv::Capability capability) {
+  const std::string level = std::to_string(kv::level_of(capability));
   return {Code::kFailedPrecondition,
-          std::string(what) +
-              " needs feature level 4: upgrade all servers, then run 'anchorctl settings "
-              "feature_level=4'"};
+          std::string(what) + " needs feature level " + level +
+              ": upgrade all servers, then run 'anchorctl settings feature_level=" + level + "'"};
 }
 
 Status worth_repeating(Status status) {

@@ -9,15 +9,6 @@
 namespace anchor::etcd {
 namespace {
 
-Read read_of(const Calls& calls, decltype(Read::of) what, bool serializable) {
-  if (!serializable) return {.of = std::move(what)};
-  // A revision would also declare a state trustworthy that has not heard from a leader yet.
-  const bool lags = calls.known_revision() > calls.store().revision();
-  return {.of = std::move(what),
-          .consistency = Consistency::kStale,
-          .min_revision = lags ? calls.known_revision() : kv::Revision()};
-}
-
 // While clients read their answers too slowly, only requests for many keys are refused.
 bool returns_many(const pb::RangeRequest& request) {
   return !request.range_end().empty() && !request.count_only() && request.limit() != 1;
@@ -36,7 +27,8 @@ bool returns_many(const pb::TxnRequest& request) {
 // Runs `finished->request`, and fills in the rest of `finished`.
 void run_transaction(Calls& calls, const Call& call,
                      const std::shared_ptr<FinishedTransaction>& finished) {
-  auto translated = translate(finished->request, calls.store().settings().feature_level);
+  auto translated =
+      translate(finished->request, calls.store().settings().feature_level, calls.limits());
   if (!translated) return calls.fail(call, translated.error());
   kv::Transaction& transaction = translated->transaction;
   if (calls.http().crowded() && returns_many(finished->request)) {
@@ -70,6 +62,15 @@ std::shared_ptr<FinishedTransaction> single_operation() {
 
 }  // namespace
 
+Read read_of(const Calls& calls, decltype(Read::of) what, bool serializable) {
+  if (!serializable) return {.of = std::move(what)};
+  // A revision would also declare a state trustworthy that has not heard from a leader yet.
+  const bool lags = calls.known_revision() > calls.store().revision();
+  return {.of = std::move(what),
+          .consistency = Consistency::kStale,
+          .min_revision = lags ? calls.known_revision() : kv::Revision()};
+}
+
 void range(Calls& calls, const Call& call, const Request& request) {
   const auto asked = std::make_shared<pb::RangeRequest>();
   if (!calls.take_message(call, request, *asked)) return;
@@ -100,6 +101,8 @@ void put(Calls& calls, const Call& call, const Request& request) {
   pb::PutRequest asked;
   if (!calls.take_message(call, request, asked)) return;
   if (const auto fault = check_put(asked)) return calls.fail(call, *fault);
+  if (asked.ByteSizeLong() > calls.limits().request_bytes)
+    return calls.fail(call, request_too_large());
   if (asked.ignore_value() || asked.ignore_lease() || asked.value().size() > kv::kValueBytes) {
     const auto finished = single_operation();
     finished->request.mutable_success(0)->mutable_request_put()->Swap(&asked);

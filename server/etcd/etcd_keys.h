@@ -5,6 +5,9 @@
 // The methods of etcd's service KV. Each answers its call, now or later.
 namespace anchor::etcd {
 
+// Returns the read that sees at least what this server has told its clients.
+Read read_of(const Calls& calls, decltype(Read::of) what, bool serializable);
+
 void range(Calls& calls, const Call& call, const Request& request);
 void put(Calls& calls, const Call& call, const Request& request);
 void delete_range(Calls& calls, const Call& call, const Request& request);

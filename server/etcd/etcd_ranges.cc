@@ -165,6 +165,10 @@ bool takes_adjacent_keys(const Range& request) {
   return request.sort_target() == Range::KEY && RevisionFilter::of(request) == RevisionFilter();
 }
 
+bool passes_filters(const Range& request, const kv::Item& item) {
+  return RevisionFilter::of(request).passes(item);
+}
+
 void Effort::add(const kv::RangeView& view, const Range& request) {
   constexpr std::size_t kCostPerItem = 256;
   if (request.count_only()) return;

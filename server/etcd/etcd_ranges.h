@@ -18,6 +18,9 @@ std::optional<Status> check_range(const pb::RangeRequest& request);
 // Returns whether the answer is the beginning or the end of the range, in the order of the keys.
 bool takes_adjacent_keys(const pb::RangeRequest& request);
 
+// Returns whether the item is within the request's bounds on revisions.
+bool passes_filters(const pb::RangeRequest& request, const kv::Item& item);
+
 // Limits the work for an answer that is encoded on the main loop.
 class Effort {
  public:

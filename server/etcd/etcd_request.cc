@@ -4,6 +4,7 @@
 #include "server/access/credentials.h"
 #include "server/etcd/etcd_encoding.h"
 #include "server/etcd/etcd_errors.h"
+#include "server/etcd/etcd_probes.h"
 
 namespace anchor::etcd {
 namespace {
@@ -49,6 +50,7 @@ std::optional<Duration> timeout_of(const io::HttpRequest& request) {
 std::shared_ptr<Message> new_request_of(Method method) {
   switch (method) {
     case Method::kRange:
+    case Method::kRangeStream:
       return std::make_shared<pb::RangeRequest>();
     case Method::kPut:
       return std::make_shared<pb::PutRequest>();
@@ -71,6 +73,46 @@ std::shared_ptr<Message> new_request_of(Method method) {
       return std::make_shared<pb::MemberListRequest>();
     case Method::kAlarm:
       return std::make_shared<pb::AlarmRequest>();
+    case Method::kMemberAdd:
+      return std::make_shared<pb::MemberAddRequest>();
+    case Method::kMemberRemove:
+    case Method::kMemberUpdate:
+    case Method::kMemberPromote:
+      return std::make_shared<pb::MemberRequest>();
+    case Method::kMoveLeader:
+      return std::make_shared<pb::MoveLeaderRequest>();
+    case Method::kHashKv:
+      return std::make_shared<pb::HashKVRequest>();
+    case Method::kUserAdd:
+      return std::make_shared<pb::UserAddRequest>();
+    case Method::kUserGet:
+    case Method::kUserDelete:
+    case Method::kUserChangePassword:
+    case Method::kRoleAdd:
+      return std::make_shared<pb::NameRequest>();
+    case Method::kUserGrantRole:
+      return std::make_shared<pb::UserGrantRoleRequest>();
+    case Method::kUserRevokeRole:
+      return std::make_shared<pb::UserRevokeRoleRequest>();
+    case Method::kRoleGet:
+    case Method::kRoleDelete:
+    case Method::kRoleRevokePermission:
+      return std::make_shared<pb::RoleRequest>();
+    case Method::kRoleGrantPermission:
+      return std::make_shared<pb::RoleGrantPermissionRequest>();
+    case Method::kLock:
+    case Method::kCampaign:
+    case Method::kLeader:
+    case Method::kObserve:
+      return std::make_shared<pb::CampaignRequest>();
+    case Method::kUnlock:
+      return std::make_shared<pb::UnlockRequest>();
+    case Method::kProclaim:
+    case Method::kResign:
+      return std::make_shared<pb::ProclaimRequest>();
+    case Method::kHealthCheck:
+    case Method::kHealthWatch:
+      return std::make_shared<pb::HealthCheckRequest>();
     default:
       return nullptr;
   }
@@ -96,6 +138,9 @@ void decode_json_stream(const Bytes& body, Request& request) {
 Decoded decode_request(Method method, Form form, const Bytes& bytes) {
   std::shared_ptr<Message> message = new_request_of(method);
   auto fault = message ? decode(bytes.text(), form, *message) : std::nullopt;
+  // The parser's errors quote the body.
+  if (fault && (method == Method::kUserAdd || method == Method::kUserChangePassword))
+    fault->message = "the request has no valid name and password";
   if (fault) return {.fault = std::make_shared<const Status>(*std::move(fault))};
   return {.message = std::move(message)};
 }
@@ -108,9 +153,13 @@ std::expected<Request, io::HttpResponse> parse_request(Method method,
   };
   if (method == Method::kUnimplemented) {
     return refuse({Code::kUnimplemented, "anchor does not serve " + in_quotes(request.target) +
-                                             "; anchorctl manages members, users and backups"});
+                                             "; see docs/use/etcd.md"});
   }
-  const bool reads = method == Method::kVersion || method == Method::kHealth;
+  if (method == Method::kNotFound) {
+    return refuse({request.grpc ? Code::kUnimplemented : Code::kNotFound,
+                   "this port serves only /metrics, /health, /livez and /readyz"});
+  }
+  const bool reads = is_plain_get(method);
   const bool is_read =
       request.method == io::HttpMethod::kGet || request.method == io::HttpMethod::kHead;
   if (reads ? !is_read : request.method != io::HttpMethod::kPost) {
@@ -120,20 +169,40 @@ std::expected<Request, io::HttpResponse> parse_request(Method method,
     response.add_header("Allow", allowed);
     return std::unexpected(std::move(response));
   }
-  if (method == Method::kMemberList && request.body.size() > kAnonymousBytes) {
+  const bool anonymous = method == Method::kMemberList || method == Method::kHealthCheck ||
+                         method == Method::kHealthWatch;
+  if (anonymous && request.body.size() > kAnonymousBytes) {
     return refuse(request_too_large());
   }
-  if (is_stream(method) && request.version_1_0) {
+  if (answers_in_stream(method) && request.version_1_0) {
     return refuse({Code::kInvalidArgument, "a stream needs HTTP/1.1, also from a proxy"});
   }
   const auto leader = request.header(request.grpc ? "hasleader" : "Grpc-Metadata-hasleader");
   Request parsed{method, form, leader == "true", timeout_of(request)};
-  if (!is_stream(method)) {
+  if (method == Method::kProbe) {
+    parsed.probe = std::make_shared<const Probe>(parse_probe(request));
+  } else if (!is_stream(method)) {
     parsed.body = decode_request(method, form, request.body);
   } else if (form == Form::kJson) {
     decode_json_stream(request.body, parsed);
   }
   return parsed;
+}
+
+std::optional<std::string> audited_details(const Request& request) {
+  const Method method = request.method;
+  const bool changes_members = method >= Method::kMemberAdd && method <= Method::kMoveLeader;
+  if (method == Method::kCompact || method == Method::kSnapshot) return "";
+  if (!changes_members && !changes_access(method)) return std::nullopt;
+  if (!request.body.message) return "";
+  const std::unique_ptr<Message> shown(request.body.message->New());
+  shown->CopyFrom(*request.body.message);
+  shown->GetReflection()->MutableUnknownFields(shown.get())->Clear();
+  for (const char* secret : {"password", "hashedPassword"}) {
+    const auto* field = shown->GetDescriptor()->FindFieldByName(secret);
+    if (field != nullptr) shown->GetReflection()->ClearField(shown.get(), field);
+  }
+  return " " + shown->ShortDebugString();
 }
 
 Result<std::optional<std::string>> authorization_of(Method method, const io::HttpRequest& request) {

@@ -21,10 +21,12 @@ class Message;
 
 namespace anchor::etcd {
 
+struct Probe;
 struct Status;
 
 enum class Method : std::uint8_t {
   kRange,
+  kRangeStream,
   kPut,
   kDeleteRange,
   kTxn,
@@ -36,19 +38,69 @@ enum class Method : std::uint8_t {
   kLeaseTimeToLive,
   kLeaseLeases,
   kMemberList,
+  kMemberAdd,
+  kMemberRemove,
+  kMemberUpdate,
+  kMemberPromote,
+  kMoveLeader,
+  kHashKv,
+  kSnapshot,
   kStatus,
   kAlarm,
   kDefragment,
   kAuthenticate,
   kAuthStatus,
+  kUserGet,
+  kUserList,
+  kRoleGet,
+  kRoleList,
+  kAuthEnable,  // the first that changes_access()
+  kAuthDisable,
+  kUserAdd,
+  kUserDelete,
+  kUserChangePassword,
+  kUserGrantRole,
+  kUserRevokeRole,
+  kRoleAdd,
+  kRoleDelete,
+  kRoleGrantPermission,
+  kRoleRevokePermission,  // the last
+  kLock,
+  kUnlock,
+  kCampaign,
+  kProclaim,
+  kLeader,
+  kObserve,
+  kResign,
+  kHealthCheck,
+  kHealthWatch,
+  // These are plain requests of HTTP.
   kVersion,
-  kHealth,
+  kProbe,
+  kMetrics,
+  kNotFound,
   kUnimplemented,
 };
 
 // Returns whether the client sends any number of messages, and receives any number.
 inline bool is_stream(Method method) {
   return method == Method::kWatch || method == Method::kLeaseKeepAlive;
+}
+
+// Returns whether the client receives any number of messages.
+inline bool answers_in_stream(Method method) {
+  return is_stream(method) || method == Method::kRangeStream || method == Method::kSnapshot ||
+         method == Method::kObserve || method == Method::kHealthWatch;
+}
+// Returns whether the call waits for other clients.
+inline bool waits_in_queue(Method method) {
+  return method == Method::kLock || method == Method::kCampaign;
+}
+inline bool changes_access(Method method) {
+  return method >= Method::kAuthEnable && method <= Method::kRoleRevokePermission;
+}
+inline bool is_plain_get(Method method) {
+  return method == Method::kVersion || method == Method::kProbe || method == Method::kMetrics;
 }
 
 enum class Form : std::uint8_t { kGrpc, kJson };
@@ -72,7 +124,11 @@ struct Request {
   Decoded body{};
   // All messages of a JSON stream. Those of a gRPC stream arrive later.
   std::vector<Decoded> messages{};
+  std::shared_ptr<const Probe> probe{};  // for Method::kProbe
 };
+// Returns what the audit log says about the call, after its target; nullopt if the call does not
+// administer the cluster.
+std::optional<std::string> audited_details(const Request& request);
 
 // The gateway's requests have this prefix. With base64, 1.5 MiB need a larger body than usual.
 inline constexpr std::string_view kGatewayPrefix = "/v3";

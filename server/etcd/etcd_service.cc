@@ -2,18 +2,28 @@
 
 #include <utility>
 
+#include "server/etcd/auto_compaction.h"
 #include "server/etcd/etcd_cluster.h"
+#include "server/etcd/etcd_elections.h"
 #include "server/etcd/etcd_keys.h"
 #include "server/etcd/etcd_leases.h"
+#include "server/etcd/etcd_members.h"
+#include "server/etcd/etcd_probes.h"
+#include "server/etcd/etcd_queues.h"
+#include "server/etcd/etcd_scans.h"
+#include "server/etcd/etcd_users.h"
 #include "server/etcd/etcd_watches.h"
 
 namespace anchor::etcd {
 
 struct Service::Parts {
-  Parts(uv_loop_t* loop, server::Responder& http, Handlers handlers)
+  Parts(uv_loop_t* loop, server::Responder& http, server::Passwords& hashes,
+        const server::EtcdLimits& limits, Handlers handlers)
       : health(std::move(handlers.health)),
         limit_reached(std::move(handlers.limit_reached)),
-        calls(loop, http, std::move(handlers.denied)) {}
+        passwords(hashes),
+        calls(loop, http, std::move(handlers.denied), limits),
+        scans(calls, streams, std::move(handlers.warn)) {}
 
   // Returns why this server answers no calls now; nullopt if it does.
   std::optional<Status> unavailable() const {
@@ -25,24 +35,38 @@ struct Service::Parts {
     return std::nullopt;
   }
   void dispatch(const Call& call, const Request& request);
+  void fail_waiting_calls(const Status& status, bool only_if_leader_needed = false) {
+    streams.fail_all(status, only_if_leader_needed);
+    if (queues) queues->fail_all(status, only_if_leader_needed);
+  }
+  void compact_if_due(Instant now);
 
   std::function<std::vector<server::HealthCheck>()> health;
   std::function<void(const std::string&)> limit_reached;
+  server::Passwords& passwords;
   Calls calls;
   Streams streams{calls};
-  std::optional<WatchService> watches;  // exists together with the node
+  Scans scans;
+  AutoCompaction compaction{calls.limits()};
+  // These exist together with the node.
+  server::WatchPump* pump = nullptr;
+  std::optional<WatchService> watches;
+  std::optional<Queues> queues;
   bool draining = false;
   Instant next_check{};
 };
 
-Service::Service(uv_loop_t* loop, server::Responder& http, Handlers handlers)
-    : parts_(std::make_unique<Parts>(loop, http, std::move(handlers))) {}
+Service::Service(uv_loop_t* loop, server::Responder& http, server::Passwords& passwords,
+                 const server::EtcdLimits& limits, Handlers handlers)
+    : parts_(std::make_unique<Parts>(loop, http, passwords, limits, std::move(handlers))) {}
 
 Service::~Service() = default;
 
 void Service::set_node(server::Node& node, server::WatchPump& pump) {
   parts_->calls.set_node(node);
-  parts_->watches.emplace(parts_->streams, pump);
+  parts_->watches.emplace(parts_->streams, pump, parts_->calls.limits().progress_interval);
+  parts_->queues.emplace(parts_->calls, pump);
+  parts_->pump = &pump;
 }
 
 bool Service::serves() const {
@@ -53,16 +77,18 @@ void Service::handle(const Request& request, io::HttpTicket ticket, const Caller
   Calls& calls = parts_->calls;
   const Call call{ticket, request.form, caller};
   if (request.method == Method::kVersion) return calls.http().respond(ticket, render_version());
-  if (request.method == Method::kHealth) {
-    return calls.http().respond(ticket, etcd::render_health(parts_->health()));
+  if (request.method == Method::kProbe) {
+    const server::Node* node = calls.has_node() ? &calls.node() : nullptr;
+    return calls.http().respond(ticket, render_probe(*request.probe, parts_->health(), node));
   }
   if (const auto status = parts_->unavailable()) return calls.fail(call, *status);
   if (request.needs_leader && !calls.node().raft().leader()) return calls.fail(call, no_leader());
   // gRPC clients leave by themselves, and would not repeat a write that was on its way.
-  const bool finishes = request.form == Form::kGrpc && !is_stream(request.method);
+  const bool lasts = answers_in_stream(request.method) || waits_in_queue(request.method);
+  const bool finishes = request.form == Form::kGrpc && !lasts;
   if (parts_->draining && !finishes) return calls.fail(call, server_stopped());
   if (request.timeout == Duration::zero()) return calls.fail(call, deadline_exceeded());
-  if (request.timeout && !is_stream(request.method)) calls.limit_time(call, *request.timeout);
+  if (request.timeout && !lasts) calls.limit_time(call, *request.timeout);
   parts_->dispatch(call, request);
 }
 
@@ -102,8 +128,56 @@ void Service::Parts::dispatch(const Call& call, const Request& request) {
       return authenticate(calls, call, limit_reached);
     case Method::kAuthStatus:
       return auth_status(calls, call);
+    case Method::kRangeStream:
+      return scans.range_stream(call, request);
+    case Method::kHashKv:
+      return scans.hash_kv(call, request);
+    case Method::kSnapshot:
+      return scans.snapshot(call, request);
+    case Method::kMemberAdd:
+      return member_add(calls, call, request);
+    case Method::kMemberRemove:
+    case Method::kMemberUpdate:
+    case Method::kMemberPromote:
+      return member_change(calls, call, request);
+    case Method::kMoveLeader:
+      return move_leader(calls, call, request);
+    case Method::kUserGet:
+    case Method::kUserList:
+    case Method::kRoleGet:
+    case Method::kRoleList:
+      return read_access(calls, call, request);
+    case Method::kAuthEnable:
+    case Method::kAuthDisable:
+    case Method::kUserAdd:
+    case Method::kUserDelete:
+    case Method::kUserChangePassword:
+    case Method::kUserGrantRole:
+    case Method::kUserRevokeRole:
+    case Method::kRoleAdd:
+    case Method::kRoleDelete:
+    case Method::kRoleGrantPermission:
+    case Method::kRoleRevokePermission:
+      return change_access(calls, passwords, call, request);
+    case Method::kLock:
+    case Method::kCampaign:
+      return queues->enter(call, request);
+    case Method::kUnlock:
+      return unlock(calls, call, request);
+    case Method::kProclaim:
+    case Method::kResign:
+      return act_as_leader(calls, call, request);
+    case Method::kLeader:
+      return election_leader(calls, call, request);
+    case Method::kObserve:
+      return observe(calls, streams, *pump, call, request);
+    case Method::kHealthCheck:
+    case Method::kHealthWatch:
+      return check_health(streams, calls, call, request);
     case Method::kVersion:
-    case Method::kHealth:
+    case Method::kProbe:
+    case Method::kMetrics:
+    case Method::kNotFound:
     case Method::kUnimplemented:
       break;
   }
@@ -118,18 +192,38 @@ void Service::end_messages(io::HttpTicket ticket) {
   parts_->streams.end_input(ticket);
 }
 
+void Service::abandon(io::HttpTicket ticket) {
+  if (parts_->queues) parts_->queues->abandon(ticket);
+}
+
+void Service::Parts::compact_if_due(Instant now) {
+  const kv::Store& store = calls.store();
+  const auto revision = compaction.due(now, store.revision());
+  if (!revision || *revision <= store.compaction() || !calls.node().raft().is_leader() ||
+      !store.settings().has(kv::Capability::kExtendedCommands)) {
+    return;
+  }
+  calls.node().submit(kv::Command(kv::Compact{*revision}), Caller::server(), [](const Outcome&) {});
+}
+
+void Service::follow_pump() {
+  if (parts_->queues) parts_->queues->turn();
+}
+
 void Service::turn(Instant now) {
   Parts& parts = *parts_;
   if (!parts.calls.has_node()) return;
   parts.calls.turn();
   if (const auto status = parts.unavailable()) {
-    parts.streams.fail_all(*status);
+    parts.fail_waiting_calls(*status);
     parts.calls.forget_told_revision();
   }
   if (now >= parts.next_check) {
     parts.next_check = now + 100ms;
-    if (parts.calls.node().no_leader()) parts.streams.fail_all(no_leader(), true);
-    parts.calls.fail_late_calls();
+    if (parts.calls.node().no_leader()) parts.fail_waiting_calls(no_leader(), true);
+    parts.calls.tick();
+    parts.queues->tick(now);
+    parts.compact_if_due(now);
     parts.streams.fail_late_streams();
   }
   parts.streams.check_callers();
@@ -138,7 +232,7 @@ void Service::turn(Instant now) {
 
 void Service::begin_drain() {
   parts_->draining = true;
-  parts_->streams.fail_all(server_stopped());
+  parts_->fail_waiting_calls(server_stopped());
 }
 
 void Service::stop() {

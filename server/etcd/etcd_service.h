@@ -6,8 +6,10 @@
 #include <memory>
 #include <vector>
 
+#include "server/access/passwords.h"
 #include "server/etcd/etcd_request.h"
 #include "server/node/node.h"
+#include "server/options/etcd_limits.h"
 #include "server/requests/responder.h"
 #include "server/streams/watch_pump.h"
 
@@ -24,10 +26,12 @@ class Service {
     server::Deny denied;
     // Logs that clients have reached a limit.
     std::function<void(const std::string&)> limit_reached;
+    std::function<void(const std::string&)> warn;
   };
 
-  // This object must outlive the answers that `http` holds.
-  Service(uv_loop_t* loop, server::Responder& http, Handlers handlers);
+  // This object must outlive the answers that `http` holds, and `passwords` all calls.
+  Service(uv_loop_t* loop, server::Responder& http, server::Passwords& passwords,
+          const server::EtcdLimits& limits, Handlers handlers);
   ~Service();
 
   // Both must outlive all calls, and `pump` also the answers.
@@ -39,9 +43,13 @@ class Service {
   // Take the next message of a gRPC stream, and the end of its messages.
   void take_message(io::HttpTicket ticket, Decoded message);
   void end_messages(io::HttpTicket ticket);
+  // Call when a client has gone that may wait for a lock or in an election.
+  void abandon(io::HttpTicket ticket);
 
   // Call in each turn of the loop, after the replica's step and before the pump's turn.
   void turn(Instant now);
+  // Call after the pump's turn.
+  void follow_pump();
 
   // Ends all streams and refuses new ones: their clients should use another server.
   void begin_drain();

@@ -91,9 +91,11 @@ void Streams::open(std::shared_ptr<Stream> stream, const Request& request) {
   if (request.body.fault) return calls_.fail(call, *request.body.fault);
   if (request.timeout) deadlines_[stream.get()] = server::boottime_now() + *request.timeout;
   // The call may have been admitted before the last change of the users.
-  if (const auto denied = calls_.store().access().check(call.caller, kv::Right::kUser))
-    stream->deny(*denied);
+  const auto denied = calls_.store().access().check(call.caller, kv::Right::kUser);
+  if (denied && stream->needs_user()) stream->deny(*denied);
+  stream->input_ended_ = !is_stream(request.method);
   io::HttpResponse head;
+  if (stream->holds_view()) head.parts_hold_bytes = io::kPartBytes;
   if (call.form == Form::kJson) {
     for (const Decoded& message : request.messages) take(call.ticket, message);
     end_input(call.ticket);
@@ -122,7 +124,7 @@ void Streams::check_callers() {
   if (std::exchange(checked_access_version_, access.version()) == access.version()) return;
   for (const auto& [ticket, stream] : open_) {
     const auto denied = access.check(stream->call_.caller, kv::Right::kUser);
-    if (denied) stream->deny(*denied);
+    if (denied && stream->needs_user()) stream->deny(*denied);
   }
 }
 

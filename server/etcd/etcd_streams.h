@@ -1,6 +1,7 @@
 #pragma once
 
-// Calls in which both sides send any number of messages: Watch and LeaseKeepAlive.
+// Calls in which the server sends any number of messages. In Watch and LeaseKeepAlive the client
+// does too.
 
 #include <deque>
 #include <functional>
@@ -45,7 +46,10 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
  protected:
   // Takes the client's next message. Must lead to one call of taken(), unless the stream fails.
-  virtual void take(Decoded message) = 0;
+  virtual void take(Decoded /*message*/) {}
+  // Returns whether the stream holds a view of the store. Its client must then keep reading.
+  virtual bool holds_view() const { return false; }
+  virtual bool needs_user() const { return true; }
   // Returns nullopt if there is none now.
   virtual std::optional<StreamResponse> next_response() = 0;
   // Returns whether no response will follow. Requires: the client has sent its last message.

@@ -304,22 +304,29 @@ std::optional<Status> check_put(const pb::PutRequest& request) {
 }
 
 std::expected<Translated, Status> translate(const pb::TxnRequest& request,
-                                            std::uint64_t feature_level) {
+                                            std::uint64_t feature_level,
+                                            const server::EtcdLimits& limits) {
   // Ranges and previous values repeat their keys, so a command may be larger than its request.
-  constexpr std::size_t kCommandBytes = 2 * kRequestBytes;
-  if (auto fault = check_transaction(request, kv::kTransactionOperations)) {
+  constexpr std::size_t kCommandBytes = 2 * kv::kLargeValueBytes;
+  if (auto fault = check_transaction(request, static_cast<int>(limits.transaction_operations))) {
     return std::unexpected(*std::move(fault));
   }
   Translated translated{transaction_of(request, true)};
   const kv::Transaction& transaction = translated.transaction;
-  if (request.ByteSizeLong() > kRequestBytes || kv::command_bytes(transaction) > kCommandBytes) {
+  if (request.ByteSizeLong() > limits.request_bytes ||
+      kv::command_bytes(transaction) > kCommandBytes) {
     return std::unexpected(request_too_large());
   }
-  if (std::string fault = kv::fault_in(transaction, true); !fault.empty()) {
+  if (std::string fault = kv::fault_in(transaction, true, true); !fault.empty()) {
     if (kv::may_write_twice(transaction)) {
       return std::unexpected(invalid("duplicate key given in txn request"));
     }
     return std::unexpected(Status{Code::kInvalidArgument, std::move(fault)});
+  }
+  if (!kv::level_has(feature_level, kv::Capability::kLongTransactions) &&
+      !kv::only_reads(transaction) && !kv::fault_in(transaction, true).empty()) {
+    return std::unexpected(
+        needs_level("such a long transaction", kv::Capability::kLongTransactions));
   }
   if (kv::level_has(feature_level, kv::Capability::kExtendedCommands) ||
       kv::only_reads(transaction))

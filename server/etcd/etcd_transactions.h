@@ -7,11 +7,9 @@
 
 #include "core/kv/command.h"
 #include "server/etcd/etcd_ranges.h"
+#include "server/options/etcd_limits.h"
 
 namespace anchor::etcd {
-
-// etcd's limit for a request that writes.
-inline constexpr std::size_t kRequestBytes = kv::kLargeValueBytes;
 
 // Returns what is wrong with the request; nullopt if it is valid.
 std::optional<Status> check_put(const pb::PutRequest& request);
@@ -24,7 +22,8 @@ struct Translated {
 // Returns the transaction, or what is wrong with it. Without kv::Capability::kExtendedCommands it
 // is expressed with the commands of the first level if possible.
 std::expected<Translated, Status> translate(const pb::TxnRequest& request,
-                                            std::uint64_t feature_level);
+                                            std::uint64_t feature_level,
+                                            const server::EtcdLimits& limits = {});
 // Returns whether the request may be answered from this server's state, which has `revision`. A
 // later revision that the request names may exist on another server.
 bool is_serializable(const pb::TxnRequest& request, kv::Revision revision);

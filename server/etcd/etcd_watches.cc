@@ -323,7 +323,7 @@ void WatchService::turn(Instant now) {
     return true;
   });
   if (now < next_progress_) return;
-  next_progress_ = now + kProgressInterval;
+  next_progress_ = now + progress_interval_;
   pump_.notice_changes();
   for (WatchStream* stream : open_) stream->notify_progress();
 }

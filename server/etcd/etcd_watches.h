@@ -11,10 +11,8 @@ namespace anchor::etcd {
 // The watches of etcd's clients. A stream carries any number of them.
 class WatchService {
  public:
-  // After this time without events, a watch that has asked for it is told the store's revision.
-  static constexpr Duration kProgressInterval = 5s;
-
-  WatchService(Streams& streams, server::WatchPump& pump) : streams_(streams), pump_(pump) {}
+  WatchService(Streams& streams, server::WatchPump& pump, Duration progress_interval)
+      : streams_(streams), pump_(pump), progress_interval_(progress_interval) {}
 
   void open(const Call& call, const Request& request);
   // Sends the reports of progress that are due. Call in each turn of the loop.
@@ -25,6 +23,7 @@ class WatchService {
 
   Streams& streams_;
   server::WatchPump& pump_;
+  const Duration progress_interval_;
   std::set<WatchStream*> open_;
   // Streams whose report of progress waits until this server has applied more.
   std::set<WatchStream*> behind_;

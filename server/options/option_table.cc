@@ -246,9 +246,74 @@ Result<void> set_log_format(Options& options, std::string_view text) {
 Result<void> set_client_auth(Options& options, std::string_view text) {
   return set_choice(
       options.tls.client_auth, text,
-      std::array<std::pair<std::string_view, ClientAuth>, 3>{{{"none", ClientAuth::kNone},
+      std::array<std::pair<std::string_view, ClientAuth>, 4>{{{"none", ClientAuth::kNone},
                                                               {"request", ClientAuth::kRequest},
-                                                              {"require", ClientAuth::kRequire}}});
+                                                              {"require", ClientAuth::kRequire},
+                                                              {"verify", ClientAuth::kVerify}}});
+}
+
+Result<void> set_peer_identity(Options& options, std::string_view text) {
+  using enum PeerIdentity;
+  return set_choice(options.tls.peer_identity, text,
+                    std::array<std::pair<std::string_view, PeerIdentity>, 3>{
+                        {{"auto", kAuto}, {"uri", kUri}, {"host", kHost}}});
+}
+
+// --- Options for those who come from etcd -------------------------------------------------------
+
+template <std::vector<io::Url> Options::* list>
+Result<void> set_urls(Options& options, std::string_view text) {
+  auto urls = io::parse_url_list(text);
+  if (!urls) return std::unexpected(urls.error());
+  options.*list = *std::move(urls);
+  return {};
+}
+
+Result<void> set_peer_addresses(Options& options, std::string_view text) {
+  std::vector<std::string> pairs;
+  auto set = set_list(pairs, text, [](std::string_view item) -> Result<std::string> {
+    return std::string(unquoted(item));
+  });
+  for (const std::string& pair : pairs) {
+    const std::string id = pair.substr(0, pair.find('='));
+    if (id == pair) return failure(in_quotes(pair) + " is not ID=HOST:PORT");
+    if (auto sound = io::check_server_id(id); !sound) return sound;
+    if (options.peer_addresses.contains(id)) return failure(id + " is listed twice");
+    set = set_advertised(options.peer_addresses[id], pair.substr(id.size() + 1));
+    if (!set) break;
+  }
+  return set;
+}
+
+Result<void> set_request_bytes(Options& options, std::string_view text) {
+  const auto size = parse_size(text, 1, UINT64_MAX);
+  if (!size) return std::unexpected(size.error());
+  if (*size > kv::kLargeValueBytes) {
+    return failure(
+        "at most 1572864 (1.5 MiB), the largest value for which anchor's snapshots and the "
+        "messages "
+        "between its servers are made. Remove the option if no value is larger");
+  }
+  options.etcd_limits.request_bytes = *size;
+  return {};
+}
+
+Result<void> set_transaction_operations(Options& options, std::string_view text) {
+  const auto number = parse_number(text, 1, kv::kExtendedElements);
+  if (!number) return failure(number.error().message + ": a transaction is checked in one step");
+  options.etcd_limits.transaction_operations = *number;
+  return {};
+}
+
+Result<void> set_auto_compaction(Options& options, std::string_view text) {
+  if (const auto revisions = parse_number(text)) {
+    options.etcd_limits.compaction_revisions = *revisions;
+    return {};
+  }
+  const auto age = parse_duration(text, 1s, std::chrono::days(3660));
+  if (!age) return failure(age.error().message + ", or a number of revisions");
+  options.etcd_limits.compaction_age = *age;
+  return {};
 }
 
 Result<void> set_switch(bool& target, std::string_view text) {
@@ -289,6 +354,24 @@ constexpr auto kOptions = std::to_array<Option>({
     {"http-advertise", "HOST:PORT", "the address at which clients reach this server",
      [](Options& o, std::string_view text) { return set_advertised(o.http_advertise, text); },
      "the advertised host and http-port", [](const Options& o) { return o.http_advertise; }},
+    {"listen-peer-urls", "URL,...",
+     "addresses for other servers, such as https://10.0.0.1:2380, instead of --listen and --port",
+     set_urls<&Options::listen_peer_urls>},
+    {"listen-client-urls", "URL,...",
+     "addresses for clients instead of --http-listen and --http-port; they answer probes as etcd "
+     "does",
+     set_urls<&Options::listen_client_urls>},
+    {"listen-metrics-urls", "URL,...",
+     "further addresses that serve only /metrics, with etcd's series, and etcd's probes; they ask "
+     "for no credentials",
+     set_urls<&Options::listen_metrics_urls>},
+    {"initial-advertise-peer-urls", "URL,...",
+     "replaces --advertise; the server then neither adds nor moves itself, but waits for 'etcdctl "
+     "member add' or 'member update'",
+     set_urls<&Options::advertise_peer_urls>},
+    {"advertise-client-urls", "URL,...",
+     "replaces --http-advertise; etcd's API lists them as they are given",
+     set_urls<&Options::advertise_client_urls>},
     {"http-idle-timeout", "DURATION",
      "time after which a client's idle connection is closed, from 1s to 1h; load balancers must "
      "close theirs first",
@@ -313,11 +396,22 @@ constexpr auto kOptions = std::to_array<Option>({
      "the CAs that sign the clients' certificates, if they differ from --tls-ca",
      [](Options& o, std::string_view text) { return set_text(o.tls.client_ca, text); }},
     {"tls-client-auth", "MODE",
-     "whether HTTP clients present a certificate: none, request or require", set_client_auth,
-     "none"},
+     "whether HTTP clients present a certificate: none, request, require, or verify, which "
+     "requires one but takes no user from it",
+     set_client_auth, "none"},
     {"tls-transition", kSwitch,
      "accept plain connections too, while a running cluster changes to TLS",
      [](Options& o, std::string_view text) { return set_switch(o.tls.transition, text); }, "no"},
+    {"tls-peer-cert", "FILE", "the certificate for the peer port, if it differs from --tls-cert",
+     [](Options& o, std::string_view text) { return set_text(o.tls.peer_cert, text); }},
+    {"tls-peer-key", "FILE", "the private key of --tls-peer-cert",
+     [](Options& o, std::string_view text) { return set_text(o.tls.peer_key, text); }},
+    {"tls-peer-ca", "FILE", "the CAs for the peer port, if they differ from --tls-ca",
+     [](Options& o, std::string_view text) { return set_text(o.tls.peer_ca, text); }},
+    {"peer-identity", "MODE",
+     "new clusters only: what identifies a member in its certificate: uri; host, which accepts "
+     "certificates made for etcd too; or auto, which follows this server's certificate",
+     set_peer_identity, "auto"},
     {"dir", "DIR", "the data directory",
      [](Options& o, std::string_view text) {
        if (auto plain = io::check_no_tilde(std::string(text)); !plain) return plain;
@@ -336,6 +430,9 @@ constexpr auto kOptions = std::to_array<Option>({
     {"bootstrap-expect", "N",
      "create a cluster as soon as N servers with empty directories see each other",
      set_bootstrap_expect},
+    {"peer-addresses", "ID=HOST:PORT,...",
+     "the addresses of the servers that create the cluster, for certificates that name only hosts",
+     set_peer_addresses},
     {"election-timeout", "DURATION",
      "minimum time without a leader before a server starts an election", set_election_timeout,
      "300ms"},
@@ -397,6 +494,19 @@ constexpr auto kOptions = std::to_array<Option>({
     {"session-count", "N", "new clusters only: maximum number of open sessions",
      [](Options& o, std::string_view text) { return set_first_number(o, "session_count", text); },
      "10000"},
+    {"max-request-bytes", "SIZE", "etcd's API: maximum size of a request that writes",
+     set_request_bytes, "1536KiB"},
+    {"max-txn-ops", "N", "etcd's API: maximum length of a list in a transaction, up to 4096",
+     set_transaction_operations, "128"},
+    {"watch-progress-interval", "DURATION",
+     "etcd's API: time without events after which a watch that asks for it is told the revision",
+     [](Options& o, std::string_view text) {
+       return set_duration(o.etcd_limits.progress_interval, text, std::chrono::days(1));
+     },
+     "5s"},
+    {"auto-compaction", "DURATION|N",
+     "compact the history that is older than this time, or than this number of revisions",
+     set_auto_compaction},
     {"slow-request", "DURATION", "log requests that take this long (0: none)", set_slow_request,
      "500ms"},
     {"log-level", "LEVEL", "debug, info, warn or error", set_log_level, "info"},

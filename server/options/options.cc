@@ -16,6 +16,7 @@
 #include "io/net/host_port.h"
 #include "io/net/server_name.h"
 #include "io/storage/lmdb.h"
+#include "server/options/etcd_options.h"
 #include "server/options/option_table.h"
 #include "server/options/options_file.h"
 #include "server/options/version.h"
@@ -92,20 +93,72 @@ Result<void> complete_addresses(Options& options) {
   return {};
 }
 
-// A server must not run without TLS when the operator has asked for any part of it.
-Result<void> check_tls(const TlsOptions& tls) {
-  const bool wanted = tls.enabled() || !tls.key.empty() || !tls.ca.empty() ||
-                      !tls.client_ca.empty() || tls.client_auth != ClientAuth::kNone ||
-                      tls.transition;
-  for (const auto& [name, path] :
-       {std::pair("--tls-cert", &tls.cert), std::pair("--tls-key", &tls.key),
-        std::pair("--tls-ca", &tls.ca)}) {
-    if (!wanted || !path->empty()) continue;
-    return failure(std::string(name) +
-                   " is missing: TLS needs --tls-cert, --tls-key and --tls-ca. To run without TLS, "
-                   "remove all its options and the variables ANCHOR_TLS_*");
+// Fills in the options that lists of URLs replace.
+Result<void> complete_from_urls(Options& options) {
+  const std::vector<io::Url>& peers = options.listen_peer_urls;
+  if (!peers.empty()) {
+    options.listen = peers.front().address.host;
+    options.port = peers.front().address.port;
+  }
+  if (std::ranges::any_of(peers, [&](const io::Url& url) { return url.tls != peers.front().tls; }))
+    return failure("--listen-peer-urls: all must be http, or all https");
+  if (!options.listen_client_urls.empty()) {
+    options.http_listen = options.listen_client_urls.front().address.host;
+    options.http_port = options.listen_client_urls.front().address.port;
+  }
+  if (!options.advertise_peer_urls.empty())
+    options.advertise = io::dialled_address_of(options.advertise_peer_urls);
+  if (!options.advertise_client_urls.empty())
+    options.http_advertise = io::dialled_address_of(options.advertise_client_urls);
+  return {};
+}
+
+Result<void> require_files(std::initializer_list<std::pair<const char*, const std::string*>> files,
+                           const std::string& rule) {
+  for (const auto& [name, path] : files) {
+    if (path->empty()) return failure(name + (" is missing: " + rule));
   }
   return {};
+}
+
+// A server must not run without TLS when the operator has asked for any part of it.
+Result<void> complete_tls(Options& options) {
+  TlsOptions& tls = options.tls;
+  if (tls.peer_identity == PeerIdentity::kHost &&
+      !kv::level_has(options.feature_level, kv::Capability::kEtcdMembers))
+    return failure("--peer-identity host needs feature level 5");
+  const auto any_tls = [](const std::vector<io::Url>& urls) {
+    return std::ranges::any_of(urls, &io::Url::tls);
+  };
+  const bool plain_peers = !options.listen_peer_urls.empty() && !any_tls(options.listen_peer_urls);
+  const bool own_files = !(tls.peer_cert + tls.peer_key + tls.peer_ca).empty();
+  if (plain_peers && own_files) return failure("--tls-peer-cert: --listen-peer-urls are not https");
+  const bool shares = !own_files && !plain_peers;
+  const bool for_clients =
+      !(tls.cert + tls.key + tls.client_ca).empty() || tls.client_auth != ClientAuth::kNone ||
+      any_tls(options.listen_client_urls) || any_tls(options.listen_metrics_urls) ||
+      (shares && (!tls.ca.empty() || tls.transition || any_tls(options.listen_peer_urls)));
+  // Without a CA, the system's would decide which clients are trusted.
+  const bool needs_ca = shares || (tls.client_auth != ClientAuth::kNone && tls.client_ca.empty());
+  if (for_clients) {
+    auto complete = require_files(
+        {{"--tls-cert", &tls.cert},
+         {"--tls-key", &tls.key},
+         {"--tls-ca", needs_ca ? &tls.ca : &tls.key}},
+        "TLS needs --tls-cert, --tls-key and --tls-ca. To run without TLS, remove all its options "
+        "and the variables ANCHOR_TLS_*");
+    if (!complete) return complete;
+  }
+  if (shares) {
+    tls.peer_cert = tls.cert;
+    tls.peer_key = tls.key;
+  }
+  if (tls.peer_ca.empty() && !plain_peers) tls.peer_ca = tls.ca;
+  if (!own_files) return {};
+  return require_files({{"--tls-peer-cert", &tls.peer_cert},
+                        {"--tls-peer-key", &tls.peer_key},
+                        {"--tls-peer-ca", &tls.peer_ca}},
+                       "the peer port needs its certificate, its key and the CAs");
 }
 
 Result<void> complete_founders(Options& options) {
@@ -123,6 +176,7 @@ Result<void> complete_founders(Options& options) {
 }
 
 Result<void> complete(Options& options) {
+  if (auto completed = complete_from_urls(options); !completed) return completed;
   if (options.id.empty()) {
     std::array<char, 256> name{};
     if (gethostname(name.data(), name.size() - 1) != 0)
@@ -137,12 +191,13 @@ Result<void> complete(Options& options) {
       return failure("--http-port: the default, port + 1000, is above 65535: give a port");
     options.http_port = static_cast<std::uint16_t>(options.port + 1000);
   }
-  if (options.http_port == options.port) return failure("--http-port and --port are the same");
+  if (options.http_port == options.port && options.listen_client_urls.empty())
+    return failure("--http-port and --port are the same");
   if (options.etcd_port == options.port || options.etcd_port == options.http_port) {
     return failure("--etcd-port must differ from --port and --http-port");
   }
   if (auto completed = complete_addresses(options); !completed) return completed;
-  if (auto checked = check_tls(options.tls); !checked) return checked;
+  if (auto checked = complete_tls(options); !checked) return checked;
   if (options.dir.empty()) options.dir = "./data/" + options.id;
   if (options.heartbeat_interval * 3 >= options.election_timeout) {
     return failure("--heartbeat-interval: it must be below a third of --election-timeout");
@@ -191,6 +246,7 @@ std::vector<std::string> words_for_parser(const std::vector<std::string>& argume
 
 std::expected<CommandLine, Exit> read_command_line(const std::vector<std::string>& arguments) {
   CLI::App app("anchor: a distributed key-value store on Raft", "anchor");
+  app.footer("'anchor etcd --help' shows how the server takes etcd's command line.");
   std::map<std::string, std::string, std::less<>> flags;
   for (const Option& option : option_table()) {
     const std::string name(option.name);
@@ -281,11 +337,51 @@ Result<std::vector<ChosenOption>> choose(const CommandLine& line, Environment en
   return chosen;
 }
 
+// Applies the chosen values, and derives the others.
+Result<void> apply_all(const std::vector<ChosenOption>& chosen, Options& options) {
+  for (const ChosenOption& given : chosen) {
+    if (!given.text) continue;
+    // An empty value most likely comes from a variable that is not set. If the default were used
+    // instead, a server could found a cluster of its own.
+    if (given.text->empty()) return failure(given.name + ": the value is empty");
+    const auto applied = given.option->apply(options, *given.text);
+    if (!applied) return failure(given.name + ": " + applied.error().message);
+  }
+  return complete(options);
+}
+
+std::expected<Options, Exit> parse_as_etcd(std::span<const std::string> arguments,
+                                           const Environment& environment) {
+  const auto fails = [](const Error& error) {
+    return std::unexpected(Exit{2, "anchor: " + error.message + "\nTry 'anchor etcd --help'.\n"});
+  };
+  const auto given = read_etcd_flags(arguments, environment);
+  if (!given) return fails(given.error());
+  if (given->help) return std::unexpected(Exit{0, etcd_help()});
+  if (given->version) {
+    return std::unexpected(
+        Exit{0, "etcd Version: " + std::string(kEtcdVersion) + "\n" + version_text()});
+  }
+  auto translated = translate_etcd_flags(*given);
+  if (!translated) return fails(translated.error());
+  Options options;
+  options.notes = std::move(translated->notes);
+  if (const auto applied = apply_all(translated->chosen, options); !applied)
+    return fails(applied.error());
+  if (given->print_config)
+    return std::unexpected(Exit{0, options_text(translated->chosen, options)});
+  return options;
+}
+
 }  // namespace
 
 std::expected<Options, Exit> parse_options(const std::vector<std::string>& arguments,
                                            const Environment& all_variables) {
   const Environment environment = without_services(all_variables);
+  const std::span words(arguments);
+  if (!words.empty() && std::filesystem::path(words[0]).filename() == "etcd")
+    return parse_as_etcd(words.subspan(1), environment);
+  if (words.size() > 1 && words[1] == "etcd") return parse_as_etcd(words.subspan(2), environment);
   const auto line = read_command_line(arguments);
   if (!line) return std::unexpected(line.error());
   const auto chosen = choose(*line, environment);
@@ -294,19 +390,8 @@ std::expected<Options, Exit> parse_options(const std::vector<std::string>& argum
   Options options;
   options.tui = line->tui;
   options.unknown_variables = unknown_variables(environment);
-  for (const ChosenOption& given : *chosen) {
-    if (!given.text) continue;
-    // An empty value most likely comes from a variable that is not set. If the default were used
-    // instead, a server could found a cluster of its own.
-    if (given.text->empty())
-      return std::unexpected(usage_error(given.name + ": the value is empty"));
-    const auto applied = given.option->apply(options, *given.text);
-    if (!applied) {
-      return std::unexpected(usage_error(given.name + ": " + applied.error().message));
-    }
-  }
-  if (const auto completed = complete(options); !completed) {
-    return std::unexpected(usage_error(completed.error().message));
+  if (const auto applied = apply_all(*chosen, options); !applied) {
+    return std::unexpected(usage_error(applied.error().message));
   }
   if (line->print_config) return std::unexpected(Exit{0, options_text(*chosen, options)});
   return options;

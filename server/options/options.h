@@ -11,13 +11,18 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/kv/settings.h"
+#include "io/net/url.h"
+#include "server/options/etcd_limits.h"
 
 namespace anchor::server {
 
 enum class LogLevel : std::uint8_t { kDebug, kInfo, kWarn, kError };
 enum class LogFormat : std::uint8_t { kAuto, kLogfmt, kJson };
-// Whether HTTP clients present a certificate.
-enum class ClientAuth : std::uint8_t { kNone, kRequest, kRequire };
+// Whether HTTP clients present a certificate. kVerify requires one, which never stands for a user.
+enum class ClientAuth : std::uint8_t { kNone, kRequest, kRequire, kVerify };
+// What identifies the members of a new cluster in their certificates. kAuto: their hosts, if this
+// server's own certificate lacks the URI with its id.
+enum class PeerIdentity : std::uint8_t { kAuto, kUri, kHost };
 
 // TLS is on if the paths are set (docs/operate/tls.md).
 struct TlsOptions {
@@ -28,8 +33,15 @@ struct TlsOptions {
   ClientAuth client_auth = ClientAuth::kNone;
   // Whether plain connections are accepted too.
   bool transition = false;
+  // For the peer port. Default: `cert`, `key` and `ca`, unless that port is plain.
+  std::string peer_cert;
+  std::string peer_key;
+  std::string peer_ca;
+  PeerIdentity peer_identity = PeerIdentity::kAuto;
 
-  bool enabled() const { return !cert.empty(); }
+  bool for_clients() const { return !cert.empty(); }
+  bool for_peers() const { return !peer_cert.empty(); }
+  bool enabled() const { return for_clients() || for_peers(); }
 };
 
 // The options of `anchor`. Flags override environment variables, which override the configuration
@@ -55,6 +67,15 @@ struct Options {
   // Threads that serve clients beside the main loop. Default: default_io_threads().
   std::optional<std::size_t> io_threads;
 
+  // Addresses in etcd's form. Each list replaces the options above for its purpose.
+  std::vector<io::Url> listen_peer_urls;
+  std::vector<io::Url> listen_client_urls;
+  std::vector<io::Url> listen_metrics_urls;
+  // A member with such URLs keeps the address that its cluster has recorded.
+  std::vector<io::Url> advertise_peer_urls;
+  std::vector<io::Url> advertise_client_urls;
+  EtcdLimits etcd_limits;
+
   TlsOptions tls;
 
   std::string dir;  // default: ./data/<id>
@@ -64,6 +85,8 @@ struct Options {
   // is their number.
   std::vector<std::string> founders;
   std::optional<std::size_t> bootstrap_expect;
+  // The addresses of servers, by id, until the cluster has recorded them.
+  std::map<std::string, std::string> peer_addresses;
 
   Duration election_timeout = 300ms;
   Duration heartbeat_interval = 50ms;
@@ -103,6 +126,8 @@ struct Options {
 
   // Environment variables that begin with ANCHOR_ but match no option.
   std::vector<std::string> unknown_variables;
+  // What to tell the operator about etcd's flags.
+  std::vector<std::string> notes;
 };
 
 // Sizes of the replicated log that follow from --snapshot-bytes.
@@ -127,7 +152,7 @@ struct Exit {
 using Environment = std::map<std::string, std::string>;
 
 // Parses a command line, the environment, and the configuration file that either names. Requires:
-// arguments[0] is the program's name.
+// arguments[0] is the program's name. If that is "etcd", or the next word is, all three are etcd's.
 std::expected<Options, Exit> parse_options(const std::vector<std::string>& arguments,
                                            const Environment& environment);
 

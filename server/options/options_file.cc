@@ -125,13 +125,19 @@ std::string line_of(const ChosenOption& chosen, const Options& options) {
 
 }  // namespace
 
-Result<GivenOptions> read_options_file(const std::string& path,
-                                       const std::function<bool(std::string_view)>& is_option) {
+Result<std::string> read_configuration_text(const std::string& path) {
   const auto bytes = read_text(path);
   if (!bytes) return failure("the file '" + path + "' cannot be read");
   if (bytes->size() > kFileBytes) return failure("the file '" + path + "' is larger than 1 MiB");
-  const auto text = read_written_text(*bytes);
+  auto text = read_written_text(*bytes);
   if (!text) return failure(path + ": " + text.error().message);
+  return text;
+}
+
+Result<GivenOptions> read_options_file(const std::string& path,
+                                       const std::function<bool(std::string_view)>& is_option) {
+  const auto text = read_configuration_text(path);
+  if (!text) return std::unexpected(text.error());
   if (const auto flat = io::check_toml_depth(*text); !flat)
     return failure(path + ": " + flat.error().message);
   GivenOptions given;
@@ -165,6 +171,7 @@ std::string options_text(const std::vector<ChosenOption>& chosen, const Options&
   for (const std::string& name : options.unknown_variables) {
     text += comment(name + " in the environment is not an option") + "\n";
   }
+  for (const std::string& note : options.notes) text += comment(note) + "\n";
   return text;
 }
 

@@ -19,6 +19,9 @@ struct GivenOption {
 // The options in a file, by name.
 using GivenOptions = std::map<std::string, GivenOption, std::less<>>;
 
+// Returns the text of a configuration file in UTF-8.
+Result<std::string> read_configuration_text(const std::string& path);
+
 // Reads a TOML file whose keys are the flags' names. Errors name the place and the cause; a key
 // that is not an option is an error too.
 Result<GivenOptions> read_options_file(const std::string& path,

@@ -4,6 +4,11 @@
 
 namespace anchor::server {
 
+// The version of etcd that anchor reports. Clients choose their features by it, and kubeadm refuses
+// older ones.
+inline constexpr const char* kEtcdVersion = "3.5.24";
+inline constexpr const char* kEtcdClusterVersion = "3.5.0";
+
 // Returns the version, such as "0.1.0".
 std::string version();
 // Returns the version of anchor and those of its libraries, one per line.

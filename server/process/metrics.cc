@@ -54,7 +54,7 @@ Metrics::Samples Metrics::histogram(std::string_view name, std::string_view mean
 
 Metrics::Samples Metrics::begin(prometheus::MetricType type, std::string_view name,
                                 std::string_view meaning) {
-  families_.push_back({.name = "anchor_" + std::string(name),
+  families_.push_back({.name = prefix_ + std::string(name),
                        .help = std::string(meaning),
                        .type = type,
                        .metric = {}});

@@ -29,7 +29,9 @@ class Metrics {
    private:
     prometheus::MetricFamily& family_;
   };
-  // The name is prefixed with "anchor_". A test checks that docs/reference/metrics.md lists the
+  // Sets what precedes the names of further metrics. At first that is "anchor_".
+  void set_prefix(std::string_view prefix) { prefix_ = prefix; }
+  // A test checks that docs/reference/metrics.md lists the
   // same metrics.
   Samples gauge(std::string_view name, std::string_view meaning);
   Samples counter(std::string_view name, std::string_view meaning);
@@ -40,6 +42,7 @@ class Metrics {
  private:
   Samples begin(prometheus::MetricType type, std::string_view name, std::string_view meaning);
 
+  std::string prefix_ = "anchor_";
   std::vector<prometheus::MetricFamily> families_;
 };
 

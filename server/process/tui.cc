@@ -29,7 +29,7 @@ constexpr const char* kClient = "anchorctl";
 // Returns the address at which this machine reaches the server.
 std::string endpoint_of(const Options& options) {
   // The certificate may lack the loopback address.
-  if (options.tls.enabled()) return "https://" + options.http_advertise;
+  if (options.tls.for_clients()) return "https://" + options.http_advertise;
   std::string host = options.http_listen;
   if (io::is_wildcard(host)) host = host.contains(':') ? "::1" : "127.0.0.1";
   return io::to_text({host, options.http_port});
@@ -132,7 +132,7 @@ class Watcher {
 
   void show(const std::string& client) {
     std::vector<std::string> texts{client, "--endpoints", endpoint_of(options_), "top"};
-    if (options_.tls.enabled()) texts.insert(texts.end() - 1, {"--tls-ca", options_.tls.ca});
+    if (!options_.tls.ca.empty()) texts.insert(texts.end() - 1, {"--tls-ca", options_.tls.ca});
     std::vector<char*> arguments;
     for (std::string& text : texts) arguments.push_back(text.data());
     arguments.push_back(nullptr);

@@ -483,6 +483,7 @@ ApiError change_refused(const kv::ChangeRefused& refused) {
   };
   switch (refused.reason) {
     case kv::ChangeRefused::Reason::kNotFound:
+    case kv::ChangeRefused::Reason::kNotGranted:
       return not_found(refused.message);
     case kv::ChangeRefused::Reason::kExists:
       return conflict("already_exists");

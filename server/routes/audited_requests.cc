@@ -50,7 +50,9 @@ std::optional<std::string> administrative_details(const ParsedRequest& request) 
     for (const auto& [name, value] : std::get<kv::ChangeSettings>(command->body).values)
       details += " " + name + "=" + std::to_string(value);
   } else if (const auto* call = std::get_if<etcd::Request>(&request)) {
-    if (call->method != etcd::Method::kCompact) return std::nullopt;
+    const auto of_call = etcd::audited_details(*call);
+    if (!of_call) return std::nullopt;
+    details = *of_call;
   } else if (!std::holds_alternative<SnapshotRequest>(request)) {
     return std::nullopt;
   }
@@ -61,6 +63,8 @@ std::optional<std::string> administrative_details(const ParsedRequest& request) 
 
 Audited subject_of(const ParsedRequest& request) {
   const auto* access = std::get_if<AccessRequest>(&request);
+  const auto* call = std::get_if<etcd::Request>(&request);
+  if (call != nullptr && etcd::changes_access(call->method)) return Audited::kAccess;
   if (access == nullptr) return Audited::kCluster;
   return access->command.is_of_own_credential() ? Audited::kOwnCredential : Audited::kAccess;
 }

@@ -25,6 +25,11 @@ class RequestTimes {
   const io::RecentDurations& reads() const { return reads_; }
   const io::RecentDurations& writes() const { return writes_; }
 
+  const std::vector<RequestKind>& kinds() const { return kinds_; }
+  const io::DurationHistogram& durations(std::size_t kind) const {
+    return answers_[kind].durations;
+  }
+
   void collect(Metrics& metrics) const;
 
  private:

@@ -13,6 +13,7 @@
 #include "server/api/lock_routes.h"
 #include "server/api/session_routes.h"
 #include "server/api/transaction_routes.h"
+#include "server/etcd/etcd_probes.h"
 #include "server/options/written_text.h"
 #include "server/requests/request_parts.h"
 
@@ -78,6 +79,10 @@ Parsed parse_settings(const io::HttpRequest& request, const HttpTarget& target) 
   return by<parse_change_settings>(request, target);
 }
 
+Parsed parse_metrics(const io::HttpRequest& request, const HttpTarget& /*target*/) {
+  return MetricsRequest{.with_etcd_series = request.port == io::HttpPort::kAsEtcd};
+}
+
 template <auto change_parser>
 Parsed read_or(const io::HttpRequest& request, const HttpTarget& target) {
   const bool reads = (kReads & set_of(request.method)) != 0;
@@ -125,7 +130,7 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"/auth/roles", kReads, kRoot, by<parse_access_read>},
     {"/auth/roles/{name}", kReads | kPut | kDelete, kRoot, read_or<parse_role_change>, kJsonRules},
     {"/status", kReads, kMonitor, always<StatusRequest{}>, {.answered_when_full = true}},
-    {"/metrics", kReads, kMonitor, always<MetricsRequest{}>, {.answered_when_full = true}},
+    {"/metrics", kReads, kMonitor, parse_metrics, {.answered_when_full = true}},
     {"/events", kGet, kMonitor, by<parse_events_request>, {.parameter = "from"}},
     {"/cluster", kReads, kMonitor, by<parse_cluster_request>, {.parameter = "events_after"}},
     {"/console", kReads, kNothing, by<parse_console_request>},
@@ -151,6 +156,7 @@ struct EtcdRoute {
 constexpr auto kEtcdRoutes = std::to_array<EtcdRoute>({
     {"/etcdserverpb.KV/Put", "/v3/kv/put", kKeys, Rpc::kPut},
     {"/etcdserverpb.KV/Range", "/v3/kv/range", kKeys, Rpc::kRange},
+    {"/etcdserverpb.KV/RangeStream", "", kKeys, Rpc::kRangeStream},
     {"/etcdserverpb.KV/Txn", "/v3/kv/txn", kKeys, Rpc::kTxn},
     {"/etcdserverpb.KV/DeleteRange", "/v3/kv/deleterange", kKeys, Rpc::kDeleteRange},
     {"/etcdserverpb.KV/Compact", "/v3/kv/compaction", kOperate, Rpc::kCompact},
@@ -162,14 +168,56 @@ constexpr auto kEtcdRoutes = std::to_array<EtcdRoute>({
     {"/etcdserverpb.Lease/LeaseLeases", "/v3/lease/leases", kUser, Rpc::kLeaseLeases},
     // Patroni asks for the members before it logs in.
     {"/etcdserverpb.Cluster/MemberList", "/v3/cluster/member/list", kAnyone, Rpc::kMemberList},
+    {"/etcdserverpb.Cluster/MemberAdd", "/v3/cluster/member/add", kOperate, Rpc::kMemberAdd},
+    {"/etcdserverpb.Cluster/MemberRemove", "/v3/cluster/member/remove", kOperate,
+     Rpc::kMemberRemove},
+    {"/etcdserverpb.Cluster/MemberUpdate", "/v3/cluster/member/update", kOperate,
+     Rpc::kMemberUpdate},
+    {"/etcdserverpb.Cluster/MemberPromote", "/v3/cluster/member/promote", kOperate,
+     Rpc::kMemberPromote},
+    {"/etcdserverpb.Maintenance/MoveLeader", "/v3/maintenance/transfer-leadership", kOperate,
+     Rpc::kMoveLeader},
+    {"/etcdserverpb.Maintenance/HashKV", "/v3/maintenance/hashkv", kOperate, Rpc::kHashKv},
+    {"/etcdserverpb.Maintenance/Snapshot", "/v3/maintenance/snapshot", kBackup, Rpc::kSnapshot},
     {"/etcdserverpb.Maintenance/Status", "/v3/maintenance/status", kUser, Rpc::kStatus},
     {"/etcdserverpb.Maintenance/Alarm", "/v3/maintenance/alarm", kUser, Rpc::kAlarm},
     {"/etcdserverpb.Maintenance/Defragment", "/v3/maintenance/defragment", kOperate,
      Rpc::kDefragment},
     {"/etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate", kUser, Rpc::kAuthenticate},
     {"/etcdserverpb.Auth/AuthStatus", "/v3/auth/status", kUser, Rpc::kAuthStatus},
+    {"/etcdserverpb.Auth/AuthEnable", "/v3/auth/enable", kRoot, Rpc::kAuthEnable},
+    {"/etcdserverpb.Auth/AuthDisable", "/v3/auth/disable", kRoot, Rpc::kAuthDisable},
+    {"/etcdserverpb.Auth/UserAdd", "/v3/auth/user/add", kRoot, Rpc::kUserAdd},
+    {"/etcdserverpb.Auth/UserList", "/v3/auth/user/list", kRoot, Rpc::kUserList},
+    {"/etcdserverpb.Auth/UserDelete", "/v3/auth/user/delete", kRoot, Rpc::kUserDelete},
+    {"/etcdserverpb.Auth/UserChangePassword", "/v3/auth/user/changepw", kRoot,
+     Rpc::kUserChangePassword},
+    {"/etcdserverpb.Auth/UserGrantRole", "/v3/auth/user/grant", kRoot, Rpc::kUserGrantRole},
+    {"/etcdserverpb.Auth/UserRevokeRole", "/v3/auth/user/revoke", kRoot, Rpc::kUserRevokeRole},
+    {"/etcdserverpb.Auth/RoleAdd", "/v3/auth/role/add", kRoot, Rpc::kRoleAdd},
+    {"/etcdserverpb.Auth/RoleList", "/v3/auth/role/list", kRoot, Rpc::kRoleList},
+    {"/etcdserverpb.Auth/RoleDelete", "/v3/auth/role/delete", kRoot, Rpc::kRoleDelete},
+    {"/etcdserverpb.Auth/RoleGrantPermission", "/v3/auth/role/grant", kRoot,
+     Rpc::kRoleGrantPermission},
+    {"/etcdserverpb.Auth/RoleRevokePermission", "/v3/auth/role/revoke", kRoot,
+     Rpc::kRoleRevokePermission},
+    // Without the right root, only the caller's own.
+    {"/etcdserverpb.Auth/UserGet", "/v3/auth/user/get", kUser, Rpc::kUserGet},
+    {"/etcdserverpb.Auth/RoleGet", "/v3/auth/role/get", kUser, Rpc::kRoleGet},
+    {"/v3lockpb.Lock/Lock", "/v3/lock/lock", kKeys, Rpc::kLock},
+    {"/v3lockpb.Lock/Unlock", "/v3/lock/unlock", kKeys, Rpc::kUnlock},
+    {"/v3electionpb.Election/Campaign", "/v3/election/campaign", kKeys, Rpc::kCampaign},
+    {"/v3electionpb.Election/Proclaim", "/v3/election/proclaim", kKeys, Rpc::kProclaim},
+    {"/v3electionpb.Election/Leader", "/v3/election/leader", kKeys, Rpc::kLeader},
+    {"/v3electionpb.Election/Observe", "/v3/election/observe", kKeys, Rpc::kObserve},
+    {"/v3electionpb.Election/Resign", "/v3/election/resign", kKeys, Rpc::kResign},
+    {"/grpc.health.v1.Health/Check", "", kAnyone, Rpc::kHealthCheck},
+    {"/grpc.health.v1.Health/Watch", "", kAnyone, Rpc::kHealthWatch},
     {"/version", "", kNothing, Rpc::kVersion},
-    {"/health (etcd)", "", kNothing, Rpc::kHealth},
+    {"/health (etcd)", "", kNothing, Rpc::kProbe},
+    // These two are only for --listen-metrics-urls.
+    {"/metrics (etcd)", "", kNothing, Rpc::kMetrics},
+    {"other (metrics)", "", kNothing, Rpc::kNotFound},
     {"other (etcd)", "", kNothing, Rpc::kUnimplemented},
 });
 // Their kinds follow those of the routes above and of unknown targets.
@@ -182,6 +230,8 @@ std::optional<std::string> gateway_path_of(std::string_view path) {
     path.remove_prefix(version.size());
     // Older clients know the routes of leases under this name.
     if (path.starts_with("kv/lease/")) path.remove_prefix(3);
+    // Up to etcd 3.5, HashKV has this path.
+    if (path == "maintenance/hash") path = "maintenance/hashkv";
     return "/v3/" + std::string(path);
   }
   return std::nullopt;
@@ -192,13 +242,20 @@ const EtcdRoute* etcd_route_of(const io::HttpRequest& request) {
   if (request.kind) {
     return *request.kind < kFirstEtcdKind ? nullptr : &kEtcdRoutes[*request.kind - kFirstEtcdKind];
   }
-  if (!request.grpc && !request.etcd_port && !request.target.starts_with("/v")) return nullptr;
+  if (request.target.starts_with("/kv/") && request.port == io::HttpPort::kUsual && !request.grpc)
+    return nullptr;
   const auto find = [](const auto& wanted, auto field) {
     return std::ranges::find(kEtcdRoutes.begin(), &kEtcdRoutes.back(), wanted, field);
   };
   const std::string_view path = request.target.substr(0, request.target.find('?'));
+  if (!request.grpc && etcd::is_probe(request)) return find(Rpc::kProbe, &EtcdRoute::method);
+  if (request.port == io::HttpPort::kMetrics) {
+    const bool scrapes = path == "/metrics" && !request.grpc;
+    return find(scrapes ? Rpc::kMetrics : Rpc::kNotFound, &EtcdRoute::method);
+  }
+  // A gRPC path may contain a space, like the names of the rows that have no path.
+  if (path.contains(' ')) return &kEtcdRoutes.back();
   if (request.grpc || path == "/version") return find(path, &EtcdRoute::path);
-  if (request.etcd_port && path == "/health") return find(Rpc::kHealth, &EtcdRoute::method);
   const auto gateway_path = gateway_path_of(path);
   return gateway_path ? find(*gateway_path, &EtcdRoute::gateway_path) : nullptr;
 }
@@ -307,6 +364,7 @@ ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& or
   if (auto preflight = origins.answer_preflight(request)) return *std::move(preflight);
   if (const auto method = etcd_method_of(request)) {
     auto parsed = etcd::parse_request(*method, request);
+    if (parsed && method == Rpc::kMetrics) return MetricsRequest{.with_etcd_series = true};
     return parsed ? ParsedRequest(*std::move(parsed)) : std::move(parsed.error());
   }
   if (route == nullptr) return refused(route_not_found(), nullptr, request);
@@ -335,7 +393,8 @@ Result<std::optional<std::string>> authorization_of(const io::HttpRequest& reque
 }
 
 bool is_answered_when_full(const io::HttpRequest& request) {
-  if (etcd_method_of(request) == Rpc::kHealth) return true;
+  const auto method = etcd_method_of(request);
+  if (method == Rpc::kProbe || method == Rpc::kMetrics) return true;
   const Route* route = route_of(request);
   return route != nullptr && route->rules.answered_when_full;
 }
@@ -384,10 +443,10 @@ std::vector<RequestKind> request_kinds() {
     const Rpc method = route.method;
     kinds.push_back(
         {.route = route.path,
-         .method = method == Rpc::kVersion || method == Rpc::kHealth ? "GET" : "POST",
+         .method = etcd::is_plain_get(method) ? "GET" : "POST",
          .reads_keys = method == Rpc::kRange,
          .writes_keys = method == Rpc::kPut || method == Rpc::kDeleteRange || method == Rpc::kTxn,
-         .allowed = method != Rpc::kUnimplemented,
+         .allowed = method != Rpc::kUnimplemented && method != Rpc::kNotFound,
          .needs = route.needs,
          .of_etcd = true});
   }

@@ -38,7 +38,8 @@ const Rights& Users::rights() const {
 // --- Callers ------------------------------------------------------------------------------------
 
 Caller Users::root() const {
-  const auto admin = rights().users.find("admin");
+  // "admin" can be missing under access control only if "root" has that role.
+  const auto admin = rights().users.find(rights().users.contains("admin") ? "admin" : "root");
   if (admin == rights().users.end()) return {};
   return {admin->second.id, admin->second.id.value()};
 }
@@ -189,7 +190,7 @@ kv::ChangeAccess Users::any_change() {
   const std::string user = user_name(draw(kUserCount));
   std::vector<std::string> names = usual_role_names();
   const kv::Role role = usual_roles()[draw(names.size())];
-  switch (draw(13)) {
+  switch (draw(17)) {
     case 0:
     case 1:
       return {kv::RemoveUser{draw(8) == 0 ? "admin" : user}};
@@ -211,6 +212,16 @@ kv::ChangeAccess Users::any_change() {
       return {kv::SwitchAccess{false}};
     case 10:
       return {kv::AddUser{"system:" + user}};
+    case 11:
+      return {kv::GrantRole{user, role.name, draw(2) == 0}};
+    case 12:
+      if (role.write.empty()) return {kv::AddRole{role.name}};
+      return {kv::GrantKeys{role.name, role.write.front(), draw(2) == 0, draw(2) == 0}};
+    case 13:
+      return {kv::AddUser{
+          "root", {draw(4) == 0 ? role.name : "root"}, "", draw(2) == 0 ? "" : "password"}};
+    case 14:
+      return {kv::EnableForRoot{}};
     default:
       return {kv::RevokeToken{user, log_in(rights(), user).credential}};
   }

@@ -52,7 +52,8 @@ kv::CommandResult Model::apply(const Bytes* command, raft::Term term) {
   const auto* expire = std::get_if<kv::ExpireLeases>(&decoded->body);
   if (expire != nullptr && expire->term != term.value()) return kv::InvalidCommand{};
   const auto* change = std::get_if<kv::ChangeAccess>(&decoded->body);
-  if (change != nullptr && settings_.feature_level < (change->is_of_own_credential() ? 5 : 2)) {
+  if (change != nullptr &&
+      settings_.feature_level < (change->is_of_own_credential() || change->is_of_etcd() ? 5 : 2)) {
     return kv::InvalidCommand{};
   }
   const auto* login = std::get_if<kv::LogIn>(&decoded->body);

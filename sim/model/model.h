@@ -133,6 +133,7 @@ class Model {
   };
 
   bool has_etcd_level() const { return settings_.feature_level >= 4; }
+  bool has_long_lists() const { return settings_.feature_level >= 5; }
   static kv::ItemRef as_item(const std::string& key, const KeyValue& state);
   raft::Index now() const { return raft::Index(states_.size() - 1); }
   std::optional<KeyValue> find(const std::string& key) const { return find(key, now()); }

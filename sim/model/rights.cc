@@ -121,6 +121,39 @@ struct RightsEditor {
     }
     return Reason::kInvalid;
   }
+  Refused operator()(const kv::AddRole& add) {
+    answer.name = add.name;
+    const bool added = rights.roles.emplace(add.name, kv::Role{add.name}).second;
+    return added || add.name == "root" ? Refused() : Reason::kExists;
+  }
+  Refused operator()(const kv::GrantRole& grant) {
+    Rights::User* user = find(grant.user);
+    if (user == nullptr) return Reason::kNotFound;
+    if (!grant.granted) return user->roles.erase(grant.name) > 0 ? Refused() : Reason::kNotGranted;
+    user->roles.insert(grant.name);
+    return rights.roles.contains(grant.name) ? Refused() : Reason::kNotFound;
+  }
+  Refused operator()(const kv::GrantKeys& grant) {
+    answer.name = grant.name;
+    if (!rights.roles.contains(grant.name)) return Reason::kNotFound;
+    kv::Role& role = rights.roles.at(grant.name);
+    bool effective = grant.reads || grant.writes;
+    for (const auto& [ranges, granted] :
+         {std::pair(&role.read, grant.reads), std::pair(&role.write, grant.writes)}) {
+      effective |= std::erase(*ranges, grant.keys) > 0;
+      if (granted && grant.name != "root") ranges->push_back(grant.keys);
+    }
+    return effective ? Refused() : Reason::kNotGranted;
+  }
+  Refused operator()(const kv::EnableForRoot& /*enable*/) {
+    if (!rights.users.contains("root")) return Reason::kNotFound;
+    const Rights::User& root = rights.users.at("root");
+    if (!has_right(rights, &root, Right::kRoot)) return Reason::kNotGranted;
+    rights.enabled = true;
+    const bool known =
+        root.password != 0 || !root.tokens.empty() || authenticated(rights, caller) == &root;
+    return known ? Refused() : Reason::kInvalid;
+  }
 
   // Names the user in the answer, and returns it; null if it does not exist.
   Rights::User* find(const std::string& name) {

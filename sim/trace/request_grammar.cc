@@ -201,6 +201,25 @@ void describe_part(Syntax& syntax, kv::ReplaceOwnToken& replace) {
   token_operand(syntax, replace.hash);
 }
 
+void describe_part(Syntax& syntax, kv::AddRole& add) {
+  name_operand(syntax, add.name, kv::valid_name);
+}
+void describe_part(Syntax& /*syntax*/, kv::EnableForRoot& /*enable*/) {}
+
+void describe_part(Syntax& syntax, kv::GrantRole& grant) {
+  name_operand(syntax, grant.user);
+  name_operand(syntax, grant.name, kv::valid_name);
+  syntax.flag("revoke", grant.granted, false);
+}
+
+void describe_part(Syntax& syntax, kv::GrantKeys& grant) {
+  name_operand(syntax, grant.name, kv::valid_name);
+  syntax.operand(grant.keys);
+  if (grant.keys.empty()) Syntax::fail("the range is empty");
+  syntax.flag("reads", grant.reads);
+  syntax.flag("writes", grant.writes);
+}
+
 void describe_part(Syntax& syntax, kv::AddToken& add) {
   name_operand(syntax, add.user);
   token_operand(syntax, add.hash);
@@ -375,10 +394,10 @@ void describe(Syntax& syntax, RequestBody& body) {
 std::string_view verb_of(const RequestBody& body) {
   if (const auto* command = std::get_if<kv::Command>(&body)) {
     if (const auto* access = std::get_if<kv::ChangeAccess>(&command->body)) {
-      return verb_among(
-          {"role-set", "role-remove", "user-add", "user-set", "user-remove", "token-add",
-           "token-revoke", "recover-root", "access", "own-password", "own-token"},
-          access->change);
+      return verb_among({"role-set", "role-remove", "user-add", "user-set", "user-remove",
+                         "token-add", "token-revoke", "recover-root", "access", "own-password",
+                         "own-token", "role-add", "user-grant", "role-grant", "access-for-root"},
+                        access->change);
     }
     return verb_among({"put", "delete", "delete-range", "txn", "session-open", "session-close",
                        "expire-sessions", "set", "check-digest", "judge-digest", "grant", "revoke",
@@ -421,7 +440,11 @@ const std::vector<RequestBody>& request_prototypes() {
                                                                  {kv::RecoverRoot()},
                                                                  {kv::SwitchAccess()},
                                                                  {kv::ChangeOwnPassword()},
-                                                                 {kv::ReplaceOwnToken()}}) {
+                                                                 {kv::ReplaceOwnToken()},
+                                                                 {kv::AddRole()},
+                                                                 {kv::GrantRole()},
+                                                                 {kv::GrantKeys()},
+                                                                 {kv::EnableForRoot()}}) {
       all.emplace_back(kv::Command(std::move(change)));
     }
     raft::AddServer add;

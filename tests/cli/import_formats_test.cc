@@ -14,6 +14,7 @@
 #include "cli/data/text_formats.h"
 #include "cli/data/unpacked_input.h"
 #include "core/base/random.h"
+#include "io/tls/secrets.h"
 #include "tests/cli/packing.h"
 #include "tests/io/temporary_directory.h"
 #include "tests/paths.h"
@@ -274,14 +275,18 @@ TEST_F(ImportFormats, EtcdSnapshotKeepsRevisionsAndLeases) {
   EXPECT_EQ(store.leases().find(store.find("leased")->lease()).value().ttl, 600s);
 }
 
-TEST_F(ImportFormats, NotesSayWhatStaysInEtcd) {
+TEST_F(ImportFormats, EtcdSnapshotHasUsersWithPasswords) {
   ASSERT_EQ(read({sample("etcd-users.db")}), (Keys{{"a", "1"}}));
-  const std::string notes = testing::PrintToString(set_.notes());
-  EXPECT_TRUE(notes.contains("the members, 2 users, 1 role")) << notes;
-  EXPECT_TRUE(notes.contains("etcd had authentication switched on")) << notes;
+  const kv::Access access = set_.access().value();
+  EXPECT_TRUE(access.enabled() && access.roles().contains("app"));
+  EXPECT_EQ(access.find_user("root")->roles, std::vector<std::string>{"root"});
+  EXPECT_EQ(io::verify_password("x", access.find_user("app")->password->hash), true);
+  EXPECT_EQ(io::verify_password("y", access.find_user("app")->password->hash), false);
+  EXPECT_TRUE(set_.to_store({.feature_level = 5})->access().enabled());
+  EXPECT_TRUE(set_.to_store({.feature_level = 4}).error().message.contains("level 5"));
 
   ASSERT_FALSE(read({sample("etcd.db")}).contains("error"));
-  EXPECT_FALSE(testing::PrintToString(set_.notes()).contains("authentication"));
+  EXPECT_EQ(set_.access()->version(), 0U);
 }
 
 TEST_F(ImportFormats, DamagedEtcdSnapshotIsRefused) {

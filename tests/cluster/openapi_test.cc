@@ -372,8 +372,8 @@ TEST_F(OpenApi, EveryRouteIsDescribed) {
     ASSERT_TRUE(answer) << path;
     const bool absent = answer->status == 404 && answer->body.contains("no such route");
     // The console is a page for people, and etcd describes its own API.
-    const bool foreign =
-        path.starts_with("/console") || path.starts_with("/v3") || path == "/version";
+    const bool foreign = path.starts_with("/console") || path.starts_with("/v3") ||
+                         path == "/version" || path == "/livez/" || path == "/readyz/";
     if (!absent && !foreign) routed.insert(path);
   }
   EXPECT_EQ(routed, described);

@@ -185,12 +185,12 @@ std::string repeated(const std::string& text, std::size_t count) {
 
 TEST_F(GrpcConnectionTest, PassesCallToHandlerAndSendsAnswerWithTrailers) {
   read_bytes_ = 1;
-  grpc().mark_etcd_port();
+  grpc().set_port(HttpPort::kAsEtcd);
   const std::uint32_t stream = client_.open(http2::call_fields("/a.B/C", {{"token", "secret"}}));
   client_.send(stream, framed("question"), true);
   exchange();
   const Handled& call = handled_.at(stream);
-  EXPECT_TRUE(call.request.grpc && call.request.etcd_port);
+  EXPECT_TRUE(call.request.grpc && call.request.port == HttpPort::kAsEtcd);
   EXPECT_EQ(call.request.method, HttpMethod::kPost);
   EXPECT_EQ(call.request.kind, 6U);
   EXPECT_EQ(call.request.body.text(), "question");

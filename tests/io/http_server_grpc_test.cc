@@ -210,7 +210,8 @@ class RelayedEcho : public HttpHandler {
   // Returns when the connection has ended.
   void serve(int socket) {
     side_.start("relayed-echo");
-    side_.from_main().call(&HttpServer::adopt, &server_, socket, std::uint64_t{1}, true);
+    side_.from_main().call(&HttpServer::adopt, &server_, socket, std::uint64_t{1},
+                           HttpEntrance{HttpPort::kAsEtcd});
     while (!closed_) {
       relay_.make_parts(1 << 20);
       side_.from_main().flush();
@@ -228,12 +229,15 @@ class RelayedEcho : public HttpHandler {
     bool ended = false;
   };
 
-  bool streams_input(const HttpRequest& request) override { return request.etcd_port; }
+  bool streams_input(const HttpRequest& request) override {
+    return request.port == HttpPort::kAsEtcd;
+  }
   void handle(const HttpRequest& request, HttpTicket ticket) override {
     if (!request.grpc) {
       server_.messages_taken(ticket, 1);
       server_.set_status(ticket, {1, ""});
-      return server_.respond(ticket, {.body = request.etcd_port ? "etcd" : "other"});
+      return server_.respond(ticket,
+                             {.body = request.port == HttpPort::kAsEtcd ? "etcd" : "other"});
     }
     side_.to_main().call([this, ticket] {
       relay_.respond(ticket, {.body = [this, ticket] { return next_part(ticket); }});

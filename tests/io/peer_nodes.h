@@ -54,6 +54,10 @@ class Node final : public PeerTransportHandler {
     if (receiver != self.id) return PeerRefusal{"this is " + self.id.name()};
     return std::nullopt;
   }
+  std::vector<std::string> recorded_addresses(const raft::ServerId& peer) override {
+    if (!recorded.contains(peer.name())) return {};
+    return {recorded.at(peer.name())};
+  }
   void on_refused(const raft::ServerId&, const std::string& reason) override {
     refusals.push_back(reason);
     if (on_refusal) on_refusal();
@@ -107,6 +111,7 @@ class Node final : public PeerTransportHandler {
 
   raft::Peer self;
   raft::Boot boot = raft::Boot(1);
+  std::map<std::string, std::string> recorded;  // addresses, by id
   PeerTransport transport;
   const std::uint64_t* turn = nullptr;  // the loop's current turn
 

@@ -1,7 +1,11 @@
 // Which servers accept each other, depending on their certificates and feature levels.
 
+#include <cstdlib>
+#include <fstream>
+
 #include "core/codec/joining_codec.h"
 #include "tests/io/peer_nodes.h"
+#include "tests/io/temporary_directory.h"
 #include "tests/io/test_authority.h"
 
 namespace anchor::io::peer_tls_test {
@@ -98,6 +102,79 @@ TEST_F(PeerTls, JoinRequestMustMatchCertificateAndFeatureLevel) {
   expect_refusal({{}, raft::MoveServer{b.self, "a:1", "a:2"}, 2}, "not for 'b'");
   expect_refusal({{}, raft::AddServer{id("a"), "c:1", "c:2", 1}, 2}, "another host");
   expect_refusal({{}, raft::AddServer{id("a"), "a:1", "a:2", 1}, 1}, "knows only level 1");
+  EXPECT_TRUE(b.joining.empty());
+}
+
+// Certificates as kubeadm makes them, without anchor's URI.
+class HostCertificates : public PeerTls {
+ protected:
+  Node& start_for_hosts(const std::string& name,
+                        const std::string& usage = "serverAuth,clientAuth") {
+    const TemporaryDirectory directory;
+    std::ofstream(directory.path_of("ca")) << ca_.own.certificate.text << ca_.own.key.text;
+    const std::string command =
+        "cd " + directory.path_of("") +
+        " && openssl req -x509 -CA ca -newkey ed25519 -nodes -keyout key "
+        "-out crt -subj /CN=any -addext basicConstraints=CA:FALSE -addext extendedKeyUsage=" +
+        usage + " -addext subjectAltName=IP:127.0.0.1,DNS:" + name + " 2>/dev/null";
+    // NOLINTNEXTLINE(cert-env33-c): anchor issues no such certificates.
+    EXPECT_EQ(std::system(command.c_str()), 0);
+    const CertifiedKey own{read_pem_file(directory.path_of("crt")).value(),
+                           read_pem_file(directory.path_of("key")).value()};
+    Node& node = start(name);
+    node.transport.set_tls({ca_.context(own, TlsContext::Expects::kHostCertificate), false});
+    node.transport.join_cluster(kCluster, node.start(), "chosen:1");
+    return node;
+  }
+};
+
+TEST_F(HostCertificates, CountOnlyForTheRecordedHost) {
+  Node& a = start_for_hosts("a");
+  Node& b = start_for_hosts("b");
+  introduce_all();
+  expect_report(a.refusals, "no address is recorded for 'a'");
+  a.refusals.clear();
+  b.recorded["a"] = "other:1";
+  ASSERT_TRUE(
+      run_until([&] { return !a.refusals.empty() && a.refusals.back().contains("another host"); }));
+  ASSERT_TRUE(run_until([&] { return !b.connect_failures.empty(); }));
+  EXPECT_TRUE(b.connections.empty());
+  b.recorded["a"] = "a:1";
+  ASSERT_TRUE(run_until([&] { return a.transport.connected(b.self.id); }));
+  EXPECT_TRUE(goes_through(a, b));
+  EXPECT_EQ(*b.transport.address_said_by(a.self), "a:1");
+}
+
+TEST_F(HostCertificates, NeedServerAuthAndClusterThatAcceptsThem) {
+  Node& client = start_for_hosts("client", "clientAuth");
+  Node& by_host = start_for_hosts("host");
+  Node& by_uri = start_secure("uri");
+  by_host.recorded["client"] = "client:1";
+  by_uri.recorded["host"] = "host:1";
+  client.transport.set_peers({{by_host.self.id, by_host.address()}});
+  expect_report(by_host.cut_off, "wrong key usage");
+  by_host.transport.set_peers({{by_uri.self.id, by_uri.address()}});
+  expect_report(by_uri.cut_off, "lacks the URI");
+}
+
+TEST_F(HostCertificates, NeitherAddNorMoveTheirServer) {
+  Node& a = start_for_hosts("a");
+  Node& b = start_for_hosts("b");
+  b.recorded = {{"a", "a:1"}, {"c", "c:1"}};
+  const auto expect_refusal = [&](const raft::AdminRequest& request, std::string_view text) {
+    std::vector<std::string> reasons;
+    a.transport.call_join(
+        b.address(), codec::encode_join_request({{}, request, 5}), 10s,
+        [&](const Result<Bytes>& reply) {
+          reasons.push_back(
+              std::get<NotNow>(codec::decode_join_reply(reply.value())->answer).reason);
+        });
+    expect_report(reasons, text);
+  };
+  expect_refusal(raft::AddServer{id("a"), "a:1", "a:2", 1}, "cannot add itself");
+  expect_refusal(raft::AddServer{id("c"), "c:1", "c:2", 1, false, 0, {}, true}, "another host");
+  expect_refusal(raft::MoveServer{a.self, "a:3", "a:2"}, "cannot move itself");
+  expect_refusal(raft::MoveServer{{id("c"), {}}, "a:1", "a:2", 0, {}, true}, "another host");
   EXPECT_TRUE(b.joining.empty());
 }
 

@@ -20,9 +20,11 @@ TEST(RouteRights, EveryRouteHasOneAndFewAreOpen) {
     EXPECT_FALSE(kind.allowed && kind.method == "other") << kind.route;
     if (kind.needs == Needs::kNothing || kind.needs == Needs::kAnyone) open.insert(kind.route);
   }
-  EXPECT_EQ(open, (std::set<std::string_view>{"/console", "/console/{file}", "/health", "/livez",
-                                              "/readyz", "/version", "/health (etcd)",
-                                              "other (etcd)", "/etcdserverpb.Cluster/MemberList"}));
+  EXPECT_EQ(open, (std::set<std::string_view>{
+                      "/console", "/console/{file}", "/health", "/livez", "/readyz", "/version",
+                      "/health (etcd)", "other (etcd)", "/etcdserverpb.Cluster/MemberList",
+                      "/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/Watch",
+                      "/metrics (etcd)", "other (metrics)"}));
 }
 
 // A test over real servers checks the rights of every operation in that document.

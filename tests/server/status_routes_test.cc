@@ -84,7 +84,7 @@ TEST(StatusRoutes, StatusAndHealthRequestsAreParsed) {
   EXPECT_EQ(health("/readyz?exclude=leader,storage").excluded,
             (std::vector<std::string>{"leader", "storage"}));
   EXPECT_TRUE(refusal(HttpMethod::kGet, "/readyz?exclude=a&exclude=b").starts_with("400 {"));
-  EXPECT_TRUE(refusal(HttpMethod::kGet, "/readyz?verbose=true").starts_with("400 {"));
+  EXPECT_TRUE(refusal(HttpMethod::kGet, "/readyz?unknown=true").starts_with("400 {"));
 }
 
 TEST(Status, HasDocumentedFormat) {

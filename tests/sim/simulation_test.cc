@@ -25,9 +25,9 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0xa5d87ebd016aae31, 0xb9ddf6d5ce3fd368,
-                                                    0x97854817dc6f6072, 0xaf0be93cdade0b33,
-                                                    0x3f209666317afe8b};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0xe40435fa8dee8082, 0xd81d38e81321e9a9,
+                                                    0x17bceae8b747e577, 0xaf0be93cdade0b33,
+                                                    0xc9c3c952349ef117};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

@@ -59,6 +59,7 @@ const std::vector<Part> kLayers{
     {"io/monitor", {"io/net", "io/text"}},
     {"io/storage", {"io/loop", "io/monitor", "io/system"}},
     {"io/tls", {"io/net", "io/storage"}},
+    {"io/etcd", {"io/tls"}},
     {"io/peer", {"io/loop", "io/monitor", "io/net", "io/tls"}},
     {"io/http", {"io/loop"}},
     {"io/grpc", {"io/http", "io/loop"}},
@@ -76,7 +77,8 @@ const std::vector<Part> kLayers{
      {"server/access", "server/console", "server/node", "server/options", "server/process",
       "server/requests", "server/streams"}},
     {"server/etcd",
-     {"server/access", "server/node", "server/process", "server/requests", "server/streams"}},
+     {"server/access", "server/node", "server/options", "server/process", "server/requests",
+      "server/streams"}},
     {"server/routes",
      {"server/access", "server/api", "server/etcd", "server/options", "server/process",
       "server/requests"}},
@@ -122,7 +124,7 @@ const std::vector<Library> kLibraries{
     {"<gtest/", {}},
     {"<rapidcheck", {}},
     {"<benchmark/", {}},
-    {"<yaml-cpp/", {}},
+    {"<yaml-cpp/", {"server"}},
 };
 
 bool contains(const Folders& folders, std::string_view folder) {

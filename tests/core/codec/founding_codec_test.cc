@@ -94,6 +94,11 @@ TEST(FoundingCodec, MatchesGoldenFiles) {
   }
 }
 
+TEST(FoundingCodec, ReadsProposalOfReleasedVersion) {
+  EXPECT_EQ(decode_founding_proposal(released_bytes("founding_codec", "proposal").at(0)),
+            proposal());
+}
+
 TEST(FoundingCodec, RefusesTruncatedAndDamagedFrames) {
   EXPECT_TRUE(refuses_all_damage(encode_founding_proposal(proposal()), decode_founding_proposal));
   for (const Request& example : requests()) {

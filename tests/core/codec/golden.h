@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
-#include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "tests/paths.h"
@@ -29,12 +29,14 @@ inline std::string hex_of(std::string_view bytes) {
   return hex;
 }
 
-// Returns the bytes that a released version wrote, or nullopt if this version writes the same
-// bytes.
-inline std::optional<Bytes> released_bytes(const std::string& target, const std::string& name) {
-  std::ifstream file(golden_path(target, "b692051-" + name), std::ios::binary);
-  if (!file) return std::nullopt;
-  return Bytes::copy_of(std::string(std::istreambuf_iterator<char>(file), {}));
+// Returns the bytes of each released version that wrote others than this version does.
+inline std::vector<Bytes> released_bytes(const std::string& target, const std::string& name) {
+  std::vector<Bytes> all;
+  for (const char* release : {"b692051-", "1642853-"}) {
+    std::ifstream file(golden_path(target, release + name), std::ios::binary);
+    if (file) all.push_back(Bytes::copy_of(std::string(std::istreambuf_iterator<char>(file), {})));
+  }
+  return all;
 }
 
 // Checks that the bytes equal the golden file: earlier versions store and send these bytes, and

@@ -69,10 +69,10 @@ TEST(JoiningCodec, RoundTrips) {
 TEST(JoiningCodec, ReadsFramesOfReleasedVersions) {
   std::size_t count = 0;
   for (const Request& example : requests()) {
-    const auto released = released_bytes("joining_codec", example.name);
-    if (!released) continue;
-    ++count;
-    EXPECT_EQ(decode_join_request(*released), example.request) << example.name;
+    for (const Bytes& released : released_bytes("joining_codec", example.name)) {
+      ++count;
+      EXPECT_EQ(decode_join_request(released), example.request) << example.name;
+    }
   }
   EXPECT_GT(count, 0U);
 }

@@ -162,10 +162,10 @@ TEST(MessageCodec, MatchesGoldenFiles) {
 TEST(MessageCodec, ReadsFramesOfReleasedVersions) {
   std::size_t count = 0;
   for (const Example& example : examples()) {
-    const auto released = released_bytes("message_codec", example.name);
-    if (!released) continue;
-    ++count;
-    EXPECT_EQ(decode(*released), message_of(example.body)) << example.name;
+    for (const Bytes& released : released_bytes("message_codec", example.name)) {
+      ++count;
+      EXPECT_EQ(decode(released), message_of(example.body)) << example.name;
+    }
   }
   EXPECT_GT(count, 0U);
 }

@@ -160,7 +160,7 @@ TEST(CommandCodec, RefusesUnknownReasonAndViewWithInvalidKey) {
 
 TEST(CommandCodec, ReadsCommandsOfReleasedVersions) {
   const auto released = [](const char* name) {
-    return decode_command(codec::released_bytes("command", name).value());
+    return decode_command(codec::released_bytes("command", name).at(0));
   };
   EXPECT_EQ(released("put"), Command(example_put()));
   EXPECT_EQ(released("expire_leases"), Command(ExpireLeases{9, {LeaseId(4), LeaseId(5)}}));

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "core/kv/store.h"
+#include "core/storage/snapshot_codec.h"
+
+namespace anchor::io {
+
+// The buckets with what etcd has no place for (docs/reference/data-format.md). etcd ignores them.
+inline constexpr std::string_view kAnchorBucket = "anchor";
+inline constexpr std::string_view kAnchorLeasesBucket = "anchorLeases";
+// The keys in the first: a snapshot of anchor without keys and leases, and the next lease's id.
+inline constexpr std::string_view kAnchorStateKey = "state";
+inline constexpr std::string_view kAnchorNextLeaseKey = "nextLease";
+
+// Writes a state as a snapshot of etcd: a bbolt database, followed by its SHA-256. The history is
+// left out. Any thread may use it.
+class EtcdSnapshotWriter {
+ public:
+  // Sorts the keys by revision, which takes time, and eight bytes for each.
+  EtcdSnapshotWriter(const storage::SnapshotMeta& meta, kv::Store store);
+  ~EtcdSnapshotWriter();
+
+  // Returns the size of the database that next() has not returned yet.
+  std::uint64_t remaining_bytes() const;
+  // Returns the next piece, of at most 256 KiB. The last is the hash alone; then the result is
+  // empty.
+  std::string next();
+
+ private:
+  struct Parts;
+  std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace anchor::io

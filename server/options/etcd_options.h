@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/base/result.h"
+#include "server/options/etcd_flags.h"
+#include "server/options/options_file.h"
+
+namespace anchor::server {
+
+struct TranslatedFlags {
+  std::vector<ChosenOption> chosen;  // one for each of anchor's options
+  std::vector<std::string> notes;
+};
+
+// Translates etcd's flags into anchor's options. Fails for a flag that would change security or
+// meaning, and has no counterpart.
+Result<TranslatedFlags> translate_etcd_flags(const EtcdFlags& flags);
+
+}  // namespace anchor::server

@@ -1,0 +1,193 @@
+// Snapshots in etcd's format, written and read again. tests/etcd has etcd itself read them.
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cli/data/etcd_access.h"
+#include "cli/data/etcd_database.h"
+#include "core/base/random.h"
+#include "core/raft/configuration.h"
+#include "io/etcd/bolt_writer.h"
+#include "io/etcd/etcd_rights.h"
+#include "io/etcd/etcd_snapshot.h"
+#include "io/tls/secrets.h"
+#include "tests/core/kv/sample_users.h"
+
+namespace anchor::cli::etcd_format_test {
+namespace {
+
+using Records = std::vector<io::BoltWriter::Record>;
+using Buckets = std::map<std::string, Records>;
+
+std::string database_of(const Buckets& buckets) {
+  std::vector<io::BoltWriter::Bucket> all;
+  for (const auto& [name, records] : buckets)
+    all.push_back(io::BoltWriter::bucket_of(name, records));
+  io::BoltWriter writer(std::move(all));
+  std::string file;
+  while (writer.append_next(file)) {
+  }
+  EXPECT_EQ(file.size(), writer.size_bytes());
+  return file;
+}
+
+Records records_in(const std::string& file, const std::string& bucket) {
+  Records records;
+  EXPECT_TRUE(Bolt::open(file).value().for_each(bucket, [&](auto key, auto value) {
+    records.push_back({std::string(key), std::string(value)});
+    return Result<void>();
+  }));
+  return records;
+}
+
+std::string snapshot_of(const kv::Store& store) {
+  const auto members = std::make_shared<const raft::Configuration>(
+      raft::founding_configuration({{.id = raft::ServerId("n1")}}));
+  io::EtcdSnapshotWriter writer(
+      {raft::ClusterId(7), {raft::Index(9), raft::Term(2)}, raft::Index(1), members}, store);
+  std::string file;
+  for (std::string piece = writer.next(); !piece.empty(); piece = writer.next()) {
+    EXPECT_LE(piece.size(), 256U << 10);
+    file += piece;
+  }
+  const std::size_t pages = file.size() - 32;
+  EXPECT_EQ(file.substr(pages), io::sha256(file.substr(0, pages)));
+  return file;
+}
+
+// Returns the file as it is after etcd has restored it.
+std::string used_by_etcd(const std::string& file) {
+  Buckets buckets{{"members", {{"1", "{}"}}}};
+  for (const char* name :
+       {"key", "meta", "lease", "auth", "authUsers", "authRoles", "anchor", "anchorLeases"})
+    buckets[name] = records_in(file, name);
+  return database_of(buckets);
+}
+
+Result<kv::Store> imported(const std::string& file, KeySet::Renaming renaming = {}) {
+  KeySet keys(std::move(renaming));
+  EXPECT_TRUE(read_etcd(Bolt::open(file).value(), keys));
+  return keys.to_store(keys.origin() ? keys.origin()->settings : kv::Settings{.feature_level = 5});
+}
+
+TEST(BoltWriter, KeepsRecordsOfAllSizes) {
+  Random random(1);
+  for (const std::size_t count : {0, 1, 2, 3, 100, 20'000}) {
+    Records records;
+    for (std::size_t i = 0; i < count; ++i) {
+      const std::size_t longest = random.next() % 50 == 0 ? 30'000 : 300;
+      records.push_back({std::to_string(100'000 + i) + std::string(random.next() % longest, 'k'),
+                         std::string(random.next() % longest, 'v')});
+    }
+    const Records read = records_in(database_of({{"a", {}}, {"b", records}}), "b");
+    EXPECT_TRUE(std::ranges::equal(read, records, [](const auto& a, const auto& b) {
+      return a.key == b.key && a.value == b.value;
+    })) << count;
+  }
+}
+
+class EtcdFormat : public testing::Test {
+ protected:
+  EtcdFormat() {
+    using kv::by, kv::kAdmin, kv::kAnna;
+    const Bytes value = Bytes::copy_of("value");
+    for (const kv::Command& command :
+         {by(kAdmin, kv::ChangeSettings{{{"feature_level", 5}, {"session_count", 77}}}),
+          by(kAdmin, kv::ChangeAccess{kv::ChangeUser{"anna", {}, bcrypt_}}),
+          by(kAdmin, kv::ChangeAccess{kv::ChangeUser{"bert", {}, "scrypt"}}),
+          by(kAnna, kv::GrantLease{1500ms}), by(kAnna, kv::OpenSession{}),
+          by(kAnna, kv::Put{"a2", value, kv::Always{}, false, kv::LeaseId(1)}),
+          by(kAnna, kv::Put{"a1", value, kv::Always{}, false, {}, 5s}),
+          by(kAnna, kv::Put{"a3", value, kv::Always{}}), by(kAnna, kv::Put{"a3", {}, kv::Always{}}),
+          by(kAnna, kv::Put{"a3", Bytes::copy_of(std::string(600'000, 'x')), kv::Always{}}),
+          by(kAnna, kv::Put{"a4", value, kv::Always{}}),
+          by(kAnna, kv::Delete{"a4", kv::Always{}})}) {
+      store_.apply(command);
+    }
+  }
+
+  const std::string bcrypt_ = "$2a$04$" + std::string(53, 'x');
+  kv::Store store_ = kv::with_users();
+};
+
+TEST_F(EtcdFormat, RestoresAllButTheHistory) {
+  const kv::Store restored = imported(snapshot_of(store_)).value();
+  EXPECT_EQ(restored.tree().size(), 3U);
+  store_.skip_ahead(0);
+  EXPECT_EQ(restored.digest(), store_.digest());
+  EXPECT_EQ(restored.sessions().next_id(), kv::SessionId(2));
+}
+
+TEST_F(EtcdFormat, LastRecordHasRevisionOfTheLastDelete) {
+  const std::string last = records_in(snapshot_of(store_), "key").back().key;
+  EXPECT_EQ(big_endian_number(last), store_.revision().value());
+  EXPECT_TRUE(last.ends_with('t'));
+}
+
+TEST_F(EtcdFormat, TokensDoNotReturnAfterEtcdHasUsedTheFile) {
+  const kv::Store back = imported(used_by_etcd(snapshot_of(store_))).value();
+  EXPECT_TRUE(back.access().enabled());
+  EXPECT_FALSE(back.access().find_token(kv::token_hash('a')));
+  EXPECT_EQ(back.access().find_user("anna")->password->hash, bcrypt_);
+  EXPECT_FALSE(back.access().find_user("bert")->password);
+  EXPECT_EQ(*back.access().roles().at("app"), *store_.access().roles().at("app"));
+  EXPECT_EQ(back.revision(), store_.revision());
+  EXPECT_EQ(back.find("a2")->fields(), store_.find("a2")->fields());
+  EXPECT_EQ(back.leases().find(kv::LeaseId(1))->ttl, 2s);
+}
+
+TEST_F(EtcdFormat, WarningNamesUsersThatEtcdWouldRefuse) {
+  const std::string warning = io::etcd_password_warning(store_.access());
+  EXPECT_TRUE(warning.contains("passwords of these users: bert.")) << warning;
+  EXPECT_TRUE(warning.contains("tokens of these users: admin, anna")) << warning;
+  EXPECT_EQ(io::etcd_password_warning({}), "");
+}
+
+TEST_F(EtcdFormat, LeasesLoseTheirOwnersWithTheUsers) {
+  const std::string file = snapshot_of(store_);
+  KeySet keys({});
+  keys.leave_out_users();
+  ASSERT_TRUE(read_etcd(Bolt::open(file).value(), keys));
+  EXPECT_TRUE(keys.access()->users().empty());
+  EXPECT_EQ(keys.leases().find(kv::LeaseId(1))->owner, kv::kUnknownHolder);
+}
+
+TEST_F(EtcdFormat, RenamedKeysDoNotFitTheRoles) {
+  EXPECT_TRUE(
+      imported(snapshot_of(store_), {.prefix = "x/"}).error().message.contains("--without-users"));
+}
+
+TEST(EtcdUsers, WhatDoesNotFitIsAnError) {
+  const auto error_for = [](const Buckets& buckets) {
+    const std::string file = database_of(buckets);
+    return read_etcd_users(Bolt::open(file).value()).error().message;
+  };
+  EXPECT_TRUE(error_for({{"authUsers", {{"two words", ""}}}}).contains("user 'two words'"));
+  EXPECT_TRUE(error_for({{"authRoles", {{"a/b", ""}}}}).contains("role 'a/b'"));
+  EXPECT_TRUE(error_for({{"authUsers", {{"a", "\x12\x01x"}}}}).contains("bcrypt"));
+  EXPECT_TRUE(error_for({{"authUsers", {{"a", "\x1a\x01x"}}}}).contains("no role 'x'"));
+  EXPECT_TRUE(
+      error_for({{"auth", {{"authEnabled", "\x01"}}}}).contains("no user with the role root"));
+}
+
+TEST(EtcdUsers, PasswordThatEtcdRefusesIsDropped) {
+  const std::string record = "\x12\x3c$2a$04$" + std::string(53, 'x') + "\x22\x02\x08\x01";
+  const std::string file = database_of({{"authUsers", {{"a", record}}}});
+  EXPECT_FALSE(read_etcd_users(Bolt::open(file).value())->find_user("a")->password);
+}
+
+TEST(EtcdUsers, PasswordsThatBcryptWouldCutShortGetAnotherHash) {
+  const std::string hash = io::hash_password_for_etcd("secret").value();
+  EXPECT_TRUE(hash.starts_with("$2a$10$") && io::is_bcrypt_hash(hash));
+  EXPECT_EQ(io::verify_password("secret", hash), true);
+  EXPECT_EQ(io::verify_password(std::string("secret\0x", 8), hash), false);
+  const std::string longer(73, 'x');
+  EXPECT_EQ(io::verify_password(longer + "y", io::hash_password_for_etcd(longer).value()), false);
+  EXPECT_FALSE(io::is_bcrypt_hash("$2a$15$" + hash.substr(7)));
+}
+
+}  // namespace
+}  // namespace anchor::cli::etcd_format_test

@@ -1,0 +1,158 @@
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <string>
+#include <vector>
+
+#include "server/etcd/auto_compaction.h"
+#include "server/options/options.h"
+#include "tests/io/temporary_directory.h"
+
+namespace anchor::server::etcd_options_test {
+namespace {
+
+using Words = std::vector<std::string>;
+
+std::expected<Options, Exit> parse(Words words, const Environment& environment = {}) {
+  words.insert(words.begin(), "/usr/local/bin/etcd");
+  return parse_options(words, environment);
+}
+
+std::string refusal(const Words& words, const Environment& environment = {}) {
+  const auto options = parse(words, environment);
+  return options ? "accepted" : options.error().text;
+}
+
+std::expected<Options, Exit> parse_file(const std::string& text, Words words = {}) {
+  const io::TemporaryDirectory directory;
+  std::ofstream(directory.path_of("etcd.yml")) << text;
+  words.push_back("--config-file=" + directory.path_of("etcd.yml"));
+  return parse(words);
+}
+
+TEST(EtcdOptions, HaveEtcdsDefaults) {
+  const Options options = parse({}).value();
+  EXPECT_TRUE(options.id == "default" && options.dir == "default.etcd");
+  EXPECT_TRUE(options.advertise == "localhost:2380" && options.http_advertise == "localhost:2379");
+  EXPECT_TRUE(options.election_timeout == 1s && options.heartbeat_interval == 100ms);
+  EXPECT_EQ(options.founders, Words{"default"});
+  EXPECT_TRUE(options.notes.empty() && !options.tls.enabled());
+}
+
+TEST(EtcdOptions, EachNameIgnoresTheOthersVariables) {
+  const Environment both{{"ETCD_NAME", "e"}, {"ANCHOR_ID", "a"}, {"ANCHOR_TLS_CERT", "x"}};
+  EXPECT_EQ(parse({}, both)->id, "e");
+  EXPECT_EQ(parse({"-name", "flag"}, both)->id, "flag");
+  EXPECT_EQ(parse_options({"anchor", "etcd"}, both)->id, "e");
+  EXPECT_EQ(parse_options({"anchor"}, {{"ETCD_DATA_DIR", "e"}, {"ANCHOR_ID", "a"}})->dir,
+            "./data/a");
+  EXPECT_EQ(parse({}, {{"ETCD_NAME", ""}, {"ETCD_PORT", "tcp://10.0.0.1:2379"}})->notes, Words());
+}
+
+TEST(EtcdOptions, ExistingClusterIsOnlyJoined) {
+  const Words flags{"--name=b", "--initial-advertise-peer-urls=http://B:1,http://127.0.0.1:1",
+                    "--initial-cluster=a=http://a:1,b=http://127.0.0.1:1,b=http://B:1,=http://c:1"};
+  EXPECT_EQ(parse(flags)->bootstrap_expect, 2);
+  const Options options = parse(flags, {{"ETCD_INITIAL_CLUSTER_STATE", "existing"}}).value();
+  EXPECT_TRUE(!options.bootstrap_expect && options.founders.empty());
+  EXPECT_EQ(options.peers, (Words{"a:1", "b:1"}));
+  EXPECT_EQ(options.advertise, "b:1");
+  EXPECT_TRUE(refusal({"--initial-cluster=a=http://a:1"}).contains("lacks this member, 'default'"));
+}
+
+TEST(EtcdOptions, TuningGetsOneNote) {
+  const Options options = parse({"--snapshot-count", "5", "--experimental-initial-corrupt-check",
+                                 "--feature-gates=InitialCorruptCheck=true", "--proxy=off"})
+                              .value();
+  ASSERT_EQ(options.notes.size(), 1U);
+  EXPECT_TRUE(
+      options.notes[0].ends_with("--initial-corrupt-check, --snapshot-count, --feature-gates"));
+}
+
+TEST(EtcdOptions, WhatChangesSecurityOrMeaningIsRefused) {
+  for (const char* flag :
+       {"--auto-tls", "--force-new-cluster", "--peer-cert-allowed-cn=a", "--client-crl-file=a",
+        "--wal-dir=a", "--auth-token=jwt", "--enable-v2", "--tls-min-version=TLS1.3",
+        "--feature-gates=New=true", "--max-request-bytes=10485760", "--max-txn-ops=5000",
+        "--quota-backend-bytes=-1", "--listen-client-urls=unix://a:1", "--misspelt",
+        "--initial-cluster=", "--initial-cluster-state="}) {
+    const std::string_view word(flag);
+    EXPECT_TRUE(refusal({flag}).contains(word.substr(0, word.find('=')))) << refusal({flag});
+  }
+}
+
+TEST(EtcdOptions, EachPortHasItsOwnCertificates) {
+  Words flags{"--listen-client-urls=https://a:1,http://b:1", "--cert-file=c", "--key-file=k"};
+  EXPECT_TRUE(parse(flags)->tls.for_clients() && !parse(flags)->tls.for_peers());
+  EXPECT_EQ(parse(flags)->tls.client_auth, ClientAuth::kNone);
+  EXPECT_TRUE(refusal(flags, {{"ETCD_CLIENT_CERT_AUTH", "1"}}).contains("--trusted-ca-file"));
+  flags.emplace_back("--trusted-ca-file=ca");
+  EXPECT_EQ(parse(flags)->tls.client_auth, ClientAuth::kVerify);
+  EXPECT_EQ(parse(flags, {{"ETCD_CLIENT_CERT_AUTH", "true"}})->tls.client_auth,
+            ClientAuth::kRequire);
+  flags.insert(flags.end(),
+               {"--listen-peer-urls=https://a:2", "--initial-advertise-peer-urls=https://a:2",
+                "--peer-cert-file=pc", "--peer-key-file=pk"});
+  EXPECT_TRUE(refusal(flags).contains("--peer-trusted-ca-file"));
+  EXPECT_EQ(parse(flags, {{"ETCD_PEER_TRUSTED_CA_FILE", "pca"}})->tls.peer_ca, "pca");
+  EXPECT_TRUE(refusal({"--listen-client-urls=https://a:1"}).contains("--cert-file"));
+}
+
+TEST(EtcdOptions, CompactionIsInHoursOrRevisions) {
+  EXPECT_EQ(parse({"--auto-compaction-retention=2"})->etcd_limits.compaction_age, 7200s);
+  EXPECT_EQ(parse({"--auto-compaction-retention=5m"})->etcd_limits.compaction_age, 300s);
+  EXPECT_EQ(parse({"--auto-compaction-retention=2", "--auto-compaction-mode=revision"})
+                ->etcd_limits.compaction_revisions,
+            2U);
+}
+
+TEST(EtcdOptions, FileReplacesFlags) {
+  const Options options = parse_file(R"(
+name: 'm1'
+wal-dir:
+proxy: 'off'
+log-outputs: [stderr]
+quota-backend-bytes: 0
+experimental-watch-progress-notify-interval: 2000000000
+listen-client-urls: https://0.0.0.0:2379
+client-transport-security:
+  cert-file: c
+  key-file: k
+  auto-tls: false
+)",
+                                     {"--data-dir=other"})
+                              .value();
+  EXPECT_TRUE(options.dir == "m1.etcd" && options.tls.key == "k" && options.first_settings.empty());
+  EXPECT_EQ(options.etcd_limits.progress_interval, 2s);
+  EXPECT_EQ(options.http_advertise, "127.0.0.1:2379");
+  EXPECT_TRUE(options.notes.front().contains("replaces --data-dir"));
+  EXPECT_TRUE(parse_file("\npeer-transport-security: {allowed-cn: [a]}")
+                  .error()
+                  .text.contains("line 2: allowed-cn"));
+  EXPECT_TRUE(parse_file("nmae: a").error().text.contains("'nmae' is not a key"));
+  EXPECT_TRUE(parse_file("name: [a").error().text.contains("line 1"));
+}
+
+TEST(EtcdOptions, PrintedConfigurationGivesTheSameOptions) {
+  const Exit printed = parse({"--name=a", "--max-txn-ops=500", "--print-config"}).error();
+  ASSERT_EQ(printed.code, 0);
+  const io::TemporaryDirectory directory;
+  std::ofstream(directory.path_of("a.toml")) << printed.text;
+  const Options options =
+      parse_options({"anchor", "--config", directory.path_of("a.toml")}, {}).value();
+  EXPECT_TRUE(options.id == "a" && options.tls.peer_identity == PeerIdentity::kHost);
+  EXPECT_EQ(options.etcd_limits.transaction_operations, 500U);
+  EXPECT_EQ(io::texts_of(options.listen_client_urls), Words{"http://localhost:2379"});
+}
+
+TEST(AutoCompaction, KeepsAtLeastTheGivenTime) {
+  etcd::AutoCompaction compaction({.compaction_age = 100s});
+  for (std::uint64_t second = 0; second < 300; ++second) {
+    const auto due = compaction.due(Instant(second * 1s), kv::Revision(second));
+    EXPECT_EQ(due, second >= 100 && second % 10 == 0 ? std::optional(kv::Revision(second - 100))
+                                                     : std::nullopt);
+  }
+}
+
+}  // namespace
+}  // namespace anchor::server::etcd_options_test
