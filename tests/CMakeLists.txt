@@ -147,6 +147,7 @@ anchor_script_test(monitoring.rules monitoring/rules.sh OTHER_PROGRAMS)
 anchor_script_test(monitoring.scrape monitoring/scrape.sh OTHER_PROGRAMS)
 anchor_script_test(proxies proxies/run.sh OTHER_PROGRAMS NEEDS slow_disk)
 anchor_script_test(etcd.etcdctl etcd/etcdctl.sh OTHER_PROGRAMS)
+anchor_script_test(etcd.in_place etcd/in_place.sh OTHER_PROGRAMS)
 anchor_script_test(etcd.gateway etcd/gateway.sh OTHER_PROGRAMS)
 anchor_script_test(etcd.go_clients etcd/go_clients.sh OTHER_PROGRAMS)
 anchor_script_test(console.browser console/run.sh OTHER_PROGRAMS SERIAL

@@ -17,6 +17,7 @@ normalize() {
     s/"(cluster_id|member_id|raft_term|ClusterID|MemberID|RaftTerm)"( ?: ?)[1-9][0-9]*/"\1"\2N/g
     s/("(ID|lease|Lease)" ?: ?)[0-9]{10,}/\1N/g
     s/\b0*[1-9a-f][0-9a-f]{7,15}\b/ID/g
+    s/ +ID\b/ ID/g
     s/(remaining\(|"ttl":|"TTL" : )5[0-9]{2}/\1600/'
 }
 
@@ -294,6 +295,111 @@ maintenance() {
   run put with user --user name:password
 }
 
+members() {
+  local id leader urls=http://$network.8:$peer_port
+  leader=$(ctl endpoint status --cluster | awk -F', ' '$5 == "true" { print $2 }')
+  run member add bad --peer-urls nonsense
+  run_for_form member add new --learner --peer-urls "$urls" | sed '/ETCD_INITIAL_CLUSTER=/s/=.*//'
+  id=$(ctl member list | awk -F', ' '$2 == "unstarted" { print $1 }')
+  ctl member list | grep unstarted
+  # etcd derives an id from the URLs and the current second.
+  sleep 1
+  run member add again --learner --peer-urls "$urls"
+  run member promote "$id"
+  run member promote "$leader"
+  endpoint=$(ctl endpoint status --cluster 2>/dev/null |
+    awk -F', ' '$5 == "true" { print $1 }') || true
+  run move-leader "$id"
+  run move-leader "$leader"
+  # In etcd 3.4, an update also ends the role of a learner.
+  run member update "$id" --peer-urls "${urls%.*}.9:$peer_port"
+  ctl member list | grep -o "unstarted, , ${urls%.*}.9:$peer_port"
+  run member update 1234 --peer-urls "$urls"
+  run member remove "$id"
+  run member remove "$id"
+  run member promote "$id"
+  for format in simple table; do run_for_form endpoint hashkv -w "$format"; done
+}
+
+snapshots() {
+  run snapshot save saved.db | grep -v '^{"level'
+  run_for_form snapshot status saved.db
+  run snapshot restore saved.db --data-dir restored | grep -v '^{"level\|^[0-9-]* [0-9:.]* '
+  ls restored/member
+  run version
+  run migrate --data-dir absent 2>&1 | tail -n 1
+  ctl completion bash | md5sum
+}
+
+roles() {
+  run role add root
+  run role add app
+  run role add app
+  run role add ''
+  run role grant-permission app read key
+  run role grant-permission app write app/ --prefix
+  run role grant-permission app readwrite a b
+  run role grant-permission app read z --from-key
+  run role grant-permission app readwrite key
+  run role grant-permission absent read key
+  run role get app
+  run role get app -w json
+  run role get absent
+  run role revoke-permission app a b
+  run role revoke-permission app a b
+  run role revoke-permission app z --from-key
+  run role get app
+  run role add brief
+  run role list
+  run role delete brief
+  run role delete brief
+}
+
+users() {
+  run user add root:secret
+  run user add root:secret
+  run user add anna:first
+  run user add nobody --no-password
+  run user grant-role root root
+  run user grant-role anna app
+  run user grant-role anna app
+  run user grant-role anna absent
+  run user grant-role absent app
+  run user get anna --detail
+  run user get absent
+  run user list
+  run user revoke-role nobody app
+  run user delete nobody
+  run user delete nobody
+  echo second | run user passwd anna --interactive=false
+}
+
+authentication() {
+  run auth enable --user root:secret
+  run put key 1
+  run put key 1 --user anna:first
+  run put key 1 --user anna:second
+  run put other 1 --user anna:second
+  run user get anna --user anna:second
+  run role get app --user anna:second
+  run user list --user anna:second
+  run user delete root --user root:secret
+  run user revoke-role root root --user root:secret
+  run user revoke-role anna app --user root:secret
+  run put key 2 --user anna:second
+  run auth disable --user anna:second
+  run auth disable --user root:secret
+  run put key 3
+}
+
+# With plain peer connections, only anchorctl can accept the risk.
+enable_without_tls() {
+  local endpoint=$network.1:$http_port
+  expect '.*accept plain connections.*--insecure-peers.*' run auth enable
+  ANCHOR_USER=root ANCHOR_PASSWORD=secret anchorctl -q auth enable --insecure-peers >/dev/null
+  etcdctl --endpoints "$REFERENCE_ENDPOINT" auth enable >/dev/null
+}
+
 shared_data() {
   local endpoint=$network.1:$etcd_port web=http://$network.2:$http_port revision
   revision=$(ctl put shared/a 'from etcdctl' -w json | jq .header.revision)
@@ -329,15 +435,25 @@ check_perf() {
   ctl check perf --load s --auto-compact --auto-defrag >perf.log 2>&1 || true
   expect 1 grep -c Throughput perf.log
   expect 0 grep -ci error perf.log
+  # This check reads the server's memory from etcd's series.
+  endpoint=$network.8:$etcd_port
+  anchor etcd --data-dir alone --listen-client-urls "http://$endpoint" \
+    --listen-peer-urls "http://$network.8:$peer_port" 2>alone.log &
+  await OK ctl put key value
+  expect '.*PASS: Approximate system memory used.*' ctl check datascale --load s
 }
 
 require etcd etcdctl jq
 start_both
 for group in puts gets deletes transactions watches compactions leases locks elections mirror \
-  maintenance; do
+  maintenance members snapshots; do
   side_by_side "$group"
 done
 expect 3 grep -c started <(etcdctl --endpoints "$ANCHOR_ENDPOINTS" member list)
 shared_data
 mirror_from_etcd
 [[ $long == false ]] || check_perf
+start_both
+for group in roles users; do side_by_side "$group"; done
+enable_without_tls
+login=root:secret side_by_side authentication

@@ -180,7 +180,8 @@ shape() {
 
 cluster() {
   shape /v3/cluster/member/list
-  shape /v3/maintenance/status
+  # etcd has these two fields from 3.6 on.
+  shape /v3/maintenance/status | grep -vE 'dbSizeQuota|storageVersion'
   # The header is missing before etcd 3.5.
   post /v3/maintenance/alarm '{"action":"GET"}' | sed -E 's/"header":\{[^}]*\}//'
 }
@@ -188,11 +189,11 @@ cluster() {
 only_anchor() {
   local endpoint=$network.1:$etcd_port port
   expect '.*"kvs":\[\{"key":"YQ==".*200 application/json' post /v3alpha/kv/range '{"key":<a>}'
-  expect '.*"code":12.*501 application/json' post /v3/cluster/member/add '{}'
+  expect '.*"code":12.*501 application/json' post /v3/maintenance/downgrade '{}'
   expect '.*"code":12.*501 application/json' post /v3/kv/unknown '{}'
   expect '.*"code":9.*400 application/json' post /v3/auth/authenticate '{}'
   for port in "$http_port" "$etcd_port"; do
-    expect '\{"etcdserver":"3.5.21","etcdcluster":"3.5.0"\}' \
+    expect '\{"etcdserver":"3.5.24","etcdcluster":"3.5.0"\}' \
       curl -fsS "http://$network.1:$port/version"
   done
   expect true jq -r '.health | strings' <(curl -fsS "http://$endpoint/health")

@@ -10,7 +10,7 @@ set -euo pipefail
 # shellcheck source=servers.sh
 source "$(dirname "$0")/servers.sh"
 readonly library=/usr/share/gocode/src/go.etcd.io/etcd/clientv3
-readonly api_tests='Test(Range|Txn|Compact|Watch|Lease|Cluster|Large|Kubernetes|Patroni)'
+readonly api_tests='Test(Range|Txn|Compact|Watch|Lease|Queue|Cluster|Large|Kubernetes|Patroni)'
 seed=${SEED:-1}
 [[ $long == false ]] || seed=${SEED:-$RANDOM}
 
@@ -133,6 +133,10 @@ start_both --io-threads 2
 run_tests TestDifferential
 run_tests "$api_tests|TestLoad"
 run_failure_tests
+
+echo "Snapshots"
+start_anchor
+run_tests TestSnapshot
 
 echo "At feature level 1"
 start_both --feature-level 1

@@ -89,7 +89,8 @@ side_by_side() {
   echo "$1: $(grep --text --count '^\$ ' "$1.anchor/output") commands print the same"
 }
 
+# With access control, $login must be NAME:PASSWORD.
 anchor_follower() {
-  etcdctl --endpoints "$ANCHOR_ENDPOINTS" endpoint status |
+  etcdctl --endpoints "$ANCHOR_ENDPOINTS" --user "${login:-}" endpoint status |
     awk -F', ' '$5 == "false" { follower = $1 } END { print follower }'
 }

@@ -37,7 +37,7 @@ carry_out() {
     ENV) variables+=("${words[@]}") ;;
     USER) user=$2 ;;
     VOLUME) volume=$2 ;;
-    ENTRYPOINT) mapfile -t entrypoint < <(jq --raw-output '.[]' <<<"$2") ;;
+    ENTRYPOINT | CMD) mapfile -t entrypoint < <(jq --raw-output '.[]' <<<"$2") ;;
     EXPOSE) ;;
     *) fail "$0 does not know the instruction $1; add it to carry_out" ;;
   esac
@@ -75,10 +75,17 @@ stop_container() {
   container=''
 }
 
-step "image: carry out the Dockerfile"
-while read -r -u 3 instruction rest; do
-  carry_out "$instruction" "$rest"
-done 3< <(grep -v -e '^#' -e '^$' "$repository/server/deploy/Dockerfile" | sed -z 's/\\\n//g')
+build_image() {
+  local instruction rest
+  step "image: carry out $1"
+  while read -r -u 3 instruction rest; do
+    carry_out "$instruction" "$rest"
+  done 3< <(grep -v -e '^#' -e '^$' "$repository/server/deploy/$1" | sed -z 's/\\\n//g')
+}
+
+build_image Dockerfile
+[[ ! -e $root/usr/bin/etcd && ! -L $root/usr/local/bin/etcd ]] ||
+  fail "the package takes the name etcd"
 [[ ! -e $root/usr/bin/systemctl ]] || fail "the image contains systemd"
 
 step "start, write, stop, start and read"
@@ -89,4 +96,9 @@ stop_container
 start_container
 prints hello in_container anchorctl --quiet --timeout 60s get greeting
 stop_container
+
+root=$work/etcd user=0:0 variables=()
+build_image Dockerfile.etcd
+in_root "$root" env "${variables[@]}" "${entrypoint[@]}" --version >"$work/version"
+grep -q '^etcd Version: 3' "$work/version" || fail "the variant's command is not anchor as etcd"
 step "image: passed"

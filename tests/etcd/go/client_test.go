@@ -102,6 +102,48 @@ func route(request any) (string, response) {
 		return "Maintenance/Defragment", &pb.DefragmentResponse{}
 	case *pb.AuthenticateRequest:
 		return "Auth/Authenticate", &pb.AuthenticateResponse{}
+	case *pb.MemberAddRequest:
+		return "Cluster/MemberAdd", &pb.MemberAddResponse{}
+	case *pb.MemberRemoveRequest:
+		return "Cluster/MemberRemove", &pb.MemberRemoveResponse{}
+	case *pb.MemberUpdateRequest:
+		return "Cluster/MemberUpdate", &pb.MemberUpdateResponse{}
+	case *pb.MemberPromoteRequest:
+		return "Cluster/MemberPromote", &pb.MemberPromoteResponse{}
+	case *pb.MoveLeaderRequest:
+		return "Maintenance/MoveLeader", &pb.MoveLeaderResponse{}
+	case *pb.HashKVRequest:
+		return "Maintenance/HashKV", &pb.HashKVResponse{}
+	case *pb.AuthEnableRequest:
+		return "Auth/AuthEnable", &pb.AuthEnableResponse{}
+	case *pb.AuthDisableRequest:
+		return "Auth/AuthDisable", &pb.AuthDisableResponse{}
+	case *pb.AuthUserAddRequest:
+		return "Auth/UserAdd", &pb.AuthUserAddResponse{}
+	case *pb.AuthUserGetRequest:
+		return "Auth/UserGet", &pb.AuthUserGetResponse{}
+	case *pb.AuthUserListRequest:
+		return "Auth/UserList", &pb.AuthUserListResponse{}
+	case *pb.AuthUserDeleteRequest:
+		return "Auth/UserDelete", &pb.AuthUserDeleteResponse{}
+	case *pb.AuthUserChangePasswordRequest:
+		return "Auth/UserChangePassword", &pb.AuthUserChangePasswordResponse{}
+	case *pb.AuthUserGrantRoleRequest:
+		return "Auth/UserGrantRole", &pb.AuthUserGrantRoleResponse{}
+	case *pb.AuthUserRevokeRoleRequest:
+		return "Auth/UserRevokeRole", &pb.AuthUserRevokeRoleResponse{}
+	case *pb.AuthRoleAddRequest:
+		return "Auth/RoleAdd", &pb.AuthRoleAddResponse{}
+	case *pb.AuthRoleGetRequest:
+		return "Auth/RoleGet", &pb.AuthRoleGetResponse{}
+	case *pb.AuthRoleListRequest:
+		return "Auth/RoleList", &pb.AuthRoleListResponse{}
+	case *pb.AuthRoleDeleteRequest:
+		return "Auth/RoleDelete", &pb.AuthRoleDeleteResponse{}
+	case *pb.AuthRoleGrantPermissionRequest:
+		return "Auth/RoleGrantPermission", &pb.AuthRoleGrantPermissionResponse{}
+	case *pb.AuthRoleRevokePermissionRequest:
+		return "Auth/RoleRevokePermission", &pb.AuthRoleRevokePermissionResponse{}
 	}
 	panic(fmt.Sprintf("no method takes a %T", request))
 }

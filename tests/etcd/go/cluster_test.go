@@ -42,7 +42,7 @@ func TestClusterStatusAndHeadersDescribeServer(t *testing.T) {
 		revision := c.revision()
 		s := c.status()
 		equal(t, "status", []any{s.Version, s.Leader, s.Header.Revision, s.IsLearner, s.Errors},
-			[]any{"3.5.21", leader, revision, false, "[]"})
+			[]any{"3.5.24", leader, revision, false, "[]"})
 		if s.DbSize <= 0 || s.DbSizeInUse <= 0 || s.RaftTerm == 0 || s.RaftAppliedIndex == 0 ||
 			s.RaftIndex < s.RaftAppliedIndex || s.Header.ClusterId == 0 {
 			t.Errorf("implausible status: %v", s)
@@ -99,9 +99,7 @@ func TestClusterWithoutAccessControlAcceptsClientsWithUser(t *testing.T) {
 func TestClusterAnswersUnimplementedForOtherMethods(t *testing.T) {
 	c := follower(t)
 	for _, method := range []string{
-		"etcdserverpb.KV/RangeStream", "etcdserverpb.Maintenance/Downgrade",
-		"etcdserverpb.Cluster/MemberAdd", "etcdserverpb.Auth/UserList", "v3lockpb.Lock/Lock",
-		"v3electionpb.Election/Campaign", "unknown.Service/Method",
+		"etcdserverpb.Maintenance/Hash", "etcdserverpb.Maintenance/Downgrade", "unknown.Service/Method",
 	} {
 		err := c.conn.Invoke(c.ctx, "/"+method, &pb.StatusRequest{}, &pb.StatusResponse{})
 		equal(t, method, status.Code(err), codes.Unimplemented)

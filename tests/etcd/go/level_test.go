@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -58,6 +59,16 @@ func TestOldLevelRefusesWriteWithLargeAnswer(t *testing.T) {
 	request.PrevKv = true
 	c.expectNeedsLevel4(request)
 	equal(t, "keys", len(c.get(getPrefix(p)).Kvs), 3)
+}
+
+func TestOldLevelRefusesChangesOfOperators(t *testing.T) {
+	for _, request := range []any{
+		&pb.MemberAddRequest{PeerURLs: []string{"http://127.0.0.1:1"}},
+		&pb.AuthUserAddRequest{Name: "a", Password: "b"}, &pb.AuthRoleAddRequest{Name: "a"},
+	} {
+		_, err := follower(t).call(request)
+		equal(t, describe(request), strings.Contains(fmt.Sprint(err), "feature level 5"), true)
+	}
 }
 
 // Raises the level, so it is the last test of its cluster.

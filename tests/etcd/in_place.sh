@@ -1,0 +1,293 @@
+#!/usr/bin/env bash
+# Runs anchor with etcd's command line, and with certificates as kubeadm makes them. Moves a
+# protected store from Debian's etcd to anchor and back.
+#
+#   tests/etcd/in_place.sh BUILD_DIRECTORY
+#
+# Member N is "mN" at $network.N.
+set -euo pipefail
+
+# shellcheck source=servers.sh
+source "$(dirname "$0")/servers.sh"
+unset ANCHOR_ENDPOINTS
+readonly metrics_port=23003 failures=etcd_network_peer_sent_failures_total
+export ETCDCTL_CACERT=ca.crt ETCDCTL_CERT=client.crt ETCDCTL_KEY=client.key
+export ETCDCTL_COMMAND_TIMEOUT=60s ETCDCTL_DIAL_TIMEOUT=60s
+program=(anchor etcd)
+
+# certify NAME [OPENSSL_OPTION...]
+certify() {
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" \
+    -keyout "$1.key" -out "$1.crt" -days 365 "${@:2}" 2>>openssl.log
+}
+
+create_certificates() {
+  local n name signed=(-CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE)
+  certify ca
+  certify client "${signed[@]}" -addext extendedKeyUsage=clientAuth
+  for n in 1 2 3 4; do
+    for name in "server$n" "peer$n"; do
+      certify "$name" "${signed[@]}" -addext extendedKeyUsage=serverAuth,clientAuth \
+        -addext "subjectAltName=IP:$network.$n"
+    done
+  done
+}
+
+peer_url() { echo "https://$network.$1:$peer_port"; }
+
+# run_member N STATE "MEMBER..." [FLAG...]: replaces this shell by the server.
+run_member() {
+  local n=$1 cluster='' each host=$network.$1
+  for each in $3; do cluster+=${cluster:+,}m$each=$(peer_url "$each"); done
+  exec "${program[@]}" --name "m$n" --data-dir "m$n" --initial-cluster "$cluster" \
+    --initial-cluster-state "$2" --{listen,initial-advertise}-peer-urls="$(peer_url "$n")" \
+    --listen-client-urls "https://$host:$etcd_port,http://$host:$http_port" \
+    --advertise-client-urls "https://$host:$etcd_port" \
+    --listen-metrics-urls "http://$host:$metrics_port" \
+    --cert-file "server$n.crt" --key-file "server$n.key" --trusted-ca-file ca.crt \
+    --client-cert-auth \
+    --peer-cert-file "peer$n.crt" --peer-key-file "peer$n.key" --peer-trusted-ca-file ca.crt \
+    --peer-client-cert-auth --election-timeout 500 --heartbeat-interval 50 "${@:4}"
+}
+start_member() {
+  run_member "$@" 2>>"m$1.log" &
+  server_pids[$1]=$!
+}
+refused_start() { (run_member "$@") 2>&1; }
+
+ctl() { etcdctl --endpoints "https://$network.$1:$etcd_port" "${@:2}" 2>&1; }
+probe() { curl -sS --max-time 60 -w ' %{http_code}' "http://$network.$1:$metrics_port$2"; }
+await_ready() { for n; do await 'ok. 200' probe "$n" /readyz; done; }
+await_log() { await '[1-9][0-9]*' grep -c "$2" "m$1.log"; }
+id_of() { ctl 1 member list | awk -F', ' -v url="$(peer_url "$1")" '$4 == url { print $1 }'; }
+series() {
+  probe "$1" /metrics | awk -v name="$2" 'index($1, name) == 1 { sum += $2 } END { print sum }'
+}
+
+probes_and_metrics() {
+  local name plain=http://$network.1:$http_port secure=https://$network.1:$etcd_port
+  expect '\[\+\]serializable_read ok.ok. 200' probe 1 '/livez?verbose'
+  expect '\[\+\]data_corruption ok.\[\+\]non_learner ok.ok. 200' \
+    probe 1 '/readyz?verbose&exclude=linearizable_read&exclude=serializable_read'
+  expect '\{"health":"true","reason":""\} 200' probe 1 /health
+  for name in /readyz/unknown /kv/a /status /v3/kv/range /version; do
+    expect '.* 404' probe 1 "$name"
+  done
+  expect OK ctl 1 put key value
+  expect '.*not found.*' ctl 1 lease revoke 1
+  for name in etcd_server_{has_leader,leader_changes_seen_total,quota_backend_bytes} \
+    etcd_server_proposals_{committed,applied}_total etcd_mvcc_db_total_size_in_{,use_in_}bytes \
+    etcd_network_{peer,client_grpc}_{sent,received}_bytes_total process_resident_memory_bytes \
+    etcd_network_peer_round_trip_time_seconds_bucket etcd_disk_wal_fsync_duration_seconds_bucket \
+    grpc_server_{started_total,handling_seconds_bucket} \
+    'grpc_server_handled_total{grpc_code="NotFound"'; do
+    subject=$name await '[1-9][0-9.e+]*' series 1 "$name"
+  done
+  # A plain listener needs no certificate, as in etcd.
+  expect value curl -sS "$plain/kv/key"
+  expect '.*no certificate.*' curl -sS --cacert ca.crt "$secure/v3/kv/range" -d '{"key":"YQ=="}'
+}
+
+limits() {
+  local revision
+  expect '.*request is too large' ctl 1 put large "$(printf '%100000d' 0)"
+  expect 'SUCCESS.*' ctl 1 txn < <(echo && seq -f 'put many/%g v' 300 && printf '\n\n')
+  revision=$(ctl 1 put key newer -w json | jq .header.revision)
+  await '.*has been compacted' ctl 1 get key --rev $((revision - 1))
+}
+
+# m3 misses the entries that add m4, which then leads.
+growth() {
+  local id
+  start_member 4 existing '1 4'
+  await_log 4 "run 'etcdctl member add m4"
+  kill_server 4
+  kill_server 3
+  ctl 1 member add m4 --learner --peer-urls "$(peer_url 4)" >/dev/null
+  id=$(id_of 4)
+  start_member 4 existing '1 4'
+  await "$id, started, m4, $(peer_url 4), https://$network.4:$etcd_port, true" member 4
+  await '.*\[-\]non_learner failed.* 503' probe 4 /readyz
+  await '[1-9][0-9]*' unsent
+  await 'Member .* promoted.*' ctl 1 member promote "$id"
+  await 'Leadership transferred.*' etcdctl move-leader "$id" --endpoints \
+    "https://$network.1:$etcd_port,https://$network.2:$etcd_port"
+  start_member 3 new '1 2 3' --quota-backend-bytes 5000000
+  await_ready 3
+  expect "[^,]*, $id, .*, true, false, .*" ctl 4 endpoint status
+  await_log 3 'anchorctl settings quota_bytes=5000000'
+  await 'Member .* removed.*' ctl 4 member remove "$id"
+  await '.*removed.* 503' probe 4 /readyz
+  kill_server 4
+}
+unsent() { echo $(($(series 1 "$failures") + $(series 2 "$failures"))); }
+member() { ctl 1 member list | grep "m$1,"; }
+
+# m3 misses the replacement of m1 by m4, and then is needed for a majority.
+missed_replacement() {
+  local old
+  old=$(id_of 1)
+  kill_server 3
+  ctl 1 member add m4 --peer-urls "$(peer_url 4)" >/dev/null
+  start_member 4 existing '1 4'
+  await_ready 4
+  await 'Member .* removed.*' ctl 2 member remove "$old"
+  await OK ctl 4 put key replaced
+  kill_server 1
+  kill_server 2
+  start_member 3 existing '1 2 3'
+  await_log 3 'restart the receiver with it in --initial-cluster'
+  kill_server 3
+  start_member 3 existing '2 3 4'
+  await 'key.replaced' ctl 3 get key
+}
+
+call_peer_port_as() {
+  curl -s --cacert ca.crt --cert "$1.crt" --key "$1.key" "$(peer_url 1)/members" >/dev/null || true
+}
+
+strangers() {
+  call_peer_port_as client
+  await_log 1 "'client' has the wrong key usage"
+  # This is what an etcd asks first.
+  call_peer_port_as peer2
+  await_log 1 'cannot mix etcd and anchor'
+  rm -r m4
+  certify any -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE \
+    -addext "subjectAltName=IP:$network.4"
+  expect '.*wrong key usage.*' \
+    refused_start 4 existing '1 4' --peer-cert-file any.crt --peer-key-file any.key
+  expect '.*names only this server.*' refused_start 4 existing 4
+}
+
+loss_of_quorum() {
+  kill_server 4
+  await '\{"health":"false","reason":"RAFT NO LEADER"\} 503' probe 3 /health
+  expect '.*"true".* 200' probe 3 '/health?exclude=NOSPACE&serializable=true'
+  expect '.*\[-\]linearizable_read failed.* 503' probe 3 /readyz
+  expect 'ok. 200' probe 3 '/readyz?exclude=linearizable_read'
+  expect 'ok. 200' probe 3 /livez
+  expect '.*Snapshot saved.*' ctl 3 snapshot save alone.db
+  kill_server 3
+  rm -r m[1234]
+}
+
+# etcdctl 3.4 must not present a certificate together with a password.
+as() {
+  env -u ETCDCTL_CACERT -u ETCDCTL_CERT -u ETCDCTL_KEY \
+    etcdctl --endpoints "$network.1:$http_port" --user "$@" 2>&1
+}
+stored() { as root:secret get '' --prefix -w json | jq -c '.header.revision, .kvs[]'; }
+
+fill_etcd() {
+  program=(etcd --unsafe-no-fsync)
+  start_member 1 new 1
+  await '.*"true".* 200' probe 1 /health
+  {
+    ctl 1 user add root:secret && ctl 1 user grant-role root root && ctl 1 role add app
+    ctl 1 role grant-permission app readwrite app/ --prefix
+    ctl 1 user add anna:first && ctl 1 user grant-role anna app && ctl 1 auth enable
+    lease=$(as anna:first lease grant 600 | cut -d' ' -f2)
+    as anna:first put app/leader anna --lease "$lease"
+    as root:secret put other 1 && as root:secret put other 2 && as root:secret put gone 1
+    as root:secret del gone && as root:secret snapshot save etcd.db
+  } >>etcdctl.log
+  stored >before
+  kill_server 1
+}
+
+expect_same_store() {
+  await "$(head -n 1 before).*" stored
+  diff before <(stored) >&2 || fail "the keys differ"
+  expect '.*user name is empty' as '' get other
+  expect '.*permission denied' as "anna:$1" get other
+  expect "lease $lease keepalived with TTL\(600\)" as "anna:$1" lease keep-alive --once "$lease"
+}
+
+way_in() {
+  program=(anchor etcd)
+  find m1 -printf '%p %m %T@\n' >listing
+  expect ".*anchorctl import etcd.db --into m1 --id m1 --advertise $network.1:$peer_port .*" \
+    refused_start 1 new 1
+  diff listing <(find m1 -printf '%p %m %T@\n') >&2 || fail "etcd's directory was changed"
+  rm -r m1
+  expect '.*need feature level 5.*' import etcd.db --feature-level 4
+  expect '.*Compact needs the right operate, which these users lack: anna.*' import etcd.db
+  start_member 1 new 1
+  expect_same_store first
+  as root:secret member add m2 --peer-urls "$(peer_url 2)" >/dev/null
+  start_member 2 new '1 2'
+  await_ready 2
+  await 'Member .* removed.*' as root:secret member remove \
+    "$(as root:secret member list | awk -F', ' '$3 == "m2" { print $1 }')"
+  kill_server 2
+}
+import() { anchorctl import "$@" --into m1 --id m1 --advertise "$network.1:$peer_port" 2>&1; }
+
+way_back() {
+  local -x ANCHOR_ENDPOINTS=http://$network.1:$http_port ANCHOR_USER=root ANCHOR_PASSWORD=secret
+  unset ANCHOR_TLS_CA
+  token=$(anchorctl -q user add robot --role app)
+  anchorctl -q settings session_count=77 >/dev/null
+  echo second | as root:secret user passwd anna --interactive=false >/dev/null
+  for key in new gone; do expect OK as anna:second put "app/$key" 1; done
+  expect 1 as anna:second del app/gone
+  expect '.*Snapshot saved.*' as root:secret snapshot save anchor.db
+  expect '.*tokens of these users: robot\..*' \
+    cat <(anchorctl export --format etcd -o exported.db 2>&1)
+  stored >before
+  kill_server 1
+  rm -r m1
+  expect "[0-9a-f]+, $(head -n 1 before), .*" etcdctl snapshot status exported.db
+  etcdctl snapshot restore anchor.db --data-dir m1 --name m1 --initial-cluster "m1=$(peer_url 1)" \
+    --initial-advertise-peer-urls "$(peer_url 1)" &>>etcdctl.log
+  program=(etcd --unsafe-no-fsync)
+  start_member 1 new 1
+  expect_same_store second
+  expect OK as anna:second put app/on-etcd 1
+  as root:secret user delete robot >/dev/null
+  as root:secret snapshot save again.db >/dev/null
+  kill_server 1
+  rm -r m1
+  expect '.*only etcd.s users count.*' import again.db --dry-run
+}
+
+only_backup() {
+  local -x ANCHOR_ENDPOINTS=http://$network.1:$http_port
+  gzip anchor.db
+  anchorctl snapshot restore anchor.db.gz --dir m1 --id m1 --advertise "$network.1:$peer_port" \
+    &>>etcdctl.log
+  program=(anchor etcd)
+  start_member 1 new 1
+  await_ready 1
+  ANCHOR_TOKEN=$token expect 1 anchorctl -q get app/new
+  ANCHOR_USER=root ANCHOR_PASSWORD=secret expect '.*session_count +77.*' anchorctl settings
+  expect "lease $lease revoked" as anna:second lease revoke "$lease"
+}
+
+# Without TLS no certificate stands in the way.
+no_self_addition() {
+  local n
+  for n in 2 3; do
+    anchor etcd --name "m$n" --data-dir "plain$n" \
+      --listen-client-urls "http://$network.$n:$etcd_port" \
+      --{listen,initial-advertise}-peer-urls="http://$network.$n:$peer_port" \
+      --initial-cluster "$(seq -s, 2 "$n" | sed -E "s|[23]|m&=http://$network.&:$peer_port|g")" \
+      2>"m$n.log" &
+    server_pids[n]=$!
+  done
+  await_log 3 'may not add itself'
+}
+
+require etcd etcdctl jq openssl
+create_certificates
+for n in 1 2 3; do
+  start_member "$n" new '1 2 3' \
+    --max-request-bytes 50000 --max-txn-ops 500 --auto-compaction-retention 1s
+done
+await_ready 1 2 3
+for part in probes_and_metrics limits growth strangers missed_replacement loss_of_quorum \
+  fill_etcd way_in way_back only_backup no_self_addition; do
+  subject=$part "$part"
+  echo "$part passed after $SECONDS s"
+done
