@@ -136,8 +136,14 @@ Result<void> read_yaml_section(const YAML::Node& map, const std::string& section
 }  // namespace
 
 Result<void> read_etcd_yaml(const std::string& text, const std::string& path, EtcdFlags& flags) {
+  // YAML allows a carriage return as a line end, but yaml-cpp does not know that.
+  std::string lines = text;
+  if (!text.contains('\n')) std::ranges::replace(lines, '\r', '\n');
   try {
-    return read_yaml_section(YAML::Load(text), "", path, flags);
+    const YAML::Node keys = YAML::Load(lines);
+    // With the defaults, the server would create a cluster.
+    if (keys.IsNull()) return failure(path + ": the file has no keys");
+    return read_yaml_section(keys, "", path, flags);
   } catch (const YAML::Exception& error) {
     return failure(path + ": line " + std::to_string(error.mark.line + 1) + ": " + error.msg);
   }

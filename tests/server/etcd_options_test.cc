@@ -130,6 +130,8 @@ client-transport-security:
                   .error()
                   .text.contains("line 2: allowed-cn"));
   EXPECT_TRUE(parse_file("nmae: a").error().text.contains("'nmae' is not a key"));
+  EXPECT_EQ(parse_file("# comment\rname: a\r")->id, "a");
+  EXPECT_TRUE(parse_file("").error().text.contains("has no keys"));
   EXPECT_TRUE(parse_file("name: [a").error().text.contains("line 1"));
 }
 
