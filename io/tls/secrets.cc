@@ -117,14 +117,13 @@ bool is_bcrypt_hash(std::string_view hash) {
 }
 
 Result<bool> verify_password(std::string_view password, std::string_view stored) {
-  using Clock = std::chrono::steady_clock;
-  static std::atomic<Clock::duration> scrypt_time{};
-  const Clock::time_point began = Clock::now();
+  static std::atomic<std::chrono::steady_clock::duration> scrypt_time{};
+  const std::chrono::steady_clock::time_point began = std::chrono::steady_clock::now();
   const bool uses_bcrypt = is_bcrypt_hash(stored);
   Result<std::string> hash;
-  if (!uses_bcrypt || scrypt_time.load() == Clock::duration()) {
+  if (!uses_bcrypt || scrypt_time.load() == std::chrono::steady_clock::duration()) {
     hash = scrypt(password, std::string(stored.empty() ? "no user" : stored.substr(1, kSaltBytes)));
-    scrypt_time = Clock::now() - began;
+    scrypt_time = std::chrono::steady_clock::now() - began;
   }
   if (uses_bcrypt) {
     hash = bcrypt(password, stored);

@@ -46,6 +46,31 @@ std::optional<Duration> timeout_of(const io::HttpRequest& request) {
   }
 }
 
+// Returns null unless the method's requests name a user or a role.
+std::shared_ptr<Message> new_access_request_of(Method method) {
+  switch (method) {
+    case Method::kUserAdd:
+      return std::make_shared<pb::UserAddRequest>();
+    case Method::kUserGet:
+    case Method::kUserDelete:
+    case Method::kUserChangePassword:
+    case Method::kRoleAdd:
+      return std::make_shared<pb::NameRequest>();
+    case Method::kUserGrantRole:
+      return std::make_shared<pb::UserGrantRoleRequest>();
+    case Method::kUserRevokeRole:
+      return std::make_shared<pb::UserRevokeRoleRequest>();
+    case Method::kRoleGet:
+    case Method::kRoleDelete:
+    case Method::kRoleRevokePermission:
+      return std::make_shared<pb::RoleRequest>();
+    case Method::kRoleGrantPermission:
+      return std::make_shared<pb::RoleGrantPermissionRequest>();
+    default:
+      return nullptr;
+  }
+}
+
 // Returns null if the method's requests have no fields to read, or only credentials.
 std::shared_ptr<Message> new_request_of(Method method) {
   switch (method) {
@@ -83,23 +108,6 @@ std::shared_ptr<Message> new_request_of(Method method) {
       return std::make_shared<pb::MoveLeaderRequest>();
     case Method::kHashKv:
       return std::make_shared<pb::HashKVRequest>();
-    case Method::kUserAdd:
-      return std::make_shared<pb::UserAddRequest>();
-    case Method::kUserGet:
-    case Method::kUserDelete:
-    case Method::kUserChangePassword:
-    case Method::kRoleAdd:
-      return std::make_shared<pb::NameRequest>();
-    case Method::kUserGrantRole:
-      return std::make_shared<pb::UserGrantRoleRequest>();
-    case Method::kUserRevokeRole:
-      return std::make_shared<pb::UserRevokeRoleRequest>();
-    case Method::kRoleGet:
-    case Method::kRoleDelete:
-    case Method::kRoleRevokePermission:
-      return std::make_shared<pb::RoleRequest>();
-    case Method::kRoleGrantPermission:
-      return std::make_shared<pb::RoleGrantPermissionRequest>();
     case Method::kLock:
     case Method::kCampaign:
     case Method::kLeader:
@@ -114,7 +122,7 @@ std::shared_ptr<Message> new_request_of(Method method) {
     case Method::kHealthWatch:
       return std::make_shared<pb::HealthCheckRequest>();
     default:
-      return nullptr;
+      return new_access_request_of(method);
   }
 }
 

@@ -35,6 +35,8 @@ struct Service::Parts {
     return std::nullopt;
   }
   void dispatch(const Call& call, const Request& request);
+  // For the services Cluster, Maintenance and Auth.
+  void dispatch_administration(const Call& call, const Request& request);
   void fail_waiting_calls(const Status& status, bool only_if_leader_needed = false) {
     streams.fail_all(status, only_if_leader_needed);
     if (queues) queues->fail_all(status, only_if_leader_needed);
@@ -116,6 +118,31 @@ void Service::Parts::dispatch(const Call& call, const Request& request) {
       return lease_time_to_live(calls, call, request);
     case Method::kLeaseLeases:
       return lease_leases(calls, call);
+    case Method::kRangeStream:
+      return scans.range_stream(call, request);
+    case Method::kLock:
+    case Method::kCampaign:
+      return queues->enter(call, request);
+    case Method::kUnlock:
+      return unlock(calls, call, request);
+    case Method::kProclaim:
+    case Method::kResign:
+      return act_as_leader(calls, call, request);
+    case Method::kLeader:
+      return election_leader(calls, call, request);
+    case Method::kObserve:
+      return observe(calls, streams, *pump, call, request);
+    case Method::kHealthCheck:
+    case Method::kHealthWatch:
+      return check_health(streams, calls, call, request);
+    default:
+      return dispatch_administration(call, request);
+  }
+}
+
+void Service::Parts::dispatch_administration(const Call& call, const Request& request) {
+  if (changes_access(request.method)) return change_access(calls, passwords, call, request);
+  switch (request.method) {
     case Method::kMemberList:
       return member_list(calls, call, request);
     case Method::kStatus:
@@ -128,8 +155,6 @@ void Service::Parts::dispatch(const Call& call, const Request& request) {
       return authenticate(calls, call, limit_reached);
     case Method::kAuthStatus:
       return auth_status(calls, call);
-    case Method::kRangeStream:
-      return scans.range_stream(call, request);
     case Method::kHashKv:
       return scans.hash_kv(call, request);
     case Method::kSnapshot:
@@ -147,41 +172,9 @@ void Service::Parts::dispatch(const Call& call, const Request& request) {
     case Method::kRoleGet:
     case Method::kRoleList:
       return read_access(calls, call, request);
-    case Method::kAuthEnable:
-    case Method::kAuthDisable:
-    case Method::kUserAdd:
-    case Method::kUserDelete:
-    case Method::kUserChangePassword:
-    case Method::kUserGrantRole:
-    case Method::kUserRevokeRole:
-    case Method::kRoleAdd:
-    case Method::kRoleDelete:
-    case Method::kRoleGrantPermission:
-    case Method::kRoleRevokePermission:
-      return change_access(calls, passwords, call, request);
-    case Method::kLock:
-    case Method::kCampaign:
-      return queues->enter(call, request);
-    case Method::kUnlock:
-      return unlock(calls, call, request);
-    case Method::kProclaim:
-    case Method::kResign:
-      return act_as_leader(calls, call, request);
-    case Method::kLeader:
-      return election_leader(calls, call, request);
-    case Method::kObserve:
-      return observe(calls, streams, *pump, call, request);
-    case Method::kHealthCheck:
-    case Method::kHealthWatch:
-      return check_health(streams, calls, call, request);
-    case Method::kVersion:
-    case Method::kProbe:
-    case Method::kMetrics:
-    case Method::kNotFound:
-    case Method::kUnimplemented:
-      break;
+    default:
+      ANCHOR_ASSERT(false, "the other methods were answered before");
   }
-  ANCHOR_ASSERT(false, "the other methods were answered before");
 }
 
 void Service::take_message(io::HttpTicket ticket, Decoded message) {

@@ -46,6 +46,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
  protected:
   // Takes the client's next message. Must lead to one call of taken(), unless the stream fails.
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep the message.
   virtual void take(Decoded /*message*/) {}
   // Returns whether the stream holds a view of the store. Its client must then keep reading.
   virtual bool holds_view() const { return false; }

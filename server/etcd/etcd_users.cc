@@ -136,7 +136,8 @@ ParsedChange parse_change(const Request& request) {
     }
     case Method::kRoleAdd: {
       const std::string& name = asked_in<pb::NameRequest>(request).name();
-      return kv::valid_name(name) ? ParsedChange({{kv::AddRole{name}}}) : bad_name("role", name);
+      return kv::valid_name(name) ? ParsedChange(AccessChange{{kv::AddRole{name}}})
+                                  : bad_name("role", name);
     }
     case Method::kRoleDelete:
       return AccessChange{{kv::RemoveRole{asked_in<pb::RoleRequest>(request).role()}}};
