@@ -323,7 +323,8 @@ members() {
 
 snapshots() {
   run snapshot save saved.db | grep -v '^{"level'
-  run_for_form snapshot status saved.db
+  # The hash is hexadecimal, and has no fixed length.
+  run_for_form snapshot status saved.db | sed -E 's/^[[:xdigit:]N]+,/HASH,/'
   run snapshot restore saved.db --data-dir restored | grep -v '^{"level\|^[0-9-]* [0-9:.]* '
   ls restored/member
   run version
