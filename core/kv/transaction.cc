@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <set>
 #include <utility>
 
-#include <map>
 #include "core/kv/limits.h"
 
 namespace anchor::kv {

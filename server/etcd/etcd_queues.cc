@@ -21,7 +21,7 @@ std::string key_in_queue(const std::string& name, std::int64_t lease) {
 }
 
 // Deletes the key of a call that has given up, unless a later call has written it again. The lease
-// may live for ever, so this is repeated while there is no leader.
+// may never expire, so the delete is retried while there is no leader.
 void leave_queue(Calls& calls, const kv::Delete& erase, int attempts_left) {
   calls.node().submit(
       kv::Command(erase), Caller::server(), [&calls, erase, attempts_left](const Outcome& outcome) {

@@ -61,7 +61,7 @@ class RangeStream final : public Stream {
   bool finished_ = false;
 };
 
-// Computes each item's hash anew, so that damaged memory changes the result.
+// Recomputes each item's hash, so that damaged memory changes the result.
 std::uint32_t hash_of(const kv::RangeView& view) {
   std::uint64_t sum = 0;
   for (kv::RangeView::Reader reader(view); reader.peek();) sum += kv::hash_item(*reader.next());
