@@ -8,6 +8,7 @@
 #include <unordered_set>
 
 #include "core/base/assert.h"
+#include "io/etcd/bolt_writer.h"
 
 namespace anchor::cli {
 namespace {
@@ -48,11 +49,10 @@ struct BoltMeta {
 std::optional<BoltMeta> meta_page_at(std::string_view bytes, std::size_t offset) {
   if (bytes.size() < offset + kBoltHeaderBytes + kBoltMetaBytes) return std::nullopt;
   const std::string_view meta = bytes.substr(offset + kBoltHeaderBytes, kBoltMetaBytes);
-  std::uint64_t fnv1a = 0xcbf29ce484222325;
-  for (const unsigned char byte : meta.substr(0, 56)) fnv1a = (fnv1a ^ byte) * 0x100000001b3;
+  const std::uint64_t checksum = io::bolt_checksum(meta.substr(0, 56));
   const std::uint64_t page_bytes = little_endian(meta, 8, 4);
   const bool valid = little_endian(meta, 0, 4) == kBoltMagic && little_endian(meta, 4, 4) == 2 &&
-                     little_endian(meta, 56, 8) == fnv1a && std::has_single_bit(page_bytes) &&
+                     little_endian(meta, 56, 8) == checksum && std::has_single_bit(page_bytes) &&
                      page_bytes >= kSmallestBoltPage && (offset == 0 || offset == page_bytes);
   if (!valid) return std::nullopt;
   return BoltMeta{page_bytes, little_endian(meta, 16, 8), little_endian(meta, 40, 8),

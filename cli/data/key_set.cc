@@ -102,7 +102,7 @@ Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
                                 .settings = settings});
   std::set<kv::LeaseId> used;
   for (auto at = keys_.begin(); at.valid(); at.next()) {
-    used.insert(at.item()->lease());
+    if (at.item()->lease() != kv::LeaseId()) used.insert(at.item()->lease());
     if (!settings.has(kv::Capability::kExtendedCommands) &&
         at.item()->value().size() > kv::kValueBytes) {
       return failure("the value of " + in_quotes(at.item()->key()) +

@@ -14,6 +14,12 @@ namespace anchor::cli {
 // Returns whether the path is "-", or another name of standard output such as /dev/stdout.
 bool is_standard_output(const std::string& path);
 
+// Returns the refusal to write a snapshot to a terminal. `other_way` says how to name a file.
+inline Failure snapshot_on_terminal(const std::string& other_way) {
+  return {ExitCode::kUsage, "a snapshot is binary data, and standard output is a terminal",
+          "redirect standard output, or " + other_way};
+}
+
 // The destination of a snapshot or an export: a regular file, or a stream, which is a pipe, a
 // device or standard output.
 class Sink {

@@ -264,11 +264,8 @@ Exported ExportVerb::write_files(const Context& context) const {
 }
 
 Exported ExportVerb::write_database(const Context& context) const {
-  if (is_standard_output(path_) && context.console.out_is_terminal) {
-    return std::unexpected(Failure{ExitCode::kUsage,
-                                   "a snapshot is binary data, and standard output is a terminal",
-                                   "redirect standard output, or give -o FILE"});
-  }
+  if (is_standard_output(path_) && context.console.out_is_terminal)
+    return std::unexpected(snapshot_on_terminal("give -o FILE"));
   auto sink = Sink::open(path_, is_standard_output(path_), context.console);
   if (!sink) return std::unexpected(sink.error());
   auto state = from_ ? load_state(*from_, context) : download_state(context);

@@ -32,17 +32,17 @@ void print_planned_keys(const KeySet& keys, const Uploaded& planned, const Conte
   }
 }
 
-// Tells what the import means for the users of the source.
-void note_users(const KeySet& keys, bool into_new_cluster, const Context& context) {
+void note_users_left_out(const KeySet& keys, const Context& context) {
+  if (keys.access() && keys.access()->version() == 0) return;
+  print_note(
+      "the source's users and roles are not imported into a running cluster, and do not protect "
+      "these keys",
+      context, "--into DIR keeps them");
+}
+
+// Tells what a new cluster means for the users of the source.
+void note_users_kept(const KeySet& keys, const Context& context) {
   const Result<kv::Access>& access = keys.access();
-  if (!into_new_cluster) {
-    if (access && access->version() == 0) return;
-    print_note(
-        "the source's users and roles are not imported into a running cluster, and do not "
-        "protect these keys",
-        context, "--into DIR keeps them");
-    return;
-  }
   if (!access->enabled()) {
     print_note(
         "access control is off in the new cluster: anyone who reaches it can read and change all "
@@ -156,7 +156,7 @@ ExitCode ImportVerb::write_directory(const KeySet& keys, const Context& context)
   auto store = is_empty ? failure("there are no keys for a new cluster") : keys.to_store(settings);
   if (!store)
     return report({ExitCode::kLocalFile, store.error().message, "nothing was imported"}, context);
-  note_users(keys, true, context);
+  note_users_kept(keys, context);
   if (options_.dry_run)
     return print_result(keys, {std::vector(keys.keys().size(), KeyOutcome::kCreated)}, context);
   const auto written = cluster_.write(
@@ -217,7 +217,7 @@ ExitCode ImportVerb::run(const Context& context) const {
     return report({ExitCode::kLocalFile, read.error().message, "nothing was imported"}, context);
   if (keys.keys().empty()) keys.note("found no keys");
   for (const std::string& note : keys.notes()) print_note(note, context);
-  if (asks_servers()) note_users(keys, false, context);
+  if (asks_servers()) note_users_left_out(keys, context);
   return asks_servers() ? print_result(keys, upload(keys, options_, context), context)
                         : write_directory(keys, context);
 }

@@ -110,11 +110,8 @@ class SaveVerb final : public Verb {
 
 ExitCode SaveVerb::run(const Context& context) const {
   const bool to_output = is_standard_output(path_);
-  if (to_output && context.console.out_is_terminal) {
-    return report({ExitCode::kUsage, "a snapshot is binary data, and standard output is a terminal",
-                   "redirect standard output, or name a file"},
-                  context);
-  }
+  if (to_output && context.console.out_is_terminal)
+    return report(snapshot_on_terminal("name a file"), context);
   auto sink = Sink::open(path_, to_output, context.console);
   if (!sink) return report(sink.error(), context);
   const auto saved = download_backup(*sink, context);

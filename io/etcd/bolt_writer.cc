@@ -34,6 +34,12 @@ std::string bucket_reference(std::uint64_t page) {
 
 }  // namespace
 
+std::uint64_t bolt_checksum(std::string_view fields) {
+  std::uint64_t hash = 0xcbf29ce484222325;
+  for (const unsigned char byte : fields) hash = (hash ^ byte) * 0x100000001b3;
+  return hash;
+}
+
 BoltWriter::Bucket BoltWriter::bucket_of(std::string name, std::vector<Record> records) {
   std::ranges::sort(records, {}, &Record::key);
   const auto all = std::make_shared<const std::vector<Record>>(std::move(records));
@@ -103,10 +109,8 @@ void BoltWriter::append_head(std::string& file) const {
     // The last is the transaction's id, whose parity bbolt takes for the page.
     for (const std::uint64_t number : {kFreeListPage, page_count_, page})
       append_little_endian(meta, number, 8);
-    std::uint64_t fnv = 0xcbf29ce484222325;
-    for (const unsigned char byte : meta) fnv = (fnv ^ byte) * 0x100000001b3;
     append_page_head(file, page, BoltPage::kMeta);
-    append_little_endian(file += meta, fnv, 8);
+    append_little_endian(file += meta, bolt_checksum(meta), 8);
     file.resize(begin + (page + 1) * kPageBytes);
   }
   append_page_head(file, kFreeListPage, BoltPage::kFreeList);

@@ -4,10 +4,14 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 namespace anchor::io {
+
+// Returns the checksum of the fields of a meta page: FNV-1a with 64 bits.
+std::uint64_t bolt_checksum(std::string_view fields);
 
 // Writes a database of bbolt from its first byte to its last, so that it can be streamed. The first
 // pages name the last ones, so the constructor places all records by their sizes.

@@ -97,6 +97,8 @@ TEST(FoundingCodec, MatchesGoldenFiles) {
 TEST(FoundingCodec, ReadsProposalOfReleasedVersion) {
   EXPECT_EQ(decode_founding_proposal(released_bytes("founding_codec", "proposal").at(0)),
             proposal());
+  const Bytes request = released_bytes("founding_codec", "request_prepare").at(0);
+  EXPECT_EQ(std::get<FoundingProposal>(decode_founding_request(request).value()), proposal());
 }
 
 TEST(FoundingCodec, RefusesTruncatedAndDamagedFrames) {
