@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/kv/store.h"
+#include "server/access/credentials.h"
 #include "server/etcd/etcd_probes.h"
 #include "server/etcd/etcd_transactions.h"
 
@@ -66,7 +67,10 @@ void parse(std::string_view input, Form form) {
   }
   const io::HttpRequest login{.body = Bytes::copy_of(input), .grpc = form == Form::kGrpc};
   const auto header = authorization_of(Method::kAuthenticate, login);
-  ANCHOR_ASSERT(!header || header->value().starts_with("Basic "), "a login needs a password");
+  if (!header) return;
+  const auto given = server::parse_authorization(header->value());
+  ANCHOR_ASSERT(!given || std::holds_alternative<server::UserPassword>(*given),
+                "a login needs a password");
 }
 
 }  // namespace

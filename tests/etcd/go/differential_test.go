@@ -304,11 +304,13 @@ func (r *recorder) create(request *pb.WatchCreateRequest) string {
 }
 
 // Reads until etcd has sent all events. etcd 3.4 answers progress requests too early. But it serves
-// all watches of the past in passes, so the second of two such watches follows a complete pass.
+// all watches of the past in passes of up to 1,000 revisions, and a complete pass comes between two
+// such watches.
 func (r *recorder) drainEtcd(key []byte, revision int64) {
-	for _, id := range []int64{1000, 1001} {
+	for id := int64(1000); id < 1002+revision/1000; id++ {
 		r.sendCreate(&pb.WatchCreateRequest{Key: key, StartRevision: revision, WatchId: id})
 		r.until(func(a *pb.WatchResponse) bool { return a.WatchId == id && len(a.Events) > 0 })
+		r.sendCancel(id)
 	}
 }
 
@@ -335,6 +337,4 @@ func (d *differential) compareEvents(ours, theirs *recorder) {
 		ours.sendCancel(id)
 		theirs.sendCancel(id)
 	}
-	theirs.sendCancel(1000)
-	theirs.sendCancel(1001)
 }
