@@ -58,8 +58,8 @@ struct User {
 // The role that always exists. It has the right kRoot, and cannot be changed.
 inline constexpr std::string_view kRootRole = "root";
 
-// Owns the leases that were imported from etcd, which does not record their holders. As in etcd,
-// any user may use such a lease, and may end it if it may write all of its keys.
+// Owns the leases that were imported from etcd, which does not record their holders. Any user
+// may use such a lease, and may end it if it may write all of its keys.
 inline constexpr UserId kUnknownHolder{UINT64_MAX};
 
 // Limits that apply enforces. Like those in limits.h, they must never change.

@@ -124,7 +124,8 @@ void act_as_leader(Calls& calls, const Call& call, const Request& request) {
     change.success.emplace_back(kv::DeleteOperation{kv::KeyRange::of_key(leader.key())});
   } else {
     change.success.emplace_back(kv::PutOperation{leader.key(), Bytes::copy_of(asked.value()), false,
-                                                 kv::lease_of_etcd_id(leader.lease())});
+                                                 kv::lease_of_etcd_id(leader.lease()), false,
+                                                 /*keeps_lease=*/leader.lease() == 0});
   }
   calls.submit<kv::TransactionDone>(call, kv::Command(std::move(change)),
                                     [&calls, call, resigns](const kv::TransactionDone& done) {

@@ -142,13 +142,30 @@ class Queues::Waiter final : public std::enable_shared_from_this<Waiter>,
           {Code::kUnknown, locks_ ? "mutex: session is expired" : "election: the lease has ended"});
     }
     const kv::ItemRef before = *find_in_queue(read.view, own.get());
-    if (!before) return succeed(*own, read.revision);
+    if (!before) return own->mod_revision() == written_ ? succeed(*own, read.revision) : claim(own);
     may_hold_ = false;
     watch_ = owner_.pump_.open({.keys = {.key = std::string(before->key()), .shows_puts = false},
                                 .from = read.revision.next(),
                                 .caller = call_.caller,
                                 .reads_ahead = true},
                                *this);
+  }
+
+  // Another call with the same lease has written the key last, and would delete it when it gives
+  // up.
+  void claim(const kv::ItemRef& own) {
+    may_hold_ = true;
+    const kv::Put put{.key = key(),
+                      .value = Bytes::copy_of(own->value()),
+                      .condition = kv::IfModRevision{own->mod_revision()},
+                      .lease = own->lease()};
+    ask(kv::Command(put), [this, own](const Outcome& outcome) {
+      if (answered_) return;
+      if (const auto* done = result_in<kv::PutDone>(outcome)) return succeed(*own, done->revision);
+      if (result_in<kv::ConditionFailed>(outcome) == nullptr && !server::has_no_result(outcome))
+        return fail(calls_.status_of(call_, outcome));
+      calls_.later([self = shared_from_this()] { self->look(); });
+    });
   }
 
   void succeed(const kv::Item& own, kv::Revision revision) {

@@ -37,8 +37,8 @@ class QuotaCheck {
     const monitor::Warning warning{
         "the cluster's quota is " + std::to_string(quota) + " bytes, not the " + given +
             " of --quota-backend-bytes",
-        "that flag counts only in a new cluster: run 'anchorctl settings quota_bytes=" + given +
-            "', or change the flag"};
+        "that flag counts only in a new, empty cluster: run 'anchorctl settings quota_bytes=" +
+            given + "', or change the flag"};
     return std::exchange(warning_, warning) != warning;
   }
   const std::optional<monitor::Warning>& warning() const { return warning_; }
