@@ -21,7 +21,8 @@ function(anchor_schema_library target)
 endfunction()
 
 anchor_schema_library(anchor_proto_data
-  admin.capnp message.capnp record.capnp command.capnp founding.capnp joining.capnp snapshot.capnp)
+  admin.capnp message.capnp record.capnp command.capnp founding.capnp joining.capnp snapshot.capnp
+  repair.capnp)
 target_link_libraries(anchor_proto_data PUBLIC PkgConfig::CAPNP)
 
 anchor_schema_library(anchor_proto_rpc peer.capnp)

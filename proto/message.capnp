@@ -29,6 +29,7 @@ struct Message {
       campaignTerm @10 :UInt64;
       preVote @11 :Bool;
       granted @12 :Bool;
+      logEndUnknown @70 :Bool;
     }
     appendEntries :group {
       previousIndex @13 :UInt64;

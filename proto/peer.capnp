@@ -24,6 +24,8 @@ struct Hello {
   requiresTls @10 :Bool;
   # The server implements Peer.report.
   makesReports @11 :Bool;
+  # At the start of the process, its log may have been shorter than before.
+  logEndUnknown @12 :Bool;
 }
 
 # Why a process is refused although its server is a member of the cluster.
@@ -49,6 +51,9 @@ interface Gate {
   # Asks a member to add the sender to its cluster, or to register the sender's new address
   # (core/discovery/joining.h). Returns when the outcome is known.
   join @2 (request :Data) -> (reply :Data);
+
+  # Asks for data that a damaged member lacks (core/repair/repair_messages.h).
+  repair @3 (question :Data) -> (answer :Data);
 }
 
 interface Peer {

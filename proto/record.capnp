@@ -90,6 +90,16 @@ struct HardState {
   votedForIncarnation @6 :UInt64;
   longestPromiseUs @7 :UInt64;
   distrusted @8 :UInt64;
+  notes @9 :DatabaseNotes;  # from feature level 5 on
+}
+
+# What a server must still know if it loses its database.
+struct DatabaseNotes {
+  level @0 :UInt64;
+  accessIndex @1 :UInt64;
+  contradicted @2 :Bool;
+  logEndUnknown @3 :Bool;
+  members @4 :Configuration;  # absent if it is too large
 }
 
 # The commit index, in the database "stable". Optional: without it, a server that starts knows only

@@ -61,6 +61,7 @@ struct Writer {
     to.setCampaignTerm(reply.campaign_term.value());
     to.setPreVote(reply.pre_vote);
     to.setGranted(reply.granted);
+    to.setLogEndUnknown(reply.log_end_unknown);
   }
   void operator()(const raft::AppendEntries& request) {
     auto to = builder.initAppendEntries();
@@ -318,7 +319,8 @@ Result<raft::MessageBody> read_body(Body::Reader body, const Bytes& buffer) {
       const auto from = body.getVoteReply();
       return raft::VoteReply{.campaign_term = raft::Term(from.getCampaignTerm()),
                              .pre_vote = from.getPreVote(),
-                             .granted = from.getGranted()};
+                             .granted = from.getGranted(),
+                             .log_end_unknown = from.getLogEndUnknown()};
     }
     case Body::APPEND_ENTRIES:
       return read_append_entries(body.getAppendEntries(), buffer);

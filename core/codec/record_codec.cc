@@ -1,5 +1,6 @@
 #include "core/codec/record_codec.h"
 
+#include "core/base/assert.h"
 #include "core/codec/entry_codec.h"
 #include "core/codec/frame.h"
 #include "proto/record.capnp.h"
@@ -10,6 +11,26 @@ namespace {
 
 // Longer than any election timeout. A server waits for its longest promise at every start.
 constexpr Duration kLongestPromise = std::chrono::hours(24);
+
+void write_notes(proto::DatabaseNotes::Builder builder, const StableState& state) {
+  builder.setLevel(state.notes.features.level);
+  builder.setAccessIndex(state.notes.features.access_index.value());
+  builder.setContradicted(state.notes.contradicted);
+  builder.setLogEndUnknown(state.hard_state.log_end_unknown);
+  if (state.notes.members) write_configuration(builder.initMembers(), *state.notes.members);
+}
+
+Result<void> read_notes(proto::DatabaseNotes::Reader reader, StableState& state) {
+  state.notes.features = {reader.getLevel(), raft::Index(reader.getAccessIndex())};
+  if (!state.notes.kept()) return failure("notes of a feature level that has none");
+  state.notes.contradicted = reader.getContradicted();
+  state.hard_state.log_end_unknown = reader.getLogEndUnknown();
+  if (!reader.hasMembers()) return {};
+  auto members = read_configuration(reader.getMembers());
+  if (!members) return std::unexpected(members.error());
+  state.notes.members = *std::move(members);
+  return {};
+}
 
 }  // namespace
 
@@ -84,10 +105,19 @@ Result<std::vector<raft::MemberRecord>> decode_member_records(raft::ClusterId cl
       });
 }
 
+void StableState::update(const raft::PersistBatch& batch) {
+  if (batch.hard_state) hard_state = *batch.hard_state;
+  if (batch.features && DatabaseNotes{*batch.features}.kept()) notes.features = *batch.features;
+  if (!notes.kept()) return;
+  if (batch.contradicted) notes.contradicted = *batch.contradicted;
+  if (batch.members) notes.members = batch.members;
+}
+
 Bytes encode_stable_state(const StableState& state) {
+  ANCHOR_ASSERT(state.notes.kept() || !state.hard_state.log_end_unknown);
   constexpr std::size_t kFixed = 96;
   const std::size_t body_bytes = kFixed + 2 * state.self.id.name().size();
-  return encode_frame<proto::HardState>(body_bytes, [&](auto builder) {
+  Bytes frame = encode_frame<proto::HardState>(body_bytes, [&](auto builder) {
     builder.setClusterId(state.cluster_id.value());
     builder.setServerId(wire::as_capnp(state.self.id.name()));
     builder.setIncarnation(state.self.incarnation.value());
@@ -96,10 +126,15 @@ Bytes encode_stable_state(const StableState& state) {
     const Duration promise = state.hard_state.longest_promise;
     builder.setLongestPromiseUs(static_cast<std::uint64_t>(promise.count()));
     builder.setDistrusted(state.hard_state.distrusted.value());
+    if (state.notes.kept()) write_notes(builder.initNotes(), state);
     if (!state.hard_state.vote) return;
     builder.setVotedFor(wire::as_capnp(state.hard_state.vote->id.name()));
     builder.setVotedForIncarnation(state.hard_state.vote->incarnation.value());
   });
+  if (frame.size() <= kStableStateBytesMost || !state.notes.members) return frame;
+  StableState smaller = state;
+  smaller.notes.members.reset();
+  return encode_stable_state(smaller);
 }
 
 Result<StableState> decode_stable_state(const Bytes& record) {
@@ -122,6 +157,9 @@ Result<StableState> decode_stable_state(const Bytes& record) {
         }
         state.hard_state.longest_promise = promise;
         state.hard_state.distrusted = raft::Index(reader.getDistrusted());
+        const auto noted =
+            reader.hasNotes() ? read_notes(reader.getNotes(), state) : Result<void>();
+        if (!noted) return std::unexpected(noted.error());
         if (reader.getVotedFor().size() == 0) return state;
         auto vote = read_server_id(reader.getVotedFor());
         if (!vote) return std::unexpected(vote.error());

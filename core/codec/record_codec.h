@@ -4,6 +4,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "core/kv/capabilities.h"
 #include "core/raft/configuration.h"
 #include "core/raft/raft_types.h"
 #include "core/raft/step.h"
@@ -29,6 +30,20 @@ Bytes encode_member_records(raft::ClusterId cluster_id,
 Result<std::vector<raft::MemberRecord>> decode_member_records(raft::ClusterId cluster_id,
                                                               const Bytes& record);
 
+// What a member must still know if it loses its database. Below kv::Capability::kShortenedLog, it
+// has its initial values and is not stored.
+struct DatabaseNotes {
+  raft::FeatureNote features{};
+  bool contradicted = false;
+  raft::SharedConfiguration members{};  // null if unknown, or too large to store
+
+  bool kept() const { return kv::level_has(features.level, kv::Capability::kShortenedLog); }
+  friend bool operator==(const DatabaseNotes& a, const DatabaseNotes& b) {
+    return a.features == b.features && a.contradicted == b.contradicted &&
+           (a.members && b.members ? *a.members == *b.members : a.members == b.members);
+  }
+};
+
 // The identity of a data directory and its Raft state. Two copies are kept on disk, because the
 // member cannot continue without it.
 struct StableState {
@@ -36,9 +51,13 @@ struct StableState {
   raft::Peer self;
   raft::Boot boot;
   raft::HardState hard_state;
+  DatabaseNotes notes{};
 
+  // Takes what the batch changes.
+  void update(const raft::PersistBatch& batch);
   friend bool operator==(const StableState&, const StableState&) = default;
 };
+inline constexpr std::size_t kStableStateBytesMost = 4000;
 Bytes encode_stable_state(const StableState& state);
 Result<StableState> decode_stable_state(const Bytes& record);
 

@@ -38,6 +38,8 @@ enum class Capability : std::uint8_t {
   kEtcdUsers,
   // One list of a transaction may have all of its elements.
   kLongTransactions,
+  // A server gives up a damaged log, and notes that its end is unknown. Older servers would vote.
+  kShortenedLog,
 };
 
 // Returns the first level with the capability. The result is frozen once a release has that level.
@@ -60,6 +62,7 @@ constexpr std::uint64_t level_of(Capability capability) {
     case Capability::kEtcdMembers:
     case Capability::kEtcdUsers:
     case Capability::kLongTransactions:
+    case Capability::kShortenedLog:
       break;
   }
   return 5;

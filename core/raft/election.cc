@@ -13,6 +13,7 @@ bool leader_alive(const State& state, const Role& role, const Peer& candidate) {
 bool would_grant(const State& state, const Peer& candidate, const RequestVote& request) {
   // A contradicted server accepts no entries, so its log cannot be compared with a candidate's.
   if (state.contradicted) return false;
+  if (state.hard_state.log_end_unknown) return false;
   const bool up_to_date = at_least_as_up_to_date(request.last, state.log.last());
   if (request.pre_vote) return up_to_date && request.campaign_term > state.term();
   const bool free = !state.hard_state.vote || state.hard_state.vote == candidate;

@@ -84,6 +84,12 @@ void Log::restart_after(LogPosition position, Configured configuration) {
   unwritten_from_ = position.index.next();
 }
 
+void Log::write_again() {
+  ANCHOR_ASSERT(released_index_ == base().index);
+  unwritten_from_ = base().index.next();
+  unwritten_compaction_ = base().index;
+}
+
 bool Log::take_unwritten(PersistBatch& batch) {
   const Index end = last().index;
   if (unwritten_from_ > end && !unwritten_truncation_ && !unwritten_compaction_) return false;

@@ -67,6 +67,9 @@ class Log : private LogOutline {
   // this log does not hold that position. Requires: position.index > base().index.
   void restart_after(LogPosition position, Configured configuration);
 
+  // Puts the whole log into the next batch. Requires: all of it is in memory.
+  void write_again();
+
   // Adds all changes not yet handed to the disk to `batch`, whose id must already be set. Returns
   // whether there were any.
   bool take_unwritten(PersistBatch& batch);

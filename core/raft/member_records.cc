@@ -104,7 +104,7 @@ std::optional<std::string> outdated(const MemberRecord& record, const ServerStar
     return "boot " + std::to_string(start.boot.value()) + " was started twice";
   }
   if (start.term < record.term) return less("it has reached term", start.term, record.term);
-  if (start.last_index < record.index) {
+  if (start.last_index < record.index && !start.log_end_unknown) {
     return less("its log ends at entry", start.last_index, record.index);
   }
   return std::nullopt;

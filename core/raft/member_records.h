@@ -33,6 +33,8 @@ struct ServerStart {
   Index last_index;
   // The newest feature level that the process knows (core/replica/features.h).
   std::uint64_t feature_level = 1;
+  // The server knows that its log may be shorter than it was, and does not vote (log_end.h).
+  bool log_end_unknown = false;
 
   friend bool operator==(const ServerStart&, const ServerStart&) = default;
 };

@@ -35,6 +35,7 @@ struct VoteReply {
   Term campaign_term;
   bool pre_vote = false;
   bool granted = false;
+  bool log_end_unknown = false;  // the reason for a refusal (log_end.h)
 
   friend bool operator==(const VoteReply&, const VoteReply&) = default;
 };

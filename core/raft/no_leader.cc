@@ -67,6 +67,16 @@ std::string describe(const Configuration& configuration, const MissingVotes& vot
          " needed";
 }
 
+// Returns those of the servers that have recently said that they are damaged.
+std::vector<ServerId> damaged_among(const State& state, std::vector<ServerId> ids) {
+  const Duration recent = std::max<Duration>(4 * state.options.election_timeout, 10s);
+  std::erase_if(ids, [&](const ServerId& id) {
+    const auto heard = state.damage_heard.find(id);
+    return heard == state.damage_heard.end() || state.now - heard->second > recent;
+  });
+  return ids;
+}
+
 // Requires: this server may campaign.
 NoLeader explain_missing_votes(const State& state) {
   const Configuration& configuration = state.configuration();
@@ -94,6 +104,10 @@ NoLeader explain_missing_votes(const State& state) {
   const auto repeated = std::ranges::unique(why.missing);
   why.missing.erase(repeated.begin(), repeated.end());
   if (why.reason.empty()) why.reason = "enough voters answer; an election is under way";
+  why.damaged = damaged_among(state, why.missing);
+  if (why.damaged.empty()) return why;
+  why.reason += ". The data of " + names_of(why.damaged) + " is damaged. " +
+                std::string(kMajorityDamagedAdvice);
   return why;
 }
 
@@ -112,6 +126,11 @@ NoLeader explain_no_leader(const Raft& raft) {
   if (state.replaced) return {"a restored or recovered cluster has replaced this one", {}};
   if (state.contradicted) {
     return {"this server does not vote, because a leader's log contradicted its committed writes",
+            {}};
+  }
+  if (state.hard_state.log_end_unknown) {
+    return {"this server has lost the end of its log, and votes only after a leader has sent it. " +
+                std::string(kMajorityDamagedAdvice),
             {}};
   }
   if (!state.may_campaign()) {

@@ -14,6 +14,8 @@ struct NoLeader {
   std::string reason;
   // The voters that have not granted the votes that this server needs, ascending.
   std::vector<ServerId> missing;
+  // Those of them that have said that their data is damaged.
+  std::vector<ServerId> damaged{};
 };
 
 // Requires: no leader is known. Call only after an election has had time to finish: right after the

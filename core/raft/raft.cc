@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/raft/election.h"
+#include "core/raft/log_end.h"
 #include "core/raft/membership.h"
 #include "core/raft/quorum.h"
 #include "core/raft/replication.h"
@@ -106,7 +107,8 @@ void Raft::on_request_vote(const Message& message, const RequestVote& request) {
   const auto answer = [&](bool granted) {
     state_.send(message.from, VoteReply{.campaign_term = request.campaign_term,
                                         .pre_vote = request.pre_vote,
-                                        .granted = granted});
+                                        .granted = granted,
+                                        .log_end_unknown = state_.hard_state.log_end_unknown});
   };
   if (!request.transfer && leader_alive(state_, role_, message.from)) {
     // A pre-vote is answered, so that a sender whose term is behind learns ours.
@@ -139,6 +141,7 @@ void Raft::on_vote_reply(const Message& message, const VoteReply& reply) {
   const Member* voter = state_.configuration().find(message.from.id);
   if (voter == nullptr || voter->peer() != message.from) return;
   state_.vote_answers[message.from.id] = {state_.now, reply.granted};
+  if (reply.log_end_unknown) peer_is_damaged(message.from.id);
   // Before its own vote is durable, this server has not asked for votes.
   if (!reply.granted || !candidate->election_deadline) return;
   candidate->granted.insert(message.from.id);
@@ -176,6 +179,7 @@ void Raft::on_read_index_reply(const Message& message, const ReadIndexReply& rep
 void Raft::on_timeout_now(const Message& message) {
   const auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr || follower->leader != message.from || !state_.is_voter()) return;
+  if (state_.hard_state.log_end_unknown) return;
   start_election(true, message.from.id.name() + " transfers leadership");
 }
 
@@ -387,6 +391,7 @@ void Raft::expire_leader(Leader& leader) {
 
 void Raft::advance() {
   if (auto* leader = std::get_if<Leader>(&role_)) advance_leader(*leader);
+  if (const auto* follower = std::get_if<Follower>(&role_)) reach_log_end(state_, *follower);
   expire_deadlines();
   if (auto* leader = std::get_if<Leader>(&role_)) {
     answer_confirmed_reads(state_, *leader);
@@ -421,7 +426,10 @@ Output Raft::finish_step() {
   state_.compaction_due |= state_.shrink_due;
   compact(state_, role_);
   PersistBatch batch{.id = state_.next_write};
-  bool anything = state_.log.take_unwritten(batch);
+  bool anything = add_mending(state_, role_, batch);
+  // Followers for which the log was kept no longer hold back its compaction.
+  if (batch.rewrites_log) compact(state_, role_);
+  anything |= state_.log.take_unwritten(batch);
   anything |= std::exchange(state_.write_requested, false);
   if (std::exchange(state_.hard_state_changed, false)) {
     batch.hard_state = state_.hard_state;

@@ -10,6 +10,7 @@
 #include "core/base/time.h"
 #include "core/raft/admin.h"
 #include "core/raft/log_reads.h"
+#include "core/raft/mending.h"
 #include "core/raft/snapshot.h"
 #include "core/raft/state.h"
 
@@ -130,7 +131,13 @@ class Raft {
     state_.keeps_one_snapshot = one;
   }
   // Frees the memory of old entries up to `applied`, which the state machine no longer needs.
-  void release_entries(Index applied) { state_.log.release(applied, state_.options.tail_bytes); }
+  void release_entries(Index applied) {
+    if (!state_.rewrite_due) state_.log.release(applied, state_.options.tail_bytes);
+  }
+  // Call when a file of this server is found damaged.
+  void mend(const DiskDamage& damage, Index applied) { begin_mending(state_, damage, applied); }
+  // Call when a member says that its data is damaged. This only explains why there is no leader.
+  void peer_is_damaged(const ServerId& peer) { state_.damage_heard[peer] = state_.now; }
   // Takes the result of a read in Output::log_reads.
   void entries_read(const LogRead& read, std::vector<Entry> entries) {
     raft::entries_read(state_, role_, read, std::move(entries));

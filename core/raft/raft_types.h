@@ -151,6 +151,9 @@ struct HardState {
   // after it installs another server's snapshot at this index or later. Zero if the state was never
   // found wrong; installing the snapshot does not reset it.
   Index distrusted{};
+  // This server has given up a damaged log, and may lack entries that it had acknowledged
+  // (log_end.h). Set only between two boots.
+  bool log_end_unknown = false;
 
   friend bool operator==(const HardState&, const HardState&) = default;
 };

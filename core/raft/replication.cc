@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/raft/log_end.h"
 #include "core/raft/log_reads.h"
 #include "core/raft/quorum.h"
 #include "core/raft/snapshot.h"
@@ -90,6 +91,7 @@ void handle_append_entries(State& state, Follower& follower, const AppendEntries
     follower.fresh = fresh;
     follower.reached = std::max(follower.reached, request.stamp->echo);
   }
+  learn_log_end(state, follower, request);
   const bool prompt = take_new_round(follower, request);
   // Compacted entries are committed, so they match the log of every later leader.
   const bool agrees =

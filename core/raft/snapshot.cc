@@ -86,6 +86,7 @@ void add_snapshot(State& state, const SnapshotFile& file) {
       std::ranges::upper_bound(state.snapshots, file.position.index, {},
                                [](const SnapshotFile& each) { return each.position.index; });
   state.snapshots.insert(at, file);
+  state.damaged_snapshots.erase(file.position.index);
   state.compaction_due = true;
 }
 
@@ -361,7 +362,8 @@ void snapshot_saved(State& state, Role& role, const SnapshotFile& file) {
     }
   }
   add_snapshot(state, file);
-  state.snapshot_wanted = false;
+  // A save that began before the damage was found may be too old to mend it.
+  state.snapshot_wanted = state.rewrite_due && state.snapshot_index() < state.log.released_index();
   state.output.events.push_back(SnapshotTaken{state.term(), file});
 }
 
@@ -374,6 +376,17 @@ Index compactable(const State& state, const Role& role) {
     if (progress.kept_log) to = std::min(to, progress.kept_log->after);
   }
   return to;
+}
+
+void cut_log(State& state, Role& role, Index to) {
+  if (to <= state.log.base().index) return;
+  if (auto* leader = std::get_if<Leader>(&role)) {
+    for (auto& [id, progress] : leader->followers) {
+      if (progress.kept_log && progress.kept_log->after < to) release_log(state, progress);
+    }
+  }
+  state.log.compact(to);
+  state.output.events.push_back(LogCompacted{state.term(), to});
 }
 
 void compact(State& state, Role& role) {
@@ -389,19 +402,18 @@ void compact(State& state, Role& role) {
   }
   state.compaction_due = false;
   if (state.snapshots.empty()) return;
-  const Index to = compactable(state, role);
-  if (to > state.log.base().index) {
-    state.log.compact(to);
-    state.output.events.push_back(LogCompacted{state.term(), to});
-  }
+  cut_log(state, role, compactable(state, role));
 
   // Keeps the two newest snapshots, or one if the disk's space is needed, and those that are being
   // sent.
   const std::size_t wanted = state.short_of_disk || state.keeps_one_snapshot ? 1 : 2;
   const std::size_t old = state.snapshots.size() - std::min(state.snapshots.size(), wanted);
   const Index oldest_kept = state.snapshots[old].position.index;
+  const Index newest = state.snapshot_index();
   std::erase_if(state.snapshots, [&](const SnapshotFile& each) {
-    return each.position.index < oldest_kept && !is_sent(role, each);
+    const Index index = each.position.index;
+    const bool replaced = index < newest && state.damaged_snapshots.contains(index);
+    return (index < oldest_kept || replaced) && !is_sent(role, each);
   });
   std::vector<LogPosition> kept;
   for (const SnapshotFile& each : state.snapshots) kept.push_back(each.position);

@@ -58,6 +58,8 @@ void snapshot_saved(State& state, Role& role, const SnapshotFile& file);
 // Returns the last entry that may be removed. Options::trailing_bytes of entries stay, and so do
 // entries retained for lagging followers.
 Index compactable(const State& state, const Role& role);
+// Removes the entries up to `to`, even if followers need them. Requires: a snapshot covers them.
+void cut_log(State& state, Role& role, Index to);
 // Removes entries and snapshots that are not needed, if `compaction_due` is set.
 void compact(State& state, Role& role);
 

@@ -22,7 +22,8 @@ State::State(Options given, std::uint64_t seed, Recovered recovered)
             .boot = boot,
             .number = recovered.start_number,
             .term = recovered.hard_state.term,
-            .last_index = recovered.last_index()},
+            .last_index = recovered.last_index(),
+            .log_end_unknown = recovered.hard_state.log_end_unknown},
       random(seed),
       hard_state(std::move(recovered.hard_state)),
       log(recovered.take_outline(), std::move(recovered.entries)),
@@ -48,7 +49,7 @@ void State::distrust_state(Index index) {
 }
 
 bool State::may_campaign() const {
-  return !removed && !contradicted && !replaced &&
+  return !removed && !contradicted && !replaced && !hard_state.log_end_unknown &&
          std::ranges::any_of(log.configurations_from(commit_index), [&](const auto& each) {
            const SharedConfiguration& possible = each.configuration;
            return possible != nullptr && possible->has(self) && possible->is_voter(self.id);

@@ -75,6 +75,11 @@ struct State {
   // The last entry that could not be read from the disk. The log is cut after it as soon as a
   // snapshot covers it.
   Index unreadable{};
+  // The indexes of the snapshots whose files are damaged. Each is removed once a newer one exists.
+  std::set<Index> damaged_snapshots{};
+  // Other files are damaged, and a batch must replace them (mending.h).
+  bool renewal_due = false;
+  bool rewrite_due = false;
   // The state machine has freed its state, and continues only from a snapshot at this index or
   // later. Unlike HardState::distrusted, a restart ends this. Zero if it never happened.
   Index dropped{};
@@ -119,6 +124,8 @@ struct State {
     bool granted = false;
   };
   std::map<ServerId, VoteAnswer> vote_answers;
+  // When each server last said that it cannot vote because its data is damaged.
+  std::map<ServerId, Instant> damage_heard{};
 
   Output output;
   std::vector<ConfirmedRead> confirmed_reads;
@@ -137,9 +144,11 @@ struct State {
   Index snapshot_index() const {
     return snapshots.empty() ? Index() : snapshots.back().position.index;
   }
-  // Returns whether the applied state is believed to be correct. Only then may snapshots be sent.
+  // Returns whether the applied state is believed to be correct, and is not being rebuilt. Only
+  // then may snapshots be sent.
   bool trusts_state() const {
-    return !no_majority && !contradicted && !replaced && !needs_snapshot();
+    return !no_majority && !contradicted && !replaced && !needs_snapshot() &&
+           !hard_state.log_end_unknown;
   }
   // Records that the state is wrong at `index`. Requires: `index` is after the newest snapshot.
   void distrust_state(Index index);
@@ -204,6 +213,8 @@ struct Follower {
   Round round{};
   // The latest bound on the age of the commit index, from this leader's AppendEntries.
   std::optional<Freshness> fresh{};
+  // While the end of the log is unknown: the entry up to which it must have this leader's log.
+  std::optional<Index> known_end{};
 };
 
 // Wants to lead: asks for pre-votes first (dissertation 9.6), then for votes.

@@ -1,5 +1,7 @@
 #include "core/raft/step.h"
 
+#include <ranges>
+
 namespace anchor::raft {
 namespace {
 
@@ -72,6 +74,10 @@ struct Describe {
     return "entry " + std::to_string(event.index.value()) +
            " of the log is damaged on the disk; replacing it by a snapshot; check the disk";
   }
+  std::string operator()(const LogEndKnown& event) const {
+    return "repaired: the log has the leader's entries up to " +
+           std::to_string(event.index.value()) + ", so this server votes and serves again";
+  }
   std::string operator()(const StateDropped& /*event*/) const {
     return "not serving until the leader's snapshot is installed: the memory cannot hold it "
            "beside this server's older data";
@@ -100,6 +106,13 @@ struct Describe {
 };
 
 }  // namespace
+
+SharedConfiguration Recovered::configuration() const {
+  for (const Entry& entry : std::views::reverse(entries)) {
+    if (const auto* newest = std::get_if<SharedConfiguration>(&entry.payload)) return *newest;
+  }
+  return released ? released->configuration() : base_configuration;
+}
 
 std::string describe(const Event& event) {
   return std::visit(Describe{}, event);

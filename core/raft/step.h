@@ -45,6 +45,13 @@ struct PersistBatch {
   bool shrink = false;
   // Replaces the stored value of Recovered::features.
   std::optional<FeatureNote> features{};
+  // If not null: the newest configuration. A server whose log is lost asks these members for help.
+  SharedConfiguration members{};
+  // The files of the hard state and of the newest writes are damaged, and must be written anew.
+  bool renews_small_files = false;
+  // The log's file is damaged, and a new one must replace it. The batch then has all that is stored
+  // except for the hard state: `entries` is the whole log after `compact_to`.
+  bool rewrites_log = false;
 };
 
 // A message that must not be sent before the batch `after`, and so every earlier one, is durable.
@@ -135,6 +142,11 @@ struct LogDamaged {
   Term term;
   Index index;
 };
+// The log has all entries again that this server may have acknowledged (log_end.h).
+struct LogEndKnown {
+  Term term;
+  Index index;
+};
 // Space left in the log: kScarce above half of Options::log_bytes, kNone above that limit.
 enum class LogRoom : std::uint8_t { kAmple, kScarce, kNone };
 // This leader has started or stopped delaying or refusing writes because of the size of its log.
@@ -188,12 +200,16 @@ inline constexpr std::string_view kContradictionAdvice =
     "--bootstrap-expect. If the cluster has no "
     "leader, see 'Restored and copied directories' in docs/operate/operating.md";
 
+// What an operator should do if too many servers are damaged to elect a leader.
+inline constexpr std::string_view kMajorityDamagedAdvice =
+    "If a majority is damaged or lost, stop all servers and run 'anchorctl recover'";
+
 using Event =
     std::variant<CampaignStarted, BecameLeader, LostLeadership, FollowsLeader, LeaderLost,
                  ConfigurationAppended, TransferStarted, TransferFailed, Removed, SnapshotSent,
                  SnapshotDistrusted, SnapshotInstalled, SnapshotTaken, LogCompacted, LogRoomChanged,
                  LogDamaged, DiskRoomChanged, MemoryRoomChanged, StateDropped, StateDistrusted,
-                 StateTrusted, HistoriesContradict>;
+                 StateTrusted, HistoriesContradict, LogEndKnown>;
 
 // Returns a description in one line, without the term.
 std::string describe(const Event& event);
@@ -247,6 +263,8 @@ struct Recovered {
   bool no_majority = false;
 
   Index last_index() const { return (released ? released->last() : base).index + entries.size(); }
+  // Returns the newest configuration; null if there is none.
+  SharedConfiguration configuration() const;
   // Returns `released`, or an empty outline at the base.
   LogOutline take_outline() {
     if (released) return *std::exchange(released, std::nullopt);

@@ -35,14 +35,19 @@ void FeatureNotes::note_state(ReplicaState& replica) {
   if (note_ != stored_) replica.raft.request_write();
 }
 
-void FeatureNotes::add_to(raft::PersistBatch& batch) {
+void FeatureNotes::add_to(raft::PersistBatch& batch, const raft::State& state) {
   for (const raft::Entry& entry : batch.entries) {
     if (note_.level == kv::kFeatureLevel) break;
     const auto* command = std::get_if<raft::Command>(&entry.payload);
     if (command != nullptr)
       note_.level = std::max(note_.level, kv::feature_level_set_by(command->payload));
   }
-  if (std::exchange(stored_, note_) != note_) batch.features = note_;
+  const bool raised = stored_.level != note_.level;
+  if (std::exchange(stored_, note_) != note_ || batch.rewrites_log) batch.features = note_;
+  if (!kv::level_has(note_.level, kv::Capability::kShortenedLog)) return;
+  const raft::SharedConfiguration& members = state.log.configuration();
+  if (std::exchange(members_, members) != members || raised) batch.members = members;
+  if (raised && state.contradicted) batch.contradicted = true;
 }
 
 }  // namespace anchor

@@ -15,10 +15,11 @@ namespace anchor {
 std::optional<kv::ChangeRefused> refuse_feature_level(const ReplicaState& replica,
                                                       std::uint64_t level);
 
-// Keeps a note of the feature level and of access control on this server's disk.
+// Keeps a note of the feature level, of access control and of the members on this server's disk.
 class FeatureNotes {
  public:
-  explicit FeatureNotes(raft::FeatureNote stored) : note_(stored), stored_(stored) {}
+  explicit FeatureNotes(const raft::Recovered& recovered)
+      : note_(recovered.features), stored_(note_), members_(recovered.configuration()) {}
 
   // Returns the highest level in this server's state or log, committed or not. Versions that do not
   // know it must neither open the data directory nor get the log.
@@ -34,12 +35,13 @@ class FeatureNotes {
   // Raft::finish_step().
   void note_state(ReplicaState& replica);
   // Notes the batch's entries, and adds the note to the batch if it has changed.
-  void add_to(raft::PersistBatch& batch);
+  void add_to(raft::PersistBatch& batch, const raft::State& state);
 
  private:
   raft::FeatureNote note_;
-  raft::FeatureNote stored_;          // on disk, or in a batch
-  std::uint64_t access_version_ = 0;  // kv::Access::version() when it was last noted
+  raft::FeatureNote stored_;           // on disk, or in a batch
+  raft::SharedConfiguration members_;  // likewise, with kv::Capability::kShortenedLog
+  std::uint64_t access_version_ = 0;   // kv::Access::version() when it was last noted
 };
 
 }  // namespace anchor

@@ -32,7 +32,7 @@ std::uint64_t cost_of(const kv::CommandResult& result) {
 }  // namespace
 
 Replica::Replica(Options options, raft::Recovered recovered, kv::Store store)
-    : features_(recovered.features),
+    : features_(recovered),
       state_(std::move(options), std::move(recovered), std::move(store)),
       requests_(state_.options.seed),
       leases_(state_.options),
@@ -72,7 +72,7 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   features_.note_state(state_);
   snapshots_.set_limits(state_);
   Output output{state_.raft.finish_step(), requests_.take_replies(), snapshots_.take_due(state_)};
-  if (output.persist) features_.add_to(*output.persist);
+  if (output.persist) features_.add_to(*output.persist, state_.raft.state());
   std::ranges::move(std::exchange(state_.events, {}), std::back_inserter(output.events));
   if (invariants) {
     check_invariants(state_.raft);

@@ -13,6 +13,7 @@
 #include "core/kv/command.h"
 #include "core/kv/lease_query.h"
 #include "core/kv/store.h"
+#include "core/raft/mending.h"
 #include "core/raft/raft.h"
 #include "core/raft/step.h"
 #include "core/replica/lock_request.h"
@@ -119,6 +120,11 @@ struct EntriesRead {
   std::vector<raft::Entry> entries;
 };
 
+// A member asks for help with its damaged data (core/repair/repair.h).
+struct PeerDamaged {
+  raft::ServerId peer;
+};
+
 // The process is about to stop. This step also stores data that would otherwise be stored later.
 struct Stopping {};
 
@@ -145,10 +151,11 @@ struct SnapshotReceived {
   kv::Store store;
 };
 
-using Input = std::variant<PeerMessage, ClientRequest, ClientGone, Persisted, PeerUnreachable,
-                           PeerConnected, PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom,
-                           EntriesRead, Stopping, SnapshotAsked, SnapshotSaved, SnapshotWritten,
-                           SnapshotReceived, ClusterReplaced, SnapshotRetry>;
+using Input =
+    std::variant<PeerMessage, ClientRequest, ClientGone, Persisted, PeerUnreachable, PeerConnected,
+                 PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom, EntriesRead, Stopping,
+                 SnapshotAsked, SnapshotSaved, SnapshotWritten, SnapshotReceived, ClusterReplaced,
+                 SnapshotRetry, raft::DiskDamage, PeerDamaged>;
 
 // --- Output -----------------------------------------------------------------------------------
 

@@ -25,6 +25,7 @@ constexpr std::string_view kMagic = "ANCHORHS";
 // Slot: 4 bytes CRC32C of what follows, 4 bytes size of the frame, 8 bytes sequence number, the
 // frame. (The frame has its own checksum, but the sequence number needs one too.)
 constexpr std::size_t kSlotHeaderBytes = 16;
+static_assert(kSlotHeaderBytes + codec::kStableStateBytesMost <= kBlockBytes);
 
 // Little-endian on every machine.
 void store(std::span<std::byte> target, std::uint64_t value, std::size_t size) {
@@ -88,7 +89,8 @@ bool more_recent(const codec::StableState& a, const codec::StableState& b) {
   const auto rank = [](const codec::StableState& state) {
     const raft::HardState& hard_state = state.hard_state;
     return std::tuple(hard_state.term, hard_state.vote.has_value(), state.boot,
-                      hard_state.longest_promise, hard_state.distrusted);
+                      hard_state.longest_promise, hard_state.distrusted,
+                      !hard_state.log_end_unknown);
   };
   return rank(a) > rank(b);
 }
@@ -100,10 +102,11 @@ Result<HardStateFile> read_hard_state_file(const Bytes& file) {
   std::optional<Slot> newest;
   std::uint64_t last_sequence = 0;
   bool damaged = false;
+  bool blank = false;
   for (std::size_t number = 0; number < kSlotCount; ++number) {
     std::optional<Slot> slot = read_slot(file, number);
     if (!slot) {
-      damaged = damaged || !blank_slot(file, number);
+      (blank_slot(file, number) ? blank : damaged) = true;
       continue;
     }
     last_sequence = std::max(last_sequence, slot->place.sequence);
@@ -113,8 +116,17 @@ Result<HardStateFile> read_hard_state_file(const Bytes& file) {
     if (newer) newest = std::move(slot);
   }
   if (!newest) return failure("the checksums of both copies are wrong");
+  // Only older formats begin with a blank slot.
+  damaged |= blank && newest->state.notes.kept();
   const HardStateSlot next{1 - newest->place.number, last_sequence + 1};
   return HardStateFile{std::move(newest->state), next, damaged};
+}
+
+std::optional<HardStateSlot> next_slot_for(const Bytes& file, const codec::StableState& state) {
+  const Result<HardStateFile> old = read_hard_state_file(file);
+  if (!old || old->state.cluster_id != state.cluster_id || old->state.self != state.self)
+    return std::nullopt;
+  return old->next;
 }
 
 HardStateWrite write_hard_state_slot(HardStateSlot slot, const codec::StableState& state) {
@@ -135,8 +147,10 @@ Bytes new_hard_state_file(const codec::StableState& state) {
   store(file.span().subspan(kMagic.size()), codec::kHardStateFormat, 4);
   const std::size_t covered = kMagic.size() + 4;
   store(file.span().subspan(covered), crc32c(file.span().first(covered)), 4);
-  const HardStateWrite first = write_hard_state_slot({0, 1}, state);
-  std::ranges::copy(first.bytes.view(), file.data() + first.offset);
+  for (std::size_t slot = 0; slot < (state.notes.kept() ? kSlotCount : 1); ++slot) {
+    const HardStateWrite write = write_hard_state_slot({slot, 1 - slot}, state);
+    std::ranges::copy(write.bytes.view(), file.data() + write.offset);
+  }
   return std::move(file).freeze();
 }
 

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include <optional>
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/codec/record_codec.h"
@@ -23,7 +24,8 @@ struct HardStateSlot {
 };
 
 // Returns whether `a` is more recent: it has the higher term, or at equal terms a vote, then the
-// later boot, then the longer promise, then the higher distrusted index.
+// later boot, then the longer promise, then the higher distrusted index, then a known end of the
+// log.
 bool more_recent(const codec::StableState& a, const codec::StableState& b);
 
 struct HardStateFile {
@@ -36,6 +38,9 @@ struct HardStateFile {
 // Returns the newest state with a valid checksum. Returns an error if there is none, or if the
 // version is unknown.
 Result<HardStateFile> read_hard_state_file(const Bytes& file);
+
+// Returns the slot for the next write of this member; nullopt if the file must be created anew.
+std::optional<HardStateSlot> next_slot_for(const Bytes& file, const codec::StableState& state);
 
 // Returns a complete new file. The next write goes to kSecondHardStateSlot.
 Bytes new_hard_state_file(const codec::StableState& state);

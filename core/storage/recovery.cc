@@ -23,46 +23,31 @@ bool older(const codec::StableState& database, const codec::StableState& file) {
   return more_recent(file, database) || file.boot > database.boot;
 }
 
-// Returns the newest state of the two copies, or an error if it may be lost or the copies
-// contradict each other.
-Result<codec::StableState> newest_state(const StoredMember& stored) {
-  const auto missing = [](const std::string& what) -> std::unexpected<Error> {
-    return failure(what + " is missing");
-  };
-  const Result<codec::StableState> database = stored.stable_state
-                                                  ? codec::decode_stable_state(*stored.stable_state)
-                                                  : Result<codec::StableState>(missing("it"));
-  const Result<HardStateFile> file = stored.hard_state_file
-                                         ? read_hard_state_file(*stored.hard_state_file)
-                                         : Result<HardStateFile>(missing("it"));
-  if (!database && !file) {
-    return refusal("both copies of the term and vote are lost: raft.db: " +
-                   database.error().message + "; hardstate: " + file.error().message);
+// Returns the state of the file "hardstate", because that of the database is lost. Every message
+// waits for both copies, so the file has all terms and votes that were sent, unless it is damaged.
+Result<NewestState> from_file_alone(const Result<HardStateFile>& file, const std::string& why) {
+  if (!file) {
+    return refusal("both copies of the term and vote are lost: " + why +
+                   "; hardstate: " + file.error().message);
   }
-  if (!file) return *database;
-  // The database was readable up to this point, so only this value is damaged. But then the file
-  // must certainly hold the newest state.
-  if (!database && file->other_damaged) {
-    return refusal("the newest term and vote may be lost: raft.db: " + database.error().message +
+  if (file->other_damaged) {
+    return refusal("the newest term and vote may be lost: " + why +
                    "; hardstate: one of two copies is damaged");
   }
-  if (!database) return file->state;
+  return NewestState{.state = file->state, .database_damage = why};
+}
 
-  if (database->cluster_id != file->state.cluster_id || database->self != file->state.self) {
-    return refusal("raft.db and hardstate belong to different members");
-  }
-  if (older(*database, file->state)) {
-    return refusal("the end of the log is unknown: raft.db (" + describe(*database) +
-                   ") is older than hardstate (" + describe(file->state) +
-                   "), so acknowledged entries may be missing");
-  }
-  const raft::HardState& a = database->hard_state;
-  const raft::HardState& b = file->state.hard_state;
-  if (a.term == b.term && b.vote && a.vote != b.vote) {
-    return refusal("raft.db and hardstate hold different votes of term " +
-                   std::to_string(a.term.value()));
-  }
-  return *database;
+Result<NewestState> of_different_members(const codec::StableState& database,
+                                         const HardStateFile& file, const raft::ServerId& id) {
+  const raft::ServerId& of_file = file.state.self.id;
+  if (database.self.id == id && of_file != id)
+    return NewestState{.state = database, .copy_damage = "hardstate belongs to " + of_file.name()};
+  if (database.self.id != id && of_file == id)
+    return from_file_alone(file, "raft.db belongs to " + database.self.id.name());
+  return refusal("raft.db and hardstate belong to different members" +
+                 (of_file == database.self.id ? ""
+                                              : ", " + database.self.id.name() + " and " +
+                                                    of_file.name() + ", and --id names neither"));
 }
 
 // Verifies a record, and that it follows `previous`, if there is such an entry.
@@ -152,6 +137,18 @@ void begin_with(Snapshot snapshot, RecoveredMember& member) {
   }
 }
 
+// The first snapshot of an imported cluster is older than the entry that lets it accept
+// certificates for hosts. A server that has joined was told of that entry.
+void keep_mode_of_certificates(const StoredMember& stored, raft::Recovered& recovered) {
+  const auto told =
+      codec::decode_membership(recovered.cluster_id, stored.membership.value_or(Bytes()));
+  if (!told || !(*told)->accepts_hosts) return;
+  raft::Configuration configuration = *recovered.base_configuration;
+  configuration.accepts_hosts = true;
+  recovered.base_configuration =
+      std::make_shared<const raft::Configuration>(std::move(configuration));
+}
+
 // Restores everything but the log's entries.
 Result<RecoveredMember> recover_base(const StoredMember& stored, const codec::StableState& state,
                                      SnapshotFiles& snapshots) {
@@ -162,7 +159,7 @@ Result<RecoveredMember> recover_base(const StoredMember& stored, const codec::St
   member.raft.self = state.self;
   member.raft.boot = state.boot.next();
   member.raft.hard_state = state.hard_state;
-  member.raft.contradicted = stored.contradicted;
+  member.raft.contradicted = stored.contradicted || state.notes.contradicted;
   member.raft.features = stored.features;
   member.raft.snapshots.assign(found->files.rbegin(), found->files.rend());
   member.damaged_snapshots = std::move(found->damaged);
@@ -178,8 +175,10 @@ Result<RecoveredMember> recover_base(const StoredMember& stored, const codec::St
   }
   if (found->newest) {
     begin_with(*std::move(found->newest), member);
+    keep_mode_of_certificates(stored, member.raft);
   } else if (stored.membership) {
     auto membership = codec::decode_membership(state.cluster_id, *stored.membership);
+    if (!membership && state.notes.members) membership = state.notes.members;
     if (!membership) {
       return refusal("the list of members is damaged: " + membership.error().message);
     }
@@ -195,8 +194,8 @@ constexpr std::string_view kRefusalAdvice =
 
 }  // namespace
 
-// A member cannot repair itself from its own data, and must not continue: an entry that it lost may
-// have been acknowledged, and after losing a vote it may vote twice.
+// An entry that the member has lost may have been acknowledged, and after losing a vote it may vote
+// twice.
 std::unexpected<Error> refusal(const std::string& what) {
   return failure(what + std::string(kRefusalAdvice));
 }
@@ -205,16 +204,52 @@ std::string cause_of(const Error& error) {
   return error.message.substr(0, error.message.find(kRefusalAdvice));
 }
 
+Result<NewestState> newest_state(const StoredMember& stored) {
+  const Result<HardStateFile> file = stored.hard_state_file
+                                         ? read_hard_state_file(*stored.hard_state_file)
+                                         : failure("it is missing");
+  if (!stored.database_damage.empty()) return from_file_alone(file, stored.database_damage);
+  const Result<codec::StableState> database = stored.stable_state
+                                                  ? codec::decode_stable_state(*stored.stable_state)
+                                                  : failure("it is missing");
+  if (!database) {
+    // The database was readable up to this point, so only this value is damaged.
+    auto newest = from_file_alone(file, "raft.db: " + database.error().message);
+    if (newest)
+      newest->copy_damage = "term and vote in " + std::exchange(newest->database_damage, {});
+    return newest;
+  }
+  if (!file)
+    return NewestState{.state = *database, .copy_damage = "hardstate: " + file.error().message};
+  if (database->cluster_id != file->state.cluster_id || database->self != file->state.self)
+    return of_different_members(*database, *file, stored.expected_id);
+  if (older(*database, file->state)) {
+    return from_file_alone(file, "the end of the log is unknown: raft.db (" + describe(*database) +
+                                     ") is older than hardstate (" + describe(file->state) +
+                                     "), so acknowledged entries may be missing");
+  }
+  const raft::HardState& a = database->hard_state;
+  const raft::HardState& b = file->state.hard_state;
+  if (a.term == b.term && b.vote && a.vote != b.vote) {
+    return refusal("raft.db and hardstate hold different votes of term " +
+                   std::to_string(a.term.value()));
+  }
+  return NewestState{*database};
+}
+
 Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snapshots,
                                 const LogReplay::Options& replay) {
-  const Result<codec::StableState> state = newest_state(stored);
-  if (!state) return std::unexpected(state.error());
+  const Result<NewestState> newest = newest_state(stored);
+  if (!newest) return std::unexpected(newest.error());
+  if (!newest->database_damage.empty()) return refusal(newest->database_damage);
   if (!stored.write_ahead_damage.empty())
     return refusal(stored.write_ahead_damage + ", so acknowledged entries may be missing");
-  Result<RecoveredMember> member = recover_base(stored, *state, snapshots);
+  Result<RecoveredMember> member = recover_base(stored, newest->state, snapshots);
   if (!member) return member;
-  const Result<void> read = recover_entries(stored, *state, replay, *member);
+  member->copy_damage = newest->copy_damage;
+  const Result<void> read = recover_entries(stored, newest->state, replay, *member);
   if (!read) return std::unexpected(read.error());
+  if (!member->raft.configuration()) member->raft.base_configuration = newest->state.notes.members;
   const raft::Index last = member->raft.last_index();
   if (member->raft.commit_index > last) {
     return refusal("entries " + std::to_string(last.next().value()) + " to " +
@@ -225,11 +260,7 @@ Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snaps
 }
 
 Result<void> check_members_known(const raft::Recovered& recovered) {
-  if (recovered.released && recovered.released->configuration() != nullptr) return {};
-  const bool in_log = std::ranges::any_of(recovered.entries, [](const raft::Entry& entry) {
-    return std::holds_alternative<raft::SharedConfiguration>(entry.payload);
-  });
-  if (in_log || recovered.base_configuration != nullptr) return {};
+  if (recovered.configuration() != nullptr) return {};
   return refusal("the list of members is missing: no entry of the log and no snapshot contains it");
 }
 
@@ -251,10 +282,15 @@ Result<raft::Index> decode_commit_index(raft::ClusterId cluster_id, const Bytes&
 }
 
 codec::StableState stable_state_of(const raft::Recovered& recovered) {
-  return {.cluster_id = recovered.cluster_id,
-          .self = recovered.self,
-          .boot = recovered.boot,
-          .hard_state = recovered.hard_state};
+  codec::StableState state{.cluster_id = recovered.cluster_id,
+                           .self = recovered.self,
+                           .boot = recovered.boot,
+                           .hard_state = recovered.hard_state};
+  state.update({.id = {},
+                .contradicted = recovered.contradicted,
+                .features = recovered.features,
+                .members = recovered.configuration()});
+  return state;
 }
 
 }  // namespace anchor::storage

@@ -36,7 +36,27 @@ struct StoredMember {
   ReadRecords records = records_in_memory({});
   // Says why commits of the write-ahead file may be lost; else empty.
   std::string write_ahead_damage{};
+  // That damage has left gaps, but the last record is there.
+  bool only_gaps = false;
+  // The last commit of the write-ahead file is incomplete: a crash has torn it, or it is damaged.
+  bool last_commit_torn = false;
+  // Says why the database cannot be read, so that nothing here comes from it; else empty.
+  std::string database_damage{};
+  // The server that is being started. It decides between files of different members.
+  raft::ServerId expected_id{};
 };
+
+// The result of comparing the two copies of the hard state.
+struct NewestState {
+  codec::StableState state;
+  // Says why the database lacks what this member has stored; else empty.
+  std::string database_damage{};
+  // Says what is wrong with one copy, which the other one replaces; else empty.
+  std::string copy_damage{};
+};
+// Returns an error if a term or a vote that was sent may be lost, or the copies contradict each
+// other.
+Result<NewestState> newest_state(const StoredMember& stored);
 
 struct RecoveredMember {
   raft::Recovered raft{};
@@ -46,10 +66,12 @@ struct RecoveredMember {
   // removed durably before another is written.
   bool records_obsolete = false;
   std::vector<DamagedSnapshot> damaged_snapshots{};
+  std::string copy_damage{};  // as in NewestState
 };
 
 // Restores the member for its next boot. An error says what is damaged or missing and what the
-// operator can do: a member that may have lost entries or a vote must not continue.
+// operator can do: a member that may have lost entries or a vote must not continue, unless it can
+// be repaired (core/repair/damage.h).
 Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snapshots,
                                 const LogReplay::Options& replay = {});
 
@@ -65,6 +87,9 @@ Result<raft::Index> decode_commit_index(raft::ClusterId cluster_id, const Bytes&
 std::unexpected<Error> refusal(const std::string& what);
 // Returns the error's message without the advice that refusal() adds.
 std::string cause_of(const Error& error);
+inline bool is_refusal(const Error& error) {
+  return cause_of(error) != error.message;
+}
 
 // Returns the state that both copies must hold before the member sends anything in its new boot.
 codec::StableState stable_state_of(const raft::Recovered& recovered);

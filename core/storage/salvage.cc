@@ -101,6 +101,9 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots) {
       found.snapshots.empty() ? raft::Index() : found.snapshots.back().position.index;
   const bool diverged = found.hard_state.distrusted > snapshot;
   if (diverged) damage.emplace(damage.begin(), "its data differed from the majority's");
+  const bool shortened = found.hard_state.log_end_unknown;
+  if (shortened)
+    damage.emplace_back("its damaged log was moved to given-up-log/, and not replaced yet");
   if (found.contradicted) damage.emplace_back("a leader's log contradicted its committed writes");
   if (found.last_index() < found.features.access_index) {
     damage.emplace_back(
@@ -115,7 +118,7 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots) {
                   .snapshot_index = snapshot,
                   .state = std::move(member->store),
                   .damage = std::move(damage),
-                  .incomplete = incomplete,
+                  .incomplete = incomplete || shortened,
                   .diverged = diverged};
 }
 

@@ -82,6 +82,11 @@ class SnapshotReader {
   // Returns the snapshot, or an error if the file is incomplete. The caller must check the cluster
   // and the position. Call once.
   Result<Snapshot> finish();
+  // Returns null until the header was read.
+  const SnapshotMeta* meta() const {
+    if (snapshot_) return &snapshot_->meta;
+    return begun_ ? &begun_->meta : nullptr;
+  }
 
  private:
   // The header's contents, and the store that is being restored.

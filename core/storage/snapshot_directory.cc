@@ -14,6 +14,7 @@ constexpr std::string_view kSuffix = ".snap";
 constexpr std::string_view kUnfinishedSuffix = ".new";
 constexpr std::size_t kPieceBytes = 1 << 20;
 
+using Names = std::vector<std::string>;
 using Positions = std::vector<raft::LogPosition>;
 
 bool is_unfinished(std::string_view name) {
@@ -23,11 +24,15 @@ bool is_unfinished(std::string_view name) {
   return parse_snapshot_name(name).has_value();
 }
 
+// Returns the newest first.
 Positions snapshots_among(const std::vector<std::string>& names) {
   Positions positions;
   for (const std::string& name : names) {
     if (const auto position = parse_snapshot_name(name)) positions.push_back(*position);
   }
+  std::ranges::sort(positions, std::greater(), [](const raft::LogPosition& position) {
+    return std::tuple(position.index, position.term);
+  });
   return positions;
 }
 
@@ -117,6 +122,46 @@ CheckedSnapshot SnapshotCheck::finish() {
   return *std::move(snapshot);
 }
 
+Result<std::optional<SnapshotFileScan::Outcome>> SnapshotFileScan::step() {
+  const std::string name = snapshot_name(position_);
+  const Result<Bytes> piece = files_.read(name, offset_, kPieceBytes);
+  if (!piece) return std::unexpected(piece.error());
+  offset_ += piece->size();
+  if (Result<void> taken = scan_.take(piece->view()); !taken)
+    return DamagedSnapshot{name, std::move(taken.error().message)};
+  if (piece->size() == kPieceBytes) return std::nullopt;
+  Result<SnapshotSummary> found = scan_.finish();
+  if (!found) return DamagedSnapshot{name, std::move(found.error().message)};
+  if (found->cluster_id != cluster_id_ || found->file.position != position_)
+    return DamagedSnapshot{name, "it has another cluster id or log position"};
+  return found->file;
+}
+
+Result<std::optional<SnapshotFile>> newest_intact_snapshot(SnapshotFiles& files,
+                                                           raft::ClusterId cluster_id) {
+  const auto names = files.list();
+  if (!names) return std::unexpected(names.error());
+  for (const raft::LogPosition& position : snapshots_among(*names)) {
+    SnapshotFileScan scan(files, cluster_id, position);
+    auto scanned = scan.step();
+    while (scanned && !*scanned) scanned = scan.step();
+    if (!scanned) return std::unexpected(scanned.error());
+    if (const auto* file = std::get_if<SnapshotFile>(&**scanned)) return *file;
+  }
+  return std::nullopt;
+}
+
+std::optional<SnapshotMeta> newest_snapshot_meta(SnapshotFiles& files, raft::ClusterId cluster_id) {
+  for (const raft::LogPosition& position : snapshots_among(files.list().value_or(Names()))) {
+    SnapshotReader reader;
+    const Bytes start = files.read(snapshot_name(position), 0, kPieceBytes).value_or(Bytes());
+    static_cast<void>(reader.take(start.view()));
+    const SnapshotMeta* meta = reader.meta();
+    if (meta != nullptr && meta->cluster_id == cluster_id) return *meta;
+  }
+  return std::nullopt;
+}
+
 Result<std::optional<Bytes>> read_snapshot(SnapshotFiles& files, raft::LogPosition position,
                                            std::uint64_t offset, std::size_t max_bytes) {
   const std::string name = snapshot_name(position);
@@ -133,12 +178,8 @@ Result<RecoveredSnapshots> recover_snapshots(SnapshotFiles& files, raft::Cluster
   if (const Result<void> removed = remove_unfinished(files, *names); !removed) {
     return std::unexpected(removed.error());
   }
-  Positions positions = snapshots_among(*names);
-  std::ranges::sort(positions, std::greater(), [](const raft::LogPosition& position) {
-    return std::tuple(position.index, position.term);
-  });
   RecoveredSnapshots recovered;
-  for (const raft::LogPosition& position : positions) {
+  for (const raft::LogPosition& position : snapshots_among(*names)) {
     if (!recovered.newest) {
       Result<CheckedSnapshot> checked = check_whole(files, cluster_id, position);
       if (!checked) return std::unexpected(checked.error());

@@ -58,6 +58,31 @@ class SnapshotCheck {
   SnapshotReader reader_;
 };
 
+// Verifies the checksums of a snapshot file in pieces, without loading its state.
+class SnapshotFileScan {
+ public:
+  // Requires: `files` outlives this object.
+  SnapshotFileScan(SnapshotFiles& files, raft::ClusterId cluster_id, raft::LogPosition position)
+      : files_(files), cluster_id_(cluster_id), position_(position) {}
+
+  // As in SnapshotCheck.
+  using Outcome = std::variant<SnapshotFile, DamagedSnapshot>;
+  Result<std::optional<Outcome>> step();
+  std::uint64_t read_bytes() const { return offset_; }
+
+ private:
+  SnapshotFiles& files_;
+  raft::ClusterId cluster_id_;
+  raft::LogPosition position_;
+  std::uint64_t offset_ = 0;
+  SnapshotScan scan_;
+};
+// Returns the newest snapshot that passes that scan; nullopt if none does. Changes nothing.
+Result<std::optional<SnapshotFile>> newest_intact_snapshot(SnapshotFiles& files,
+                                                           raft::ClusterId cluster_id);
+// Returns the description in the newest snapshot whose first frame is intact; nullopt if none is.
+std::optional<SnapshotMeta> newest_snapshot_meta(SnapshotFiles& files, raft::ClusterId cluster_id);
+
 // The snapshots found in a directory. Damaged files are kept for the operator to examine.
 struct RecoveredSnapshots {
   // The newest undamaged snapshot.

@@ -17,8 +17,8 @@ struct Part {
   Folders may_include;
 };
 
-const Folders kCore{"core/base",    "core/wire",      "core/raft",  "core/kv",
-                    "core/replica", "core/discovery", "core/codec", "core/storage"};
+const Folders kCore{"core/base",      "core/wire",  "core/raft",    "core/kv",    "core/replica",
+                    "core/discovery", "core/codec", "core/storage", "core/repair"};
 
 Folders core_and(Folders others) {
   others.insert(others.end(), kCore.begin(), kCore.end());
@@ -34,6 +34,8 @@ const std::vector<Part> kParts{
     {"core/discovery", {"core/base", "core/raft"}},
     {"core/codec", {"core/base", "core/wire", "core/raft", "core/kv", "core/discovery", "proto"}},
     {"core/storage", {"core/base", "core/wire", "core/raft", "core/kv", "core/codec", "proto"}},
+    {"core/repair",
+     {"core/base", "core/wire", "core/raft", "core/kv", "core/codec", "core/storage", "proto"}},
     {"proto", {}},
     {"sim", kCore},
     {"io", core_and({"proto"})},

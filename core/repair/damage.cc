@@ -1,0 +1,187 @@
+#include "core/repair/damage.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/storage/snapshot_directory.h"
+
+namespace anchor::repair {
+namespace {
+
+// Divides a log's records into intact runs and holes.
+class RecordSurvey {
+ public:
+  RecordSurvey(const storage::StoredMember& stored, Damage& damage)
+      : stored_(stored), damage_(damage), last_(stored.discarded_index) {}
+
+  // An error means that the records are not those of one log.
+  Result<void> take(const storage::StoredRecord& record) {
+    const std::string named = "entry " + std::to_string(record.index.value()) + " of the log";
+    if (record.index <= last_ || record.index.value() == UINT64_MAX)
+      return failure(named + " is out of order");
+    const bool first = std::exchange(first_, false);
+    if (const raft::Index missing = record.index.previous(); missing > last_) {
+      const bool explained = first || stored_.only_gaps || missing < damage_.snapshot_index;
+      if (!explained) return failure("the entries before " + named + " are missing");
+      if (!first || missing > damage_.snapshot_index)
+        add_hole(missing, first && !stored_.only_gaps);
+    }
+    const auto entry =
+        codec::decode_log_record(damage_.state.cluster_id, record.index, record.bytes);
+    if (!entry) {
+      last_ = record.index.previous();
+      add_hole(record.index, false);
+      return {};
+    }
+    const std::vector<Run>& runs = damage_.holdings.runs;
+    if (entry->term > damage_.state.hard_state.term ||
+        (!runs.empty() && entry->term < runs.back().term))
+      return failure(named + " has an impossible term");
+    add_intact({entry->index, entry->term});
+    return {};
+  }
+
+  raft::Index last() const { return last_; }
+
+ private:
+  // Adds the entries after `last_`, up to `last`.
+  void add_hole(raft::Index last, bool needs_snapshot) {
+    std::vector<Hole>& holes = damage_.holes;
+    if (holes.empty() || holes.back().last != last_ || holes.back().needs_snapshot)
+      holes.push_back({.first = last_.next(), .last = {}, .needs_snapshot = needs_snapshot});
+    last_ = holes.back().last = last;
+  }
+
+  void add_intact(raft::LogPosition position) {
+    last_ = position.index;
+    std::vector<Run>& runs = damage_.holdings.runs;
+    if (runs.empty() || runs.back().last.next() != last_ || runs.back().term != position.term)
+      runs.push_back({last_, last_, position.term});
+    runs.back().last = last_;
+    for (auto hole = damage_.holes.rbegin();
+         hole != damage_.holes.rend() && hole->later.size() < Hole::kLaterMost; ++hole) {
+      hole->later.push_back(position);
+    }
+  }
+
+  const storage::StoredMember& stored_;
+  Damage& damage_;
+  raft::Index last_;
+  bool first_ = true;
+};
+
+void examine_log(const storage::StoredMember& stored, Damage& damage) {
+  Holdings& holdings = damage.holdings;
+  const raft::ClusterId cluster_id = damage.state.cluster_id;
+  if (stored.member_records) {
+    auto records = codec::decode_member_records(cluster_id, *stored.member_records);
+    if (records) holdings.acknowledged = *std::move(records);
+  }
+  if (stored.commit_index) {
+    holdings.commit_index =
+        storage::decode_commit_index(cluster_id, *stored.commit_index).value_or(raft::Index());
+  }
+  if (stored.discarded_index > damage.snapshot_index) {
+    damage.holes.push_back({.first = damage.snapshot_index.next(),
+                            .last = stored.discarded_index,
+                            .needs_snapshot = true});
+  }
+  RecordSurvey survey(stored, damage);
+  const Result<void> read = stored.records(std::bind_front(&RecordSurvey::take, &survey));
+  for (Hole& hole : damage.holes)
+    hole.committed = hole.last <= std::max(holdings.commit_index, stored.discarded_index);
+  const raft::Index last = std::max(survey.last(), damage.snapshot_index);
+  if (!read) {
+    damage.end_unknown = storage::cause_of(read.error());
+    holdings.runs.clear();
+  } else if (!stored.write_ahead_damage.empty() && !stored.only_gaps) {
+    damage.end_unknown = stored.write_ahead_damage;
+  } else if (holdings.commit_index > last) {
+    damage.end_unknown = "the log ends before entries that were committed";
+  } else if (stored.last_commit_torn) {
+    damage.doubted_end = last;
+  }
+}
+
+// Returns the members from before feature level 5, which only the log and the snapshots have.
+raft::SharedConfiguration stored_members(const storage::StoredMember& stored,
+                                         storage::SnapshotFiles& snapshots,
+                                         raft::ClusterId cluster_id) {
+  raft::SharedConfiguration members;
+  raft::Index index;
+  static_cast<void>(stored.records([&](const storage::StoredRecord& record) -> Result<void> {
+    const auto entry = codec::decode_log_record(cluster_id, record.index, record.bytes);
+    const auto* newer = entry ? std::get_if<raft::SharedConfiguration>(&entry->payload) : nullptr;
+    if (newer != nullptr) std::tie(members, index) = std::pair(*newer, record.index);
+    return {};
+  }));
+  const auto of_snapshot = storage::newest_snapshot_meta(snapshots, cluster_id);
+  if (of_snapshot && of_snapshot->configuration_index > index) return of_snapshot->configuration;
+  if (members || !stored.membership) return members;
+  return codec::decode_membership(cluster_id, *stored.membership).value_or(nullptr);
+}
+
+}  // namespace
+
+bool Damage::alone() const {
+  const raft::SharedConfiguration& members = holdings.members;
+  // A log that is being replaced may not have reached the entries that added the others.
+  return members && !state.hard_state.log_end_unknown &&
+         std::ranges::none_of(members->members, [&](const raft::Member& member) {
+           return member.id != state.self.id && members->is_voter(member.id);
+         });
+}
+
+bool doubts_last_commit(const storage::StoredMember& stored) {
+  return stored.last_commit_torn && stored.write_ahead_damage.empty() && !stored.contradicted &&
+         kv::level_has(stored.features.level, kv::Capability::kShortenedLog);
+}
+
+Result<Damage> examine(const storage::StoredMember& stored, storage::SnapshotFiles& snapshots) {
+  auto newest = storage::newest_state(stored);
+  if (!newest) return std::unexpected(newest.error());
+  Damage damage{.state = std::move(newest->state), .end_unknown = newest->database_damage};
+  const codec::StableState& state = damage.state;
+  if (state.notes.features.level > kv::kFeatureLevel) {
+    return failure("a newer version has written this directory, at feature level " +
+                   std::to_string(state.notes.features.level));
+  }
+  const bool has_database = damage.end_unknown.empty();
+  if (state.notes.contradicted || (has_database && stored.contradicted)) {
+    return failure(
+        "it is not repaired, because a leader's log has contradicted this one, which may be the "
+        "only copy of acknowledged writes. " +
+        std::string(raft::kContradictionAdvice));
+  }
+  const raft::FeatureNote& features = has_database ? stored.features : state.notes.features;
+  damage.has_access_control = features.access_index != raft::Index();
+  const auto snapshot = storage::newest_intact_snapshot(snapshots, state.cluster_id);
+  if (!snapshot) return std::unexpected(snapshot.error());
+  damage.holdings = {.cluster_id = state.cluster_id, .members = state.notes.members};
+  if (*snapshot) damage.snapshot_index = (*snapshot)->position.index;
+  if (state.hard_state.distrusted <= damage.snapshot_index) damage.holdings.snapshot = *snapshot;
+  if (has_database) examine_log(stored, damage);
+  if (!damage.holdings.members)
+    damage.holdings.members = stored_members(stored, snapshots, state.cluster_id);
+  return damage;
+}
+
+void add_mends(storage::StoredMember& stored, const Mends& mends) {
+  if (stored.only_gaps) stored.write_ahead_damage.clear();
+  stored.last_commit_torn = false;
+  stored.discarded_index = std::max(stored.discarded_index, mends.discarded);
+  stored.records = [records = std::move(stored.records),
+                    mends](const storage::TakeRecord& take) -> Result<void> {
+    auto next = mends.records.upper_bound(mends.discarded);
+    return records([&](const storage::StoredRecord& record) -> Result<void> {
+      bool replaced = record.index <= mends.discarded;
+      for (; next != mends.records.end() && next->first <= record.index; ++next) {
+        replaced |= next->first == record.index;
+        if (Result<void> taken = take({next->first, next->second}); !taken) return taken;
+      }
+      return replaced ? Result<void>() : take(record);
+    });
+  };
+}
+
+}  // namespace anchor::repair

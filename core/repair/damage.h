@@ -1,0 +1,56 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/codec/record_codec.h"
+#include "core/repair/holdings.h"
+#include "core/repair/repair_messages.h"
+#include "core/storage/recovery.h"
+
+namespace anchor::repair {
+
+// What is wrong with a directory from which a member cannot start, and what is left.
+struct Damage {
+  // The newest hard state. It has every term and vote that the member has sent.
+  codec::StableState state;
+  // Says why entries after the last one may be lost. If it is empty, only the holes are missing.
+  std::string end_unknown{};
+  std::vector<Hole> holes{};  // ascending
+  // The log seems to end here, but its last commit is incomplete. That is harmless after a crash,
+  // and damage if another member knows that the commit was acknowledged.
+  std::optional<raft::Index> doubted_end{};
+  raft::Index snapshot_index{};  // of the newest intact snapshot
+  Holdings holdings{};
+  bool has_access_control = false;
+
+  // Returns whether the member may give up its log, and take the leader's.
+  bool may_shorten() const { return state.notes.kept() && !alone(); }
+  // Returns whether no other server can ever lead.
+  bool alone() const;
+};
+
+// Returns whether the only doubt about the write-ahead file is an incomplete last commit, and the
+// member could be repaired if that had been acknowledged.
+bool doubts_last_commit(const storage::StoredMember& stored);
+
+// Reads all of a member's data, and changes nothing. Returns an error if the member must not be
+// repaired, or if its snapshots cannot be read.
+Result<Damage> examine(const storage::StoredMember& stored, storage::SnapshotFiles& snapshots);
+
+// What makes a log with holes whole again.
+struct Mends {
+  // Records that replace or join the stored ones.
+  std::map<raft::Index, Bytes> records{};
+  // A snapshot makes the records up to this index unnecessary.
+  raft::Index discarded{};
+
+  bool empty() const { return records.empty() && discarded == raft::Index(); }
+};
+// Changes `stored` as if the mends were written.
+void add_mends(storage::StoredMember& stored, const Mends& mends);
+
+}  // namespace anchor::repair

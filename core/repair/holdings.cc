@@ -1,0 +1,129 @@
+#include "core/repair/holdings.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/storage/snapshot_directory.h"
+
+namespace anchor::repair {
+namespace {
+
+std::vector<Run> runs_of(const raft::Log& log) {
+  std::vector<Run> runs;
+  for (raft::LogPosition last = log.last(); last.index > log.base().index;) {
+    const raft::LogPosition before = log.possible_agreement({last.index, last.term.previous()});
+    runs.insert(runs.begin(),
+                {std::max(before.index, log.base().index).next(), last.index, last.term});
+    last = before;
+  }
+  return runs;
+}
+
+bool holds(const Holdings& holdings, raft::LogPosition position) {
+  return std::ranges::any_of(holdings.runs, [&](const Run& run) {
+    return run.first <= position.index && position.index <= run.last && run.term == position.term;
+  });
+}
+
+// Returns the last entry of the hole up to which this log is certain to equal the one that has it.
+raft::Index same_up_to(const Holdings& holdings, const Hole& hole) {
+  if (std::ranges::any_of(hole.later, std::bind_front(holds, std::cref(holdings))))
+    return hole.last;
+  return hole.committed ? std::min(hole.last, holdings.commit_index) : raft::Index();
+}
+
+std::vector<raft::Entry> entries_for(const Holdings& holdings, const Hole& hole,
+                                     const ReadEntries& read) {
+  // Entries have up to several megabytes, and are read together.
+  constexpr std::uint64_t kEntriesMost = 32;
+  const raft::Index end = same_up_to(holdings, hole);
+  for (const Run& run : holdings.runs) {
+    const raft::Index first = std::max(run.first, hole.first);
+    const raft::Index last = std::min({run.last, end, first + (kEntriesMost - 1)});
+    if (first > last) continue;
+    std::vector<raft::Entry> entries = holdings.in_memory;
+    std::erase_if(entries,
+                  [&](const auto& each) { return each.index < first || each.index > last; });
+    if (entries.empty()) entries = read(first, last);
+    // The log may have changed since the holdings were taken.
+    std::uint64_t bytes = 0;
+    const auto surplus = std::ranges::find_if(entries, [&](const raft::Entry& entry) {
+      bytes += raft::entry_bytes(entry);
+      return entry.term != run.term || (bytes > kAnswerBytes && entry.index != first);
+    });
+    entries.erase(surplus, entries.end());
+    if (!entries.empty()) return entries;
+  }
+  return {};
+}
+
+std::string objection(const Holdings& holdings, const Question& question) {
+  if (question.cluster_id != holdings.cluster_id) return "it belongs to another cluster";
+  if (!holdings.refusal.empty()) return holdings.refusal;
+  // A member that is not listed may have been removed, and must get no data then.
+  if (holdings.members && holdings.members->has(question.from)) return {};
+  return "it does not know " + question.from.id.name() + " as a member";
+}
+
+}  // namespace
+
+Holdings holdings_of(const raft::Raft& raft, const Question& question) {
+  const raft::Peer& peer = question.from;
+  const raft::State& state = raft.state();
+  Holdings holdings{.cluster_id = state.cluster_id,
+                    .members = state.log.configuration(),
+                    .leads = raft.is_leader(),
+                    .acknowledged = state.member_records.all(),
+                    .runs = runs_of(state.log),
+                    .commit_index = state.commit_index};
+  // Under a leader, a member that may give up its log needs no new snapshot.
+  holdings.saves_snapshot =
+      state.trusts_state() && (raft.is_leader() ? question.keeps_log : !raft.leader());
+  if (state.contradicted || state.replaced) holdings.refusal = "its log may not be the cluster's";
+  if (state.removal_index(peer)) {
+    holdings.refusal =
+        peer.id.name() + " was removed from the cluster: empty the directory to let it join again";
+  }
+  if (const auto& hole = question.hole) {
+    const raft::Index first = std::max(hole->first, state.log.released_index().next());
+    if (first <= std::min(hole->last, state.log.last().index))
+      holdings.in_memory = state.log.from(first, kAnswerBytes);
+  }
+  const bool intact = !state.damaged_snapshots.contains(state.snapshot_index());
+  if (!state.snapshots.empty() && intact && state.trusts_state())
+    holdings.snapshot = state.snapshots.back();
+  const auto* leader = std::get_if<raft::Leader>(&raft.role());
+  if (const raft::Progress* progress = leader != nullptr ? leader->follower(peer.id) : nullptr) {
+    holdings.acknowledged.push_back(
+        {.peer = progress->peer, .boot = {}, .term = {}, .index = progress->match});
+  }
+  return holdings;
+}
+
+Answer answer(const Holdings& holdings, const Question& question, const ReadEntries& read,
+              storage::SnapshotFiles& snapshots) {
+  if (std::string refusal = objection(holdings, question); !refusal.empty())
+    return {.refusal = std::move(refusal)};
+  Answer reply{.members = holdings.members, .leads = holdings.leads};
+  for (const raft::MemberRecord& record : holdings.acknowledged) {
+    if (record.peer == question.from)
+      reply.acknowledged = std::max(reply.acknowledged, record.index);
+  }
+  if (question.snapshot && question.offset < question.snapshot->size_bytes) {
+    auto chunk = storage::read_snapshot(snapshots, question.snapshot->position, question.offset,
+                                        kAnswerBytes);
+    if (chunk && *chunk) reply.chunk = **std::move(chunk);
+  }
+  if (question.snapshot || !question.hole) return reply;
+  const Hole& hole = *question.hole;
+  if (!hole.needs_snapshot) reply.entries = entries_for(holdings, hole, read);
+  if (!reply.entries.empty()) return reply;
+  if (holdings.snapshot && holdings.snapshot->position.index >= hole.snapshot_needed()) {
+    reply.snapshot = holdings.snapshot;
+  } else {
+    reply.saves_snapshot = holdings.saves_snapshot && holdings.commit_index >= hole.last;
+  }
+  return reply;
+}
+
+}  // namespace anchor::repair

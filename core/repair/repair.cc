@@ -1,0 +1,217 @@
+#include "core/repair/repair.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace anchor::repair {
+namespace {
+
+constexpr Duration kPauseBetweenRounds = 300ms;
+// Entries stay in memory until the repair is over. Beyond this size, only a snapshot fills a hole.
+constexpr std::uint64_t kFetchedBytesMost = 64 << 20;
+
+std::string describe(const Hole& hole) {
+  const std::string last = std::to_string(hole.last.value());
+  if (hole.first == hole.last) return "entry " + last;
+  return "entries " + std::to_string(hole.first.value()) + " to " + last;
+}
+
+}  // namespace
+
+Repair::Repair(Damage damage, storage::SnapshotFiles& snapshots)
+    : damage_(std::move(damage)), snapshots_(snapshots) {
+  if (!damage_.may_shorten()) damage_.doubted_end.reset();
+  drop_covered_holes();
+  conclude();
+}
+
+std::optional<Repair::Call> Repair::step(Instant now) {
+  if (outcome_ || now < due_) return std::nullopt;
+  Question question{.cluster_id = damage_.state.cluster_id, .from = damage_.state.self};
+  if (receive_) {
+    question.snapshot = round_.offer->file;
+    question.offset = receive_->received_bytes();
+    return Call{round_.offer->address, std::move(question)};
+  }
+  if (round_.addresses.empty()) begin_round();
+  if (round_.addresses.empty()) {
+    end_round(now);
+    return std::nullopt;
+  }
+  if (damage_.end_unknown.empty() && !damage_.holes.empty()) {
+    question.hole = damage_.holes.front();
+    question.hole->needs_snapshot |= fetched_bytes_ > kFetchedBytesMost;
+    question.keeps_log = !damage_.may_shorten();
+  }
+  return Call{round_.addresses.front(), std::move(question)};
+}
+
+void Repair::begin_round() {
+  round_ = {};
+  const auto add = [&](const std::string& address) {
+    if (std::ranges::count(round_.addresses, address) == 0) round_.addresses.push_back(address);
+  };
+  for (const raft::SharedConfiguration& members : {heard_, damage_.holdings.members}) {
+    if (!members) continue;
+    for (const raft::Member& member : members->members) {
+      if (member.id != damage_.state.self.id) add(member.address);
+    }
+  }
+  for (const std::string& address : peers_) add(address);
+}
+
+void Repair::answered(Instant now, const Result<Answer>& answer) {
+  if (receive_) {
+    take_chunk(answer);
+    if (!receive_ && fetch_failed_) due_ = now + kPauseBetweenRounds;
+    return conclude();
+  }
+  const std::string address = round_.addresses.front();
+  if (!answer || !answer->refusal.empty()) {
+    troubles_[address] = answer ? address + " refuses: " + answer->refusal : answer.error().message;
+  } else {
+    troubles_.erase(address);
+    take(*answer);
+    if (fill(answer->entries)) {
+      // All members are asked for the next hole, this one first.
+      begin_round();
+      std::erase(round_.addresses, address);
+      round_.addresses.insert(round_.addresses.begin(), address);
+      return conclude();
+    }
+  }
+  round_.addresses.erase(round_.addresses.begin());
+  if (round_.of_leader && !damage_.end_unknown.empty()) return give_up_log(damage_.end_unknown);
+  if (round_.addresses.empty()) end_round(now);
+}
+
+void Repair::take(const Answer& answer) {
+  if (answer.members) heard_ = answer.members;
+  if (answer.leads) round_.of_leader = answer.members;
+  round_.saves_snapshot |= answer.leads && answer.saves_snapshot;
+  if (damage_.doubted_end && answer.acknowledged > *damage_.doubted_end) {
+    damage_.end_unknown = "the last commit in raft.wal is damaged, and was acknowledged";
+  }
+  if (!answer.snapshot || damage_.holes.empty()) return;
+  const Offer offer{round_.addresses.front(), *answer.snapshot};
+  const raft::Index index = offer.file.position.index;
+  const bool best = !round_.offer || index > round_.offer->file.position.index;
+  if (best && index >= damage_.holes.front().snapshot_needed() &&
+      std::ranges::count(damaged_offers_, offer) == 0) {
+    round_.offer = offer;
+  }
+}
+
+// Returns whether the entries were a part of the first hole.
+bool Repair::fill(const std::vector<raft::Entry>& entries) {
+  std::vector<Hole>& holes = damage_.holes;
+  if (entries.empty() || holes.empty() || !damage_.end_unknown.empty()) return false;
+  Hole before = holes.front();
+  Hole after = before;
+  if (entries.front().index < before.first || entries.back().index > after.last) return false;
+  for (const raft::Entry& entry : entries) {
+    mends_.records[entry.index] = codec::encode_log_record(damage_.state.cluster_id, entry);
+    fetched_bytes_ += raft::entry_bytes(entry);
+  }
+  before.last = entries.front().index.previous();
+  after.first = entries.back().index.next();
+  holes.erase(holes.begin());
+  for (const Hole& rest : {after, before}) {
+    if (rest.first <= rest.last) holes.insert(holes.begin(), rest);
+  }
+  drop_covered_holes();
+  return true;
+}
+
+void Repair::take_chunk(const Result<Answer>& answer) {
+  Result<bool> done = false;
+  if (answer && !answer->chunk.empty())
+    done = receive_->write(receive_->received_bytes(), answer->chunk.view());
+  if (done && *done && !receive_->complete()) return;
+  if (done && *done) done = verify_snapshot();
+  receive_.reset();
+  if (!done) {
+    outcome_ = Refused{
+        "cannot store a snapshot from " + round_.offer->address + ": " + done.error().message,
+        Refused::WayOut::kRestart};
+    return;
+  }
+  fetch_failed_ = !*done;
+  if (fetch_failed_) return;
+  damage_.snapshot_index = round_.offer->file.position.index;
+  drop_covered_holes();
+}
+
+// Returns whether the snapshot is intact, and now durable.
+Result<bool> Repair::verify_snapshot() {
+  auto checked = receive_->step();
+  while (checked && !*checked) checked = receive_->step();
+  if (!checked) return std::unexpected(checked.error());
+  if (std::holds_alternative<storage::Snapshot>(**checked)) return true;
+  damaged_offers_.push_back(*round_.offer);
+  return false;
+}
+
+void Repair::drop_covered_holes() {
+  for (const Hole& hole : damage_.holes) {
+    if (hole.snapshot_needed() <= damage_.snapshot_index) mends_.discarded = hole.last;
+  }
+  std::erase_if(damage_.holes, [&](const Hole& hole) { return hole.last <= mends_.discarded; });
+}
+
+void Repair::end_round(Instant now) {
+  damage_.doubted_end.reset();
+  conclude();
+  if (outcome_) return;
+  const bool shortens = round_.of_leader && damage_.may_shorten();
+  if (damage_.end_unknown.empty() && round_.offer && !(fetch_failed_ && shortens)) {
+    receive_.emplace(snapshots_, damage_.state.cluster_id, round_.offer->file);
+  } else if (round_.of_leader && !round_.saves_snapshot) {
+    give_up_log("no member can replace " + describe(damage_.holes.front()) + " of the log");
+  } else {
+    due_ = now + kPauseBetweenRounds;
+  }
+}
+
+// Ends the repair if no answer can change its outcome.
+void Repair::conclude() {
+  if (outcome_) return;
+  if (!damage_.end_unknown.empty()) {
+    if (!damage_.may_shorten()) give_up_log(damage_.end_unknown);
+  } else if (damage_.holes.empty()) {
+    if (!damage_.doubted_end) outcome_ = Mended{std::move(mends_)};
+  } else if (damage_.alone()) {
+    give_up_log({});
+  }
+}
+
+void Repair::give_up_log(const std::string& reason) {
+  if (damage_.alone()) {
+    outcome_ = Refused{"there is no other voter", Refused::WayOut::kRestore};
+  } else if (!damage_.may_shorten()) {
+    outcome_ = Refused{"a server repairs this by itself only from feature level 5 on"};
+  } else {
+    codec::StableState state = damage_.state;
+    state.hard_state.log_end_unknown = true;
+    state.notes.members = round_.of_leader;
+    outcome_ = Shortened{std::move(state), reason};
+  }
+}
+
+std::string Repair::progress() const {
+  if (receive_) {
+    return "fetching a snapshot from " + round_.offer->address + ": " +
+           std::to_string(receive_->received_bytes()) + " of " +
+           std::to_string(round_.offer->file.size_bytes) + " bytes";
+  }
+  if (damage_.end_unknown.empty() && damage_.holes.empty()) return "asking the other members";
+  std::string text = "waiting for a leader";
+  if (damage_.end_unknown.empty())
+    text += ", or for a member that has " + describe(damage_.holes.front());
+  if (!heard_ && !damage_.holdings.members && peers_.empty())
+    text += "; the members are unknown: name them with --peers";
+  for (const auto& [address, trouble] : troubles_) text += "; " + trouble;
+  return text + ". " + std::string(raft::kMajorityDamagedAdvice);
+}
+
+}  // namespace anchor::repair
