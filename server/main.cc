@@ -72,6 +72,7 @@ void start_allocator_thread() {
 int run(anchor::server::Options options, const anchor::server::RunHooks& hooks) {
   namespace server = anchor::server;
   server::hold_back_hangups();
+  server::explain_failed_reads();
   start_allocator_thread();
   options.ends_with_terminal = server::ends_with_terminal();
   server::MemoryWatch memory([&options](const std::string& message) {

@@ -40,7 +40,8 @@ Server::Server(const Options& options, StartUp start_up, MemoryWatch& memory, Lo
       certificates_(std::move(start_up.certificates)),
       admission_(loop_.get(), options, id_, log, connection_log_,
                  {.answer_founder = std::bind_front(&Server::answer_founder, this),
-                  .shuts_down = [this] { return shutdown_.begun(); }}),
+                  .shuts_down = [this] { return shutdown_.begun(); },
+                  .accepts_hosts = [this] { return certificates_.accepts_hosts(); }}),
       transport_(port_, {.seed = fresh_seed()}, admission_),
       clients_(loop_.get(), client_port_options(), options, id_, log, client_handlers()),
       phase_(std::move(start_up.beginning)),
@@ -78,11 +79,18 @@ HttpService::Handlers Server::client_handlers() {
                    "time for which the event loop was busy before it checked for new input")
         .add(turns_.lag());
     certificates_.collect(metrics);
+    const NodeStatus::Repairs known = repairs();
+    metrics
+        .gauge("repairing", "1 while this server's damaged data keeps it from voting and serving")
+        .add(known.ongoing ? 1U : 0U);
+    metrics.gauge("recent_repairs", "times that this server's disk had damaged data in 30 days")
+        .add(known.recent);
   };
   return {.health = [this] { return health(); },
           .collect = collect,
           .tls = [this] { return tls_status(); },
-          .warnings = [this] { return warnings(); }};
+          .warnings = [this] { return warnings(); },
+          .repairs = [this] { return repairs(); }};
 }
 
 // --- Running ------------------------------------------------------------------------------------
@@ -162,6 +170,8 @@ void Server::begin() {
     become_member(std::move(resume->opened)).addresses->register_address();
   } else if (auto* join = std::get_if<JoinCluster>(&beginning)) {
     become_joiner(std::move(*join));
+  } else if (auto* damaged = std::get_if<RepairMember>(&beginning)) {
+    become_repairer(std::move(*damaged));
   } else {
     become_founder(std::move(std::get<FoundCluster>(beginning)));
   }
@@ -205,6 +215,8 @@ std::vector<HealthCheck> Server::health() const {
   if (node() != nullptr) {
     checks = health_of(*node());
     admission_.amend(*std::ranges::find(checks, "member", &HealthCheck::name));
+  } else if (const auto ongoing = repairs().ongoing) {
+    checks.push_back({.name = "member", .failure = "being repaired: " + *ongoing});
   } else {
     const bool joins = std::holds_alternative<AsJoiner>(phase_);
     checks.push_back(
@@ -220,8 +232,13 @@ std::vector<monitor::Warning> Server::warnings() const {
   std::vector<monitor::Warning> all = certificates_.warnings();
   if (auto shortage = connection_log_.lasting_shortage()) all.push_back({*std::move(shortage)});
   if (options_.tls.transition) all.push_back({kAcceptsPlain, kEndTransition, true});
+  if (auto damage = history_.warning(unix_seconds())) all.push_back(*std::move(damage));
   const auto* member = std::get_if<AsMember>(&phase_);
   if (member == nullptr || !member->addresses) return all;
+  if (const auto why = member->node->no_leader(); why && !why->damaged.empty()) {
+    all.push_back({"gets no vote from " + raft::names_of(why->damaged) + ", whose data is damaged",
+                   std::string(raft::kMajorityDamagedAdvice)});
+  }
   if (quota_.warning()) all.push_back(*quota_.warning());
   if (auto doubt = admission_.doubt_about_cluster()) all.push_back({*std::move(doubt)});
   if (!member->addresses->refusal().empty()) {
@@ -235,6 +252,16 @@ std::vector<monitor::Warning> Server::warnings() const {
     all.push_back({kAccessWithoutTls, "set up TLS: see docs/operate/tls.md", true});
   }
   return all;
+}
+
+NodeStatus::Repairs Server::repairs() const {
+  NodeStatus::Repairs known{.recent = history_.recent_count(unix_seconds())};
+  if (const RepairHistory::Case* last = history_.last()) known.last = last->text;
+  if (const auto* phase = std::get_if<AsRepairer>(&phase_))
+    known.ongoing = phase->repairer->progress();
+  if (node() != nullptr && node()->raft().state().hard_state.log_end_unknown)
+    known.ongoing = kLogBeingReplaced;
+  return known;
 }
 
 // --- Phases -------------------------------------------------------------------------------------
@@ -267,15 +294,30 @@ void Server::become_joiner(JoinCluster beginning) {
   phase.joiner->start();
 }
 
-Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
+void Server::become_repairer(RepairMember beginning) {
+  if (beginning.directory->repair().damage().has_access_control) clients_.withhold_rights();
+  auto repairer = std::make_unique<Repairer>(loop_.get(), std::move(beginning), options_,
+                                             directory_, transport_, history_, log_);
+  admission_.set_repairer(repairer.get());
+  phase_.emplace<AsRepairer>(std::move(repairer)).repairer->start();
+}
+
+Node::Handlers Server::node_handlers() {
   const auto disk_failed = [this](const Error& error) {
-    exit_with(log_, kExitStorage, error.message);
+    exit_with(log_, kExitStorage, error.message + kRestartAdvice);
   };
   const auto memory_damaged = [this] {
     exit_with(
         log_, kExitMemory,
         "the data in memory is damaged: start the server again, and test the machine's memory");
   };
+  return {.disk_failed = disk_failed,
+          .memory_damaged = memory_damaged,
+          .leader_for_answers = std::bind_front(&ClientPort::set_leader, &clients_.http()),
+          .damage_found = [this](const std::string& what) { history_.add(unix_seconds(), what); }};
+}
+
+Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
   const bool by_host = accepts_hosts(opened.recovered);
   if (by_host != certificates_.accepts_hosts()) {
     if (const auto fits = certificates_.set_accepts_hosts(by_host); !fits)
@@ -285,9 +327,9 @@ Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
   // Never zero, which stands for an older version without start numbers.
   opened.recovered.start_number = fresh_seed() | 1;
   if (const auto stored = forget_other_histories(options_, opened, log_); !stored) {
-    disk_failed(stored.error());
+    exit_with(log_, kExitStorage, stored.error().message + kRestartAdvice);
   }
-  log_recovery(opened, log_);
+  log_recovery(opened, history_, log_);
   if (opened.recovered.features.access_index != raft::Index() && !options_.tls.for_peers()) {
     log_.warn(kAccessWithoutTls);
   }
@@ -295,16 +337,13 @@ Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
       .replica = fitting_replica_options(options_, opened.recovered.features.level,
                                          memory_.budget(), log_),
       .scrub_interval = options_.scrub_interval,
+      .disk_scrub_interval = options_.disk_scrub_interval,
       .disk_reserve_bytes = options_.disk_reserve_bytes,
       .directory = options_.dir,
       .advertise = options_.advertise};
   auto& phase = phase_.emplace<AsMember>(AsMember{});
-  phase.node = std::make_unique<Node>(
-      loop_.get(), options, std::move(opened), transport_, memory_, log_,
-      Node::Handlers{
-          .disk_failed = disk_failed,
-          .memory_damaged = memory_damaged,
-          .leader_for_answers = std::bind_front(&ClientPort::set_leader, &clients_.http())});
+  phase.node = std::make_unique<Node>(loop_.get(), options, std::move(opened), transport_, memory_,
+                                      log_, node_handlers());
   Node& member = *phase.node;
   admission_.set_node(member);
   clients_.set_node(member, transport_);
@@ -340,12 +379,19 @@ void Server::advance_phase() {
     log_.info("joined a cluster of " +
               std::to_string(joiner->joined->configuration->members.size()) + " servers");
     become_member(std::move(*opened));
+  } else if (const auto* damaged = std::get_if<AsRepairer>(&phase_)) {
+    auto opened = damaged->repairer->take_opened();
+    if (!opened) return;
+    admission_.set_repairer(nullptr);
+    become_member(*std::move(opened)).addresses->register_address();
   }
 }
 
 Bytes Server::answer_founder(const Bytes& message) {
   if (auto* phase = std::get_if<AsFounder>(&phase_)) return phase->founder->answer(message);
-  return codec::encode_founding_reply(FoundingRefused{id_ + " is about to join a cluster"});
+  const bool damaged = std::holds_alternative<AsRepairer>(phase_);
+  return codec::encode_founding_reply(
+      FoundingRefused{id_ + (damaged ? " is being repaired" : " is about to join a cluster")});
 }
 
 // --- Certificates -------------------------------------------------------------------------------
@@ -423,6 +469,8 @@ void Server::close() {
   };
   if (auto* founder = std::get_if<AsFounder>(&phase_)) founder->founder->stop();
   if (auto* joiner = std::get_if<AsJoiner>(&phase_)) joiner->joiner->stop();
+  if (auto* damaged = std::get_if<AsRepairer>(&phase_))
+    return damaged->repairer->close(close_ports);
   auto* member = std::get_if<AsMember>(&phase_);
   if (member == nullptr) return close_ports();
   member->addresses->stop();

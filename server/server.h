@@ -17,6 +17,7 @@
 #include "server/discovery/founder.h"
 #include "server/discovery/joiner.h"
 #include "server/discovery/peer_admission.h"
+#include "server/discovery/repairer.h"
 #include "server/discovery/start_up.h"
 #include "server/node/node.h"
 #include "server/node/quota_check.h"
@@ -41,8 +42,8 @@ class Server {
   bool run(const std::function<void()>& listening);
 
  private:
-  // With an empty data directory, a server is first a founder or a joiner. Their results wait for
-  // turn(), since they arrive while the founder or joiner is running.
+  // With an empty data directory, a server is first a founder or a joiner, and with a damaged one
+  // a repairer. Their results wait for turn(), since they arrive while these are running.
   struct AsFounder {
     std::unique_ptr<Founder> founder{};
     std::optional<FoundingProposal> founded{};
@@ -52,16 +53,20 @@ class Server {
     std::unique_ptr<Joiner> joiner{};
     std::optional<Joined> joined{};
   };
+  struct AsRepairer {
+    std::unique_ptr<Repairer> repairer{};
+  };
   struct AsMember {
     std::unique_ptr<Node> node{};
     std::unique_ptr<AddressChange> addresses{};
   };
-  using Phase = std::variant<Beginning, AsFounder, AsJoiner, AsMember>;
+  using Phase = std::variant<Beginning, AsFounder, AsJoiner, AsRepairer, AsMember>;
 
   // Returns null unless this server is a member.
   Node* node() const;
   ClientPort::Options client_port_options();
   HttpService::Handlers client_handlers();
+  Node::Handlers node_handlers();
   Shutdown::Steps shutdown_steps();
 
   bool listen();
@@ -71,10 +76,12 @@ class Server {
   void tick();
   std::vector<HealthCheck> health() const;
   std::vector<monitor::Warning> warnings() const;
+  NodeStatus::Repairs repairs() const;
 
   // --- Phases ---
   void become_founder(FoundCluster beginning);
   void become_joiner(JoinCluster beginning);
+  void become_repairer(RepairMember beginning);
   AsMember& become_member(io::OpenedLogStore opened);
   void advance_phase();
   Bytes answer_founder(const Bytes& message);
@@ -100,6 +107,7 @@ class Server {
   CertificateFiles certificates_;
   ServiceManager service_manager_;
   QuotaCheck quota_{options_};
+  RepairHistory history_{directory_.path()};
 
   // Each part is destroyed before those above it, which it may use.
   io::EventLoop loop_;

@@ -130,6 +130,8 @@ std::optional<Status> parse_status(std::string_view text) {
     status.warnings.push_back({text_in(warning, "text"), text_in(warning, "next"),
                                warning.value("chosen", Json()) == Json(true)});
   });
+  if (const auto repairs = json.find("repairs"); repairs != json.end())
+    status.repair = text_in(*repairs, "ongoing");
   if (const auto why = json.find("no_leader"); why != json.end()) {
     status.missing_votes = texts_in(*why, "missing_votes");
   }

@@ -78,7 +78,9 @@ struct Status {
   bool history_contradicts = false;
   bool slow_disk = false;
   std::vector<Warning> warnings{};
-  // False if the node has an empty directory, and waits to create or join a cluster.
+  // What the repair of the node's damaged data waits for; empty if there is none.
+  std::string repair{};
+  // False if the node waits to create or join a cluster, or for the first step of a repair.
   bool has_cluster = true;
   // False for a peer of an older version, of which a server knows only the role and the term.
   bool has_figures = true;

@@ -84,6 +84,7 @@ class Examination {
           "start the servers with their data directories, or name other servers with --endpoints");
       return std::move(found_);
     }
+    look_at_repairs();
     look_at_leadership();
     look_at_empty();
     look_at_missing();
@@ -133,13 +134,33 @@ class Examination {
     return found_.leader_id.empty() ? Health::kNoLeader : Health::kHealthy;
   }
 
+  // Reports servers that repair their damaged data. They do not vote meanwhile.
+  void look_at_repairs() {
+    Names damaged;
+    int voters = 0;
+    for (const Node& node : by_name_) {
+      if (!node.answers() || node.status->repair.empty()) continue;
+      damaged.push_back(node.id);
+      voters += votes(cluster_, node) ? 1 : 0;
+    }
+    if (damaged.empty()) return;
+    const std::string text = listed(damaged) + (damaged.size() == 1 ? " has" : " have") +
+                             " damaged data, and must get it from the other servers";
+    if (!found_.leader_id.empty()) return add_catching_up(Tone::kWarning, text);
+    const bool others_suffice = found_.quorum.voters - voters >= found_.quorum.majority();
+    add(Tone::kBad, text + "; there is no leader",
+        others_suffice ? "start all other servers; do not delete any data"
+                       : "start all servers. If this lasts, stop them and run 'anchorctl recover "
+                         "DIR': see 'The quorum is lost' in docs/operate/operating.md");
+  }
+
   // Reports servers with an empty directory. No step may endanger the data of the others.
   void look_at_empty() {
     Names empty;
     Names with_data;
     int lost_voters = 0;
     for (const Node& node : by_name_) {
-      if (node.is_empty()) {
+      if (node.is_empty() && node.status->repair.empty()) {
         empty.push_back(node.id);
         lost_voters += votes(cluster_, node) ? 1 : 0;
       } else if (node.answers()) {
@@ -436,7 +457,8 @@ class Examination {
 
   // Reports a node's lag and its failed readiness checks.
   void look_at_progress(const Node& node) {
-    if (found_.leader_id.empty() || !node.status->state_trusted) return;
+    if (found_.leader_id.empty() || !node.status->state_trusted || !node.status->repair.empty())
+      return;
     const Members* const members = cluster_.members();
     const bool told = members != nullptr && members->change && members->change->id == node.id;
     if (told) return;  // look_at_change() reports its progress

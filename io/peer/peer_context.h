@@ -13,6 +13,7 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/raft/message.h"
+#include "core/repair/repair_messages.h"
 #include "io/loop/uv_support.h"
 #include "io/net/name_cache.h"
 #include "io/peer/kj_event_port.h"
@@ -59,6 +60,7 @@ struct PeerHello {
   std::uint64_t feature_level = 1;  // the newest that the server knows
   bool requires_tls = false;        // its peer port refuses plain connections
   bool makes_reports = false;
+  bool log_end_unknown = false;
 
   raft::ServerStart start() const {
     return {.peer = peer,
@@ -66,7 +68,8 @@ struct PeerHello {
             .number = start_number,
             .term = start_term,
             .last_index = start_index,
-            .feature_level = feature_level};
+            .feature_level = feature_level,
+            .log_end_unknown = log_end_unknown};
   }
 };
 
@@ -127,6 +130,11 @@ class PeerTransportHandler {
   // A server asks to join, or to have its new address registered. Call `reply` once. It does
   // nothing after that, or when the connection is gone.
   virtual void on_join_message(const Bytes& message, std::function<void(Bytes)> reply) = 0;
+  // A damaged member asks for data. Its certificate fits its id. `reply` is as above.
+  virtual void on_repair_question(const repair::Question& /*question*/,
+                                  const std::function<void(const repair::Answer&)>& reply) {
+    reply({.refusal = "it takes no part in repairs"});
+  }
 };
 
 // What a server already has when it asks for a report.

@@ -9,6 +9,7 @@
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
 #include "core/codec/message_codec.h"
+#include "core/kv/capabilities.h"
 #include "core/wire/flat_message.h"
 #include "io/peer/peer_wire.h"
 
@@ -121,23 +122,47 @@ class PeerReception::Gate final : public proto::Gate::Server {
       context.getResults().setReply(wire::as_data(reply.view()));
       return kj::READY_NOW;
     }
-    if (std::exchange(reception.joining_, true)) {
-      reception.cut_off("a second request to join before the first one was answered");
-      return kj::READY_NOW;
-    }
-    // The answer may take an election. If the connection breaks meanwhile, the call is cancelled.
-    context.allowCancellation();
-    auto pair = kj::newPromiseAndFulfiller<Bytes>();
-    auto fulfiller = std::make_shared<kj::Own<kj::PromiseFulfiller<Bytes>>>(kj::mv(pair.fulfiller));
-    reception.context_.handler.on_join_message(
-        request, [fulfiller](Bytes reply) { (*fulfiller)->fulfill(std::move(reply)); });
-    return pair.promise.then([context, owner = kj::addRef(*owner_)](Bytes&& reply) mutable {
-      if (owner->reception != nullptr) owner->reception->joining_ = false;
-      context.getResults().setReply(wire::as_data(reply.view()));
-    });
+    return answer_later(
+        context, [&](auto reply) { reception.context_.handler.on_join_message(request, reply); },
+        &proto::Gate::JoinResults::Builder::setReply);
+  }
+
+  kj::Promise<void> repair(RepairContext context) override {
+    PeerReception& reception = owner_->get();
+    const auto question =
+        repair::decode_question(Bytes::copy_of(wire::as_view(context.getParams().getQuestion())));
+    const std::string refusal =
+        question ? reception.check_claim(question->from.id, "", kv::kFeatureLevel)
+                 : question.error().message;
+    const auto ask = [&](auto reply) {
+      if (!refusal.empty()) return reply(repair::encode_answer({.refusal = refusal}));
+      reception.context_.handler.on_repair_question(
+          *question,
+          [reply](const repair::Answer& answer) { reply(repair::encode_answer(answer)); });
+    };
+    return answer_later(context, ask, &proto::Gate::RepairResults::Builder::setAnswer);
   }
 
  private:
+  // Calls `ask` with a function that takes the answer, which `set` then puts into the results. That
+  // may take an election. If the connection breaks meanwhile, the call is cancelled.
+  template <typename Context, typename Ask, typename Set>
+  kj::Promise<void> answer_later(Context context, const Ask& ask, Set set) {
+    PeerReception& reception = owner_->get();
+    if (std::exchange(reception.awaits_answer_, true)) {
+      reception.cut_off("a second request to join or repair before the first one was answered");
+      return kj::READY_NOW;
+    }
+    context.allowCancellation();
+    auto pair = kj::newPromiseAndFulfiller<Bytes>();
+    auto fulfiller = std::make_shared<kj::Own<kj::PromiseFulfiller<Bytes>>>(kj::mv(pair.fulfiller));
+    ask([fulfiller](Bytes reply) { (*fulfiller)->fulfill(std::move(reply)); });
+    return pair.promise.then([context, set, owner = kj::addRef(*owner_)](Bytes&& reply) mutable {
+      if (owner->reception != nullptr) owner->reception->awaits_answer_ = false;
+      (context.getResults().*set)(wire::as_data(reply.view()));
+    });
+  }
+
   kj::Own<Owner> owner_;
 };
 
@@ -184,7 +209,7 @@ kj::Promise<void> PeerReception::await_handshake() {
       .then([this]() -> kj::Promise<void> {
         if (sender_) return kj::NEVER_DONE;
         // A sender that waits for our answer is not late.
-        if (joining_) return await_handshake();
+        if (awaits_answer_) return await_handshake();
         cut_off("the handshake timed out");
         return kj::READY_NOW;
       });
@@ -231,7 +256,8 @@ std::optional<PeerRefusal> PeerReception::objection(const PeerHello& hello,
     auto removed = names_no_server(*stream_) ? context_.handler.on_unrecorded(hello) : std::nullopt;
     return removed.value_or(PeerRefusal{std::move(refusal)});
   }
-  if (!context_.membership) return PeerRefusal{"the receiver is not in a cluster yet"};
+  if (!context_.membership)
+    return PeerRefusal{"the receiver is not in a cluster yet, or is being repaired"};
   return context_.handler.refuse(hello, receiver);
 }
 

@@ -77,8 +77,8 @@ class PeerReception {
   capnp::RpcSystem<capnp::rpc::twoparty::VatId> system_;
 
   std::optional<PeerHello> sender_;
-  // A request to join waits for its answer.
-  bool joining_ = false;
+  // A request to join, or the question of a damaged member, waits for its answer.
+  bool awaits_answer_ = false;
   bool ended_ = false;
   kj::Own<kj::PromiseFulfiller<void>> end_;
   kj::Promise<void> when_ended_ = nullptr;

@@ -31,6 +31,15 @@ kj::Promise<Bytes> ask_to_join(GateConnection& connection, const Bytes& message)
   });
 }
 
+kj::Promise<Bytes> ask_to_repair(GateConnection& connection, const Bytes& message) {
+  connection.expect_large_answer();
+  auto request = connection.gate().repairRequest();
+  request.setQuestion(wire::as_data(message.view()));
+  return request.send().then([](capnp::Response<proto::Gate::RepairResults>&& response) {
+    return Bytes::copy_of(wire::as_view(response.getAnswer()));
+  });
+}
+
 }  // namespace
 
 PeerTransport::PeerTransport(KjEventPort& port, const PeerTransportOptions& options,
@@ -135,6 +144,11 @@ void PeerTransport::call_found(const std::string& address, Bytes message, Durati
 void PeerTransport::call_join(const std::string& address, Bytes message, Duration timeout,
                               std::function<void(Result<Bytes>)> answered) {
   call(address, std::move(message), timeout, std::move(answered), ask_to_join);
+}
+
+void PeerTransport::call_repair(const std::string& address, Bytes message, Duration timeout,
+                                std::function<void(Result<Bytes>)> answered) {
+  call(address, std::move(message), timeout, std::move(answered), ask_to_repair);
 }
 
 template <typename Ask>

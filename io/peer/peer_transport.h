@@ -90,6 +90,10 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   void call_join(const std::string& address, Bytes message, Duration timeout,
                  std::function<void(Result<Bytes>)> answered);
 
+  // Does the same with the question of a damaged member (core/repair/repair_messages.h).
+  void call_repair(const std::string& address, Bytes message, Duration timeout,
+                   std::function<void(Result<Bytes>)> answered);
+
   // Ends the connections of the senders for which `unwelcome` returns true. They dial again and are
   // told why they are refused.
   void end_connections(const std::function<bool(const PeerHello&)>& unwelcome);
@@ -114,7 +118,7 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   // Removed links, until they can be destroyed where none of their promises runs.
   std::vector<std::unique_ptr<PeerLink>> removed_links_;
 
-  // Incoming connections, and calls of call_found() and call_join(); empty once closed.
+  // Incoming connections, and calls that need no handshake; empty once closed.
   std::optional<kj::TaskSet> tasks_;
   std::function<void()> closed_;
 };

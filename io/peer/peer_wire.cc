@@ -64,6 +64,7 @@ void write_hello(const PeerMembership& membership, proto::Hello::Builder hello) 
   hello.setRequiresTls(membership.requires_tls);
   hello.setMakesReports(true);
   hello.setStartIndex(membership.start.last_index.value());
+  hello.setLogEndUnknown(membership.start.log_end_unknown);
 }
 
 PeerHello read_hello(proto::Hello::Reader hello) {
@@ -78,7 +79,8 @@ PeerHello read_hello(proto::Hello::Reader hello) {
           .start_index = raft::Index(hello.getStartIndex()),
           .feature_level = hello.getFeatureLevel(),
           .requires_tls = hello.getRequiresTls(),
-          .makes_reports = hello.getMakesReports()};
+          .makes_reports = hello.getMakesReports(),
+          .log_end_unknown = hello.getLogEndUnknown()};
 }
 
 proto::StartRefusal as_proto(raft::StartRefusal::Kind kind) {

@@ -65,6 +65,8 @@ class GateConnection {
   const KjStream& stream() const { return *stream_; }
   // Call when the handshake is done.
   void handshake_done();
+  // Call before a call without a handshake whose answer may exceed kBytesBeforeHandshake.
+  void expect_large_answer() { stream_->lift_input_limit(); }
   kj::Promise<void> when_disconnected() { return network_.onDisconnect(); }
 
  private:

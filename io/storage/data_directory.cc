@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
 
 namespace anchor::io {
@@ -76,14 +75,7 @@ std::string DataDirectory::path_of(std::string_view name) const {
 }
 
 Result<void> DataDirectory::write_file_durably(std::string_view name, ByteView bytes) const {
-  const std::string temporary = std::string(name) + ".tmp";
-  {
-    const Result<File> file = File::open(path_of(temporary), O_WRONLY | O_CREAT | O_TRUNC);
-    if (!file) return std::unexpected(file.error());
-    if (Result<void> written = file->write_at(0, bytes); !written) return written;
-    if (Result<void> synced = file->sync(); !synced) return synced;
-  }
-  return rename_file(temporary, name);
+  return replace_file(path_, name, bytes);
 }
 
 Result<std::optional<Bytes>> DataDirectory::read_file(std::string_view name) const {
@@ -99,10 +91,7 @@ Result<void> DataDirectory::remove_file(std::string_view name) const {
 }
 
 Result<void> DataDirectory::rename_file(std::string_view from, std::string_view to) const {
-  if (std::rename(path_of(from).c_str(), path_of(to).c_str()) != 0) {
-    return std::unexpected(system_error("cannot rename " + path_of(from), errno));
-  }
-  return sync_directory(path_);
+  return rename_durably(path_of(from), path_of(to));
 }
 
 }  // namespace anchor::io

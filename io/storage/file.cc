@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include <cstdio>
 #include "core/base/assert.h"
 
 namespace anchor::io {
@@ -115,6 +116,25 @@ Result<void> sync_directory(const std::string& path) {
   if (!directory) return std::unexpected(directory.error());
   if (::fsync(directory->descriptor()) == 0) return {};
   return std::unexpected(system_error("cannot sync " + path, errno));
+}
+
+Result<void> replace_file(const std::string& directory, std::string_view name, ByteView bytes) {
+  const std::string path = directory + "/" + std::string(name);
+  {
+    const Result<File> file = File::open(path + ".tmp", O_WRONLY | O_CREAT | O_TRUNC);
+    if (!file) return std::unexpected(file.error());
+    if (Result<void> written = file->write_at(0, bytes); !written) return written;
+    if (Result<void> synced = file->sync(); !synced) return synced;
+  }
+  return rename_durably(path + ".tmp", path);
+}
+
+Result<void> rename_durably(const std::filesystem::path& from, const std::filesystem::path& to) {
+  if (std::rename(from.c_str(), to.c_str()) != 0)
+    return std::unexpected(system_error("cannot rename " + from.string(), errno));
+  Result<void> synced = sync_directory(to.parent_path());
+  if (synced && from.parent_path() != to.parent_path()) synced = sync_directory(from.parent_path());
+  return synced;
 }
 
 Result<VolumeBytes> volume_of(const std::string& directory) {

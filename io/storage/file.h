@@ -8,6 +8,8 @@
 #include <span>
 #include <string>
 
+#include <filesystem>
+#include <string_view>
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 
@@ -63,6 +65,11 @@ void occupy_standard_streams();
 
 // Makes the creation, renaming and removal of files in a directory durable.
 Result<void> sync_directory(const std::string& path);
+
+// Replaces the contents of a file in `directory` atomically and durably.
+Result<void> replace_file(const std::string& directory, std::string_view name, ByteView bytes);
+// Renames a file atomically, and syncs the directories of both paths.
+Result<void> rename_durably(const std::filesystem::path& from, const std::filesystem::path& to);
 
 struct VolumeBytes {
   std::uint64_t total = 0;  // zero if the file system does not report its size

@@ -1,29 +1,52 @@
 #include "io/storage/hard_state_copy.h"
 
 #include "io/storage/log_database.h"
+#include "io/storage/uncached_file.h"
 
 namespace anchor::io {
+namespace {
 
-Result<HardStateCopy> HardStateCopy::open(const DataDirectory& directory,
+std::string hard_state_path(const std::string& directory) {
+  return directory + "/" + std::string(db::kHardStateFile);
+}
+
+}  // namespace
+
+Result<HardStateCopy> HardStateCopy::open(const std::string& directory,
                                           const codec::StableState& state) {
-  const Result<std::optional<Bytes>> bytes = directory.read_file(db::kHardStateFile);
+  const Result<std::optional<Bytes>> bytes = read_file(hard_state_path(directory));
   if (!bytes) return std::unexpected(bytes.error());
-  const Result<storage::HardStateFile> old =
-      *bytes ? storage::read_hard_state_file(**bytes) : failure("the file does not exist");
-  if (!old) {
-    const Result<void> written = directory.write_file_durably(
-        db::kHardStateFile, storage::new_hard_state_file(state).view());
-    if (!written) return std::unexpected(written.error());
-  }
-  Result<File> file = File::open(directory.path_of(db::kHardStateFile), O_RDWR);
+  const auto slot = storage::next_slot_for(bytes->value_or(Bytes()), state);
+  if (!slot) return create(directory, state);
+  Result<File> file = File::open(hard_state_path(directory), O_RDWR);
   if (!file) return std::unexpected(file.error());
-  HardStateCopy copy(*std::move(file), old ? old->next : storage::kSecondHardStateSlot);
-  if (old) {
-    if (const Result<void> written = copy.write(state); !written) {
-      return std::unexpected(written.error());
-    }
-  }
+  HardStateCopy copy(*std::move(file), *slot);
+  if (const Result<void> written = copy.write(state); !written)
+    return std::unexpected(written.error());
   return copy;
+}
+
+Result<HardStateCopy> HardStateCopy::create(const std::string& directory,
+                                            const codec::StableState& state) {
+  const Result<void> written =
+      replace_file(directory, db::kHardStateFile, storage::new_hard_state_file(state).view());
+  if (!written) return std::unexpected(written.error());
+  Result<File> file = File::open(hard_state_path(directory), O_RDWR);
+  if (!file) return std::unexpected(file.error());
+  return HardStateCopy(*std::move(file), storage::kSecondHardStateSlot);
+}
+
+std::string HardStateCopy::check(const std::string& directory, const codec::StableState& state) {
+  constexpr std::size_t kMoreThanItsBytes = 16 << 10;
+  const Result<File> file = File::open(hard_state_path(directory), O_RDONLY);
+  if (!file) return file.error().message;
+  const Result<Bytes> bytes = read_uncached(*file, 0, kMoreThanItsBytes);
+  if (!bytes) return bytes.error().message;
+  const auto read = storage::read_hard_state_file(*bytes);
+  if (!read) return "hardstate: " + read.error().message;
+  if (read->other_damaged) return "hardstate: one of two copies is damaged";
+  const bool same = codec::encode_stable_state(read->state) == codec::encode_stable_state(state);
+  return same ? "" : "hardstate is older, or another server's";
 }
 
 Result<void> HardStateCopy::write(const codec::StableState& state) {

@@ -194,6 +194,14 @@ Result<Lmdb> Lmdb::open(const std::string& path, Mode mode, const std::vector<st
   return lmdb;
 }
 
+bool Lmdb::has_its_path() const {
+  mdb_filehandle_t file = -1;
+  struct stat opened{};
+  struct stat named{};
+  return mdb_env_get_fd(environment_.get(), &file) == 0 && ::fstat(file, &opened) == 0 &&
+         ::stat(path_.c_str(), &named) == 0 && opened.st_ino == named.st_ino;
+}
+
 bool Lmdb::needs_larger_map() const {
   return used_bytes_of(environment_.get()) > map_bytes_of(environment_.get()) / 2;
 }

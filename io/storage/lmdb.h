@@ -109,6 +109,9 @@ class Lmdb {
   // Runs `body` on a snapshot. Keep it short: updates cannot reuse the pages that it holds.
   Result<void> view(const Body& body) const;
 
+  // Returns false if the open file was deleted, or another has taken its name.
+  bool has_its_path() const;
+
   // Returns whether the file has filled half of its address space.
   bool needs_larger_map() const;
   // Doubles the address space in that case. Requires: no update and no view is running.

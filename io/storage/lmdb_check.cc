@@ -4,10 +4,12 @@
 #include <array>
 #include <optional>
 
+#include <vector>
 #include "core/base/bytes.h"
 #include "io/storage/file.h"
 #include "io/storage/lmdb_format.h"
 #include "io/storage/lmdb_trees.h"
+#include "io/storage/uncached_file.h"
 
 namespace anchor::io {
 namespace lmdb_format {
@@ -15,8 +17,10 @@ namespace {
 
 using Metas = std::array<Meta, kMetaCount>;
 
+constexpr std::size_t kLargestPageBytes = 32768;
+
 bool plausible_page_size(std::uint32_t size) {
-  return size >= 512 && size <= 32768 && (size & (size - 1)) == 0;
+  return size >= 512 && size <= kLargestPageBytes && (size & (size - 1)) == 0;
 }
 
 // Returns the offset of a meta page. They are the first pages of the file.
@@ -24,11 +28,11 @@ std::uint64_t offset_of_meta(PageNumber number, std::uint32_t page_size) {
   return number * page_size;
 }
 
-Checked<Meta> read_meta(const File& file, PageNumber number, std::uint64_t offset) {
-  std::array<std::byte, kPageHeaderBytes + sizeof(Meta)> bytes{};
-  const Result<std::size_t> read = file.read_at(offset, bytes);
-  if (!read) return std::unexpected(read.error());
-  if (*read != bytes.size()) return damaged_page(number, "the file ends within a meta page");
+// `start` is the beginning of the file.
+Checked<Meta> read_meta(ByteView start, PageNumber number, std::uint64_t offset) {
+  if (start.size() < offset + kPageHeaderBytes + sizeof(Meta))
+    return damaged_page(number, "the file ends within a meta page");
+  const ByteView bytes = start.subspan(offset);
   const Meta meta = load<Meta>(bytes, kPageHeaderBytes);
   if (load<PageNumber>(bytes, 0) != number || load<std::uint16_t>(bytes, 10) != kMetaPage ||
       meta.magic != kMagic) {
@@ -46,11 +50,11 @@ Checked<Meta> read_meta(const File& file, PageNumber number, std::uint64_t offse
   return meta;
 }
 
-Checked<Metas> read_metas(const File& file) {
-  const Checked<Meta> first = read_meta(file, 0, 0);
+Checked<Metas> read_metas(ByteView start) {
+  const Checked<Meta> first = read_meta(start, 0, 0);
   if (!first) return std::unexpected(first.error());
   const std::uint32_t page_size = first->free_list.page_size;
-  const Checked<Meta> second = read_meta(file, 1, offset_of_meta(1, page_size));
+  const Checked<Meta> second = read_meta(start, 1, offset_of_meta(1, page_size));
   if (!second) return std::unexpected(second.error());
   if (second->free_list.page_size != page_size) return damage("the meta pages' page sizes differ");
   return Metas{*first, *second};
@@ -114,7 +118,10 @@ Result<void> write_metas(const std::string& path, const Metas& metas) {
 // Requires: the file is not empty.
 Checked<LmdbFileFound> check(const std::string& path, const File& file, std::uint64_t file_bytes,
                              bool rewrite) {
-  Checked<Metas> metas = read_metas(file);
+  std::vector<std::byte> start(kMetaCount * kLargestPageBytes);
+  const Result<std::size_t> read = file.read_at(0, start);
+  if (!read) return std::unexpected(read.error());
+  Checked<Metas> metas = read_metas(std::span(start).first(*read));
   if (!metas) return std::unexpected(metas.error());
   const std::array trees{check_trees(file, file_bytes, (*metas)[0]),
                          check_trees(file, file_bytes, (*metas)[1])};
@@ -129,8 +136,27 @@ Checked<LmdbFileFound> check(const std::string& path, const File& file, std::uin
                        .failed_commit = *incomplete};
 }
 
+// The view keeps the pages of its own transaction and of all later ones from being reused.
+Checked<void> scan_part(const std::string& path, LmdbScan& scan) {
+  const Result<File> file = File::open(path, O_RDONLY);
+  if (!file) return std::unexpected(file.error());
+  const Result<Bytes> start = read_uncached(*file, 0, kMetaCount * kLargestPageBytes);
+  if (!start) return std::unexpected(start.error());
+  const Checked<Metas> metas = read_metas(start->view());
+  if (!metas) return std::unexpected(metas.error());
+  if (!successive({(*metas)[0].transaction, (*metas)[1].transaction}))
+    return damage("the meta pages do not belong to successive transactions");
+  const Result<std::uint64_t> size = file->size_bytes();
+  if (!size) return std::unexpected(size.error());
+  return scan_trees(*file, *size, std::ranges::max(*metas, {}, &Meta::transaction), scan);
+}
+
 }  // namespace
 }  // namespace lmdb_format
+
+std::expected<void, LmdbCheckFailure> scan_lmdb_file(const std::string& path, LmdbScan& scan) {
+  return lmdb_format::scan_part(path, scan);
+}
 
 std::expected<LmdbFileFound, LmdbCheckFailure> check_lmdb_file(const std::string& path,
                                                                LmdbMetaPages metas) {

@@ -5,6 +5,9 @@
 #include <string>
 #include <variant>
 
+#include <functional>
+#include <string_view>
+#include "core/base/bytes.h"
 #include "core/base/result.h"
 
 namespace anchor::io {
@@ -39,5 +42,20 @@ enum class LmdbMetaPages : std::uint8_t {
 // values (lmdb_overflow.h).
 std::expected<LmdbFileFound, LmdbCheckFailure> check_lmdb_file(
     const std::string& path, LmdbMetaPages metas = LmdbMetaPages::kRewrite);
+
+// A check of a file that is in use, in parts.
+struct LmdbScan {
+  // The log's key at which the next part begins. Empty for the first part, which also covers the
+  // other trees, and after the last one.
+  std::string next_key{};
+  // The values of smaller keys of the log are not read.
+  std::string first_wanted_key{};
+  // Is given each value of every bucket.
+  std::function<void(std::string_view bucket, ByteView key, ByteView value)> take{};
+  std::uint64_t read_bytes = 0;
+};
+// Verifies the next part of the newest trees, bypassing the kernel's cache. The meta pages may
+// change meanwhile, so repeat a call that fails. Requires: a view lasts for the whole call.
+std::expected<void, LmdbCheckFailure> scan_lmdb_file(const std::string& path, LmdbScan& scan);
 
 }  // namespace anchor::io

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "io/storage/lmdb_overflow.h"
+#include "io/storage/uncached_file.h"
 
 namespace anchor::io::lmdb_format {
 namespace {
@@ -80,12 +81,20 @@ bool ascends(const Tree& tree, ByteView a, ByteView b) {
   return integers ? load<std::uint64_t>(a, 0) < load<std::uint64_t>(b, 0) : as_text(a) < as_text(b);
 }
 
-// Walks the trees of one meta page.
+// The keys that a page may have: from `low` on, and below `high`. An empty key is no limit.
+struct Bounds {
+  ByteView low{};
+  ByteView high{};
+};
+
+// Walks the trees of one meta page. With a scan, it walks only a part of the log, reads the values
+// too, and bypasses the kernel's cache.
 class TreeCheck {
  public:
-  TreeCheck(const File& file, std::uint64_t file_bytes, const Meta& meta)
+  TreeCheck(const File& file, std::uint64_t file_bytes, const Meta& meta, LmdbScan* scan = nullptr)
       : file_(file),
         meta_(meta),
+        scan_(scan),
         page_size_(meta.free_list.page_size),
         file_page_count_(file_bytes / page_size_),
         used_(kMetaCount, true) {}
@@ -100,29 +109,41 @@ class TreeCheck {
     return Trees{.transaction = std::max(first, newest_freeing_), .last_page = used_.size() - 1};
   }
 
+  // Returns the key of the log at which the scan has stopped; empty if it has reached the end.
+  const std::string& stopped_at() const { return stopped_at_; }
+
  private:
+  // The most that one part of a scan reads, unless a single leaf has more.
+  static constexpr std::size_t kPartReads = 32;
+  static constexpr std::size_t kPartBytes = 1 << 20;
+
   enum class Kind { kFreeList, kBuckets, kLog, kOtherBucket };
 
   // The state of the walk through one tree.
   struct Walk {
     const Tree& tree;
     Kind kind;
+    std::string_view bucket;
     std::uint64_t entry_count = 0;
   };
 
-  Checked<void> check_tree(const Tree& tree, Kind kind) {
+  Checked<void> check_tree(const Tree& tree, Kind kind, std::string_view bucket = {}) {
+    const bool resumes = scan_ != nullptr && !scan_->next_key.empty();
+    if (resumes && kind != Kind::kBuckets && kind != Kind::kLog) return {};
     if (tree.root == kNoPage) {
       if (tree.depth == 0 && tree.entry_count == 0) return {};
       return damage("a tree without a root is not empty");
     }
     if (tree.depth == 0 || tree.depth > kDeepest) return damage("a tree has an impossible depth");
-    Walk walk{tree, kind};
-    if (Checked<void> checked = check_page(walk, tree.root, 1); !checked) return checked;
+    Walk walk{tree, kind, bucket};
+    if (Checked<void> checked = check_page(walk, tree.root, 1, {}); !checked) return checked;
+    if (scan_ != nullptr && kind == Kind::kLog) return {};
     if (walk.entry_count != tree.entry_count) return damage("a tree's count of entries is wrong");
     return {};
   }
 
-  Checked<void> check_page(Walk& walk, PageNumber number, std::uint16_t level) {
+  Checked<void> check_page(Walk& walk, PageNumber number, std::uint16_t level, Bounds bounds) {
+    if (walk.kind == Kind::kLog && skips(bounds)) return {};
     const Checked<std::vector<std::byte>> page = take_page(number);
     if (!page) return std::unexpected(page.error());
     const bool leaf = level == walk.tree.depth;
@@ -131,19 +152,35 @@ class TreeCheck {
     }
     const Checked<std::vector<Node>> nodes = read_nodes(number, *page, leaf);
     if (!nodes) return std::unexpected(nodes.error());
-    if (Checked<void> checked = check_keys(walk, number, *nodes, leaf); !checked) return checked;
-    for (const Node& node : *nodes) {
+    if (auto checked = check_keys(walk, number, *nodes, leaf, bounds); !checked) return checked;
+    for (std::size_t i = 0; i < nodes->size(); ++i) {
+      const Node& node = (*nodes)[i];
+      const Bounds of_child{i == 0 ? bounds.low : node.key,
+                            i + 1 < nodes->size() ? (*nodes)[i + 1].key : bounds.high};
       const Checked<void> checked =
           leaf ? check_entry(walk, number, node)
-               : check_page(walk, node.child, static_cast<std::uint16_t>(level + 1));
+               : check_page(walk, node.child, static_cast<std::uint16_t>(level + 1), of_child);
       if (!checked) return checked;
     }
     if (leaf) walk.entry_count += nodes->size();
     return {};
   }
 
+  // Returns whether the log's keys within the bounds are outside this part of a scan.
+  bool skips(Bounds bounds) {
+    if (scan_ == nullptr) return false;
+    if (!bounds.high.empty() && as_text(bounds.high) <= scan_->next_key) return true;
+    if (as_text(bounds.low) > scan_->next_key) stop_if_spent(bounds.low);
+    return !stopped_at_.empty();
+  }
+
+  void stop_if_spent(ByteView key) {
+    if (stopped_at_.empty() && (reads_ >= kPartReads || read_bytes_ >= kPartBytes))
+      stopped_at_ = as_text(key);
+  }
+
   Checked<void> check_keys(const Walk& walk, PageNumber number, const std::vector<Node>& nodes,
-                           bool leaf) const {
+                           bool leaf, Bounds bounds) const {
     // LMDB asserts that a branch has at least two children, except in the free list, which may be
     // read in the middle of a rebalancing.
     if (!leaf && walk.kind != Kind::kFreeList && nodes.size() < 2) {
@@ -157,7 +194,9 @@ class TreeCheck {
         return damaged_page(number, "a key has an impossible size");
       }
       const bool has_predecessor = i > (leaf ? 0 : 1);
-      if (has_predecessor && !ascends(walk.tree, nodes[i - 1].key, nodes[i].key)) {
+      if ((has_predecessor && !ascends(walk.tree, nodes[i - 1].key, nodes[i].key)) ||
+          (!bounds.low.empty() && ascends(walk.tree, nodes[i].key, bounds.low)) ||
+          (!bounds.high.empty() && !ascends(walk.tree, nodes[i].key, bounds.high))) {
         return damaged_page(number, "the keys are not in ascending order");
       }
     }
@@ -175,24 +214,34 @@ class TreeCheck {
       if (bucket.flags != 0 || bucket.page_size != 0) {
         return damaged_page(number, "a bucket is of an unknown kind");
       }
-      return check_tree(bucket, as_text(node.key) == kLogBucket ? Kind::kLog : Kind::kOtherBucket);
+      const std::string_view name = as_text(node.key);
+      return check_tree(bucket, name == kLogBucket ? Kind::kLog : Kind::kOtherBucket, name);
     }
+    const bool wanted = wants_value(walk, node.key);
     std::vector<std::byte> overflow;
     ByteView value = node.value;
     if ((node.flags & kOverflowNode) != 0) {
       const PageNumber first = load<PageNumber>(node.value, 0);
-      if (walk.kind == Kind::kLog) {
+      if (walk.kind == Kind::kLog && !wanted) {
         return take_pages(first, overflow_page_count(node.value_bytes, page_size_));
       }
-      // LMDB interprets only the values of the free list, so the others are not read.
-      const bool wanted = walk.kind == Kind::kFreeList;
       Checked<std::vector<std::byte>> read = take_overflow(first, node.value_bytes, wanted);
       if (!read) return std::unexpected(read.error());
       overflow = *std::move(read);
       value = overflow;
     }
     if (walk.kind == Kind::kFreeList) return check_free_pages(number, node.key, value);
+    if (wanted) scan_->take(walk.bucket, node.key, value);
     return {};
+  }
+
+  // LMDB interprets only the values of the free list.
+  bool wants_value(const Walk& walk, ByteView key) {
+    if (walk.kind == Kind::kFreeList) return true;
+    if (scan_ == nullptr || walk.kind != Kind::kLog) return scan_ != nullptr;
+    if (as_text(key) < std::max(scan_->next_key, scan_->first_wanted_key)) return false;
+    if (as_text(key) > scan_->next_key) stop_if_spent(key);
+    return stopped_at_.empty();
   }
 
   // Checks a list of pages that the transaction `key` freed: their count, then their numbers in
@@ -239,14 +288,25 @@ class TreeCheck {
     return read_page(number, page_size_);
   }
 
-  Checked<std::vector<std::byte>> read_page(PageNumber number, std::size_t size) const {
+  Checked<std::vector<std::byte>> read_page(PageNumber number, std::size_t size) {
     if (number >= file_page_count_) return damaged_page(number, "it is beyond the end of the file");
     std::vector<std::byte> page(size);
-    const Result<std::size_t> read = file_.read_at(number * page_size_, page);
+    const Result<std::size_t> read = read_at(number * page_size_, page);
     if (!read) return std::unexpected(read.error());
     if (*read != size) return damaged_page(number, "the page is incomplete");
     if (load<PageNumber>(page, 0) != number) return damaged_page(number, "it has another number");
     return page;
+  }
+
+  Result<std::size_t> read_at(std::uint64_t offset, std::span<std::byte> target) {
+    if (scan_ == nullptr) return file_.read_at(offset, target);
+    ++reads_;
+    read_bytes_ += target.size();
+    scan_->read_bytes += target.size();
+    const Result<Bytes> read = read_uncached(file_, offset, target.size());
+    if (!read) return std::unexpected(read.error());
+    std::ranges::copy(read->view(), target.begin());
+    return read->size();
   }
 
   // Marks the overflow pages from `first` on as used. Returns their value if it is `wanted`.
@@ -270,16 +330,29 @@ class TreeCheck {
 
   const File& file_;
   const Meta& meta_;
+  LmdbScan* const scan_;
   const std::size_t page_size_;
   const PageNumber file_page_count_;
   std::vector<bool> used_;            // by page number, up to the last page in use
   std::uint64_t newest_freeing_ = 0;  // transaction in the free list
+  // Of this part of a scan.
+  std::size_t reads_ = 0;
+  std::size_t read_bytes_ = 0;
+  std::string stopped_at_;
 };
 
 }  // namespace
 
 Checked<Trees> check_trees(const File& file, std::uint64_t file_bytes, const Meta& meta) {
   return TreeCheck(file, file_bytes, meta).run();
+}
+
+Checked<void> scan_trees(const File& file, std::uint64_t file_bytes, const Meta& meta,
+                         LmdbScan& scan) {
+  TreeCheck check(file, file_bytes, meta, &scan);
+  if (const Checked<Trees> trees = check.run(); !trees) return std::unexpected(trees.error());
+  scan.next_key = check.stopped_at();
+  return {};
 }
 
 }  // namespace anchor::io::lmdb_format

@@ -48,5 +48,8 @@ struct Trees {
 
 // Verifies the trees that `meta` describes. Ignores its transaction number and last page.
 Checked<Trees> check_trees(const File& file, std::uint64_t file_bytes, const Meta& meta);
+// Verifies the next part of them, as scan_lmdb_file() says.
+Checked<void> scan_trees(const File& file, std::uint64_t file_bytes, const Meta& meta,
+                         LmdbScan& scan);
 
 }  // namespace anchor::io::lmdb_format

@@ -16,15 +16,16 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Requires: `bytes` has 8 bytes.
-std::uint64_t from_big_endian(ByteView bytes) {
-  std::uint64_t number = 0;
-  for (const std::byte byte : bytes) number = number << 8 | std::to_integer<std::uint64_t>(byte);
-  return number;
+std::unexpected<Error> unsupported_format(std::uint64_t number) {
+  return failure("raft.db has the unsupported format version " + std::to_string(number) +
+                 "; this server supports versions up to " + std::to_string(kv::kFeatureLevel));
 }
 
-// Fails if this version does not know the format.
-Result<raft::FeatureNote> read_features(const LmdbTransaction& transaction) {
+// Fails if this version does not know the format. Prefers the notes, which have a checksum.
+Result<raft::FeatureNote> read_features(const LmdbTransaction& transaction,
+                                        const codec::DatabaseNotes& notes) {
+  if (notes.features.level > kv::kFeatureLevel) return unsupported_format(notes.features.level);
+  if (notes.kept()) return notes.features;
   const Result<std::optional<ByteView>> version =
       transaction.bucket(kStable).get(as_bytes(kFormatVersionKey));
   if (!version) return std::unexpected(version.error());
@@ -32,10 +33,8 @@ Result<raft::FeatureNote> read_features(const LmdbTransaction& transaction) {
     return storage::refusal("the format version is missing");
   }
   const std::uint64_t number = from_big_endian(**version);
-  if (number < codec::kFirstDirectoryFormat || number > kv::kFeatureLevel) {
-    return failure("raft.db has the unsupported format version " + std::to_string(number) +
-                   "; this server supports versions up to " + std::to_string(kv::kFeatureLevel));
-  }
+  if (number < codec::kFirstDirectoryFormat || number > kv::kFeatureLevel)
+    return unsupported_format(number);
   const Result<std::optional<ByteView>> index =
       transaction.bucket(kStable).get(as_bytes(kAccessControlKey));
   if (!index) return std::unexpected(index.error());
@@ -70,17 +69,11 @@ storage::ReadRecords records_after(const Lmdb& database, raft::Index after) {
   };
 }
 
-// Returns zero if the value is missing or damaged. Recovery then verifies all records.
-raft::Index discarded_index_in(const std::optional<Bytes>& record,
-                               const storage::StoredMember& stored) {
-  if (!record) return {};
-  auto state = codec::decode_stable_state(stored.stable_state.value_or(Bytes()));
-  if (!state) {
-    const auto file = storage::read_hard_state_file(stored.hard_state_file.value_or(Bytes()));
-    if (!file) return {};
-    state = file->state;
-  }
-  return storage::decode_commit_index(state->cluster_id, *record).value_or(raft::Index());
+// Returns the state in the database, or else in the second copy; an empty one if both are lost.
+codec::StableState any_state_of(const storage::StoredMember& stored) {
+  if (auto state = codec::decode_stable_state(stored.stable_state.value_or(Bytes()))) return *state;
+  const auto file = storage::read_hard_state_file(stored.hard_state_file.value_or(Bytes()));
+  return file ? file->state : codec::StableState{};
 }
 
 // Appends the items of `from` to `to`, beginning at the key `first`.
@@ -115,8 +108,34 @@ NumberBytes to_big_endian(std::uint64_t number) {
   return bytes;
 }
 
+std::uint64_t from_big_endian(ByteView bytes) {
+  std::uint64_t number = 0;
+  for (const std::byte byte : bytes) number = number << 8 | std::to_integer<std::uint64_t>(byte);
+  return number;
+}
+
 Result<Lmdb> open_database(const fs::path& directory, std::string_view name, Lmdb::Mode mode) {
   return Lmdb::open(directory / name, mode, {std::string(kLogs), std::string(kStable)});
+}
+
+Result<void> write_new_database(const fs::path& directory, const codec::StableState& state,
+                                const Lmdb::Body& fill) {
+  if (Result<void> removed = remove_new_database(directory); !removed) return removed;
+  Result<Lmdb> database = open_database(directory, kNewDatabaseFile, Lmdb::Mode::kCreate);
+  if (!database) return std::unexpected(database.error());
+  return database->update([&](const LmdbTransaction& transaction) {
+    Result<void> done = transaction.bucket(kStable).put(
+        as_bytes(kFormatVersionKey), to_big_endian(codec::kFirstDirectoryFormat));
+    if (done) done = put_stable_state(transaction, state);
+    if (done) done = fill(transaction);
+    return done;
+  });
+}
+
+Result<void> install_new_database(const fs::path& directory) {
+  const Result<void> renamed =
+      rename_durably(directory / kNewDatabaseFile, directory / kDatabaseFile);
+  return renamed ? remove_new_database(directory) : renamed;
 }
 
 Result<void> remove_new_database(const fs::path& directory) {
@@ -191,15 +210,23 @@ Result<std::vector<storage::StoredRecord>> read_records(const Lmdb& database, ra
   return records;
 }
 
+std::vector<raft::Entry> decode_records(raft::ClusterId cluster_id, raft::Index first,
+                                        std::span<const storage::StoredRecord> records) {
+  std::vector<raft::Entry> entries;
+  for (const storage::StoredRecord& record : records) {
+    auto entry = codec::decode_log_record(cluster_id, first + entries.size(), record.bytes);
+    if (!entry) break;
+    entries.push_back(*std::move(entry));
+  }
+  return entries;
+}
+
 Result<storage::StoredMember> read_member(const fs::path& directory, const Lmdb& database) {
   storage::StoredMember stored;
   Result<std::optional<Bytes>> file = read_file(directory / kHardStateFile);
   if (!file) return std::unexpected(file.error());
   stored.hard_state_file = *std::move(file);
   const Result<void> viewed = database.view([&](const LmdbTransaction& transaction) {
-    const Result<raft::FeatureNote> features = read_features(transaction);
-    if (!features) return Result<void>(std::unexpected(features.error()));
-    stored.features = *features;
     std::optional<Bytes> contradicted;
     std::optional<Bytes> discarded;
     for (const auto& [key, value] :
@@ -212,7 +239,14 @@ Result<storage::StoredMember> read_member(const fs::path& directory, const Lmdb&
       if (*found) *value = Bytes::copy_of(**found);
     }
     stored.contradicted = contradicted.has_value();
-    stored.discarded_index = discarded_index_in(discarded, stored);
+    const codec::StableState state = any_state_of(stored);
+    // If the index is damaged, recovery verifies all records.
+    stored.discarded_index =
+        storage::decode_commit_index(state.cluster_id, discarded.value_or(Bytes()))
+            .value_or(raft::Index());
+    const Result<raft::FeatureNote> features = read_features(transaction, state.notes);
+    if (!features) return Result<void>(std::unexpected(features.error()));
+    stored.features = *features;
     return Result<void>();
   });
   if (!viewed) return std::unexpected(viewed.error());
@@ -236,6 +270,8 @@ Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const fs::path& dir
            : wal::Contents{.damage = "the note on raft.wal in raft.db is damaged"};
   if (!contents) return std::unexpected(contents.error());
   stored.write_ahead_damage = contents->damage;
+  stored.only_gaps = contents->only_gaps;
+  stored.last_commit_torn = contents->last_commit_torn;
   if (!note || note->file_bytes == 0) return std::nullopt;
 
   const wal::Changes changes = wal::changes_of(contents->items);
@@ -302,6 +338,22 @@ Result<void> put_changes(const LmdbTransaction& transaction, const wal::Changes&
   if (done && changes.member_records)
     done = stable.put(as_bytes(kMemberRecordsKey), *changes.member_records);
   return done;
+}
+
+Result<void> replace_records(const LmdbBucket& logs, const std::map<raft::Index, Bytes>& records) {
+  Result<LmdbCursor> cursor = logs.cursor();
+  if (!cursor) return std::unexpected(cursor.error());
+  for (const auto& [index, bytes] : records) {
+    const NumberBytes key = to_big_endian(index.value());
+    const Result<std::optional<LmdbItem>> old = cursor->seek(key);
+    if (!old) return std::unexpected(old.error());
+    // Only a cursor may erase these values (lmdb_overflow.h).
+    Result<void> done =
+        *old && as_text((*old)->key) == as_text(key) ? cursor->erase() : Result<void>();
+    if (done) done = LmdbBucket(logs).put(key, bytes.view());
+    if (!done) return done;
+  }
+  return {};
 }
 
 Result<void> truncate(const LmdbBucket& logs, raft::Index from) {

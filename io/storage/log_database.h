@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include <map>
 #include "core/codec/record_codec.h"
 #include "core/storage/recovery.h"
 #include "io/storage/lmdb.h"
@@ -50,9 +51,16 @@ inline constexpr std::string_view kDiscardedKey = "discardedIndex";
 // Big-endian, so that the bytes sort like the numbers.
 using NumberBytes = std::array<std::byte, 8>;
 NumberBytes to_big_endian(std::uint64_t number);
+// Requires: `bytes` has 8 bytes.
+std::uint64_t from_big_endian(ByteView bytes);
 
 Result<Lmdb> open_database(const std::filesystem::path& directory, std::string_view name,
                            Lmdb::Mode mode);
+// Writes a complete database under a temporary name. `fill` adds all but the state.
+Result<void> write_new_database(const std::filesystem::path& directory,
+                                const codec::StableState& state, const Lmdb::Body& fill);
+// Gives that database its final name, durably. Requires: no other is open under that name.
+Result<void> install_new_database(const std::filesystem::path& directory);
 // Removes a database that was not completed.
 Result<void> remove_new_database(const std::filesystem::path& directory);
 // Copies the database to a temporary name, without the records before `first`. Returns false if
@@ -63,6 +71,9 @@ bool write_smaller_copy(const std::filesystem::path& directory, const Lmdb& data
 // Copies the records from `first` up to `last`, but stops after the one that reaches `max_bytes`.
 Result<std::vector<storage::StoredRecord>> read_records(const Lmdb& database, raft::Index first,
                                                         raft::Index last, std::uint64_t max_bytes);
+// Returns the entries from `first` on, up to the first that is missing or damaged.
+std::vector<raft::Entry> decode_records(raft::ClusterId cluster_id, raft::Index first,
+                                        std::span<const storage::StoredRecord> records);
 
 // The result reads its records from `database` when they are wanted.
 Result<storage::StoredMember> read_member(const std::filesystem::path& directory,
@@ -81,6 +92,8 @@ Result<void> append_entries(const LmdbBucket& logs, raft::ClusterId cluster_id,
 // Stores the changes of the write-ahead file, except for the compaction, together with its note.
 Result<void> put_changes(const LmdbTransaction& transaction, const wal::Changes& changes,
                          const wal::Note& note);
+// Stores the records, in place of any with the same index.
+Result<void> replace_records(const LmdbBucket& logs, const std::map<raft::Index, Bytes>& records);
 // Removes the entries from `from` on, the last one first.
 Result<void> truncate(const LmdbBucket& logs, raft::Index from);
 

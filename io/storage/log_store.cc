@@ -2,22 +2,19 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <filesystem>
 #include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include <functional>
 #include "core/base/assert.h"
-#include "core/codec/format_versions.h"
 #include "core/storage/recovery.h"
 #include "io/storage/lmdb_check.h"
 #include "io/storage/log_database.h"
 
 namespace anchor::io {
 namespace {
-
-namespace fs = std::filesystem;
 
 // Returns the last index of a log that ends at `last`, after the entries are appended.
 raft::Index last_index_after(raft::Index last, std::span<const raft::Entry> entries) {
@@ -46,37 +43,35 @@ bool skips_write_ahead(const ObsoleteRecords::Appended& appended) {
   return appended.bytes >= std::max(kLeastBytes, appended.count * kLeastEntryBytes);
 }
 
-// Writes a complete database under a temporary name. `fill` adds the member's initial state.
-template <typename Fill>
-Result<void> write_new_database(const DataDirectory& directory, const codec::StableState& initial,
-                                const Fill& fill) {
-  if (Result<void> removed = db::remove_new_database(directory.path()); !removed) return removed;
-  Result<Lmdb> database =
-      db::open_database(directory.path(), db::kNewDatabaseFile, Lmdb::Mode::kCreate);
-  if (!database) return std::unexpected(database.error());
-  return database->update([&](const LmdbTransaction& transaction) {
-    Result<void> done =
-        transaction.bucket(db::kStable)
-            .put(as_bytes(db::kFormatVersionKey), db::to_big_endian(codec::kFirstDirectoryFormat));
-    if (done) done = db::put_stable_state(transaction, initial);
-    if (done) done = fill(transaction);
-    return done;
-  });
-}
-
 // Creates a member's files. The complete database is renamed into place last: if it exists,
 // everything else does too.
-template <typename Fill>
 Result<void> make_member(const DataDirectory& directory, const codec::StableState& initial,
-                         const Fill& fill) {
+                         const Lmdb::Body& fill) {
   ANCHOR_ASSERT(initial.boot == raft::Boot());
   Result<void> done = directory.write_file_durably(db::kHardStateFile,
                                                    storage::new_hard_state_file(initial).view());
   if (done) done = WriteAheadFile::remove(directory.path());
-  if (done) done = write_new_database(directory, initial, fill);
-  if (done) done = directory.remove_file(db::kNewDatabaseLockFile);
-  if (done) done = directory.rename_file(db::kNewDatabaseFile, db::kDatabaseFile);
+  if (done) done = db::write_new_database(directory.path(), initial, fill);
+  if (done) done = db::install_new_database(directory.path());
   return done;
+}
+
+// Stores what a start has found out, together with its new boot.
+Result<void> put_recovered(const LmdbTransaction& transaction,
+                           const storage::RecoveredMember& member, const repair::Mends& mends,
+                           ObsoleteRecords& obsolete) {
+  const codec::StableState stable = storage::stable_state_of(member.raft);
+  const std::uint64_t format = member.raft.features.level;
+  Result<void> done = db::replace_records(transaction.bucket(db::kLogs), mends.records);
+  if (done && mends.discarded > raft::Index())
+    done = obsolete.add_damaged(transaction, mends.discarded, format);
+  if (done && member.records_obsolete)
+    done = obsolete.add_all(transaction, member.raft.base.index, format);
+  if (done && member.records_obsolete) done = obsolete.remove_some(transaction, format, {});
+  // These values have no checksum, and the notes were read in their place.
+  if (done && stable.notes.kept())
+    done = db::put_features(transaction, {.id = {}, .features = stable.notes.features});
+  return done ? db::put_stable_state(transaction, stable) : done;
 }
 
 }  // namespace
@@ -96,7 +91,8 @@ LogStore::~LogStore() {
   if (!broken_) static_cast<void>(retire_write_ahead_file());
 }
 
-Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& directory) {
+Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& directory,
+                                                     const LogStoreOpening& opening) {
   const auto database = check_lmdb_file(directory.path_of(db::kDatabaseFile));
   if (!database) {
     const auto* damage = std::get_if<LmdbDamage>(&database.error());
@@ -105,7 +101,7 @@ Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& direct
     return std::unexpected(std::get<Error>(database.error()));
   }
   if (database->transaction > 0) {
-    Result<OpenedLogStore> opened = open_member(directory);
+    Result<OpenedLogStore> opened = open_member(directory, opening);
     if (!opened) return std::unexpected(opened.error());
     opened->failed_commit = database->failed_commit;
     return *std::move(opened);
@@ -137,13 +133,19 @@ Result<storage::StoredMember> LogStore::read(const std::string& directory,
   return stored;
 }
 
-Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
+Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory,
+                                             const LogStoreOpening& opening) {
   Result<Lmdb> database = db::open_database(directory.path(), db::kDatabaseFile, Lmdb::Mode::kOpen);
   if (!database) return std::unexpected(database.error());
   Result<storage::StoredMember> stored = db::read_member(directory.path(), *database);
   if (!stored) return std::unexpected(stored.error());
   const auto replayed = db::read_write_ahead(directory.path(), *database, *stored);
   if (!replayed) return std::unexpected(replayed.error());
+  if (opening.doubts_torn_commit && repair::doubts_last_commit(*stored))
+    return storage::refusal(kTornCommit);
+  stored->expected_id = opening.expected_id;
+  const raft::Index discarded = stored->discarded_index;
+  if (opening.mends) repair::add_mends(*stored, *opening.mends);
   Result<SnapshotFiles> snapshots = SnapshotFiles::open(directory.path());
   if (!snapshots) return std::unexpected(snapshots.error());
   Result<storage::RecoveredMember> member =
@@ -156,8 +158,7 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
 
   // Counts this start in both copies before other servers learn of it.
   const codec::StableState stable = storage::stable_state_of(member->raft);
-  const std::uint64_t format = stored->features.level;
-  ObsoleteRecords obsolete(stable.cluster_id, stored->discarded_index);
+  ObsoleteRecords obsolete(stable.cluster_id, discarded);
   const Result<void> counted =
       database->update([&](const LmdbTransaction& transaction) -> Result<void> {
         // The file's last commit may never have been synced. This makes it durable.
@@ -166,15 +167,11 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
               db::put_changes(transaction, wal::changes_of(move->items), move->note);
           if (!done) return done;
         }
-        if (member->records_obsolete) {
-          Result<void> done = obsolete.add_all(transaction, member->raft.base.index, format);
-          if (done) done = obsolete.remove_some(transaction, format, {});
-          if (!done) return done;
-        }
-        return db::put_stable_state(transaction, stable);
+        return put_recovered(transaction, *member, opening.mends.value_or(repair::Mends()),
+                             obsolete);
       });
   if (!counted) return std::unexpected(counted.error());
-  Result<HardStateCopy> copy = HardStateCopy::open(directory, stable);
+  Result<HardStateCopy> copy = HardStateCopy::open(directory.path(), stable);
   if (!copy) return std::unexpected(copy.error());
 
   std::unique_ptr<LogStore> store(new LogStore(directory.path(), *std::move(database),
@@ -182,8 +179,12 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory) {
   Result<void> renewed = WriteAheadFile::remove(directory.path());
   if (renewed) renewed = store->fit_write_ahead_file();
   if (!renewed) return std::unexpected(renewed.error());
-  return OpenedLogStore{std::move(store), std::move(member->raft), std::move(member->store),
-                        *std::move(snapshots), std::move(member->damaged_snapshots)};
+  return OpenedLogStore{std::move(store),
+                        std::move(member->raft),
+                        std::move(member->store),
+                        *std::move(snapshots),
+                        std::move(member->damaged_snapshots),
+                        std::move(member->copy_damage)};
 }
 
 Result<OpenedLogStore> LogStore::create(const DataDirectory& directory,
@@ -220,11 +221,19 @@ Result<OpenedLogStore> LogStore::create_joiner(const DataDirectory& directory,
 }
 
 Result<void> LogStore::commit(std::span<const raft::PersistBatch> batches) {
+  const std::lock_guard lock(commit_mutex_);
   if (broken_) return std::unexpected(*broken_);
-  Result<void> written = write(batches);
+  const auto rewriting = std::find_if(batches.rbegin(), batches.rend(),
+                                      std::mem_fn(&raft::PersistBatch::rewrites_log));
+  const auto replaced = static_cast<std::size_t>(batches.rend() - rewriting);
+  Result<void> written = replaced > 0 ? rewrite(batches.first(replaced)) : Result<void>();
+  if (written && (replaced == 0 || replaced < batches.size()))
+    written = write(batches.subspan(replaced));
   if (written && std::ranges::any_of(batches, &raft::PersistBatch::shrink)) written = shrink();
+  if (written && std::ranges::any_of(batches, &raft::PersistBatch::renews_small_files))
+    written = renew_small_files();
   const auto changes_space_or_format = [](const raft::PersistBatch& batch) {
-    return batch.shrink || batch.compact_to || batch.features;
+    return batch.shrink || batch.compact_to || batch.features || batch.renews_small_files;
   };
   if (written && std::ranges::any_of(batches, changes_space_or_format))
     written = fit_write_ahead_file();
@@ -237,14 +246,27 @@ std::vector<raft::Entry> LogStore::read_entries(raft::Index first, raft::Index l
   if (!database_.is_open()) return {};
   const auto records = db::read_records(database_, first, last, UINT64_MAX);
   lock.unlock();
-  std::vector<raft::Entry> entries;
-  if (!records) return entries;
-  for (const storage::StoredRecord& record : *records) {
-    auto entry = codec::decode_log_record(cluster_id_, first + entries.size(), record.bytes);
-    if (!entry) break;
-    entries.push_back(*std::move(entry));
-  }
-  return entries;
+  return records ? db::decode_records(cluster_id_, first, *records) : std::vector<raft::Entry>();
+}
+
+std::string LogStore::check_small_files() const {
+  const std::lock_guard lock(commit_mutex_);
+  if (broken_) return {};
+  const std::string damage = HardStateCopy::check(directory_, stable_);
+  return damage.empty() && write_ahead_ ? write_ahead_->check() : damage;
+}
+
+std::string LogStore::scan_database(LmdbScan& scan) const {
+  const std::string path = directory_ + "/" + std::string(db::kDatabaseFile);
+  const std::shared_lock lock(map_mutex_);
+  if (!database_.is_open()) return {};
+  if (!database_.has_its_path()) return "raft.db was deleted or replaced";
+  const Result<void> viewed = database_.view([&](const LmdbTransaction&) -> Result<void> {
+    const auto scanned = scan_lmdb_file(path, scan);
+    if (scanned) return {};
+    return failure(std::visit([](const auto& each) { return each.message; }, scanned.error()));
+  });
+  return viewed ? "" : viewed.error().message;
 }
 
 Result<void> LogStore::update(const Lmdb::Body& body) {
@@ -280,7 +302,7 @@ Result<void> LogStore::write_to_database(std::span<const raft::PersistBatch> bat
                                          const std::optional<WriteAheadFile::Move>& move) {
   codec::StableState stable = stable_;
   for (const raft::PersistBatch& batch : batches) {
-    if (batch.hard_state) stable.hard_state = *batch.hard_state;
+    stable.update(batch);
     if (batch.features) format_ = batch.features->level;
   }
   ANCHOR_ASSERT(!storage::more_recent(stable_, stable));
@@ -352,21 +374,56 @@ Result<void> LogStore::write_batch(const LmdbTransaction& transaction,
 // Replaces the database by a copy without unused pages, because LMDB never shortens its file. Both
 // files hold all committed batches, so a crash may leave either one.
 Result<void> LogStore::shrink() {
-  const fs::path directory = directory_;
-  if (db::write_smaller_copy(directory, database_, obsolete_.last().next())) {
-    const std::lock_guard lock(map_mutex_);
-    database_.close();
-    std::error_code error;
-    fs::rename(directory / db::kNewDatabaseFile, directory / db::kDatabaseFile, error);
-    if (error)
-      return std::unexpected(
-          system_error("cannot replace raft.db in " + directory_, error.value()));
-    if (Result<void> synced = sync_directory(directory_); !synced) return synced;
-    Result<Lmdb> reopened = db::open_database(directory, db::kDatabaseFile, Lmdb::Mode::kOpen);
-    if (!reopened) return std::unexpected(reopened.error());
-    database_ = *std::move(reopened);
+  if (!db::write_smaller_copy(directory_, database_, obsolete_.last().next()))
+    return db::remove_new_database(directory_);
+  return use_new_database();
+}
+
+// Replaces the database by one with the last batch, which includes all earlier ones. Does not read
+// the old file.
+Result<void> LogStore::rewrite(std::span<const raft::PersistBatch> batches) {
+  const raft::PersistBatch& whole = batches.back();
+  codec::StableState stable = stable_;
+  for (const raft::PersistBatch& batch : batches) stable.update(batch);
+  wal::Note note;
+  if (write_ahead_) {
+    const Result<WriteAheadFile::Move> last = std::exchange(write_ahead_, nullptr)->drain();
+    if (!last) return std::unexpected(last.error());
+    note = last->note.retired();
   }
-  return db::remove_new_database(directory);
+  format_ = whole.features.value().level;
+  obsolete_ = ObsoleteRecords(cluster_id_, {});
+  last_index_ = whole.compact_to.value();
+  Result<void> done = db::write_new_database(directory_, stable, [&](const auto& transaction) {
+    Result<void> put = db::put_changes(transaction, {}, note);
+    if (put) put = db::put_features(transaction, whole);
+    if (put) put = write_batch(transaction, whole);
+    if (put) put = write_member_records(transaction, batches);
+    if (put) put = obsolete_.remove_some(transaction, format_, {});
+    return put ? put_commit_index(transaction, batches) : put;
+  });
+  if (done) done = use_new_database();
+  if (done) done = copy_.write(stable);
+  stable_ = std::move(stable);
+  return done ? WriteAheadFile::remove(directory_) : done;
+}
+
+Result<void> LogStore::use_new_database() {
+  const std::lock_guard lock(map_mutex_);
+  database_.close();
+  if (Result<void> installed = db::install_new_database(directory_); !installed) return installed;
+  Result<Lmdb> reopened = db::open_database(directory_, db::kDatabaseFile, Lmdb::Mode::kOpen);
+  if (!reopened) return std::unexpected(reopened.error());
+  database_ = *std::move(reopened);
+  return {};
+}
+
+// The memory has all that these files hold.
+Result<void> LogStore::renew_small_files() {
+  Result<HardStateCopy> copy = HardStateCopy::create(directory_, stable_);
+  if (!copy) return std::unexpected(copy.error());
+  copy_ = *std::move(copy);
+  return retire_write_ahead_file();
 }
 
 Result<void> LogStore::put_move(const LmdbTransaction& transaction,

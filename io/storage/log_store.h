@@ -7,23 +7,34 @@
 #include <utility>
 #include <vector>
 
+#include <mutex>
 #include "core/base/result.h"
 #include "core/codec/record_codec.h"
 #include "core/kv/store.h"
 #include "core/raft/configuration.h"
 #include "core/raft/step.h"
+#include "core/repair/damage.h"
 #include "core/storage/recovery.h"
 #include "io/storage/data_directory.h"
 #include "io/storage/disk_snapshot_files.h"
 #include "io/storage/file.h"
 #include "io/storage/hard_state_copy.h"
 #include "io/storage/lmdb.h"
+#include "io/storage/lmdb_check.h"
 #include "io/storage/obsolete_records.h"
 #include "io/storage/write_ahead_file.h"
 
 namespace anchor::io {
 
 struct OpenedLogStore;
+
+struct LogStoreOpening {
+  raft::ServerId expected_id{};  // as in storage::StoredMember
+  // Fails if the last commit is incomplete, so that other members can be asked about it first.
+  bool doubts_torn_commit = false;
+  // Written together with the count of this start.
+  std::optional<repair::Mends> mends{};
+};
 
 // A member's log and hard state on disk: the database raft.db, the file "hardstate" with a
 // second copy of the hard state, and from feature level 3 on the write-ahead file raft.wal. Changes
@@ -34,11 +45,14 @@ class LogStore {
   // write-ahead file.
   static constexpr std::uint64_t kTailBytes = 2 * wal::kLargestFileBytes;
 
+  static constexpr const char* kTornCommit = "the last commit in raft.wal is incomplete";
+
   // Opens a member's state and counts this start, durably. Returns nullopt if the directory holds
   // no member's state. If the state is damaged or cannot be read, returns an error and leaves the
   // log and the hard state unchanged. Committed entries before the last kTailBytes are applied to
   // the state, and released.
-  static Result<std::optional<OpenedLogStore>> open(const DataDirectory& directory);
+  static Result<std::optional<OpenedLogStore>> open(const DataDirectory& directory,
+                                                    const LogStoreOpening& opening = {});
 
   // Reads a member's files without changing them. Requires: no server runs in the directory, and
   // `database_path` is its raft.db, or a copy, that check_lmdb_file() has accepted.
@@ -73,11 +87,17 @@ class LogStore {
   // thread may commit meanwhile.
   std::vector<raft::Entry> read_entries(raft::Index first, raft::Index last) const;
 
+  // These two read from the disk while another thread may commit. They return what is damaged, or
+  // an empty text. The first delays commits.
+  std::string check_small_files() const;
+  std::string scan_database(LmdbScan& scan) const;
+
  private:
   LogStore(std::string directory, Lmdb database, HardStateCopy copy, ObsoleteRecords obsolete,
            const raft::Recovered& recovered);
 
-  static Result<OpenedLogStore> open_member(const DataDirectory& directory);
+  static Result<OpenedLogStore> open_member(const DataDirectory& directory,
+                                            const LogStoreOpening& opening = {});
   Result<void> update(const Lmdb::Body& body);
   Result<void> write(std::span<const raft::PersistBatch> batches);
   Result<void> write_to_database(std::span<const raft::PersistBatch> batches,
@@ -88,6 +108,9 @@ class LogStore {
   Result<void> put_commit_index(const LmdbTransaction& transaction,
                                 std::span<const raft::PersistBatch> batches) const;
   Result<void> shrink();
+  Result<void> rewrite(std::span<const raft::PersistBatch> batches);
+  Result<void> use_new_database();
+  Result<void> renew_small_files();
 
   Result<void> put_move(const LmdbTransaction& transaction, const WriteAheadFile::Move& move);
   Result<void> store_move(const WriteAheadFile::Move& move);
@@ -96,6 +119,7 @@ class LogStore {
 
   std::string directory_;
   const raft::ClusterId cluster_id_;
+  mutable std::mutex commit_mutex_;  // held by commit()
   // Shared by read_entries(). Exclusive while `database_` is replaced or its map moves.
   mutable std::shared_mutex map_mutex_;
   Lmdb database_;
@@ -117,6 +141,8 @@ struct OpenedLogStore {
   kv::Store state;
   SnapshotFiles snapshots;
   std::vector<storage::DamagedSnapshot> damaged_snapshots;
+  // Damage that the start has mended from this server's other files; empty if there was none.
+  std::string mended{};
   // The last commit before this start failed (lmdb_check.h). No successful commit is lost.
   bool failed_commit = false;
 };

@@ -17,6 +17,15 @@ Result<void> ObsoleteRecords::add_all(const LmdbTransaction& transaction, raft::
                                                          : raft::Index());
 }
 
+Result<void> ObsoleteRecords::add_damaged(const LmdbTransaction& transaction, raft::Index index,
+                                          std::uint64_t format) {
+  add(index);
+  Result<void> done = remove_some(transaction, format, {});
+  while (done && removed_ != last_ && !kv::level_has(format, kv::Capability::kLongLog))
+    done = remove_some(transaction, format, {});
+  return done;
+}
+
 Result<void> ObsoleteRecords::remove_some(const LmdbTransaction& transaction, std::uint64_t format,
                                           Appended appended) {
   if (kv::level_has(format, kv::Capability::kLongLog) && stored_ < last_) {

@@ -32,6 +32,11 @@ class ObsoleteRecords {
   // kv::Capability::kLongLog allow no gap in the log, so there they are all removed now.
   Result<void> add_all(const LmdbTransaction& transaction, raft::Index index, std::uint64_t format);
 
+  // Gives up the records up to `index`, of which some are damaged. Formats before
+  // kv::Capability::kLongLog could not skip them, so there they are all removed now.
+  Result<void> add_damaged(const LmdbTransaction& transaction, raft::Index index,
+                           std::uint64_t format);
+
   // Removes a part, and notes which records are obsolete if the format allows that.
   Result<void> remove_some(const LmdbTransaction& transaction, std::uint64_t format,
                            Appended appended);

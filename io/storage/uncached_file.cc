@@ -3,6 +3,7 @@
 #include <fcntl.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <memory>
 #include <utility>
 
@@ -21,15 +22,16 @@ std::span<std::byte> aligned_part(Buffer& buffer, std::size_t size) {
   return {static_cast<std::byte*>(std::align(kAlignment, size, start, room)), size};
 }
 
-// Calls `transfer` with O_DIRECT set, and again without it if that fails. Some file systems accept
-// the flag, and refuse only the transfer.
+// Calls `transfer` with O_DIRECT set, and again without it if that is refused. Some file systems
+// accept the flag, and refuse only the transfer.
 template <typename Transfer>
 auto uncached(const File& file, const Transfer& transfer) {
   const int flags = ::fcntl(file.descriptor(), F_GETFL);
   if (::fcntl(file.descriptor(), F_SETFL, flags | O_DIRECT) == 0) {
     auto done = transfer();
+    const bool is_refused = !done && errno == EINVAL;
     ::fcntl(file.descriptor(), F_SETFL, flags);
-    if (done) return done;
+    if (!is_refused) return done;
   }
   return transfer();
 }

@@ -11,17 +11,18 @@
 #include "core/base/assert.h"
 #include "core/codec/record_codec.h"
 #include "core/storage/recovery.h"
+#include "io/storage/uncached_file.h"
 
 namespace anchor::io {
 namespace {
 
 std::string write_ahead_path(const std::string& directory) {
-  return directory + "/raft.wal";
+  return directory + "/" + std::string(wal::kFileName);
 }
 
 bool needs_database(const raft::PersistBatch& batch) {
   return batch.hard_state || batch.truncate_from || batch.resets_log ||
-         batch.contradicted.has_value() || batch.shrink || batch.features;
+         batch.contradicted.has_value() || batch.shrink || batch.features || batch.members;
 }
 
 // Adds the batch to `items`. Returns false as soon as their commit would exceed `max_bytes`.
@@ -135,6 +136,7 @@ Result<bool> WriteAheadFile::commit(raft::ClusterId cluster_id,
   if (changes_half) {
     moving_.items.swap(unmoved_);
     moving_.note = note_of_last_commit();
+    first_unmoved_ = moving_.note.first_commit;
     unmoved_.clear();
     mover_.start();
   }
@@ -148,7 +150,18 @@ Result<WriteAheadFile::Move> WriteAheadFile::drain() {
   // Without unmoved items, the last commit is a barrier already.
   if (done && !unmoved_.empty()) done = write({});
   if (!done) return std::unexpected(done.error());
+  first_unmoved_ = note_of_last_commit().first_commit;
   return Move{std::exchange(unmoved_, {}), note_of_last_commit()};
+}
+
+std::string WriteAheadFile::check() const {
+  const Result<File> file = File::open(file_.path(), O_RDONLY);
+  if (!file) return file.error().message;
+  const Result<Bytes> bytes = read_uncached(*file, 0, size_bytes() + 1);
+  if (!bytes) return bytes.error().message;
+  const auto found = wal::read_contents({id_, size_bytes(), first_unmoved_}, bytes->view());
+  if (!found.damage.empty() || found.intact_end == next_commit_) return found.damage;
+  return "raft.wal is damaged in commit " + std::to_string(found.intact_end);
 }
 
 bool WriteAheadFile::fits_in_half(ByteView items) const {

@@ -52,6 +52,10 @@ class WriteAheadFile {
   // change the database in other ways with it or after it.
   Result<Move> drain();
 
+  // Returns why the file on the disk lacks a commit that the database may need; empty if it does
+  // not.
+  std::string check() const;
+
  private:
   // O_DIRECT needs aligned memory.
   struct alignas(wal::kBlockBytes) Blocks {
@@ -72,9 +76,10 @@ class WriteAheadFile {
   std::size_t half_offset_ = 0;  // of the half that is being filled
   std::size_t used_bytes_ = 0;   // of that half
   std::uint64_t next_commit_ = 0;
-  wal::Items encoded_;  // of one commit; a member so that its memory is reused
-  wal::Items unmoved_;  // of the half that is being filled
-  Move moving_;         // belongs to the mover while that runs
+  std::uint64_t first_unmoved_ = 0;  // the commit in the newest note
+  wal::Items encoded_;               // of one commit; a member so that its memory is reused
+  wal::Items unmoved_;               // of the half that is being filled
+  Move moving_;                      // belongs to the mover while that runs
   BackgroundJob mover_;
 };
 

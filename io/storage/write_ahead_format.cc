@@ -5,6 +5,7 @@
 #include <cstring>
 #include <type_traits>
 
+#include <utility>
 #include "core/base/crc32c.h"
 
 namespace anchor::io::wal {
@@ -89,22 +90,40 @@ bool is_unknown_file(const Note& note, const std::vector<CommitHeader>& headers)
          std::ranges::any_of(headers, [](const CommitHeader& each) { return each.number > 0; });
 }
 
+// Returns whether a block begins with this commit's header, even if one of its fields is damaged.
+bool has_trace_of(std::uint64_t number, const Note& note, ByteView file) {
+  for (std::size_t offset = 0; offset + kBlockBytes <= file.size(); offset += kBlockBytes) {
+    const auto header = load<CommitHeader>(file.subspan(offset));
+    const bool ours = header.file_id == note.file_id;
+    if (header.number == number && (ours || header.offset == offset)) return true;
+    if (ours && header.offset == offset && header.checksum != checksum_of(header)) return true;
+  }
+  return false;
+}
+
 // Requires: the headers are those of the commits that raft.db lacks, in ascending order.
 Contents read_commits(const Note& note, const std::vector<CommitHeader>& headers, ByteView file) {
   Contents contents;
-  std::uint64_t intact_end = note.first_commit;
+  std::uint64_t& intact_end = contents.intact_end = note.first_commit;
+  std::uint64_t expected = note.first_commit;
   for (const CommitHeader& header : headers) {
     const std::optional<ByteView> items = intact_items(header, file);
     if (!items) continue;
     if (items->empty() && header.number > note.first_commit && &header != &headers.back()) {
       contents.damage = "raft.db is older than raft.wal";
+      contents.only_gaps = false;
       return contents;
     }
     contents.items.insert(contents.items.end(), items->begin(), items->end());
     if (header.number == intact_end) ++intact_end;
+    if (std::exchange(expected, header.number + 1) != header.number) contents.only_gaps = false;
+    contents.only_gaps |= intact_end != expected && !changes_of(*items).records.empty();
   }
+  contents.last_commit_torn = has_trace_of(expected, note, file);
   if (intact_end == note.first_commit) {
     contents.damage = "raft.wal is damaged, or is not from the same server and time as raft.db";
+    // The commits that are gone may have included a barrier.
+    contents.only_gaps &= has_trace_of(note.first_commit, note, file);
   } else if (intact_end < headers.back().number) {
     // A commit begins only when its predecessor is durable, so this one was not torn.
     contents.damage = "raft.wal is damaged in commit " + std::to_string(intact_end);
@@ -186,6 +205,7 @@ Contents read_contents(const Note& note, ByteView file) {
   if (file.size() != note.file_bytes) {
     contents.damage = "raft.wal has " + std::to_string(file.size()) + " bytes instead of " +
                       std::to_string(note.file_bytes);
+    contents.only_gaps = false;
   }
   return contents;
 }

@@ -10,10 +10,13 @@
 #include <string>
 #include <vector>
 
+#include <string_view>
 #include "core/base/bytes.h"
 #include "core/raft/step.h"
 
 namespace anchor::io::wal {
+
+inline constexpr std::string_view kFileName = "raft.wal";
 
 // Commits share no block, so a torn write cannot damage an earlier commit.
 inline constexpr std::size_t kBlockBytes = 4096;
@@ -73,6 +76,12 @@ struct Contents {
   Items items{};
   // Says why acknowledged commits may be lost; else empty. A torn last commit is not damage.
   std::string damage{};
+  // A record follows the damaged commits, so the end of the log is known.
+  bool only_gaps = false;
+  // Parts of a commit follow the last intact one.
+  bool last_commit_torn = false;
+  // The number of the first commit that is not intact.
+  std::uint64_t intact_end = 0;
 };
 // Reads a file, which is empty if it is missing. Pass Note() if raft.db has no note.
 Contents read_contents(const Note& note, ByteView file);

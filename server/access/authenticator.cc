@@ -51,8 +51,8 @@ Authenticator::Verdict Authenticator::judge(Attempt& attempt) {
     return certificate_required(why_no_certificate(attempt.connection));
   }
   // A server that is not in a cluster has neither users nor data.
-  if (node_ == nullptr || needs == Needs::kAnyone) return Caller();
-  if (!node_->rights_known()) return rights_unknown();
+  if ((node_ == nullptr && !withholds_rights_) || needs == Needs::kAnyone) return Caller();
+  if (node_ == nullptr || !node_->rights_known()) return rights_unknown();
 
   attempt.strict =
       node_->access().enabled() || needs == Needs::kRootEvenIfOff || needs == Needs::kUserEvenIfOff;

@@ -51,6 +51,8 @@ class Authenticator {
     node_ = &node;
     handlers_.expire_admissions();
   }
+  // Until then, refuses requests that need a right, instead of admitting all.
+  void withhold_rights() { withholds_rights_ = true; }
   // Passes the result to Handlers::admit, during this call or later.
   void authenticate(AdmissionRequest&& request) { decide({std::move(request)}); }
   // Expires the admissions that connections reuse, if they may be outdated. Call after each step,
@@ -109,6 +111,7 @@ class Authenticator {
   const ClientAuth client_auth_;
   const Handlers handlers_;
   Node* node_ = nullptr;
+  bool withholds_rights_ = false;
   GuessLimit guesses_;
   std::map<std::uint64_t, HeldLogin> held_logins_;  // the last one of each connection
   Instant next_upkeep_{};

@@ -78,6 +78,24 @@ std::string_view role_name(NodeStatus::Role role) {
   return "Learner";
 }
 
+namespace {
+
+void add_disk_care(const NodeStatus& status, OrderedJson& json) {
+  if (const auto& scrub = status.scrub) {
+    json["scrub"] = {{"passes", scrub->passes},
+                     {"read_bytes", scrub->read_bytes},
+                     {"findings", scrub->findings},
+                     {"progress", or_null(scrub->progress)}};
+  }
+  const NodeStatus::Repairs& repairs = status.repairs;
+  if (!repairs.ongoing && !repairs.last) return;
+  json["repairs"] = {{"ongoing", or_null(repairs.ongoing)},
+                     {"recent", repairs.recent},
+                     {"last", or_null(repairs.last)}};
+}
+
+}  // namespace
+
 io::HttpResponse render_status(const NodeStatus& status) {
   OrderedJson json;
   json["node_id"] = status.node_id;
@@ -114,6 +132,7 @@ io::HttpResponse render_status(const NodeStatus& status) {
   json["version"] = status.version;
   json["cluster_id"] = hex16(status.cluster_id);
   json["boot"] = status.boot;
+  add_disk_care(status, json);
   for (const monitor::Warning& warning : status.warnings) {
     json["warnings"].push_back(
         {{"text", warning.text}, {"next", warning.next}, {"chosen", warning.chosen}});

@@ -210,6 +210,7 @@ NodeStatus HttpService::status() {
   });
   status.tls = handlers_.tls();
   status.warnings = handlers_.warnings();
+  status.repairs = handlers_.repairs();
   status.uptime_ms = io::ceil_ms(boottime_now() - started_);
   return status;
 }

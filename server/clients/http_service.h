@@ -35,6 +35,7 @@ class HttpService final : public ClientHandler {
     std::function<std::optional<NodeStatus::Tls>()> tls;
     // Returns what needs attention for longer than a moment, and is not in other fields of /status.
     std::function<std::vector<monitor::Warning>()> warnings;
+    std::function<NodeStatus::Repairs()> repairs;
   };
   // `loop` and `log` must outlive this object.
   HttpService(uv_loop_t* loop, const ClientPort::Options& port_options, const Options& options,
@@ -43,6 +44,8 @@ class HttpService final : public ClientHandler {
   ClientPort& http() { return http_; }
   // Sets the node once this server is a member of a cluster. It must outlive all requests.
   void set_node(Node& node, io::PeerTransport& transport);
+  // Call if access control is on, and there is no node yet that knows the users.
+  void withhold_rights() { authenticator_.withhold_rights(); }
   // Call once in each ClusterMonitor::kTickInterval.
   void tick() {
     if (is_member()) member_->monitor.tick();

@@ -148,16 +148,21 @@ std::optional<io::PeerRefusal> PeerAdmission::refuse(const io::PeerHello& hello,
 
 std::vector<std::string> PeerAdmission::recorded_addresses(const raft::ServerId& peer) {
   std::vector<std::string> addresses;
+  // The connection may have begun while this server did not know its cluster yet.
+  if (!handlers_.accepts_hosts()) return addresses;
+  const auto take_from = [&](const raft::SharedConfiguration& members) {
+    const raft::Member* member = members ? members->find(peer) : nullptr;
+    if (member != nullptr && addresses.empty()) addresses.push_back(member->address);
+  };
+  if (repairer_ != nullptr) take_from(repairer_->members());
   if (node_ != nullptr) {
     const raft::Log& log = node_->raft().log();
-    const bool lags =
-        reported_.configuration && reported_.configuration_index > log.configuration_index();
+    const raft::Log::Configured& committed = log.configuration_at(node_->raft().commit_index());
+    // The newest one in the log may be left from a deposed leader.
+    if (reported_.configuration_index > committed.index) take_from(reported_.configuration);
+    take_from(log.configuration());
     // A leader that has removed itself is only in the committed one.
-    for (const auto& members : {lags ? reported_.configuration : log.configuration(),
-                                log.configuration_at(node_->raft().commit_index()).configuration}) {
-      const raft::Member* member = members ? members->find(peer) : nullptr;
-      if (member != nullptr && addresses.empty()) addresses.push_back(member->address);
-    }
+    take_from(committed.configuration);
     // The options may be outdated, and a leader can say who the other members are.
     const auto leader = node_->raft().leader();
     if (leader && leader->peer.id != peer) return addresses;
@@ -293,6 +298,14 @@ void PeerAdmission::on_join_message(const Bytes& message, std::function<void(Byt
     return answer({node_->raft().state().cluster_id, NotNow{id_ + " is shutting down"}});
   }
   take_join(std::move(*request), answer);
+}
+
+void PeerAdmission::on_repair_question(const repair::Question& question,
+                                       const std::function<void(const repair::Answer&)>& reply) {
+  if (handlers_.shuts_down()) return reply({.refusal = id_ + " is shutting down"});
+  if (node_ != nullptr) return node_->help().answer(question, reply);
+  if (repairer_ != nullptr) return repairer_->answer(question, reply);
+  reply({.refusal = id_ + " is not in a cluster yet"});
 }
 
 void PeerAdmission::take_join(JoinRequest request, std::function<void(JoinReply)> answered) {

@@ -10,6 +10,7 @@
 
 #include "core/discovery/joining.h"
 #include "io/peer/peer_transport.h"
+#include "server/discovery/repairer.h"
 #include "server/node/node.h"
 #include "server/options/options.h"
 #include "server/process/connection_log.h"
@@ -26,6 +27,8 @@ class PeerAdmission final : public io::PeerTransportHandler {
     // Answers a message of the bootstrap protocol while there is no node.
     std::function<Bytes(const Bytes&)> answer_founder;
     std::function<bool()> shuts_down;
+    // Returns whether a certificate may identify a member by its host.
+    std::function<bool()> accepts_hosts;
   };
 
   // All references must outlive this object.
@@ -34,6 +37,8 @@ class PeerAdmission final : public io::PeerTransportHandler {
 
   // Call when this server has become a member. `node` must outlive all calls.
   void set_node(Node& node) { node_ = &node; }
+  // Call with the repairer while this server is being repaired, and with null afterwards.
+  void set_repairer(Repairer* repairer) { repairer_ = repairer; }
   // Takes a request to join the cluster or to register a new address. Calls `answered` once:
   // immediately if the request is refused, otherwise in a later turn. Requires: there is a node.
   void take_join(JoinRequest request, std::function<void(JoinReply)> answered);
@@ -69,6 +74,8 @@ class PeerAdmission final : public io::PeerTransportHandler {
   }
   Bytes on_founding_message(const Bytes& message) override;
   void on_join_message(const Bytes& message, std::function<void(Bytes)> reply) override;
+  void on_repair_question(const repair::Question& question,
+                          const std::function<void(const repair::Answer&)>& reply) override;
 
  private:
   // When a member first and last refused this process because another one runs with its id.
@@ -100,6 +107,7 @@ class PeerAdmission final : public io::PeerTransportHandler {
   ConnectionLog& connections_;
   const Handlers handlers_;
   Node* node_ = nullptr;
+  Repairer* repairer_ = nullptr;
   LogLimit strangers_;
   bool saw_unrecorded_ = false;
   Joined reported_;

@@ -169,6 +169,11 @@ std::expected<StartUp, Exit> with_certificates(const Options& options, io::DataD
   std::optional<bool> stored;
   if (resume != nullptr && !is_unused_copy(resume->opened.recovered))
     stored = accepts_hosts(resume->opened.recovered);
+  if (const auto* damaged = std::get_if<RepairMember>(&beginning)) {
+    const raft::SharedConfiguration& members =
+        damaged->directory->repair().damage().holdings.members;
+    if (members) stored = members->accepts_hosts;
+  }
   if (found != nullptr && found->accepted) stored = found->accepted->accepts_hosts;
   if (!stored && !may_accept) stored = false;
   auto certificates = CertificateFiles::load(options, id, stored);
@@ -182,7 +187,76 @@ std::expected<StartUp, Exit> with_certificates(const Options& options, io::DataD
   return StartUp{std::move(directory), std::move(beginning), id, *std::move(certificates)};
 }
 
+std::optional<Exit> refuse_other_id(const Options& options, const std::string& id) {
+  if (!options.id_given || options.id == id) return std::nullopt;
+  return wrong_id(
+      options, " is the directory of " + id + ", not of " + options.id + "; an id never changes");
+}
+
+Exit cannot_open(const Error& error) {
+  return refused(kExitStorage, with_advice(error));
+}
+
+std::expected<StartUp, Exit> resume_member(const Options& options, io::DataDirectory directory,
+                                           io::OpenedLogStore opened) {
+  if (auto known = storage::check_members_known(opened.recovered); !known) {
+    return std::unexpected(refused(kExitStorage, known.error().message));
+  }
+  const std::string id = opened.recovered.self.id.name();
+  if (auto wrong = refuse_other_id(options, id)) return std::unexpected(*std::move(wrong));
+  // If the rest of the directory is lost later, these files must not decide how the server begins.
+  for (const std::string_view left : {kFoundingFile, kJoiningFile}) {
+    if (auto removed = directory.remove_file(left); !removed) {
+      return std::unexpected(cannot_open(removed.error()));
+    }
+  }
+  return with_certificates(options, std::move(directory), ResumeMember{std::move(opened)}, id);
+}
+
+// `error` says why the directory has not opened.
+std::expected<StartUp, Exit> begin_repair(const Options& options, io::DataDirectory directory,
+                                          const Error& error) {
+  auto damaged = io::DamagedDirectory::open(directory.path(), raft::ServerId(options.id));
+  const std::string cause = storage::cause_of(error);
+  if (!damaged) {
+    const std::string& why = damaged.error().message;
+    return std::unexpected(cannot_open({why.contains(cause) ? why : cause + "; " + why}));
+  }
+  const repair::Repair& repair = (*damaged)->repair();
+  const std::string id = repair.damage().state.self.id.name();
+  if (auto wrong = refuse_other_id(options, id)) return std::unexpected(*std::move(wrong));
+  const auto& outcome = repair.outcome();
+  if (!outcome) {
+    return with_certificates(options, std::move(directory),
+                             RepairMember{*std::move(damaged), cause}, id);
+  }
+  if (const auto* no = std::get_if<repair::Refused>(&*outcome))
+    return std::unexpected(refused(kExitStorage, refusal_of_repair(cause, *no)));
+  // Without damage the disk has failed, and nothing is tried again in this process.
+  if (!storage::is_refusal(error)) return std::unexpected(cannot_open(error));
+  auto opened = (*damaged)->finish(directory);
+  if (!opened) return std::unexpected(cannot_open(opened.error()));
+  if (cause != io::LogStore::kTornCommit) opened->mended = cause;
+  return resume_member(options, std::move(directory), *std::move(opened));
+}
+
 }  // namespace
+
+std::string with_advice(const Error& error) {
+  const std::string& text = error.message;
+  if (storage::is_refusal(error) || !text.contains("cannot ")) return text;
+  return text + (text.contains("cannot read ") ? kUnreadableAdvice : kRestartAdvice);
+}
+
+std::string refusal_of_repair(const std::string& cause, const repair::Refused& refused) {
+  const std::string what = cause + ". It cannot be repaired: " + refused.reason;
+  using enum repair::Refused::WayOut;
+  if (refused.way_out == kJoinAgain) return storage::refusal(what).error().message;
+  if (refused.way_out == kRestart) return what + kRestartAdvice;
+  return what +
+         ". If the undamaged files still exist, put them back. Otherwise restore a backup, "
+         "or save what is left with 'anchorctl recover DIR'";
+}
 
 std::expected<JoinCluster, Exit> begin_joining(const Options& options,
                                                const io::DataDirectory& directory) {
@@ -222,29 +296,16 @@ std::expected<StartUp, Exit> start_up(const Options& options) {
     }
     return std::unexpected(refused(kExitStorage, std::get<Error>(directory.error()).message));
   }
-  auto opened = io::LogStore::open(*directory);
-  if (!opened) return std::unexpected(refused(kExitStorage, opened.error().message));
+  auto opened = io::LogStore::open(
+      *directory, {.expected_id = raft::ServerId(options.id), .doubts_torn_commit = true});
+  if (!opened) return begin_repair(options, std::move(*directory), opened.error());
   if (!*opened) {
     auto beginning = begin_empty(options, *directory);
     if (!beginning) return std::unexpected(beginning.error());
     const std::string id = id_of(options, *beginning);
     return with_certificates(options, std::move(*directory), std::move(*beginning), id);
   }
-  if (auto known = storage::check_members_known((*opened)->recovered); !known) {
-    return std::unexpected(refused(kExitStorage, known.error().message));
-  }
-  const std::string id = (*opened)->recovered.self.id.name();
-  if (options.id_given && options.id != id) {
-    return std::unexpected(wrong_id(options, " is the directory of " + id + ", not of " +
-                                                 options.id + "; an id never changes"));
-  }
-  // If the rest of the directory is lost later, these files must not decide how the server begins.
-  for (const std::string_view left : {kFoundingFile, kJoiningFile}) {
-    if (auto removed = directory->remove_file(left); !removed) {
-      return std::unexpected(refused(kExitStorage, removed.error().message));
-    }
-  }
-  return with_certificates(options, std::move(*directory), ResumeMember{std::move(**opened)}, id);
+  return resume_member(options, std::move(*directory), std::move(**opened));
 }
 
 Result<void> store_proposal(const io::DataDirectory& directory,
@@ -305,7 +366,7 @@ Result<void> forget_other_histories(const Options& options, io::OpenedLogStore& 
   return opened.store->commit(std::span(&batch, 1));
 }
 
-void log_recovery(const io::OpenedLogStore& opened, Log& log) {
+void log_recovery(const io::OpenedLogStore& opened, RepairHistory& history, Log& log) {
   const auto& recovered = opened.recovered;
   Fields fields;
   fields.add("boot", recovered.boot.value());
@@ -316,7 +377,18 @@ void log_recovery(const io::OpenedLogStore& opened, Log& log) {
   }
   log.info("member of a cluster", fields);
   for (const storage::DamagedSnapshot& damaged : opened.damaged_snapshots) {
-    log.warn("a snapshot is damaged; using an older one: " + damaged.name + ": " + damaged.reason);
+    log.warn("a snapshot is damaged; using another one: " + damaged.name + ": " + damaged.reason,
+             Fields().add("event", log_event::kDiskDamaged));
+  }
+  if (!opened.mended.empty()) {
+    log.warn("repaired from this server's other files: " + opened.mended + "; check the disk",
+             Fields().add("event", log_event::kDiskDamaged));
+    history.add(unix_seconds(), opened.mended);
+  } else if (!opened.damaged_snapshots.empty()) {
+    // The file may stay until the next snapshot, and counts only once.
+    const std::string text =
+        "the snapshot " + opened.damaged_snapshots.front().name + " is damaged";
+    if (!history.has(text)) history.add(unix_seconds(), text);
   }
   if (opened.failed_commit) {
     log.warn(

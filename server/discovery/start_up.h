@@ -6,12 +6,15 @@
 #include <string_view>
 #include <variant>
 
+#include <memory>
 #include "core/base/result.h"
 #include "core/discovery/founding.h"
 #include "core/discovery/joining.h"
+#include "io/storage/damaged_directory.h"
 #include "io/storage/data_directory.h"
 #include "io/storage/log_store.h"
 #include "server/access/certificate_files.h"
+#include "server/node/repair_history.h"
 #include "server/options/options.h"
 #include "server/process/exit_codes.h"
 
@@ -31,7 +34,12 @@ struct FoundCluster {
 struct JoinCluster {
   Joining::Options options;
 };
-using Beginning = std::variant<ResumeMember, FoundCluster, JoinCluster>;
+// Asks the other members for what this member's damaged directory lacks.
+struct RepairMember {
+  std::unique_ptr<io::DamagedDirectory> directory;
+  std::string cause;
+};
+using Beginning = std::variant<ResumeMember, FoundCluster, JoinCluster, RepairMember>;
 
 struct StartUp {
   io::DataDirectory directory;
@@ -51,6 +59,11 @@ std::expected<JoinCluster, Exit> begin_joining(const Options& options,
 // Returns whether the newest configuration that a member has stored accepts certificates for hosts.
 bool accepts_hosts(const raft::Recovered& recovered);
 
+// Returns the message of an error in opening the directory, with the next step if it has none.
+std::string with_advice(const Error& error);
+// Returns the message with which a damaged member ends, if the repair has this outcome.
+std::string refusal_of_repair(const std::string& cause, const repair::Refused& refused);
+
 // Stores the proposal that this server has accepted, to survive a restart; nullopt removes it.
 Result<void> store_proposal(const io::DataDirectory& directory,
                             const std::optional<FoundingProposal>& accepted);
@@ -62,7 +75,7 @@ Result<io::OpenedLogStore> store_joiner(const io::DataDirectory& directory, cons
 
 // Carries out --accept-older-copies and --forget-contradiction.
 Result<void> forget_other_histories(const Options& options, io::OpenedLogStore& opened, Log& log);
-// Logs what the server has found in its data directory.
-void log_recovery(const io::OpenedLogStore& opened, Log& log);
+// Logs what the server has found in its data directory, and adds any damage to the history.
+void log_recovery(const io::OpenedLogStore& opened, RepairHistory& history, Log& log);
 
 }  // namespace anchor::server

@@ -1,6 +1,7 @@
 #include "server/node/node.h"
 
 #include "core/replica/deadlines.h"
+#include "io/storage/damaged_directory.h"
 #include "server/process/system.h"
 
 namespace anchor::server {
@@ -38,10 +39,16 @@ Node::Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
            .scrub_interval = options.scrub_interval},
           replica_, log, snapshot_handlers()),
       disk_watch_(loop, options_.directory, options_.disk_reserve_bytes, disk_watch_handlers()),
+      scrub_(loop, options.disk_scrub_interval, raft(), *store_, snapshots_.files(),
+             std::bind_front(&Node::mend, this)),
+      help_(loop, raft(), *store_, snapshots_.files(),
+            [this](Input input) { take(std::move(input)); }),
+      removals_(loop),
       peers_(replica_, transport, options.advertise),
       deadline_timer_(loop, [this] { due_ = true; }),
       tick_timer_(loop, [this] { tick(); }) {
   tick_timer_.start(kNodeTick, kNodeTick);
+  if (!raft().state().hard_state.log_end_unknown) remove_damaged_files();
 }
 
 NodeSnapshots::Handlers Node::snapshot_handlers() {
@@ -153,10 +160,32 @@ void Node::carry_out(Output output, Instant now) {
   snapshots_.hurry(memory_.room() != MemoryRoom::kAmple || raft().state().short_of_disk ||
                    raft::log_is_nearly_scarce(raft().state()));
   snapshots_.carry_out(output);
-  for (const raft::Event& event : output.events) log_.report(event, raft());
+  for (const raft::Event& event : output.events) follow(event);
   if (output.replies.empty()) return;
   handlers_.leader_for_answers(leader());
   for (Reply& reply : output.replies) requests_.answer(reply, now);
+}
+
+void Node::follow(const raft::Event& event) {
+  log_.report(event, raft());
+  if (std::holds_alternative<raft::LogEndKnown>(event)) remove_damaged_files();
+  if (const auto* damaged = std::get_if<raft::LogDamaged>(&event))
+    handlers_.damage_found("entry " + std::to_string(damaged->index.value()) + " is unreadable");
+}
+
+void Node::mend(const io::DiskScrub::Finding& finding, bool first_of_pass) {
+  log_.report_damage(finding.text);
+  if (first_of_pass) handlers_.damage_found(finding.text);
+  take(finding.damage);
+}
+
+// Deleting gigabytes may take seconds.
+void Node::remove_damaged_files() {
+  auto removed = std::make_shared<Result<void>>();
+  removals_.run([this, removed] { *removed = io::remove_damaged_files(options_.directory); },
+                [this, removed] {
+                  if (!*removed) log_.report(removed->error());
+                });
 }
 
 // Starts the timer with the time that remains, since libuv uses CLOCK_MONOTONIC and the core
@@ -182,6 +211,9 @@ void Node::close(std::function<void()> closed) {
   tick_timer_.stop();
   io::close_parts({[this](auto done) { disk_.close(std::move(done)); },
                    [this](auto done) { log_reader_.close(std::move(done)); },
+                   [this](auto done) { scrub_.close(std::move(done)); },
+                   [this](auto done) { help_.close(std::move(done)); },
+                   [this](auto done) { removals_.stop(std::move(done)); },
                    [this](auto done) { disk_watch_.close(std::move(done)); },
                    [this](auto done) { snapshots_.close(std::move(done)); }},
                   std::move(closed));

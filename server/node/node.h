@@ -17,10 +17,12 @@
 #include "io/storage/disk_writer.h"
 #include "io/storage/log_reader.h"
 #include "io/storage/log_store.h"
+#include "server/node/node_help.h"
 #include "server/node/node_log.h"
 #include "server/node/node_memory.h"
 #include "server/node/node_peers.h"
 #include "server/node/node_requests.h"
+#include "server/node/node_scrub.h"
 #include "server/node/node_snapshots.h"
 #include "server/node/node_status.h"
 #include "server/node/step_meters.h"
@@ -38,6 +40,8 @@ class Node {
     Duration request_timeout = 4s;
     // Interval at which the state is checked against its digest, to detect damaged memory.
     Duration scrub_interval = std::chrono::minutes(10);
+    // Pause between two passes over the files; zero: there are none.
+    Duration disk_scrub_interval{};
     // Disk space that a file in `directory` keeps in reserve.
     std::uint64_t disk_reserve_bytes = 256 << 20;
     std::string directory;
@@ -51,6 +55,8 @@ class Node {
     std::function<void()> memory_damaged;
     // Precedes the answers of a step.
     std::function<void(const std::optional<LeaderInfo>&)> leader_for_answers;
+    // Damaged data was found on the disk, and is being mended.
+    std::function<void(const std::string&)> damage_found;
   };
 
   // Joins the transport to the member's cluster. All references must outlive the node.
@@ -112,6 +118,8 @@ class Node {
   NodePeers& peers() { return peers_; }
   const NodePeers& peers() const { return peers_; }
   const NodeSnapshots& snapshots() const { return snapshots_; }
+  const NodeScrub& scrub() const { return scrub_; }
+  NodeHelp& help() { return help_; }
   const NodeMemory& memory() const { return memory_; }
   const StepMeters& meters() const { return meters_; }
   const io::DiskWriter& disk() const { return disk_; }
@@ -123,6 +131,9 @@ class Node {
   void carry_out(Output output, Instant now);
   void arm_timer(Instant now);
   void tick();
+  void follow(const raft::Event& event);
+  void mend(const io::DiskScrub::Finding& finding, bool first_of_pass);
+  void remove_damaged_files();
   NodeSnapshots::Handlers snapshot_handlers();
   io::DiskWatch::Handlers disk_watch_handlers();
 
@@ -142,6 +153,9 @@ class Node {
   io::LogReader log_reader_;
   NodeSnapshots snapshots_;
   io::DiskWatch disk_watch_;
+  NodeScrub scrub_;
+  NodeHelp help_;
+  io::WorkLane removals_;
   NodePeers peers_;
 
   io::Timer deadline_timer_;

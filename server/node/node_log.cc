@@ -126,6 +126,11 @@ void NodeLog::report(const io::DiskRoomFound& found, const std::string& director
   }
 }
 
+void NodeLog::report_damage(const std::string& what) {
+  log_.warn(what + "; writing it anew from memory; check the disk",
+            Fields().add("event", log_event::kDiskDamaged));
+}
+
 void NodeLog::report(MemoryRoom room, std::uint64_t used_bytes, std::uint64_t limit_bytes) {
   Fields fields;
   fields.add("used_bytes", used_bytes);

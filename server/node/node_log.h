@@ -33,6 +33,8 @@ class NodeLog {
   // Logs that the disk of the data directory is nearly full, or no longer.
   void report(const io::DiskRoomFound& found, const std::string& directory);
   // Call when a shortage of memory begins or ends.
+  void report_damage(const std::string& what);
+  void report(const Error& error) { log_.warn(error.message); }
   void report(MemoryRoom room, std::uint64_t used_bytes, std::uint64_t limit_bytes);
 
  private:

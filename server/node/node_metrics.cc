@@ -73,6 +73,15 @@ void collect_store(const Node& node, Metrics& metrics) {
   metrics.gauge("quota_bytes", "maximum size of the store").add(node.settings().quota_bytes);
 }
 
+void collect_scrub(const NodeScrub::Progress& scrub, Metrics& metrics) {
+  metrics.counter("scrub_passes_total", "complete passes of the scrub over this server's files")
+      .add(scrub.passes);
+  metrics.counter("scrub_read_bytes_total", "bytes that the scrub has read and verified")
+      .add(scrub.read_bytes);
+  metrics.counter("scrub_findings_total", "damaged records and files that the scrub has found")
+      .add(scrub.findings);
+}
+
 }  // namespace
 
 void collect_metrics(const Node& node, std::size_t watches, Metrics& metrics) {
@@ -80,6 +89,7 @@ void collect_metrics(const Node& node, std::size_t watches, Metrics& metrics) {
   collect_writes(node, metrics);
   collect_peers(node, metrics);
   collect_store(node, metrics);
+  collect_scrub(node.scrub().progress(), metrics);
   metrics.gauge("watchers", "watches of this server's clients").add(watches);
   const auto failed =
       metrics.gauge("check_failed", "1 while this check of /readyz makes the server unready");

@@ -138,7 +138,8 @@ NodeStatus status_of(const Node& node) {
       .applied_index = state.state_is_dropped() ? 0 : node.replica().applied_index().value(),
       .revision = node.store().revision().value(),
       .digest = node.store().digest(),
-      .state_trusted = node.replica().serves() || state.state_is_dropped(),
+      .state_trusted =
+          node.replica().serves() || state.state_is_dropped() || state.hard_state.log_end_unknown,
       .history_contradicts = state.contradicted,
       .short_of_disk = node.disk_room().short_of_disk,
       .short_of_memory = node.memory().room() == MemoryRoom::kShort,
@@ -152,6 +153,8 @@ NodeStatus status_of(const Node& node) {
       .version = version(),
       .cluster_id = state.cluster_id.value(),
       .boot = state.boot.value()};
+  const NodeScrub::Progress& scrub = node.scrub().progress();
+  status.scrub = {scrub.passes, scrub.read_bytes, scrub.findings, scrub.of_pass};
   if (const auto known = node.leader()) {
     status.leader_id = known->id;
     status.leader_http_address = known->http_address;
@@ -201,6 +204,8 @@ std::vector<HealthCheck> health_of(const Node& node) {
                                   {.name = "storage"},
                                   {.name = "member"},
                                   {.name = "state"}};
+  const bool is_repairing = node.raft().state().hard_state.log_end_unknown;
+  if (is_repairing) checks[3].failure = std::string("being repaired: ") + kLogBeingReplaced;
   if (node.removed()) checks[3].failure = "removed";
   if (const auto why = node.no_leader()) {
     checks[0].failure = "no leader: " + why->reason;
@@ -220,7 +225,7 @@ std::vector<HealthCheck> health_of(const Node& node) {
                         std::string(raft::kContradictionAdvice);
   } else if (node.raft().state().state_is_dropped()) {
     checks[4].failure = "catching up with the leader's snapshot";
-  } else if (!node.replica().serves() && !node.raft().state().replaced) {
+  } else if (!node.replica().serves() && !node.raft().state().replaced && !is_repairing) {
     checks[4].failure =
         "this server's data differs from the majority's, or no majority has the same data";
   }

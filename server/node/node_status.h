@@ -71,6 +71,21 @@ struct NodeStatus {
     std::set<std::string> plain_clients{};  // hosts
   };
 
+  struct Scrub {
+    std::uint64_t passes = 0;
+    std::uint64_t read_bytes = 0;
+    std::uint64_t findings = 0;
+    std::optional<double> progress{};  // of the current pass
+  };
+
+  // What the server says about damage on its disk.
+  struct Repairs {
+    // What a repair waits for; nullopt if there is none. The server does not vote or serve then.
+    std::optional<std::string> ongoing{};
+    std::uint64_t recent = 0;  // RepairHistory::recent_count()
+    std::optional<std::string> last{};
+  };
+
   std::string node_id{};
   Role role = Role::kFollower;
   std::uint64_t term = 0;
@@ -108,6 +123,8 @@ struct NodeStatus {
   std::string version{};
   std::uint64_t cluster_id = 0;
   std::uint64_t boot = 0;
+  std::optional<Scrub> scrub{};  // nullopt unless the server is a member
+  Repairs repairs{};
   std::vector<monitor::Warning> warnings{};
   std::optional<Tls> tls{};                       // nullopt without TLS
   std::optional<monitor::Diagnosis> diagnosis{};  // nullopt unless the server is a member
@@ -140,6 +157,9 @@ struct ClusterMembers {
   std::vector<std::string> new_voters{};
 };
 
+inline constexpr const char* kLogBeingReplaced =
+    "catching up with a leader, to replace its damaged log";
+
 // One condition of a server's readiness.
 struct HealthCheck {
   std::string name{};
@@ -148,7 +168,8 @@ struct HealthCheck {
   bool bearable = false;
 };
 
-// Leaves out what only the whole server knows: requests, TLS, the uptime and the diagnosis.
+// Leaves out what only the whole server knows: requests, repairs, TLS, the uptime and the
+// diagnosis.
 NodeStatus status_of(const Node& node);
 ClusterMembers members_of(const Node& node);
 std::vector<HealthCheck> health_of(const Node& node);

@@ -48,6 +48,13 @@ Result<void> set_slow_request(Options& options, std::string_view text) {
   return {};
 }
 
+Result<void> set_disk_scrub_interval(Options& options, std::string_view text) {
+  const auto parsed = parse_duration(text == "0" ? "0s" : text, 0s, std::chrono::hours(720));
+  if (!parsed) return std::unexpected(parsed.error());
+  options.disk_scrub_interval = *parsed;
+  return {};
+}
+
 Result<void> set_io_threads(Options& options, std::string_view text) {
   const auto number = parse_number(text, 0, 64);
   if (!number) return std::unexpected(number.error());
@@ -409,7 +416,8 @@ constexpr auto kOptions = std::to_array<Option>({
     {"tls-peer-ca", "FILE", "the CAs for the peer port, if they differ from --tls-ca",
      [](Options& o, std::string_view text) { return set_text(o.tls.peer_ca, text); }},
     {"peer-identity", "MODE",
-     "new clusters only: what identifies a member in its certificate: uri; host, which accepts "
+     "only before a server is a member: what identifies a member in its certificate: uri; host, "
+     "which accepts "
      "certificates made for etcd too; or auto, which follows this server's certificate",
      set_peer_identity, "auto"},
     {"dir", "DIR", "the data directory",
@@ -471,6 +479,9 @@ constexpr auto kOptions = std::to_array<Option>({
     {"scrub-interval", "DURATION",
      "interval at which the data in memory is verified against its digest",
      [](Options& o, std::string_view text) { return set_duration(o.scrub_interval, text); }, "10m"},
+    {"disk-scrub-interval", "DURATION",
+     "pause after which all files are slowly read again, to find and mend damage; 0: never",
+     set_disk_scrub_interval, "6h"},
     {"feature-level", "N",
      "new clusters only: the highest feature level to start at; 1 lets every older version join",
      set_feature_level, "5"},

@@ -100,6 +100,8 @@ struct Options {
   // How often members compare the digests of their states, and verify their own.
   Duration digest_interval = 10s;
   Duration scrub_interval = std::chrono::minutes(10);
+  // The pause between two passes over the files. Zero: they are not read.
+  Duration disk_scrub_interval = std::chrono::hours(6);
 
   // Disk space reserved for deletes and snapshots.
   std::uint64_t disk_reserve_bytes = 256 << 20;

@@ -16,6 +16,16 @@ inline constexpr int kExitIdentity = 11;
 inline constexpr int kExitMemory = 12;
 inline constexpr int kExitOutOfMemory = 13;
 
+// These follow the message of a failed write, and of a failed read.
+inline constexpr const char* kRestartAdvice =
+    ". No acknowledged write is lost: check the disk and its free space, then start the server "
+    "again "
+    "with the same directory";
+inline constexpr const char* kUnreadableAdvice =
+    ". Start the server again. If the same file stays unreadable, move it out of the directory: "
+    "the "
+    "server then gets its contents from the other members, or says why it cannot";
+
 // Logs the message and exits without draining: nothing that follows could be trusted.
 [[noreturn]] inline void exit_with(Log& log, int code, std::string_view message) {
   log.error(message);

@@ -5,7 +5,9 @@
 #include <csignal>
 #include <utility>
 
+#include <string_view>
 #include "io/system/controlling_terminal.h"
+#include "server/process/exit_codes.h"
 #include "server/process/service_manager.h"
 
 namespace anchor::server {
@@ -31,6 +33,18 @@ bool ends_with_terminal() {
 
 void hold_back_hangups() {
   mask_hangups(SIG_BLOCK);
+}
+
+void explain_failed_reads() {
+  struct sigaction action{};
+  action.sa_flags = static_cast<int>(SA_RESETHAND);
+  action.sa_handler = [](int signal) {
+    for (const std::string_view part : {"anchor: cannot read raft.db", kUnreadableAdvice, "\n"}) {
+      if (::write(STDERR_FILENO, part.data(), part.size()) < 0) break;
+    }
+    static_cast<void>(::raise(signal));
+  };
+  ::sigaction(SIGBUS, &action, nullptr);
 }
 
 Signals::Signals(uv_loop_t* loop, bool ends_with_terminal, Log& log, Handlers handlers)

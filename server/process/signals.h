@@ -16,6 +16,10 @@ bool ends_with_terminal();
 // to reload.
 void hold_back_hangups();
 
+// Says what to do before SIGBUS ends the process. LMDB reads through a map, where that signal takes
+// the place of an error.
+void explain_failed_reads();
+
 // Handles the signals of a running server. SIGTERM and SIGINT shut it down, and a second one ends
 // it immediately. SIGHUP asks a service to reload, or says that the terminal has closed.
 class Signals {

@@ -212,8 +212,9 @@ ApiError shutting_down() {
   return unavailable("not_ready", "this server is shutting down; the request was not applied");
 }
 ApiError not_in_cluster() {
-  return unavailable("not_ready",
-                     "this server is not in a cluster yet; the request was not applied");
+  return unavailable(
+      "not_ready",
+      "this server is not in a cluster yet, or is being repaired; the request was not applied");
 }
 ApiError removed_from_cluster() {
   return {.status = 503,

@@ -39,7 +39,7 @@ TEST_F(PeerHandshake, SucceedsOnceReceiverHasJoinedCluster) {
   Node& b = start("b");
   a.transport.set_peers({{b.self.id, b.address()}});
   ASSERT_TRUE(run_until([&] { return !a.refusals.empty(); }));
-  EXPECT_EQ(a.refusals[0], "the receiver is not in a cluster yet");
+  EXPECT_EQ(a.refusals[0], "the receiver is not in a cluster yet, or is being repaired");
   b.transport.join_cluster(kCluster, b.start(), "");
   ASSERT_TRUE(run_until([&] { return a.transport.connected(b.self.id); }));
   EXPECT_TRUE(goes_through(a, b));

@@ -98,6 +98,26 @@ std::vector<std::string> torn_files(const std::string& before, const std::string
   return files;
 }
 
+TEST_F(WriteAhead, EndOfLogIsKnownOnlyIfRecordsFollowDamageOfTheSameTime) {
+  const auto read = [&](std::size_t damaged_byte) {
+    std::string file = contents();
+    file.at(damaged_byte) ^= 1;
+    return wal::read_contents(databases_.at(1).note, as_bytes(file));
+  };
+  commit_blocks(3);
+  EXPECT_TRUE(read(2 * kBlock + 40).only_gaps);
+  for (std::size_t byte = 0; byte < 64; ++byte) {
+    const wal::Contents last = read(3 * kBlock + byte);
+    EXPECT_TRUE(last.last_commit_torn && last.damage.empty()) << byte;
+  }
+  EXPECT_FALSE(read(5 * kBlock).last_commit_torn);
+  // The first database is now older than all commits in the file.
+  commit_blocks(4 * kHalfBlocks);
+  drain();
+  EXPECT_NE(read(kBlock - 1).damage, "");
+  EXPECT_FALSE(read(kBlock - 1).only_gaps);
+}
+
 TEST_F(WriteAhead, TornCommitIsCompleteOrAbsent) {
   // The file and the log's end after each commit, by its number.
   std::vector<std::pair<std::string, std::uint64_t>> states{{contents(), 0}};

@@ -316,6 +316,34 @@ tests:
           - {labels: '{alertname="AnchorStateRepaired", cluster="a", instance="a1"}', value: 1}
       - *cleared
 
+  - name: a server has repaired damaged data once
+    interval: 1m
+    input_series:
+      - *a1_up
+      - *a1_has_leader
+      - series: anchor_recent_repairs{cluster="a", instance="a1"}
+        values: 0x9 1x89
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="AnchorDiskDamaged", cluster="a", instance="a1"}', value: 1}
+      - *cleared
+
+  - name: a disk is damaged repeatedly, until it is replaced
+    interval: 1m
+    input_series:
+      - *a1_up
+      - *a1_has_leader
+      - series: anchor_recent_repairs{cluster="a", instance="a1"}
+        values: 2x19 0x79
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="AnchorDiskDamaged", cluster="a", instance="a1"}', value: 1}
+      - *cleared
+
   - name: a disk is nearly full
     interval: 1m
     input_series:

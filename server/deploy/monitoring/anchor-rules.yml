@@ -193,6 +193,19 @@ groups:
           description: Test the machine's memory and disk.
           runbook: docs/operate/runbooks.md#anchorstaterepaired
 
+      # One case alerts for an hour, and repeated ones until the disk is replaced.
+      - alert: AnchorDiskDamaged
+        expr: |
+          anchor_recent_repairs > 1
+          or anchor_recent_repairs > min_over_time(anchor_recent_repairs[1h])
+          or anchor_repairing == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: The disk of {{ $labels.instance }} of {{ $labels.cluster }} has had damaged data.
+          description: The server repairs it by itself. If it has happened before, replace this disk.
+          runbook: docs/operate/runbooks.md#anchordiskdamaged
+
       # By name, so that a CA alerts once and not for each server.
       - alert: AnchorCertificateExpiring
         expr: min by (cluster, name) (anchor_certificate_expiry_timestamp_seconds) - time() < 14 * 86400

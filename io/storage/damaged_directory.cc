@@ -1,0 +1,136 @@
+#include "io/storage/damaged_directory.h"
+
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <functional>
+#include <utility>
+
+#include "io/storage/log_database.h"
+
+namespace anchor::io {
+namespace {
+
+// Moves the file into the folder, under a name that no earlier repair has taken.
+Result<void> move_aside(const std::filesystem::path& file, const std::filesystem::path& folder) {
+  std::error_code unknown;
+  if (!exists(file, unknown) && !unknown) return {};
+  std::filesystem::path to = folder / file.filename();
+  for (int number = 2; exists(to, unknown); ++number)
+    to = folder / (file.filename().string() + "." + std::to_string(number));
+  return rename_durably(file, to);
+}
+
+// After a crash at any moment, the next start finds the damage again, or the new database.
+Result<void> give_up_log(const DataDirectory& directory, const codec::StableState& state) {
+  // Comes first, because the database may hold the only intact copy.
+  if (const auto copy = HardStateCopy::create(directory.path(), state); !copy)
+    return std::unexpected(copy.error());
+  const std::string folder = directory.path_of(kGivenUpFolder);
+  if (::mkdir(folder.c_str(), kDirectoryMode) != 0 && errno != EEXIST)
+    return std::unexpected(system_error("cannot create the directory " + folder, errno));
+  Result<void> done = sync_directory(directory.path());
+  if (done) done = move_aside(directory.path_of(db::kDatabaseFile), folder);
+  if (done) done = move_aside(directory.path_of(wal::kFileName), folder);
+  if (!done) return done;
+  done = db::write_new_database(directory.path(), state, [&](const LmdbTransaction& transaction) {
+    const Bytes members = codec::encode_membership(state.cluster_id, *state.notes.members);
+    const Result<void> put =
+        transaction.bucket(db::kStable).put(as_bytes(db::kMembershipKey), members.view());
+    return put ? db::put_features(transaction, {.id = {}, .features = state.notes.features}) : put;
+  });
+  return done ? db::install_new_database(directory.path()) : done;
+}
+
+// Returns the database, or why it is damaged. An error says nothing about its contents.
+Result<std::variant<Lmdb, std::string>> open_if_intact(const std::string& path) {
+  const auto checked = check_lmdb_file(path);
+  if (!checked) {
+    if (const auto* damage = std::get_if<LmdbDamage>(&checked.error())) return damage->message;
+    return std::unexpected(std::get<Error>(checked.error()));
+  }
+  if (checked->transaction == 0) return path + " is missing or empty";
+  Result<Lmdb> database = db::open_database({}, path, Lmdb::Mode::kRead);
+  if (database) return *std::move(database);
+  const bool lacks_bucket = Lmdb::open(path, Lmdb::Mode::kRead, {}).has_value();
+  if (lacks_bucket) return database.error().message;
+  return std::unexpected(database.error());
+}
+
+}  // namespace
+
+Result<std::unique_ptr<DamagedDirectory>> DamagedDirectory::open(
+    const std::string& path, const raft::ServerId& expected_id) {
+  Result<SnapshotFiles> snapshots = SnapshotFiles::open(path);
+  if (!snapshots) return std::unexpected(snapshots.error());
+  std::unique_ptr<DamagedDirectory> opened(new DamagedDirectory(*std::move(snapshots)));
+  Result<storage::StoredMember> stored = opened->read(path);
+  if (!stored) return std::unexpected(stored.error());
+  stored->expected_id = expected_id;
+  Result<repair::Damage> damage = repair::examine(*stored, opened->snapshots_);
+  if (!damage) return std::unexpected(damage.error());
+  opened->repair_.emplace(*std::move(damage), opened->snapshots_);
+  return opened;
+}
+
+Result<storage::StoredMember> DamagedDirectory::read(const std::string& path) {
+  auto opened = open_if_intact(path + "/" + std::string(db::kDatabaseFile));
+  if (!opened) return std::unexpected(opened.error());
+  if (const auto* damage = std::get_if<std::string>(&*opened)) {
+    auto file = read_file(path + "/" + std::string(db::kHardStateFile));
+    if (!file) return std::unexpected(file.error());
+    return storage::StoredMember{
+        .stable_state = {}, .hard_state_file = *std::move(file), .database_damage = *damage};
+  }
+  database_ = std::get<Lmdb>(*std::move(opened));
+  Result<storage::StoredMember> stored = db::read_member(path, *database_);
+  if (!stored) return stored;
+  auto move = db::read_write_ahead(path, *database_, *stored);
+  if (!move) return std::unexpected(move.error());
+  if (*move) write_ahead_ = std::move((*move)->items);
+  return stored;
+}
+
+repair::Answer DamagedDirectory::answer(const repair::Question& question) {
+  return repair::answer(repair_->damage().holdings, question,
+                        std::bind_front(&DamagedDirectory::read_entries, this), snapshots_);
+}
+
+std::vector<raft::Entry> DamagedDirectory::read_entries(raft::Index first, raft::Index last) const {
+  if (!database_) return {};
+  auto records = db::read_records(*database_, first, last, repair::kAnswerBytes);
+  if (!records) return {};
+  const wal::Changes newest = wal::changes_of(write_ahead_);
+  for (const wal::Item& record : newest.records) {
+    if (record.index >= first && record.index <= last)
+      records->push_back({record.index, Bytes::copy_of(record.bytes)});
+  }
+  return db::decode_records(repair_->damage().state.cluster_id, first, *records);
+}
+
+Result<OpenedLogStore> DamagedDirectory::finish(const DataDirectory& directory) {
+  database_.reset();
+  LogStoreOpening opening{.expected_id = repair_->damage().state.self.id};
+  const repair::Outcome& outcome = repair_->outcome().value();
+  if (const auto* shortened = std::get_if<repair::Shortened>(&outcome)) {
+    if (const Result<void> done = give_up_log(directory, shortened->state); !done)
+      return std::unexpected(done.error());
+  } else {
+    opening.mends = std::get<repair::Mended>(outcome).mends;
+  }
+  auto opened = LogStore::open(directory, opening);
+  if (!opened) return std::unexpected(opened.error());
+  if (!*opened) return failure(directory.path() + " holds no member's state");
+  return **std::move(opened);
+}
+
+Result<void> remove_damaged_files(const std::string& directory) {
+  const std::string folder = directory + "/" + std::string(kGivenUpFolder);
+  std::error_code error;
+  std::filesystem::remove_all(folder, error);
+  if (error) return std::unexpected(system_error("cannot remove " + folder, error.value()));
+  return {};
+}
+
+}  // namespace anchor::io

@@ -1,0 +1,64 @@
+#include "server/node/repair_history.h"
+
+#include <algorithm>
+#include <sstream>
+#include <utility>
+
+#include "io/storage/file.h"
+
+namespace anchor::server {
+namespace {
+
+constexpr std::uint64_t kSecondsOfDay = 86'400;
+constexpr std::size_t kCasesKept = 100;
+constexpr std::size_t kCaseBytesMost = 500;
+
+// Paths and ids in the text may have any bytes.
+std::string as_one_line(std::string text) {
+  text.resize(std::min(text.size(), kCaseBytesMost));
+  std::ranges::replace_if(text, [](unsigned char byte) { return byte < ' ' || byte > '~'; }, '?');
+  return text;
+}
+
+}  // namespace
+
+RepairHistory::RepairHistory(const std::string& directory) : path_(directory + "/repairs") {
+  std::istringstream file(io::read_small_file(path_, 1 << 20).value_or(""));
+  for (std::string line; std::getline(file, line);) {
+    std::istringstream words(line);
+    Case found;
+    if (words >> found.at >> std::ws && std::getline(words, found.text))
+      cases_.push_back({found.at, as_one_line(found.text)});
+  }
+}
+
+void RepairHistory::add(std::uint64_t now, std::string text) {
+  cases_.push_back({now, as_one_line(std::move(text))});
+  if (cases_.size() > kCasesKept) cases_.erase(cases_.begin(), cases_.end() - kCasesKept);
+  std::string lines;
+  for (const Case& each : cases_) lines += std::to_string(each.at) + " " + each.text + "\n";
+  if (const auto file = io::File::open(path_, O_WRONLY | O_CREAT | O_TRUNC | O_NONBLOCK))
+    static_cast<void>(file->write_at(0, as_bytes(lines)));
+}
+
+bool RepairHistory::has(const std::string& text) const {
+  return std::ranges::count(cases_, as_one_line(text), &Case::text) > 0;
+}
+
+std::size_t RepairHistory::recent_count(std::uint64_t now) const {
+  const auto is_recent = [&](const Case& each) { return each.at + 30 * kSecondsOfDay > now; };
+  return static_cast<std::size_t>(std::ranges::count_if(cases_, is_recent));
+}
+
+std::optional<monitor::Warning> RepairHistory::warning(std::uint64_t now) const {
+  if (const std::size_t count = recent_count(now); count > 1) {
+    return monitor::Warning{
+        "its disk had damaged data " + std::to_string(count) + " times in 30 days",
+        "replace this disk; " + path_ + " lists the cases, and must not move to the new one"};
+  }
+  if (cases_.empty() || cases_.back().at + kSecondsOfDay <= now) return std::nullopt;
+  return monitor::Warning{"found damaged data on its disk: " + cases_.back().text,
+                          "the server repairs that by itself; check the kernel's log", true};
+}
+
+}  // namespace anchor::server

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/monitor/answers.h"
+
+namespace anchor::server {
+
+// The damage that this server has found on its disk, across restarts. The file {dir}/repairs has a
+// line for each case: the seconds since 1970, a space, and what was found. The file is only advice,
+// so it is not synced, and errors are ignored. Times are in seconds since 1970.
+class RepairHistory {
+ public:
+  struct Case {
+    std::uint64_t at = 0;
+    std::string text;
+  };
+
+  explicit RepairHistory(const std::string& directory);
+
+  void add(std::uint64_t now, std::string text);
+  bool has(const std::string& text) const;
+  // Returns the number of cases in the last 30 days.
+  std::size_t recent_count(std::uint64_t now) const;
+  // Returns null if there has been no case.
+  const Case* last() const { return cases_.empty() ? nullptr : &cases_.back(); }
+  // Returns what the verdict says: one case is information for a day, and more are a warning.
+  std::optional<monitor::Warning> warning(std::uint64_t now) const;
+
+ private:
+  std::string path_;
+  std::vector<Case> cases_;
+};
+
+}  // namespace anchor::server

@@ -1,0 +1,33 @@
+#include "server/node/repair_history.h"
+
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+#include "tests/io/temporary_directory.h"
+
+namespace anchor::server::repair_history_test {
+namespace {
+
+constexpr std::uint64_t kDay = 86'400;
+
+TEST(RepairHistory, OneCaseInformsForADayAndTwoWarnFor30Days) {
+  const io::TemporaryDirectory directory;
+  RepairHistory(directory.path()).add(100 * kDay, "first\ncase");
+  RepairHistory history(directory.path());
+  EXPECT_TRUE(history.warning(100 * kDay + 1).value().chosen);
+  EXPECT_TRUE(history.warning(100 * kDay + 1).value().text.ends_with("first?case"));
+  EXPECT_FALSE(history.warning(101 * kDay));
+  history.add(120 * kDay, "second");
+  EXPECT_TRUE(history.warning(129 * kDay).value().next.starts_with("replace this disk"));
+  EXPECT_FALSE(history.warning(130 * kDay));
+}
+
+TEST(RepairHistory, SkipsLinesThatItDoesNotUnderstand) {
+  const io::TemporaryDirectory directory;
+  std::ofstream(directory.path_of("repairs")) << "# a note\n5 damage\n\n7\n";
+  EXPECT_EQ(RepairHistory(directory.path()).recent_count(10), 1U);
+}
+
+}  // namespace
+}  // namespace anchor::server::repair_history_test
