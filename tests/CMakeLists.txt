@@ -100,7 +100,8 @@ foreach(target tests_core tests_sim)
     LINKER:--no-whole-archive)
   target_link_libraries(${target} PRIVATE anchor_allocator)
 endforeach()
-anchor_tests(io FOLDERS io LIBRARIES anchor_io)
+# One suite runs on the simulator's disk too.
+anchor_tests(io FOLDERS io LIBRARIES anchor_io anchor_sim_lib)
 anchor_tests(server FOLDERS server LIBRARIES anchor_server anchor_proto_etcd)
 anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)
 # Real processes of the program `anchor`, on the loopback.
@@ -110,7 +111,7 @@ anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*:*/
 file(GLOB harness CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cluster/harness/*.cc)
 list(FILTER harness EXCLUDE REGEX "_preload\\.cc$")
 target_sources(tests_cluster PRIVATE ${harness} chaos/host.cc)
-# Slows down the disk writes of a process that preloads it.
+# Slows down or fails the file operations of a process that preloads it.
 add_library(slow_disk MODULE cluster/harness/slow_disk_preload.cc)
 target_link_libraries(slow_disk PRIVATE anchor_warnings)
 set_target_properties(slow_disk PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

@@ -31,6 +31,7 @@ void FaultInjector::start() {
   repeat(faults_.disk_shortages, [this] { shortage(); });
   repeat(faults_.damages,
          [this] { driver_.perform(Damage{any_node(), draw(2) == 0, up_to(500ms)}); });
+  repeat(faults_.rots, [this] { rot(); });
   repeat(faults_.copies, [this] {
     driver_.perform(CopyDisk{any_node()});
     driver_.after(up_to(faults_.copies.longest), [this] {
@@ -172,6 +173,30 @@ void FaultInjector::shortage() {
   if (draw(2) == 0) return begin(first);
   // Servers of the same size that hold the same data are full at the same time.
   for (std::size_t node = 0; node < driver_.size(); ++node) begin({node});
+}
+
+// Mostly waits for the last repair, and for the feature level: a cluster with too much damage
+// stops.
+void FaultInjector::rot() {
+  const std::vector<Node>& nodes = driver_.world().nodes();
+  const auto is_early = [&](const Node& node) {
+    return mix_.etcd_level_from && node.disk && !node.disk->image().stable.notes.kept();
+  };
+  const bool waits = std::ranges::any_of(nodes, &Node::needs_repair) ||
+                     (driver_.now() < Instant(5s) && std::ranges::any_of(nodes, is_early));
+  if (waits && draw(16) != 0) return;
+  if (draw(8) == 0) {
+    for (std::size_t node = 0; node < driver_.size(); ++node) {
+      const Decay decay{Decay::Part::kRecord, Decay::Harm::kFlipped, 1 + 2 * node + 16 * draw(2)};
+      driver_.perform(Rot{{node}, decay, false, up_to(faults_.rots.longest)});
+    }
+    return;
+  }
+  Rot rot{any_node(), {static_cast<Decay::Part>(draw(4))}, draw(3) == 0};
+  if (draw(2) == 0) rot.decay.harm = static_cast<Decay::Harm>(draw(4));
+  rot.decay.place = draw(draw(2) == 0 ? 3 : 50);
+  if (!rot.running) rot.down = up_to(faults_.rots.longest);
+  driver_.perform(rot);
 }
 
 void FaultInjector::configure(std::size_t node) {

@@ -30,6 +30,7 @@ class FaultInjector {
   Crash any_crash(const Episodes& episodes);
   void crash_untimely();
   void shortage();
+  void rot();
   void configure(std::size_t node);
   void vary_options();
 

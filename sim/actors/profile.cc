@@ -166,6 +166,15 @@ void add_copies(Mix& mix, Choices& choices) {
                    .longest = one_of({500ms, 4000ms}, choices)};
 }
 
+void add_rot(Mix& mix, Choices& choices) {
+  mix.faults.rots = {.every = choices.between(300ms, 3s, Stream::kRepair),
+                     .longest = choices.below(2, Stream::kRepair) == 0 ? 20ms : 1000ms};
+  // Most repairs need the newest feature level.
+  if (choices.below(8, Stream::kRepair) == 0) return;
+  mix.etcd_level_from = 0s;
+  mix.old_versions_until = {};
+}
+
 void add_changes(Mix& mix, Choices& choices) {
   mix.spares = one_of({1, 2, 4}, choices);
   mix.faults.changes = {.every = one_of({100ms, 500ms, 2000ms}, choices),
@@ -269,6 +278,19 @@ Mix draw_everything(Choices& choices) {
   add_disk_faults(mix, choices);
   mix.election_timeouts_differ = coin(choices);
   if (coin(choices) && coin(choices)) add_copies(mix, choices);
+  if (choices.below(3, Stream::kRepair) == 0) add_rot(mix, choices);
+  return with_sound_clocks(mix);
+}
+
+Mix draw_repair(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  mix.nodes = one_of({3, 3, 3, 5}, choices);
+  if (coin(choices) && coin(choices)) add_changes(mix, choices);
+  if (coin(choices)) add_snapshots(mix, choices);
+  if (coin(choices)) add_network_faults(mix, choices);
+  if (coin(choices)) add_node_faults(mix, choices);
+  if (coin(choices)) add_disk_faults(mix, choices);
+  add_rot(mix, choices);
   return with_sound_clocks(mix);
 }
 
@@ -381,6 +403,8 @@ constexpr std::array kProfiles = {
             draw_clones},
     Profile{"damage", "servers with wrong data: detected, not served to clients, and corrected",
             draw_damage},
+    Profile{"repair", "damaged records, snapshots and files, which servers must repair",
+            draw_repair},
     Profile{"skew",
             "more clock drift than allowed: lease reads break, and the checks must detect it",
             draw_skew},

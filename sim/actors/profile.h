@@ -37,6 +37,7 @@ struct Faults {
   Episodes disk_shortages;  // of disk space or of memory; on one server, or on all
   Episodes clock_jumps;
   Episodes damages;
+  Episodes rots;  // of one server's disk, or of a record on each
   Episodes copies;
   Episodes clones;
   // An operator changes the members, or moves leadership.

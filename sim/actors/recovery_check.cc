@@ -33,6 +33,8 @@ class RecoveryCheck {
   void await_changes();
   bool choose_core();
   bool decides() const;
+  bool can_vote_soon(const Node& node) const;
+  void check_repaired() const;
   // Returns the nodes of the core that the leader lists as members.
   Servers core_members() const;
   void break_the_rest();
@@ -96,6 +98,7 @@ bool RecoveryCheck::run() {
   // A new leader sends a snapshot to a server that is gone, and keeps its log for that server as
   // long as it may still answer.
   driver_.run_until(driver_.now() + 2 * timeout_);
+  check_repaired();
   check_serves();
   check_caught_up();
   wait_until([&] { return watchers_.all_shown(); }, 10s);
@@ -122,6 +125,15 @@ void RecoveryCheck::await_changes() {
     if (node.paused) driver_.perform(Resume{{node.number}});
   }
   wait_until(is_over, 60s);
+}
+
+void RecoveryCheck::check_repaired() const {
+  core_leader();
+  const Servers members = core_members();
+  for (const Node& node : driver_.world().nodes()) {
+    check_live(!members.has(node.number) || (node.up() && !node.needs_repair()),
+               "damage-is-repaired", node.id.name() + " still has a damaged disk");
+  }
 }
 
 void RecoveryCheck::check_serves() {
@@ -156,7 +168,7 @@ Duration RecoveryCheck::sending_time() const {
   const raft::Options& options = setup_.raft;
   std::uint64_t largest = 0;
   for (const Node& node : driver_.world().nodes()) {
-    if (!core_.has(node.number)) continue;
+    if (!core_.has(node.number) || !node.up()) continue;
     for (const raft::SnapshotFile& file : node.replica->raft().state().snapshots)
       largest = std::max(largest, file.size_bytes);
   }
@@ -193,6 +205,7 @@ bool RecoveryCheck::settled() const {
     if (!members.has(node)) continue;
     const Node& member = driver_.node(node);
     if (leader->raft().configuration().find(member.id)->awaits_promotion) return false;
+    if (!member.up() || member.needs_repair()) return false;
     const Replica& replica = *member.replica;
     if (member.damaged || !replica.serves()) return false;
     if (replica.raft().term() != leader->raft().term() ||
@@ -230,12 +243,34 @@ Servers RecoveryCheck::core_members() const {
   return members;
 }
 
+// Returns whether the node needs no leader to take part in an election. That holds with a damaged
+// record if another node of the core has that entry and the next one.
+bool RecoveryCheck::can_vote_soon(const Node& node) const {
+  const auto at_most_a_hole = [](const Node& each) {
+    const auto damage = each.disk->damage();
+    return !each.disk->image().stable.hard_state.log_end_unknown &&
+           (!damage ||
+            (damage->part == raft::DiskDamage::Part::kRecord && !each.disk->loses_end()));
+  };
+  if (!node.needs_repair()) return true;
+  if (!at_most_a_hole(node) || setup_.spares > 0) return false;
+  const raft::Index hole = node.disk->damage()->index;
+  const auto next = node.disk->image().term_at(hole.next());
+  return next && std::ranges::any_of(driver_.world().nodes(), [&](const Node& other) {
+           if (!core_.has(other.number) || !at_most_a_hole(other)) return false;
+           const std::vector<raft::Entry> two = other.disk->read_entries(hole, hole.next());
+           return hole > other.disk->image().snapshot.index && two.size() == 2 &&
+                  two[1].term == next;
+         });
+}
+
 // Returns whether the core is a quorum of the newest committed configuration and of each that may
 // follow it, and has every learner: one may be promoted at the moment in which it fails.
 bool RecoveryCheck::decides() const {
   const auto in_core = [&](const raft::Peer& peer) {
     for (std::size_t node = 0; node < driver_.size(); ++node) {
-      if (core_.has(node) && driver_.node(node).disk->image().stable.self == peer) return true;
+      if (core_.has(node) && driver_.node(node).disk->image().stable.self == peer)
+        return can_vote_soon(driver_.node(node));
     }
     return false;
   };
@@ -268,7 +303,8 @@ bool RecoveryCheck::choose_core() {
     const std::size_t node = choices_.below(driver_.size(), Stream::kHeal);
     if (considered.has(node)) continue;
     considered.add(node);
-    if (driver_.node(node).disk) core_.add(node);
+    const Node& chosen = driver_.node(node);
+    if (chosen.disk && (!chosen.needs_repair() || can_be_repaired(chosen))) core_.add(node);
     --left;
   }
   return decides();

@@ -10,6 +10,20 @@
 
 namespace anchor::sim {
 
+bool can_be_repaired(const Node& node) {
+  const DiskImage& image = node.disk->image();
+  const auto second = storage::read_hard_state_file(image.hard_state_file);
+  const auto allows = [&](const codec::StableState& state) {
+    const auto is_other_voter = [&](const raft::Member& member) {
+      return member.id != node.id && state.notes.members->is_voter(member.id);
+    };
+    return state.notes.kept() && std::ranges::any_of(state.notes.members->members, is_other_voter);
+  };
+  // A crash may have come between the writes of the two copies.
+  return allows(image.stable) &&
+         (!second || second->state.self != image.stable.self || allows(second->state));
+}
+
 AllChecks::AllChecks(const World& world)
     : world_(world),
       setup_(world.setup()),
@@ -80,6 +94,32 @@ void AllChecks::wiping(const Node& node) {
   checker_.wiped(node.number);
 }
 
+void AllChecks::repaired(const Node& node, const repair::Outcome& outcome) {
+  const DiskImage& image = node.disk->image();
+  if (const auto* mended = std::get_if<repair::Mended>(&outcome)) {
+    for (const auto& [index, record] : mended->mends.records) {
+      const auto fetched = codec::decode_log_record(kClusterId, index, record);
+      check(index <= mended->mends.discarded || (fetched && image.entry_at(index) == *fetched),
+            "repairs-with-own-entries",
+            node.id.name() + " puts another entry at index " + std::to_string(index.value()));
+    }
+    return;
+  }
+  const auto second = storage::read_hard_state_file(image.hard_state_file);
+  if (const auto* shortened = std::get_if<repair::Shortened>(&outcome)) {
+    const raft::HardState& kept = shortened->state.hard_state;
+    check(second && kept.term >= second->state.hard_state.term &&
+              (kept.term > second->state.hard_state.term || !second->state.hard_state.vote ||
+               kept.vote == second->state.hard_state.vote),
+          "repair-keeps-vote", node.id.name());
+    checker_.gives_up_log(node.number);
+    images_.push_back(&wiped_.emplace_back(image));
+    return;
+  }
+  check(!can_be_repaired(node), "repairs-what-it-can",
+        node.id.name() + " refuses to start: " + std::get<repair::Refused>(outcome).reason);
+}
+
 void AllChecks::stepping(const Node& node, const std::vector<Input>& /*inputs*/) {
   served_before_step_ = node.replica->serves();
 }
@@ -98,7 +138,10 @@ void AllChecks::check_transfer(const Node& node, const Output& output) {
 
 // Checks that a server that distrusts its state answers no reads.
 void AllChecks::check_silence(const Node& node, const Output& output) const {
-  const bool trusts = node.replica->serves() || node.replica->raft().state().state_is_dropped();
+  const raft::State& state = node.replica->raft().state();
+  const bool shortened = state.hard_state.log_end_unknown;
+  check(!shortened || !node.replica->serves(), "answers-though-distrusted", node.id.name());
+  const bool trusts = node.replica->serves() || state.state_is_dropped() || shortened;
   check(trusts || setup_.damaged_states, "distrusts-itself", node.id.name());
   if (served_before_step_ || node.replica->serves()) return;
   for (const Reply& reply : output.replies) {

@@ -17,6 +17,10 @@
 
 namespace anchor::sim {
 
+// Returns whether the node is promised a repair of any damage: its disk has the feature level for
+// that, and knows another voter. Requires: it has a disk.
+bool can_be_repaired(const Node& node);
+
 // Runs all safety checks on a world. Each throws a Violation.
 class AllChecks final : public Witness {
  public:
@@ -39,6 +43,7 @@ class AllChecks final : public Witness {
   void booted(const Node& node, const codec::StableState& stored) override;
   void stopped(const Node& node) override;
   void wiping(const Node& node) override;
+  void repaired(const Node& node, const repair::Outcome& outcome) override;
   void stepping(const Node& node, const std::vector<Input>& inputs) override;
   void stepped(const Node& node, const std::vector<Input>& inputs, const Output& output) override;
   void writing(const Node& node, const raft::PersistBatch& batch) override;
@@ -55,7 +60,7 @@ class AllChecks final : public Witness {
   const World& world_;
   const Setup& setup_;
   std::vector<const DiskImage*> images_;
-  // What a server has acknowledged stays promised, although its disk is wiped later.
+  // What a server has acknowledged stays promised, although it loses its disk or its log later.
   std::deque<DiskImage> wiped_;
   ClusterChecker checker_;
   History history_;

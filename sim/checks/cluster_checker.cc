@@ -85,11 +85,29 @@ void ClusterChecker::restore(raft::LogPosition position, const raft::SharedConfi
   for (const auto& [id, lease] : model_.leases()) leases_.granted(id, lease.ttl, now_);
 }
 
+// A leader of a later term than the node's may have committed an entry without the node.
+void ClusterChecker::gives_up_log(std::size_t node) {
+  const DiskImage& disk = *disks_[node];
+  raft::Index& given_up = nodes_[node].given_up;
+  for (raft::Index index = given_up.next(); index <= commit_index(); ++index) {
+    const CommittedEntry& entry = committed_at(index);
+    if (entry.commit_term > nodes_[node].said_term || !disk.holds({index, entry.term})) break;
+    given_up = index;
+  }
+}
+
+// Checks that a node that takes part in an election has the entries that it once had.
+void ClusterChecker::check_voter(std::size_t node) const {
+  const raft::Index index = nodes_[node].given_up;
+  check(index == raft::Index() || disks_[node]->holds({index, committed_at(index).term}),
+        "votes-without-its-log", does(node, "votes, but has lost the committed", index, ""));
+}
+
 void ClusterChecker::booted(std::size_t node, const Replica& replica) {
   NodeView& view = nodes_[node];
   const raft::Term term = replica.raft().term();
   check(term >= view.said_term, "monotonic-term", "n" + std::to_string(node + 1));
-  view = {.term = term, .said_term = term};
+  view = {.term = term, .said_term = term, .given_up = view.given_up};
   follow_log(node, replica.raft());
 }
 
@@ -305,16 +323,20 @@ std::vector<const raft::Configuration*> ClusterChecker::configurations() const {
 bool ClusterChecker::durable_on_quorum(const raft::Configuration& configuration,
                                        const raft::Entry& entry) const {
   return raft::is_quorum(configuration, [&](const raft::ServerId& id) {
-    const DiskImage* disk = disk_of(configuration.find(id)->peer());
-    return disk != nullptr && disk->holds({entry.index, entry.term});
+    return any_disk_of(configuration.find(id)->peer(), [&](const DiskImage& disk) {
+      return disk.holds({entry.index, entry.term});
+    });
   });
 }
 
-// Returns null if the peer has never had a disk.
-const DiskImage* ClusterChecker::disk_of(const raft::Peer& peer) const {
-  const auto disk = std::ranges::find_if(
-      disks_, [&](const DiskImage* each) { return each != nullptr && each->stable.self == peer; });
-  return disk == disks_.end() ? nullptr : *disk;
+// Returns the disk with the log that the peer had in this boot; null if it has never had a disk.
+const DiskImage* ClusterChecker::disk_of(const raft::Peer& peer, raft::Boot boot) const {
+  const DiskImage* found = nullptr;
+  for (const DiskImage* each : disks_) {
+    if (each == nullptr || each->stable.self != peer || each->stable.boot < boot) continue;
+    if (found == nullptr || each->stable.boot <= found->stable.boot) found = each;
+  }
+  return found;
 }
 
 // Checks that what a leader considers durable on a follower is so, unless a later leader cut it.
@@ -322,7 +344,7 @@ void ClusterChecker::check_acknowledged(std::size_t node, const raft::Raft& raft
   const auto* leader = std::get_if<raft::Leader>(&raft.role());
   if (leader == nullptr) return;
   for (const auto& [id, progress] : leader->followers) {
-    const DiskImage* disk = disk_of(progress.peer);
+    const DiskImage* disk = disk_of(progress.peer, progress.boot);
     if (disk == nullptr || disk->stable.hard_state.term > raft.term()) continue;
     const std::optional<raft::Term> term = raft.log().term_at(progress.match);
     check(progress.match <= disk->last() && (!term || disk->holds({progress.match, *term})),
@@ -360,9 +382,10 @@ void ClusterChecker::check_promotions(const raft::Configuration& from,
   for (const raft::ServerId& id : to.voters) {
     if (from.is_voter(id)) continue;
     const raft::Peer promoted = to.find(id)->peer();
-    const DiskImage* disk = disk_of(promoted);
-    check(disk != nullptr && disk->last().value() >= promoted.incarnation.value(),
-          "promotes-who-holds", who + ", " + id.name());
+    const auto caught_up = [&](const DiskImage& disk) {
+      return disk.last().value() >= promoted.incarnation.value();
+    };
+    check(any_disk_of(promoted, caught_up), "promotes-who-holds", who + ", " + id.name());
   }
 }
 
@@ -398,9 +421,11 @@ void ClusterChecker::sending(std::size_t node, const raft::Message& message) {
   if (const auto* reply = std::get_if<raft::VoteReply>(&message.body)) {
     check(!reply->granted || reply->pre_vote || voted(reply->campaign_term, message.to.id),
           "ack-honesty-vote", who);
+    if (reply->granted) check_voter(node);
   } else if (const auto* request = std::get_if<raft::RequestVote>(&message.body)) {
     check(request->pre_vote || voted(request->campaign_term, message.from.id), "ack-honesty-vote",
           who);
+    check_voter(node);
   } else if (const auto* rejected = std::get_if<raft::AppendRejected>(&message.body)) {
     check(durable.longest_promise >= rejected->promise, "ack-honesty-promise", who);
   } else if (const auto* accepted = std::get_if<raft::AppendAccepted>(&message.body)) {

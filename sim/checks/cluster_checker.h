@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include <algorithm>
 #include "core/replica/replica.h"
 #include "sim/checks/lease_checks.h"
 #include "sim/checks/lock_checks.h"
@@ -35,8 +36,8 @@ struct CommittedEntry {
 class ClusterChecker {
  public:
   // `disks` must outlive the checker and has an element for each node: null if the node has no
-  // disk. Further elements are disks that were wiped. `max_drift_ppm` is the maximum clock drift;
-  // nullopt if nothing is promised about time.
+  // disk. Further elements are disks that were wiped, or whose log was given up. `max_drift_ppm` is
+  // the maximum clock drift; nullopt if nothing is promised about time.
   explicit ClusterChecker(const std::vector<const DiskImage*>& disks,
                           std::optional<std::uint32_t> max_drift_ppm = 0);
 
@@ -49,6 +50,8 @@ class ClusterChecker {
 
   // Call when a node's data was deleted. The node is then a different server.
   void wiped(std::size_t node) { nodes_[node] = {}; }
+  // Call before a node gives up the log that is on its disk.
+  void gives_up_log(std::size_t node);
   void booted(std::size_t node, const Replica& replica);
   // Call after a step, before its output is carried out. If the replica was damaged on purpose, its
   // state is not compared.
@@ -96,6 +99,8 @@ class ClusterChecker {
     raft::Term said_term;
     // The term in which the node led when it was last seen; zero if it did not lead.
     raft::Term leads{};
+    // The last committed entry of the logs that the node has given up.
+    raft::Index given_up{};
   };
   struct TermChain {
     raft::Term term;
@@ -124,7 +129,14 @@ class ClusterChecker {
   void check_commits(std::size_t node, const raft::Raft& raft);
   static void check_applied(std::size_t node, const Replica& replica);
   void add_commit(std::size_t node, const raft::Raft& raft, raft::Index index);
-  const DiskImage* disk_of(const raft::Peer& peer) const;
+  const DiskImage* disk_of(const raft::Peer& peer, raft::Boot boot) const;
+  template <typename Holds>
+  bool any_disk_of(const raft::Peer& peer, const Holds& holds) const {
+    return std::ranges::any_of(disks_, [&](const DiskImage* disk) {
+      return disk != nullptr && disk->stable.self == peer && holds(*disk);
+    });
+  }
+  void check_voter(std::size_t node) const;
   bool durable_on_quorum(const raft::Configuration& configuration, const raft::Entry& entry) const;
   void check_change(std::size_t node, const raft::Raft& raft, const raft::Entry& entry) const;
   void check_promotions(const raft::Configuration& from, const raft::Configuration& to,

@@ -26,6 +26,7 @@ bool has_reason(const raft::Raft& voter, const raft::Peer& candidate,
                 const raft::RequestVote& request, bool led) {
   const raft::State& state = voter.state();
   if (!raft::at_least_as_up_to_date(request.last, state.log.last())) return true;
+  if (state.hard_state.log_end_unknown) return true;
   const bool promised =
       led ? state.now < state.promise.until : raft::promised_to_another(state, candidate);
   const bool waits = voter.is_leader() || promised;
@@ -56,10 +57,11 @@ void check_refusal(const Node& voter, std::span<const Input> inputs, const raft:
 }  // namespace
 
 void check_refusals(const Node& voter, std::span<const Input> inputs, const Output& output) {
-  const bool led = std::ranges::any_of(output.events, [](const raft::Event& event) {
-    return std::holds_alternative<raft::LostLeadership>(event);
+  const bool had_reason = std::ranges::any_of(output.events, [](const raft::Event& event) {
+    return std::holds_alternative<raft::LostLeadership>(event) ||
+           std::holds_alternative<raft::LogEndKnown>(event);
   });
-  if (led) return;
+  if (had_reason) return;
   for (const raft::Message& message : output.messages) check_refusal(voter, inputs, message);
   for (const raft::DeferredMessage& deferred : output.messages_after_persist) {
     check_refusal(voter, inputs, deferred.message);

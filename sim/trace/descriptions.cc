@@ -173,6 +173,7 @@ std::string input_text(const Input& input) {
     return "the request '" + request_text(request->body) + "'";
   if (const auto* snapshot = std::get_if<SnapshotReceived>(&input))
     return "a snapshot of index " + number_text(snapshot->file.position.index);
+  if (std::holds_alternative<raft::DiskDamage>(input)) return "a finding of its scrub";
   if (std::holds_alternative<Persisted>(input)) return "the end of a write to its disk";
   if (std::holds_alternative<SnapshotSaved>(input)) return "the end of saving a snapshot";
   return std::holds_alternative<EntriesRead>(input) ? "entries from its disk" : "";

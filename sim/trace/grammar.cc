@@ -61,6 +61,20 @@ void describe_step(Syntax& syntax, Damage& damage) {
   syntax.option("for", damage.down);
 }
 
+void describe_step(Syntax& syntax, Rot& rot) {
+  constexpr auto kParts =
+      std::to_array<std::string_view>({"record", "snapshot", "hard-state", "database"});
+  syntax.operand(rot.server);
+  if (syntax.at_operands()) syntax.choose(rot.decay.part, kParts);
+  syntax.flag("cut", rot.decay.harm, Decay::Harm::kCut);
+  syntax.flag("deleted", rot.decay.harm, Decay::Harm::kDeleted);
+  syntax.flag("swapped", rot.decay.harm, Decay::Harm::kSwapped);
+  syntax.option_with("place", rot.decay.place != 0,
+                     [&] { syntax.convert(rot.decay.place, 0, UINT32_MAX); });
+  syntax.flag("running", rot.running);
+  syntax.option("for", rot.down);
+}
+
 void describe_step(Syntax& syntax, StartCopy& start) {
   syntax.flag("in-place", start.in_place);
   syntax.option("for", start.lasts);
@@ -211,7 +225,7 @@ std::string_view verb_of_step(const TraceStep& step) {
       {"crash",      "restart",   "configure", "pause",   "resume", "jump-clock",
        "move",       "slow-disk", "room",      "wipe",    "damage", "copy-disk",
        "start-copy", "clone",     "cut",       "heal",    "reset",  "connect",
-       "",           "calm",      "",          "abandon", "watch"});
+       "",           "calm",      "",          "abandon", "watch",  "rot"});
   constexpr auto kEffects = std::to_array<std::string_view>({"drop", "delay", "repeat"});
   static_assert(kActions.size() == std::variant_size_v<Action>);
   const auto* action = std::get_if<Action>(&step.what);
@@ -226,15 +240,31 @@ struct Prototypes {
   Prototypes() {
     using enum Intercept::Effect;
     steps = {{Wait()}, {End()}, {Elect()}, {Recover()}, {Expect()}};
-    for (const Action& action :
-         std::vector<Action>{Crash(),          Restart(),         Configure(),
-                             Pause(),          Resume(),          JumpClock(),
-                             Move(),           SlowDisk(),        SetRoom(),
-                             Wipe(),           Damage(),          CopyDisk(),
-                             StartCopy(),      Clone(),           Cut(),
-                             Heal(),           Reset(),           Connect(),
-                             Intercept{kDrop}, Intercept{kDelay}, Intercept{kRepeat},
-                             Calm(),           Abandon(),         Watch()}) {
+    for (const Action& action : std::vector<Action>{Crash(),
+                                                    Restart(),
+                                                    Configure(),
+                                                    Pause(),
+                                                    Resume(),
+                                                    JumpClock(),
+                                                    Move(),
+                                                    SlowDisk(),
+                                                    SetRoom(),
+                                                    Wipe(),
+                                                    Damage(),
+                                                    CopyDisk(),
+                                                    StartCopy(),
+                                                    Clone(),
+                                                    Cut(),
+                                                    Heal(),
+                                                    Reset(),
+                                                    Connect(),
+                                                    Intercept{kDrop},
+                                                    Intercept{kDelay},
+                                                    Intercept{kRepeat},
+                                                    Calm(),
+                                                    Abandon(),
+                                                    Watch(),
+                                                    Rot()}) {
       steps.push_back({action});
     }
     for (const RequestBody& body : request_prototypes()) steps.push_back({Request{.body = body}});

@@ -125,6 +125,15 @@ struct Damage {
   Lasting down{};
 };
 
+// Damages what the server has stored. Unless it keeps running, it crashes first.
+struct Rot {
+  Server server{};
+  Decay decay{};
+  // The server goes on, and its scrub finds the damage within two seconds.
+  bool running = false;
+  Lasting down{};
+};
+
 // Copies the server's disk, and drops an earlier copy.
 struct CopyDisk {
   Server server{};
@@ -230,7 +239,7 @@ struct Watch {
 // Everything that can be done to a world. Actors decide on actions, and traces list them.
 using Action = std::variant<Crash, Restart, Configure, Pause, Resume, JumpClock, Move, SlowDisk,
                             SetRoom, Wipe, Damage, CopyDisk, StartCopy, Clone, Cut, Heal, Reset,
-                            Connect, Intercept, Calm, Request, Abandon, Watch>;
+                            Connect, Intercept, Calm, Request, Abandon, Watch, Rot>;
 
 // Returns whether the action is a client's, as opposed to a fault or an operator's request.
 inline bool is_of_client(const Action& action) {

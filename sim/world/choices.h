@@ -35,6 +35,7 @@ enum class Stream : std::uint8_t {
   kLongLog,
   kSlices,
   kFailedSaves,
+  kRepair,
   kCount,
 };
 

@@ -3,10 +3,28 @@
 #include <algorithm>
 #include <utility>
 
+#include <array>
+#include <string>
 #include "core/base/assert.h"
+#include "core/base/random.h"
 #include "core/storage/recovery.h"
 
 namespace anchor::sim {
+namespace {
+
+bool may_change_stable_state(const raft::PersistBatch& batch) {
+  return batch.hard_state || batch.features || batch.contradicted.has_value() || batch.members;
+}
+
+// Requires: `bytes` is not empty.
+Bytes with_flipped_bit(const Bytes& bytes, std::uint64_t place) {
+  const std::uint64_t bit = mix64(place) % (8 * bytes.size());
+  std::string text(bytes.text());
+  text[bit / 8] = static_cast<char>(text[bit / 8] ^ 1 << bit % 8);
+  return Bytes::copy_of(text);
+}
+
+}  // namespace
 
 std::optional<raft::Term> DiskImage::term_at(raft::Index index) const {
   if (index <= base || index > last_record()) return std::nullopt;
@@ -24,8 +42,7 @@ Disk::Disk(codec::StableState stable, const std::vector<raft::Entry>& entries)
   image_.stable = std::move(stable);
   write({.id = {}, .entries = entries});
   store_stable();
-  image_.hard_state_file = storage::new_hard_state_file(image_.stable);
-  image_.next_slot = storage::kSecondHardStateSlot;
+  renew_second_copy();
 }
 
 Disk::Disk(codec::StableState stable, const raft::Configuration& members)
@@ -44,8 +61,8 @@ raft::WriteId Disk::complete(const std::function<void(const raft::PersistBatch&)
     if (before) before(batch);
     write(batch);
   }
-  const auto changes = [](const raft::PersistBatch& batch) { return batch.hard_state.has_value(); };
-  if (std::ranges::any_of(writing_, changes)) store_second_copy();
+  if (std::ranges::any_of(writing_, may_change_stable_state)) store_second_copy();
+  if (std::ranges::any_of(writing_, &raft::PersistBatch::renews_small_files)) renew_second_copy();
   const raft::WriteId newest = writing_.back().id;
   writing_.clear();
   return newest;
@@ -54,6 +71,13 @@ raft::WriteId Disk::complete(const std::function<void(const raft::PersistBatch&)
 std::vector<SnapshotDisk::Done> Disk::step_snapshots() {
   auto done = snapshots_.step();
   image_.snapshot = snapshots_.newest();
+  const auto replaces = [&](const SnapshotDisk::Done& each) {
+    const auto* saved = std::get_if<SnapshotSaved>(&each);
+    return image_.snapshot.index > decayed_index_ ||
+           (saved != nullptr && saved->file.position.index == decayed_index_);
+  };
+  if (decay_ && decay_->part == Decay::Part::kSnapshot && std::ranges::any_of(done, replaces))
+    decay_.reset();
   return done;
 }
 
@@ -71,8 +95,62 @@ void Disk::crash(Surviving surviving, bool power_lost, const VirtualFiles::Choos
   snapshots_.crash(power_lost, choose);
 }
 
-storage::RecoveredMember Disk::boot(std::uint64_t tail_bytes) {
-  ANCHOR_ASSERT(!busy() && waiting_.empty());
+// --- Damage -------------------------------------------------------------------------------------
+
+bool Disk::can_rot(const Decay& decay) const {
+  if (damage()) return false;
+  const bool swaps = decay.harm == Decay::Harm::kSwapped;
+  if (decay.part == Decay::Part::kRecord)
+    return !swaps &&
+           decay.place + std::max(image_.base, compact_to_).value() < image_.last_record().value();
+  // A snapshot that the log does not reach yet is like a last write: its loss is not noticed.
+  return decay.part != Decay::Part::kSnapshot ||
+         (!swaps && image_.snapshot.index > raft::Index() && !snapshots_.busy() &&
+          image_.continues_snapshot() && image_.snapshot.index <= image_.last_record());
+}
+
+void Disk::rot(const Decay& decay, const DiskImage& other) {
+  decay_ = decay;
+  foreign_state_ = other.stable_bytes;
+  if (decay.part == Decay::Part::kRecord) {
+    decayed_index_ = raft::Index(image_.last_record().value() - decay.place);
+  } else if (decay.part == Decay::Part::kSnapshot) {
+    decayed_index_ = image_.snapshot.index;
+    snapshots_.rot(decay);
+  } else if (decay.part == Decay::Part::kHardState) {
+    Bytes& file = image_.hard_state_file;
+    // The header, or the start of a slot: most other bytes are padding.
+    const std::size_t at = decay.place % 3 * (file.size() / 3);
+    std::string text(file.text());
+    text.replace(at, 16, with_flipped_bit(file.slice(at, 16), decay.place).text());
+    const std::array harmed{Bytes::copy_of(text), file.slice(0, decay.place % file.size()), Bytes(),
+                            other.hard_state_file};
+    file = harmed.at(static_cast<std::size_t>(decay.harm));
+  }
+}
+
+std::optional<raft::DiskDamage> Disk::damage() const {
+  using Part = raft::DiskDamage::Part;
+  constexpr std::array kParts{Part::kRecord, Part::kSnapshot, Part::kSmallFiles, Part::kDatabase};
+  if (!decay_ || (decay_->part == Decay::Part::kRecord && decayed_index_ <= compact_to_))
+    return std::nullopt;
+  return raft::DiskDamage{kParts.at(static_cast<std::size_t>(decay_->part)), decayed_index_};
+}
+
+std::vector<raft::Entry> Disk::read_entries(raft::Index first, raft::Index last) const {
+  const bool has_bad_record = decay_ && decay_->part == Decay::Part::kRecord;
+  std::vector<raft::Entry> entries;
+  for (raft::Index index = first; index <= last; ++index) {
+    std::optional<raft::Entry> entry = image_.entry_at(index);
+    if (!entry || (has_bad_record && index == decayed_index_)) break;
+    entries.push_back(*std::move(entry));
+  }
+  return entries;
+}
+
+// --- Starting -----------------------------------------------------------------------------------
+
+storage::StoredMember Disk::stored() const {
   storage::StoredMember stored{.stable_state = image_.stable_bytes,
                                .hard_state_file = image_.hard_state_file,
                                .membership = image_.membership,
@@ -81,33 +159,77 @@ storage::RecoveredMember Disk::boot(std::uint64_t tail_bytes) {
                                .commit_index = image_.commit_index_bytes,
                                .contradicted = image_.contradicted,
                                .features = image_.features,
-                               .discarded_index = image_.discarded};
-  compact_to_ = image_.discarded;
-  remove_obsolete(image_.records.size());
+                               .discarded_index = image_.discarded,
+                               .expected_id = image_.stable.self.id};
+  if (!decay_ || decay_->part != Decay::Part::kDatabase) {
+    add_records(stored);
+  } else if (decay_->harm == Decay::Harm::kSwapped) {
+    stored.stable_state = foreign_state_;
+  } else {
+    stored.database_damage = "the database is damaged";
+  }
+  return stored;
+}
+
+void Disk::add_records(storage::StoredMember& stored) const {
   std::vector<storage::StoredRecord> records;
   records.reserve(image_.records.size());
-  for (const DiskImage::Record& record : image_.records) {
-    records.push_back({image_.base + (records.size() + 1), record.bytes});
+  for (raft::Index index = std::max(image_.base, image_.discarded).next();
+       index <= image_.last_record(); ++index) {
+    const Bytes& bytes = image_.records[index - image_.base - 1].bytes;
+    if (!decay_ || decay_->part != Decay::Part::kRecord || index != decayed_index_) {
+      records.push_back({index, bytes});
+    } else if (decay_->harm == Decay::Harm::kFlipped) {
+      records.push_back({index, with_flipped_bit(bytes, index.value())});
+    } else {
+      stored.write_ahead_damage = "the write-ahead file is damaged";
+      stored.only_gaps = decay_->harm == Decay::Harm::kDeleted && index < image_.last_record();
+      if (!stored.only_gaps) break;
+    }
   }
   stored.records = storage::records_in_memory(std::move(records));
-  auto recovered = storage::recover(stored, snapshots_.files(), {.tail_bytes = tail_bytes});
-  ANCHOR_ASSERT(recovered.has_value(), recovered.error().message);
-  const auto file = storage::read_hard_state_file(image_.hard_state_file);
-  ANCHOR_ASSERT(file.has_value());
-  image_.next_slot = file->next;
+}
+
+Result<storage::RecoveredMember> Disk::boot(std::uint64_t tail_bytes,
+                                            const std::optional<repair::Mends>& mends) {
+  ANCHOR_ASSERT(!busy() && waiting_.empty());
+  compact_to_ = image_.discarded;
+  remove_obsolete(image_.records.size());
+  storage::StoredMember found = stored();
+  if (mends) repair::add_mends(found, *mends);
+  auto recovered = storage::recover(found, snapshots_.files(), {.tail_bytes = tail_bytes});
+  ANCHOR_ASSERT(recovered || (decay_ && !mends), recovered.error().message);
+  if (!recovered) return recovered;
+  decay_.reset();
+  if (mends) write({.id = {}, .compact_to = mends->discarded});
+  remove_obsolete(image_.records.size());
   if (recovered->records_obsolete || image_.records.empty()) {
     image_.records.clear();
     image_.base = recovered->raft.base.index;
   }
-  if (!recovered->raft.snapshots.empty()) {
-    snapshots_.found(recovered->raft.snapshots.back().position);
-    image_.snapshot = snapshots_.newest();
-  }
+  const std::vector<raft::SnapshotFile>& files = recovered->raft.snapshots;
+  image_.snapshot = files.empty() ? raft::LogPosition() : files.back().position;
+  snapshots_.found(image_.snapshot);
   image_.stable = storage::stable_state_of(recovered->raft);
   store_stable();
-  store_second_copy();
-  return std::move(*recovered);
+  const auto slot = storage::next_slot_for(image_.hard_state_file, image_.stable);
+  image_.next_slot = slot.value_or(storage::kSecondHardStateSlot);
+  slot ? store_second_copy() : renew_second_copy();
+  return recovered;
 }
+
+void Disk::give_up_log(const codec::StableState& state) {
+  image_ = {};
+  image_.stable = state;
+  image_.membership = codec::encode_membership(state.cluster_id, *state.notes.members);
+  image_.features = state.notes.features;
+  compact_to_ = {};
+  decay_.reset();
+  store_stable();
+  renew_second_copy();
+}
+
+// --- Writing ------------------------------------------------------------------------------------
 
 void Disk::write(const raft::PersistBatch& batch) {
   if (batch.truncate_from && *batch.truncate_from <= image_.last_record()) {
@@ -115,7 +237,15 @@ void Disk::write(const raft::PersistBatch& batch) {
         *batch.truncate_from > image_.base ? *batch.truncate_from - image_.base - 1 : 0);
   }
   if (batch.compact_to) compact_to_ = std::max(compact_to_, *batch.compact_to);
-  if (batch.resets_log) {
+  if (decay_) {
+    const bool removes = batch.truncate_from.value_or(decayed_index_.next()) <= decayed_index_;
+    const bool of_record = decay_->part == Decay::Part::kRecord;
+    if ((of_record && (removes || batch.resets_log || batch.rewrites_log)) ||
+        (decay_->part == Decay::Part::kDatabase && batch.rewrites_log)) {
+      decay_.reset();
+    }
+  }
+  if (batch.resets_log || batch.rewrites_log) {
     image_.records.clear();
     image_.base = compact_to_;
   }
@@ -135,8 +265,8 @@ void Disk::write(const raft::PersistBatch& batch) {
     image_.commit_index_bytes =
         storage::encode_commit_index(image_.stable.cluster_id, image_.commit_index);
   }
-  if (batch.hard_state) {
-    image_.stable.hard_state = *batch.hard_state;
+  if (may_change_stable_state(batch)) {
+    image_.stable.update(batch);
     store_stable();
   }
 }
@@ -152,6 +282,12 @@ void Disk::remove_obsolete(std::size_t most) {
 
 void Disk::store_stable() {
   image_.stable_bytes = codec::encode_stable_state(image_.stable);
+}
+
+void Disk::renew_second_copy() {
+  image_.hard_state_file = storage::new_hard_state_file(image_.stable);
+  image_.next_slot = storage::kSecondHardStateSlot;
+  if (decay_ && decay_->part == Decay::Part::kHardState) decay_.reset();
 }
 
 void Disk::store_second_copy() {

@@ -10,15 +10,19 @@
 #include "core/base/bytes.h"
 #include "core/codec/record_codec.h"
 #include "core/raft/configuration.h"
+#include "core/raft/mending.h"
 #include "core/raft/raft_types.h"
 #include "core/raft/step.h"
+#include "core/repair/damage.h"
 #include "core/storage/hard_state_file.h"
 #include "core/storage/recovery.h"
+#include "sim/world/decay.h"
 #include "sim/world/snapshot_disk.h"
 
 namespace anchor::sim {
 
-// What a crash leaves: the records as bytes, and decoded values for the checkers.
+// What a crash leaves: the records as bytes, and decoded values for the checkers. It does not show
+// a Decay of the database or of a snapshot.
 struct DiskImage {
   struct Record {
     raft::Term term;
@@ -99,20 +103,42 @@ class Disk {
   // Ends the process. If power is lost, unsynced data of the snapshot files may be lost too.
   void crash(Surviving surviving, bool power_lost, const VirtualFiles::Choose& choose);
 
-  // Recovers with the store's code and starts a new boot, which is durable on return. Asserts that
-  // recovery succeeds, since nothing here damages the image.
-  storage::RecoveredMember boot(std::uint64_t tail_bytes);
+  // Damages the disk. `other` is the disk with which a file is swapped. Requires: can_rot().
+  void rot(const Decay& decay, const DiskImage& other);
+  // Returns whether the part exists, and the disk has no other damage.
+  bool can_rot(const Decay& decay) const;
+  // Returns what a scrub would find, and a start would have to repair; nullopt if there is nothing.
+  std::optional<raft::DiskDamage> damage() const;
+  // Returns whether the damage is to a record and all later ones.
+  bool loses_end() const { return decay_ && decay_->harm == Decay::Harm::kCut; }
+  // Returns the entries from `first` to `last`, up to the first that is missing or damaged.
+  std::vector<raft::Entry> read_entries(raft::Index first, raft::Index last) const;
+
+  // Recovers with the store's code and starts a new boot, which is durable on return. After an
+  // error, the disk needs a repair.
+  Result<storage::RecoveredMember> boot(std::uint64_t tail_bytes,
+                                        const std::optional<repair::Mends>& mends = {});
+  Result<repair::Damage> examine() { return repair::examine(stored(), snapshots_.files()); }
+  // Replaces the database by an empty one (repair::Shortened).
+  void give_up_log(const codec::StableState& state);
 
  private:
   Disk(DiskImage image, SnapshotDisk snapshots)
       : image_(std::move(image)), snapshots_(std::move(snapshots)) {}
 
+  storage::StoredMember stored() const;
+  void add_records(storage::StoredMember& stored) const;
   void write(const raft::PersistBatch& batch);
+  void renew_second_copy();
   void remove_obsolete(std::size_t most);
   void store_stable();
   void store_second_copy();
 
   DiskImage image_;
+  // The damage, and the index of its record or snapshot.
+  std::optional<Decay> decay_;
+  raft::Index decayed_index_;
+  Bytes foreign_state_;  // of a swapped database
   // Obsolete records up to this index are being removed.
   raft::Index compact_to_;
   SnapshotDisk snapshots_;

@@ -44,14 +44,11 @@ void DiskWork::read(Node& node, const raft::LogRead& read) {
 }
 
 void DiskWork::finish_read(Node& node, const raft::LogRead& read) {
-  EntriesRead result{read, {}};
-  for (raft::Index index = read.first; index <= read.last; ++index) {
-    const std::optional<raft::Entry> entry = node.disk->image().entry_at(index);
-    check(entry || index <= node.replica->raft().log().base().index, "reads-what-is-stored",
-          node.id.name());
-    if (!entry) break;
-    result.entries.push_back(*entry);
-  }
+  EntriesRead result{read, node.disk->read_entries(read.first, read.last)};
+  const raft::Index missing = read.first + result.entries.size();
+  check(missing > read.last || missing <= node.replica->raft().log().base().index ||
+            node.disk->image().term_at(missing),
+        "reads-what-is-stored", node.id.name());
   if (!result.entries.empty() &&
       fails(state_.setup.background.damaged_record_ppm, Stream::kLongLog, node)) {
     result.entries.resize(

@@ -44,6 +44,11 @@ struct FaultCounts {
     // Entries that leaders have read from their disks, and that starts have applied from there.
     kEntriesRead,
     kEntriesReplayed,
+    kRots,
+    // How servers were repaired: while they ran, with entries or a snapshot, or by a new log.
+    kScrubFindings,
+    kLogsMended,
+    kLogsShortened,
     kKinds,
   };
   static constexpr std::array<const char*, kKinds> kNames = {"lost",
@@ -78,7 +83,11 @@ struct FaultCounts {
                                                              "snapshots_across_changes",
                                                              "states_dropped",
                                                              "entries_read",
-                                                             "entries_replayed"};
+                                                             "entries_replayed",
+                                                             "rots",
+                                                             "scrub_findings",
+                                                             "logs_mended",
+                                                             "logs_shortened"};
 
   void add(const FaultCounts& other) {
     for (std::size_t i = 0; i < of.size(); ++i) of[i] += other.of[i];

@@ -22,7 +22,7 @@ std::string Obstacles::unless_up(Server server) const {
 
 std::string Obstacles::to_kind(const Restart& restart) const {
   const Node& node = state_.nodes[restart.server.number];
-  return node.up() ? node.id.name() + " is running" : unless_stored(restart.server);
+  return node.up() || node.repair ? node.id.name() + " is running" : unless_stored(restart.server);
 }
 
 std::string Obstacles::to_kind(const Configure& configure) const {
@@ -65,17 +65,40 @@ std::string Obstacles::to_kind(const Damage& damage) const {
   return any_damaged() ? "another state is still damaged" : unless_up(damage.server);
 }
 
+bool Obstacles::any_needs_repair() const {
+  return std::ranges::any_of(state_.nodes, &Node::needs_repair);
+}
+
+// Any number of servers may be damaged, but each keeps one copy of its hard state.
+std::string Obstacles::to_kind(const Rot& rot) const {
+  const Node& node = state_.nodes[rot.server.number];
+  if (state_.setup.damaged_states) return "a damaged state needs all other servers for its repair";
+  if (state_.copy.up()) return "a copy is refused only by members that keep their records";
+  const auto has_disk = [](const Node& each) { return each.disk.has_value(); };
+  if (std::ranges::count_if(state_.nodes, has_disk) < 2) return "no other server has data";
+  if (auto missing = rot.running ? unless_up(rot.server) : unless_stored(rot.server);
+      !missing.empty())
+    return missing;
+  if (!node.disk->can_rot(rot.decay)) return "the disk lacks that part, or is still damaged";
+  const bool is_read = rot.decay.part <= Decay::Part::kSnapshot;
+  if (rot.running && is_read && rot.decay.harm != Decay::Harm::kFlipped)
+    return "a running server's records and snapshots can only have flipped bits";
+  return {};
+}
+
 std::string Obstacles::to_kind(const Wipe& wipe) const {
   if (state_.setup.damaged_states) return "a damaged state needs all other servers for its repair";
   return unless_stored(wipe.server);
 }
 
 std::string Obstacles::to_kind(const CopyDisk& copy) const {
+  if (any_needs_repair()) return "a disk is damaged";
   return state_.copy.up() ? "a copy is running" : unless_stored(copy.server);
 }
 
 std::string Obstacles::to_kind(const StartCopy& /*start*/) const {
   if (state_.setup.damaged_states) return "a copy may have a damaged state";
+  if (any_needs_repair()) return "a disk is damaged";
   return copies_.known_outdated() ? ""
                                   : "there is no copy that all other members know to be outdated";
 }

@@ -27,6 +27,7 @@ class Obstacles {
   std::string to_kind(const JumpClock& jump) const;
   std::string to_kind(const Move& move) const;
   std::string to_kind(const Damage& damage) const;
+  std::string to_kind(const Rot& rot) const;
   std::string to_kind(const Wipe& wipe) const;
   std::string to_kind(const CopyDisk& copy) const;
   std::string to_kind(const StartCopy& start) const;
@@ -35,7 +36,9 @@ class Obstacles {
   std::string to_kind(const Request& request) const;
   std::string to_kind(const Abandon& abandon) const;
   std::string to_kind(const Watch& watch) const;
-  std::string to_kind(const Crash& crash) const { return unless_up(crash.server); }
+  std::string to_kind(const Crash& crash) const {
+    return state_.nodes[crash.server.number].repair ? "" : unless_up(crash.server);
+  }
   std::string to_kind(const Pause& pause) const { return unless_up(pause.server); }
   std::string to_kind(const Connect& connect) const { return unless_up(connect.server); }
   template <typename Harmless>
@@ -46,6 +49,7 @@ class Obstacles {
   std::string unless_up(Server server) const;
   std::string unless_stored(Server server) const;
   bool any_damaged() const;
+  bool any_needs_repair() const;
   bool is_in_touch(const Node& node, const Node& leads) const;
   bool all_is_well() const;
 

@@ -14,7 +14,8 @@ Processes::Processes(WorldState& state, Transport& transport, RequestDesk& desk)
       transport_(transport),
       desk_(desk),
       disks_(state, transport),
-      addresses_(state, desk) {
+      addresses_(state, desk),
+      repairs_(state, std::bind_front(&Processes::boot, this)) {
   state.take_turn = [this](Node& node) { take_turn(node); };
   state.start = [this](Node& node) { start(node); };
   state.reached = [this](Node& node, CrashMoment moment) {
@@ -27,11 +28,16 @@ Processes::Processes(WorldState& state, Transport& transport, RequestDesk& desk)
 // --- Starting and ending ------------------------------------------------------------------------
 
 void Processes::start(Node& node) {
-  if (node.up() || !node.disk) return;
+  if (!node.up() && !node.repair && node.disk) boot(node, std::nullopt);
+}
+
+void Processes::boot(Node& node, const std::optional<repair::Mends>& mends) {
   const Setup& setup = state_.setup;
   const DiskImage& image = node.disk->image();
   const codec::StableState stored = image.stable;
-  storage::RecoveredMember recovered = node.disk->boot(setup.raft.tail_bytes);
+  Result<storage::RecoveredMember> booted = node.disk->boot(setup.raft.tail_bytes, mends);
+  if (!booted) return repairs_.begin(node);
+  storage::RecoveredMember& recovered = *booted;
   state_.note(node, "starts, boot " + std::to_string(recovered.raft.boot.value()));
   damage(node, recovered.store);
   recovered.raft.start_number = ++starts_;
@@ -77,7 +83,7 @@ void Processes::damage(Node& node, kv::Store& store) {
 
 void Processes::crash(Node& node, const Crash& crash) {
   node.doom = crash;
-  if (crash.moment != CrashMoment::kNow) return;
+  if (crash.moment != CrashMoment::kNow && node.up()) return;
   state_.count(FaultCounts::kCrashes);
   meet_doom(node);
 }
@@ -93,8 +99,10 @@ void Processes::meet_doom(Node& node) {
 }
 
 void Processes::stop(Node& node, const Crash& how) {
-  if (!node.up()) return;
+  if (!node.up() && !node.repair) return;
   state_.note(node, how.power_lost ? "loses power" : "crashes");
+  const bool was_up = node.up();
+  node.repair.reset();
   node.disk->crash(how.surviving, how.power_lost, [&](std::uint64_t bound) {
     return state_.choices.below(bound, Stream::kDiskAtCrash, node.number);
   });
@@ -103,7 +111,7 @@ void Processes::stop(Node& node, const Crash& how) {
                        state_.choices.between(0s, kLatestClockStart, Stream::kSetup, node.number));
   }
   for (Node& other : state_.nodes) {
-    if (how.power_lost || !other.up() || other.number == node.number) continue;
+    if (how.power_lost || !was_up || !other.up() || other.number == node.number) continue;
     transport_.disconnect(node, other);
     if (node.is_copy || !state_.network.connected(node.number, other.number)) continue;
     // The end of the connection follows the messages that are on their way.
@@ -123,6 +131,16 @@ void Processes::stop(Node& node, const Crash& how) {
   ++node.process_number;
   desk_.drop_all(node);
   state_.tell(&Witness::stopped, node);
+}
+
+void Processes::rot(Node& node, const Rot& rot) {
+  state_.count(FaultCounts::kRots);
+  if (!rot.running) stop(node);
+  const auto other = std::ranges::find_if(
+      state_.nodes, [&](const Node& each) { return each.disk && each.number != node.number; });
+  node.disk->rot(rot.decay, other->disk->image());
+  state_.note(node, "has its disk damaged");
+  rot.running ? repairs_.scrub_later(node) : state_.start_after(rot.down, node);
 }
 
 void Processes::resume(Node& node) {

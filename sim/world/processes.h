@@ -5,6 +5,7 @@
 
 #include "sim/world/address_upkeep.h"
 #include "sim/world/disk_work.h"
+#include "sim/world/repairs.h"
 #include "sim/world/request_desk.h"
 #include "sim/world/transport.h"
 #include "sim/world/world_state.h"
@@ -16,13 +17,14 @@ class Processes {
  public:
   Processes(WorldState& state, Transport& transport, RequestDesk& desk);
 
-  // Does nothing if the node is up or has no disk.
+  // Does nothing if the node has a process, or no disk.
   void start(Node& node);
-  // Crashes the node at the crash's moment. Requires: the node is up.
+  // Crashes the node at the crash's moment. Requires: the node has a process.
   void crash(Node& node, const Crash& crash);
   // Ends the process now, if it runs.
   void stop(Node& node, const Crash& how = {});
   void resume(Node& node);
+  void rot(Node& node, const Rot& rot);
   void set_room(Node& node, Room room);
 
   std::uint64_t step_count() const { return steps_; }
@@ -31,6 +33,7 @@ class Processes {
   Instant writes_slowed() const { return writes_slowed_; }
 
  private:
+  void boot(Node& node, const std::optional<repair::Mends>& mends);
   void take_turn(Node& node);
   void check_busy(Node& node, bool idle);
   void follow_events(Node& node, const Output& output);
@@ -46,6 +49,7 @@ class Processes {
   RequestDesk& desk_;
   DiskWork disks_;
   AddressUpkeep addresses_;
+  Repairs repairs_;
   // The digests of the damaged states that were saved as snapshots.
   std::set<std::uint64_t> damaged_snapshots_;
   std::uint64_t starts_ = 0;

@@ -10,6 +10,7 @@
 
 #include "core/discovery/peer_book.h"
 #include "core/discovery/peer_search.h"
+#include "core/repair/repair.h"
 #include "core/replica/replica.h"
 #include "core/replica/watches.h"
 #include "sim/world/action.h"
@@ -46,6 +47,10 @@ struct Node {
 
   bool up() const { return replica.has_value(); }
   bool leads() const { return up() && replica->raft().is_leader(); }
+  // Returns whether the disk has damage, or lacks a log that it has given up.
+  bool needs_repair() const {
+    return disk && (disk->damage() || disk->image().stable.hard_state.log_end_unknown);
+  }
 
   std::size_t number;
   raft::ServerId id;
@@ -58,6 +63,8 @@ struct Node {
   DriftingClock clock;
   Configure options{};
 
+  // While the process repairs its disk, and has no replica yet.
+  std::optional<repair::Repair> repair{};
   // Nullopt while the process is down.
   std::optional<Replica> replica{};
   // What the process sends about itself when it connects.

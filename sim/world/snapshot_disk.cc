@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/random.h"
 
 namespace anchor::sim {
 namespace {
@@ -90,6 +91,14 @@ std::uint64_t SnapshotDisk::digest() {
 void SnapshotDisk::prune(const std::vector<raft::LogPosition>& keep) {
   const Result<void> pruned = storage::prune_snapshots(files_, keep);
   ANCHOR_ASSERT(pruned.has_value());
+}
+
+void SnapshotDisk::rot(const Decay& decay) {
+  const std::string name = storage::snapshot_name(newest_);
+  const std::uint64_t bit = mix64(decay.place) % (8 * certain(files_.size_bytes(name)));
+  if (decay.harm == Decay::Harm::kFlipped) return files_.flip_bit(name, bit);
+  if (decay.harm == Decay::Harm::kCut) return files_.cut(name, bit / 8);
+  ANCHOR_ASSERT(files_.remove(name) && files_.sync_directory());
 }
 
 void SnapshotDisk::crash(bool power_lost, const VirtualFiles::Choose& choose) {

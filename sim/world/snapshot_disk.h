@@ -8,6 +8,7 @@
 #include "core/replica/replica.h"
 #include "core/storage/snapshot_receive.h"
 #include "core/storage/snapshot_save.h"
+#include "sim/world/decay.h"
 #include "sim/world/virtual_files.h"
 
 namespace anchor::sim {
@@ -43,8 +44,10 @@ class SnapshotDisk {
   std::uint64_t digest();
   void prune(const std::vector<raft::LogPosition>& keep);
 
-  // Call with the snapshot that recovery has found and made durable.
-  void found(raft::LogPosition position) { durable(position); }
+  // Call with the snapshot that recovery has found and made durable; zero if there is none.
+  void found(raft::LogPosition position) { newest_ = position; }
+  // Damages the newest snapshot. Requires: there is one, and !busy().
+  void rot(const Decay& decay);
   SnapshotDisk durable_copy() const;
   // Ends the process. If power is lost, unsynced data may be lost too.
   void crash(bool power_lost, const VirtualFiles::Choose& choose);

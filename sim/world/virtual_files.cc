@@ -149,6 +149,11 @@ VirtualFiles VirtualFiles::durable_copy() const {
   return copy;
 }
 
+void VirtualFiles::cut(std::string_view name, std::uint64_t size_bytes) {
+  File& file = *find(name).value();
+  file.contents = file.synced = file.synced.substr(0, size_bytes);
+}
+
 void VirtualFiles::flip_bit(std::string_view name, std::uint64_t bit) {
   const auto found = names_.find(name);
   ANCHOR_ASSERT(found != names_.end());

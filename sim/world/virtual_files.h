@@ -44,6 +44,9 @@ class VirtualFiles final : public storage::SnapshotFiles {
   // Flips a bit, as a decaying disk does. Requires: the file exists, is synced and has this bit.
   void flip_bit(std::string_view name, std::uint64_t bit);
 
+  // Shortens a file. Requires: it exists and is synced.
+  void cut(std::string_view name, std::uint64_t size_bytes);
+
   // Lets this many further operations succeed. All later ones fail.
   void fail_after(std::uint64_t operations) { left_until_failure_ = operations; }
 

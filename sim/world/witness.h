@@ -49,6 +49,8 @@ class Witness {
   virtual void stopped(const Node& /*node*/) {}
   // Called while the node still has its disk.
   virtual void wiping(const Node& /*node*/) {}
+  // Called before the disk is changed as the outcome says.
+  virtual void repaired(const Node& /*node*/, const repair::Outcome& /*outcome*/) {}
   virtual void stepping(const Node& /*node*/, const std::vector<Input>& /*inputs*/) {}
   // Called before the output is carried out.
   virtual void stepped(const Node& /*node*/, const std::vector<Input>& /*inputs*/,

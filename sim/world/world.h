@@ -71,6 +71,7 @@ class World {
   void carry_out(const SetRoom& room);
   void carry_out(const Wipe& wipe);
   void carry_out(const Damage& damage);
+  void carry_out(const Rot& rot) { processes_.rot(at(rot.server), rot); }
   void carry_out(const CopyDisk& copy) { copies_.copy(at(copy.server)); }
   void carry_out(const StartCopy& start) { copies_.start_copy(start); }
   void carry_out(const Clone& clone) { copies_.start_clone(at(clone.server), clone.lasts); }

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstdint>
+
+namespace anchor::sim {
+
+// Damage to what a server has stored.
+struct Decay {
+  enum class Part : std::uint8_t { kRecord, kSnapshot, kHardState, kDatabase };
+  // A record that is cut is lost with all later ones, and one that is deleted leaves a gap, as a
+  // damaged write-ahead file does. Only the two copies of the hard state can be swapped: an equal
+  // snapshot of another server is no damage.
+  enum class Harm : std::uint8_t { kFlipped, kCut, kDeleted, kSwapped };
+
+  Part part{};
+  Harm harm{};
+  // For a record, the number of records after it. Otherwise it selects the bit or the length.
+  std::uint64_t place = 0;
+};
+
+}  // namespace anchor::sim

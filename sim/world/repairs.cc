@@ -1,0 +1,101 @@
+#include "sim/world/repairs.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sim/world/violation.h"
+
+namespace anchor::sim {
+
+void Repairs::scrub_later(Node& node) {
+  state_.in_process(node, state_.choices.between(0s, 2s, Stream::kRepair, node.number),
+                    [this, &node] {
+                      const auto damage = node.disk->damage();
+                      if (!damage) return;
+                      state_.count(FaultCounts::kScrubFindings);
+                      state_.note(node, "finds damage on its disk");
+                      state_.give(node, *damage);
+                    });
+}
+
+void Repairs::begin(Node& node) {
+  Result<repair::Damage> damage = node.disk->examine();
+  check(damage.has_value(), "repairs-what-it-can",
+        [&] { return node.id.name() + ": " + damage.error().message; });
+  state_.note(node, "finds its disk damaged, and asks for help");
+  node.repair.emplace(*std::move(damage), node.disk->snapshots().files());
+  step(node);
+}
+
+// Every node is in the options of the others: an operator knows their addresses.
+void Repairs::step(Node& node) {
+  std::vector<std::string> peers;
+  for (const Node& other : state_.nodes) {
+    if (other.number != node.number) peers.push_back(other.address);
+  }
+  node.repair->set_peers(std::move(peers));
+  const auto call = node.repair->step(node.clock.at(state_.now()));
+  if (node.repair->outcome()) return finish(node);
+  if (!call) return state_.in_process(node, 100ms, [this, &node] { step(node); });
+  state_.in_process(node, delay(node), [this, &node, call] { ask(node, *call); });
+}
+
+Duration Repairs::delay(const Node& node) {
+  const Background& background = state_.setup.background;
+  const bool straggles = state_.calms == 0 && state_.choices.chance(background.straggler_ppm,
+                                                                    Stream::kRepair, node.number);
+  return state_.choices.between(background.delay_least,
+                                straggles
+                                    ? std::max(background.straggler_most, background.delay_most)
+                                    : background.delay_most,
+                                Stream::kRepair, node.number);
+}
+
+void Repairs::ask(Node& node, const repair::Repair::Call& call) {
+  const auto asked = std::ranges::find(state_.nodes, call.address, &Node::address);
+  const bool lost = state_.calms == 0 && state_.choices.chance(state_.setup.background.loss_ppm,
+                                                               Stream::kRepair, node.number);
+  Result<repair::Answer> reply = failure("no answer from " + call.address);
+  if (asked != state_.nodes.end() && !lost && state_.network.connected(node.number, asked->number))
+    reply = answer(*asked, repair::decode_question(repair::encode_question(call.question)).value());
+  state_.in_process(node, delay(node), [this, &node, reply] {
+    state_.timeline.note(reply ? reply->entries.size() + reply->chunk.size() : UINT64_MAX);
+    node.repair->answered(node.clock.at(state_.now()), reply);
+    step(node);
+  });
+}
+
+Result<repair::Answer> Repairs::answer(Node& asked, const repair::Question& question) {
+  if (asked.paused || (!asked.up() && !asked.repair)) return failure(asked.id.name() + " is down");
+  const repair::Answer reply =
+      repair::answer(asked.up() ? repair::holdings_of(asked.replica->raft(), question)
+                                : asked.repair->damage().holdings,
+                     question, std::bind_front(&Disk::read_entries, &*asked.disk),
+                     asked.disk->snapshots().files());
+  if (asked.up() && reply.refusal.empty()) state_.give(asked, PeerDamaged{question.from.id});
+  if (asked.up() && repair::must_save(asked.replica->raft(), question, reply))
+    state_.give(asked, SnapshotAsked{});
+  return repair::decode_answer(repair::encode_answer(reply));
+}
+
+void Repairs::finish(Node& node) {
+  const repair::Outcome outcome = *node.repair->outcome();
+  node.repair.reset();
+  state_.tell(&Witness::repaired, node, outcome);
+  if (const auto* mended = std::get_if<repair::Mended>(&outcome)) {
+    state_.count(FaultCounts::kLogsMended);
+    state_.note(node, "has filled the holes in its log");
+    boot_(node, mended->mends);
+  } else if (const auto* shortened = std::get_if<repair::Shortened>(&outcome)) {
+    state_.count(FaultCounts::kLogsShortened);
+    state_.note(node, "gives up its log");
+    node.disk->give_up_log(shortened->state);
+    boot_(node, std::nullopt);
+  } else {
+    state_.note(node, "refuses to start: " + std::get<repair::Refused>(outcome).reason);
+  }
+}
+
+}  // namespace anchor::sim
