@@ -125,9 +125,9 @@ void damage(const std::string& path) {
   }
 }
 
-TEST(ExitCode, IsStorageErrorForDamagedLog) {
+TEST(ExitCode, IsStorageErrorForDamagedLogBelowLevel5) {
   Cluster cluster;
-  ASSERT_TRUE(cluster.start());
+  ASSERT_TRUE(cluster.start({"--feature-level", "4"}));
   ASSERT_TRUE(writes_and_reads(cluster.others(cluster[0])));
   Node& damaged = cluster.leader();
   ASSERT_EQ(damaged.terminate(), Ended{.exit_code = 0});

@@ -8,7 +8,7 @@
 
 namespace anchor::cluster {
 
-// Delays syncs, or lets one commit fail, in a process that is started with environment()
+// Delays syncs, or lets one operation fail, in a process that is started with environment()
 // (slow_disk_preload.cc).
 class SlowDisk {
  public:
@@ -23,6 +23,14 @@ class SlowDisk {
   void delay_syncs(Duration delay);
   // The last step of the next commit to the database reports an error.
   void fail_next_commit() { state_->fails_durable_write = true; }
+  // Lets `spared` matching operations pass, and strikes the next one.
+  void inject(const DiskFault& fault, std::int64_t spared = 0) {
+    state_->fault = fault;
+    state_->until_fault = spared + 1;
+  }
+  bool has_struck() const { return state_->until_fault <= 0; }
+  // Returns whether the fault was still waiting.
+  bool withdraw_fault() { return state_->until_fault.exchange(0) > 0; }
 
  private:
   const std::string path_;
