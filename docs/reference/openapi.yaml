@@ -3468,6 +3468,27 @@ components:
           type: string
           enum: [log_too_long, overloaded, over_quota]
         slow_disk: {type: boolean, description: Commits to the disk often take 100 ms or more.}
+        scrub:
+          description: The reading of this server's files since it started. Only for a member.
+          type: object
+          additionalProperties: false
+          required: [passes, read_bytes, findings, progress]
+          properties:
+            passes: {type: integer, minimum: 0}
+            read_bytes: {type: integer, minimum: 0}
+            findings: {type: integer, minimum: 0}
+            progress:
+              description: About how far the current pass is, from 0 to 1. Null between passes.
+              type: [number, 'null']
+        repairs:
+          description: Present only if the server's disk has had damaged data.
+          type: object
+          additionalProperties: false
+          required: [ongoing, recent, last]
+          properties:
+            ongoing: {type: [string, 'null'], description: What a repair waits for.}
+            recent: {type: integer, minimum: 0, description: The number of cases in 30 days.}
+            last: {type: [string, 'null'], description: The last case.}
         warnings:
           description: The lasting problems of which the server's log warns. Absent if there are none.
           type: array
