@@ -31,8 +31,13 @@ std::unexpected<DataDirectoryFailure> failed(const std::string& what, int error_
 // power failure could remove the whole path otherwise.
 std::expected<void, DataDirectoryFailure> make_directories(const std::filesystem::path& path) {
   std::error_code error;
-  if (std::filesystem::is_directory(path, error)) return {};
   const std::filesystem::path parent = path.parent_path();
+  if (std::filesystem::is_directory(path, error)) {
+    // The process that created the directory may have been killed before its sync. The parent of an
+    // operator's directory may be unreadable or read-only, so an error is ignored.
+    static_cast<void>(sync_directory(parent.string()));
+    return {};
+  }
   if (auto made = make_directories(parent); !made) return made;
   // Another process may have created the directory meanwhile.
   if (::mkdir(path.c_str(), kDirectoryMode) != 0 && errno != EEXIST) {
@@ -66,6 +71,10 @@ std::expected<DataDirectory, DataDirectoryFailure> DataDirectory::open(const std
           DirectoryInUse{"the directory " + whole.string() + " is in use by another process"});
     }
     if (errno != EINTR) return failed("cannot lock " + whole.string(), errno);
+  }
+  // A killed process may have renamed a file without syncing, and this one will act on that file.
+  if (auto synced = sync_directory(whole.string()); !synced) {
+    return std::unexpected<DataDirectoryFailure>(std::move(synced.error()));
   }
   return DataDirectory(whole.string(), *std::move(lock));
 }
