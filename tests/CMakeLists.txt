@@ -120,6 +120,7 @@ add_library(stop_after_fork MODULE cluster/harness/stop_after_fork_preload.cc)
 add_library(name_server MODULE cluster/harness/name_server_preload.cc)
 add_dependencies(tests_cluster anchor anchorctl slow_disk slept_clock stop_after_fork name_server)
 add_subdirectory(chaos)
+add_subdirectory(crash)
 
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 anchor_command_test(mutants.fit COMMAND ${here}/mutants/run.sh --check)

@@ -1,0 +1,36 @@
+find_package(CLI11 REQUIRED)
+
+# Records the disk operations and the sent bytes of a server that preloads it.
+add_library(crash_recorder MODULE process_recorder.cc recorder_preload.cc)
+target_link_libraries(crash_recorder PRIVATE anchor_warnings)
+# Fortified headers define open() themselves.
+target_compile_options(crash_recorder PRIVATE -U_FORTIFY_SOURCE)
+set_target_properties(crash_recorder PROPERTIES
+  LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+
+# Builds the images of a recording and checks them.
+add_library(crash_images STATIC
+  crash_report.cc disk_model.cc image_checker.cc peer_traffic.cc power_losses.cc
+  recording.cc recording_coverage.cc recovered_image.cc sent_promises.cc sync_removal.cc)
+target_link_libraries(crash_images PUBLIC anchor_io PRIVATE anchor_warnings)
+target_compile_options(crash_images PRIVATE -Og)
+anchor_compile_together(crash_images)
+
+# The program `crash` runs its servers with the harness of tests/cluster.
+set(harness ${PROJECT_SOURCE_DIR}/tests/cluster/harness)
+add_executable(crash main.cc crash_clients.cc crash_scenario.cc
+  ${harness}/connection.cc ${harness}/http_client.cc ${harness}/process.cc ${harness}/slow_disk.cc
+  ${harness}/test_cluster.cc ${harness}/test_node.cc)
+target_link_libraries(crash PRIVATE crash_images anchor_test_paths CLI11::CLI11 anchor_warnings)
+target_compile_options(crash PRIVATE -Og)
+anchor_compile_together(crash)
+add_dependencies(crash anchor crash_recorder)
+
+# Unit tests of the disk's model and of the checks. They need no servers.
+add_executable(tests_crash disk_model_test.cc sent_promises_test.cc)
+target_link_libraries(tests_crash PRIVATE crash_images GTest::gtest_main anchor_test_options)
+anchor_compile_together(tests_crash)
+anchor_discover_tests(tests_crash crash.)
+
+anchor_command_test(crash.short TIMEOUT 400 NEEDS crash
+  COMMAND crash --power-losses 24 --must-catch "O_DSYNC raft.wal")

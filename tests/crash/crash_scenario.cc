@@ -1,0 +1,197 @@
+#include "tests/crash/crash_scenario.h"
+
+#include <algorithm>
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <thread>
+
+#include "tests/cluster/harness/test_cluster.h"
+#include "tests/crash/crash_clients.h"
+#include "tests/crash/recording.h"
+
+namespace anchor::crash {
+namespace {
+
+using cluster::eventually;
+using cluster::Node;
+
+// Each function that returns a bool returns false if the servers do not get there in time.
+class Scenario {
+ public:
+  Scenario() {
+    options_.insert(options_.end(), {"--feature-level", "1", "--snapshot-bytes", "256KiB"});
+    for (const auto& node : cluster_.nodes()) {
+      node->preload("crash_recorder",
+                    std::string(kDirectoryVariable) + "=" + node->data_directory());
+    }
+  }
+
+  Result<void> run() {
+    const std::vector<std::pair<std::string, std::function<bool()>>> phases{
+        {"bootstrap", [&] { return bootstrap(); }},
+        {"snapshots at level 1", [&] { return load(60); }},
+        {"elections at level 1", [&] { return elect(); }},
+        {"install at level 1", [&] { return install("O_DSYNC raft.db", false); }},
+        {"raising the level", [&] { return raise_level(); }},
+        {"snapshots at level 5", [&] { return load(240); }},
+        {"elections at level 5", [&] { return elect(); }},
+        {"interrupted install", [&] { return install("O_DSYNC raft.wal", true); }},
+        {"truncation", [&] { return truncate(); }},
+        {"restarts", [&] { return restart(); }},
+        {"install at level 5",
+         [&] { return enlarge_state() && install("O_DSYNC raft.wal", false); }},
+        {"planned stop", [&] { return stop(); }}};
+    std::ofstream notes(cluster_.path_of(std::string(kNotesFile)));
+    for (const auto& [name, play] : phases) {
+      notes << "phase " << recording_time() << " " << name << "\n";
+      if (!play()) return failure("the scenario is stuck in the phase '" + name + "'");
+    }
+    for (const std::string& line : clients_.acknowledged()) notes << line << "\n";
+    return {};
+  }
+
+  // Ends the servers that still run, and moves all files to a new directory.
+  void move_files(const std::string& directory) {
+    clients_.stop();
+    for (const auto& node : cluster_.nodes()) node->kill();
+    std::filesystem::rename(cluster_.path_of(""), directory);
+  }
+
+ private:
+  // Kills two servers between a change and its sync, so that the next process must make it durable.
+  // The first server depends on the syncs of its only process.
+  bool bootstrap() {
+    Node& founder = cluster_[1];
+    Node& last = cluster_[2];
+    request_kill(founder, "rename founding.tmp");
+    founder.start(options_);
+    cluster_[0].start(options_);
+    if (!start_until(last, "mkdir " + last.id())) return false;
+    request_kill(last, "rename raft.db.new");
+    last.start(options_);
+    if (!was_killed(founder)) return false;
+    founder.start(options_);
+    if (!was_killed(last) || !rejoin(last)) return false;
+    clients_.start();
+    return true;
+  }
+
+  // Makes snapshots so large that they are written and sent in several blocks.
+  bool enlarge_state() {
+    cluster::HttpClient server = cluster_[0].client();
+    return eventually([&] { return clients_.write(server, "large", 540 << 10); });
+  }
+
+  bool load(std::size_t write_count) {
+    const std::size_t wanted = clients_.acknowledged().size() + write_count;
+    return eventually([&] { return clients_.acknowledged().size() >= wanted; });
+  }
+
+  bool transfer_leadership() const { return succeeds(io::HttpMethod::kPost, "/transfer", ""); }
+  bool elect() { return transfer_leadership() && load(5) && transfer_leadership() && load(5); }
+
+  // Kills a follower after `commit`, and keeps it down until the others have cut what it lacks.
+  bool install(const std::string& commit, bool interrupted) {
+    Node& lagging = cluster_.follower();
+    if (!kill_after(lagging, commit)) return false;
+    // A leader keeps the log for a follower if it saves a snapshot soon after it has heard from
+    // that follower, or soon after its election. So a new leader stays idle for an election
+    // timeout.
+    clients_.stop();
+    if (!transfer_leadership()) return false;
+    std::this_thread::sleep_for(400ms);
+    clients_.start();
+    if (!load(55)) return false;
+    if (interrupted && !start_until(lagging, "rename received.part")) return false;
+    return rejoin(lagging) && load(10);
+  }
+
+  bool raise_level() {
+    Node& follower = cluster_.follower();
+    request_kill(follower, "create raft.wal");
+    return succeeds(io::HttpMethod::kPut, "/settings", R"({"feature_level": 5})") &&
+           was_killed(follower) && rejoin(follower) && load(10);
+  }
+
+  // The leader appends entries that no follower gets, and is paused while they elect another.
+  bool truncate() {
+    Node& leader = cluster_.leader();
+    const std::vector<Node*> followers = cluster_.others(leader);
+    for (Node* follower : followers) {
+      if (!kill_after(*follower, "O_DSYNC raft.wal")) return false;
+    }
+    cluster::HttpClient server = leader.client();
+    server.set_patience(100ms);
+    clients_.write(server, "unreplicated", 100);
+    leader.pause();
+    for (Node* follower : followers) follower->start(options_);
+    if (!cluster_.wait_until_ready() || !load(3)) return false;
+    leader.resume();
+    return cluster_.wait_until_ready() && load(10);
+  }
+
+  // Kills a follower in a commit, and then at each step of its recovery.
+  bool restart() {
+    Node& follower = cluster_.follower();
+    if (!kill_after(follower, "O_DSYNC raft.wal")) return false;
+    clients_.stop();
+    for (const char* operation : {"write raft.db", "O_DSYNC raft.db", "write hardstate",
+                                  "write hardstate", "remove raft.wal", "O_DSYNC raft.wal"}) {
+      if (!start_until(follower, operation)) return false;
+    }
+    clients_.start();
+    return rejoin(follower) && load(10);
+  }
+
+  bool stop() {
+    clients_.stop();
+    for (const auto& node : cluster_.nodes()) node->process().signal(SIGTERM);
+    return std::ranges::all_of(cluster_.nodes(), [](const auto& node) {
+      return node->wait() == cluster::Ended{.exit_code = 0};
+    });
+  }
+
+  bool succeeds(io::HttpMethod method, std::string_view target, const std::string& body) const {
+    return eventually([&] {
+      const auto answer = cluster_.leader().request(method, target, {.body = body});
+      return answer && answer->status == 200;
+    });
+  }
+
+  bool rejoin(Node& node) const {
+    node.start(options_);
+    return cluster_.wait_until_ready();
+  }
+
+  // `operation` is a request as kKillSuffix describes it.
+  static void request_kill(const Node& node, const std::string& operation) {
+    std::ofstream(node.data_directory() + std::string(kKillSuffix)) << operation;
+  }
+  static bool was_killed(Node& node) { return node.wait() == cluster::Ended{.signal = SIGKILL}; }
+  static bool kill_after(Node& node, const std::string& operation) {
+    request_kill(node, operation);
+    return was_killed(node);
+  }
+  bool start_until(Node& node, const std::string& operation) const {
+    request_kill(node, operation);
+    node.start(options_);
+    return was_killed(node);
+  }
+
+  cluster::Cluster cluster_{kServers.size()};
+  std::vector<std::string> options_ = cluster_.founding_options();
+  Clients clients_{cluster_};
+};
+
+}  // namespace
+
+Result<void> record_scenario(const std::string& directory) {
+  Scenario scenario;
+  Result<void> played = scenario.run();
+  scenario.move_files(directory);
+  return played;
+}
+
+}  // namespace anchor::crash
