@@ -294,7 +294,7 @@ std::expected<StartUp, Exit> start_up(const Options& options) {
     if (const auto* unusable = std::get_if<io::UnusablePath>(&directory.error())) {
       return std::unexpected(refused(kExitUsage, "--dir: " + unusable->message));
     }
-    return std::unexpected(refused(kExitStorage, std::get<Error>(directory.error()).message));
+    return std::unexpected(cannot_open(std::get<Error>(directory.error())));
   }
   auto opened = io::LogStore::open(
       *directory, {.expected_id = raft::ServerId(options.id), .doubts_torn_commit = true});
