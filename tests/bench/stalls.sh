@@ -4,8 +4,8 @@
 #   tests/bench/stalls.sh [--keys 1000000] [--io-threads 0] [--port 19300] [CASE]...
 #                                                        after ./dev build; ./dev bench calls it
 #
-# The cases are scans, delete, session, revoke, expiry, watched and reader; the default is all of
-# them. The servers use the ports from PORT + 1 to PORT + 13.
+# The cases are scans, delete, session, revoke, expiry, watched, reader and backup; the default is
+# all of them. The servers use the ports from PORT + 1 to PORT + 13.
 #
 # Each server is asked for /livez 200 times a second. Its main loop answers, so the slowest answer
 # is an upper bound for the loop's delay, give or take 5 ms. Meanwhile a client writes 20 times a
@@ -24,7 +24,7 @@ while (($# > 0)); do
     --keys) keys=${2:-} ;;
     --io-threads) io_threads=${2:-} ;;
     --port) port=${2:-} ;;
-    scans | delete | session | revoke | expiry | watched | reader)
+    scans | delete | session | revoke | expiry | watched | reader | backup)
       cases+=("$1") && shift && continue
       ;;
     *) echo "usage: stalls.sh [--keys N] [--io-threads N] [--port N] [CASE]..." >&2 && exit 2 ;;
@@ -32,7 +32,7 @@ while (($# > 0)); do
   [[ ${2:-} =~ ^[0-9]+$ ]] || { echo "bench: $1 takes a number" >&2 && exit 2; }
   shift 2
 done
-((${#cases[@]} > 0)) || cases=(scans delete session revoke expiry watched reader)
+((${#cases[@]} > 0)) || cases=(scans delete session revoke expiry watched reader backup)
 data=$data/stalls
 servers=(127.0.0.1:$((port + 11)) 127.0.0.1:$((port + 12)) 127.0.0.1:$((port + 13)))
 anchor_endpoints=${servers[0]},${servers[1]},${servers[2]}
@@ -234,6 +234,15 @@ case_reader() {
   ask PUT /settings --json '{"history_revisions":1}' >/dev/null
   measure "range delete with prev_kv, history of one revision" \
     ask POST /v3/kv/deleterange --data "{$range,\"prev_kv\":true}" --output /dev/null
+}
+
+case_backup() {
+  load_keys
+  printf '\0\0\0\0\0' >"$data/empty"
+  measure "etcd's Snapshot" ask POST /etcdserverpb.Maintenance/Snapshot --http2-prior-knowledge \
+    --header 'Content-Type: application/grpc' --header 'TE: trailers' --data-binary "@$data/empty"
+  echo "  $(($(stat --format %s "$data/answer") >> 20)) MiB"
+  measure "etcd's HashKV" ask POST /v3/maintenance/hashkv --data '{}'
 }
 
 require_anchor

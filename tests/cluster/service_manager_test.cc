@@ -66,7 +66,9 @@ TEST_F(NotifySocket, FounderIsReadyBeforeItsPeersStart) {
 TEST_F(NotifySocket, FailedRecoveryIsNotReportedAsReady) {
   ASSERT_TRUE(cluster_.start());
   cluster_[0].kill();
+  // With its hard state, the server would wait for the others and repair the database.
   std::filesystem::resize_file(cluster_[0].database_path(), 100);
+  std::filesystem::resize_file(cluster_[0].data_directory() + "/hardstate", 100);
   start();
   EXPECT_EQ(server_->wait(), Ended{10});
   EXPECT_EQ(receive(), "");

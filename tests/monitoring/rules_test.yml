@@ -328,7 +328,7 @@ tests:
         eval_time: 19m
         exp_samples:
           - {labels: '{alertname="AnchorDiskDamaged", cluster="a", instance="a1"}', value: 1}
-      - *cleared
+      - {expr: ALERTS, eval_time: 75m, exp_samples: []}
 
   - name: a disk is damaged repeatedly, until it is replaced
     interval: 1m

@@ -27,7 +27,7 @@ std::string what(const SimulationResult& result) {
 TEST(Simulation, SeedsHaveRecordedHashes) {
   constexpr std::array<std::uint64_t, 5> kHashes = {0xe40435fa8dee8082, 0xd81d38e81321e9a9,
                                                     0x17bceae8b747e577, 0xaf0be93cdade0b33,
-                                                    0xc9c3c952349ef117};
+                                                    0x9c433ed838db31c3};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

@@ -121,6 +121,7 @@ class Stage {
   Stage() : checker_(images_) {
     for (std::size_t node = 0; node < disks_.size(); ++node) {
       disks_[node].stable.self = {id_of(node), raft::Incarnation(0)};
+      disks_[node].stable.boot = raft::Boot(1);
     }
   }
 

@@ -7,7 +7,7 @@
 
 #include "core/base/crc32c.h"
 #include "proto/record.capnp.h"
-#include "tests/core/codec/damage.h"
+#include "tests/core/codec/damaged_bytes.h"
 
 namespace anchor::codec::frame_test {
 namespace {

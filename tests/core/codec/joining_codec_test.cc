@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/raft/configuration.h"
-#include "tests/core/codec/damage.h"
+#include "tests/core/codec/damaged_bytes.h"
 #include "tests/core/codec/golden.h"
 
 namespace anchor::codec::joining_codec_test {

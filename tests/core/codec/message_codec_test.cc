@@ -14,7 +14,7 @@
 
 #include "core/raft/configuration.h"
 #include "fuzz/round_trip.h"
-#include "tests/core/codec/damage.h"
+#include "tests/core/codec/damaged_bytes.h"
 #include "tests/core/codec/golden.h"
 #include "tests/core/replica/generators.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/raft/configuration.h"
-#include "tests/core/codec/damage.h"
+#include "tests/core/codec/damaged_bytes.h"
 #include "tests/core/codec/golden.h"
 #include "tests/core/replica/generators.h"
 
@@ -137,6 +137,16 @@ TEST(StableStateCodec, MatchesGoldenFiles) {
   expect_golden("record_codec", "stable_state_with_vote", encode_stable_state(state));
   state.hard_state.vote.reset();
   expect_golden("record_codec", "stable_state", encode_stable_state(state));
+}
+
+TEST(StableStateCodec, ReadsBytesOfReleases) {
+  StableState state = state_with_vote();
+  for (const char* name : {"stable_state_with_vote", "stable_state"}) {
+    const std::vector<Bytes> released = released_bytes("record_codec", name);
+    ASSERT_EQ(released.size(), 1U);
+    EXPECT_EQ(decode_stable_state(released[0]), state) << name;
+    state.hard_state.vote.reset();
+  }
 }
 
 TEST(StableStateCodec, RefusesTruncatedAndDamagedRecords) {

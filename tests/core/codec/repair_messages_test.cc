@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/raft/configuration.h"
-#include "tests/core/codec/damage.h"
+#include "tests/core/codec/damaged_bytes.h"
 #include "tests/core/codec/golden.h"
 
 namespace anchor::repair::repair_messages_test {

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "tests/core/codec/damage.h"
+#include "tests/core/codec/damaged_bytes.h"
 #include "tests/core/codec/golden.h"
 #include "tests/core/kv/sample_users.h"
 #include "tests/core/replica/generators.h"

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/core/codec/damage.h"
+#include "tests/core/codec/damaged_bytes.h"
 #include "tests/core/codec/golden.h"
 #include "tests/core/kv/commands.h"
 #include "tests/core/replica/generators.h"
