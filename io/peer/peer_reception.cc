@@ -123,7 +123,8 @@ class PeerReception::Gate final : public proto::Gate::Server {
       return kj::READY_NOW;
     }
     return answer_later(
-        context, [&](auto reply) { reception.context_.handler.on_join_message(request, reply); },
+        context,
+        [&](const auto& reply) { reception.context_.handler.on_join_message(request, reply); },
         &proto::Gate::JoinResults::Builder::setReply);
   }
 
@@ -134,7 +135,7 @@ class PeerReception::Gate final : public proto::Gate::Server {
     const std::string refusal =
         question ? reception.check_claim(question->from.id, "", kv::kFeatureLevel)
                  : question.error().message;
-    const auto ask = [&](auto reply) {
+    const auto ask = [&](const auto& reply) {
       if (!refusal.empty()) return reply(repair::encode_answer({.refusal = refusal}));
       reception.context_.handler.on_repair_question(
           *question,

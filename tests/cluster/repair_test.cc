@@ -196,8 +196,8 @@ TEST_F(Repair, ScrubMendsEachFileOfRunningServer) {
       [&] { flip_in_text(node.database_path(), value_of(7).substr(0, 9)); },
       [&] { flip_bit(snapshots_in(directory).at(0), 8000); },
       [&] { fs::remove(snapshots_in(directory).at(0)); },
-      [&] { flip_bit(directory + "/hardstate", 8 * 4096); },
-      [&] { flip_bit(node.database_path(), 8 * 16); },
+      [&] { flip_bit(directory + "/hardstate", 8UL * 4096); },
+      [&] { flip_bit(node.database_path(), 8UL * 16); },
       [&] { fs::remove(node.database_path()); }};
   EXPECT_TRUE(is_clean());
   EXPECT_EQ(scrubbed("findings"), 0);
