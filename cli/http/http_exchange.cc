@@ -115,7 +115,10 @@ std::size_t take_body(char* data, std::size_t, std::size_t size, void* target) {
 }
 
 std::size_t take_header(char* data, std::size_t, std::size_t size, void* target) {
-  std::vector<std::string>& lines = static_cast<HttpTransfer*>(target)->reply.header_lines;
+  auto& transfer = *static_cast<HttpTransfer*>(target);
+  // The time before a stream begins is no silence of that stream.
+  transfer.heard = Clock::now();
+  std::vector<std::string>& lines = transfer.reply.header_lines;
   std::string_view line(data, size);
   while (line.ends_with('\n') || line.ends_with('\r')) line.remove_suffix(1);
   // Another status line: the lines before it belong to an interim reply.
