@@ -49,6 +49,8 @@ struct Command {
   }
   session @13 :SessionWrite;  # null: none
   caller @22 :Caller;  # null: anonymous
+  # Feature level 5: the leader's Unix time, in its first command of each second; otherwise zero.
+  timeS @28 :UInt32;
 }
 
 struct DigestCheck {

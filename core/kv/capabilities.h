@@ -40,6 +40,8 @@ enum class Capability : std::uint8_t {
   kLongTransactions,
   // A server gives up a damaged log, and notes that its end is unknown. Older servers would vote.
   kShortenedLog,
+  // The leader's first command of each second has its time.
+  kLoggedTime,
 };
 
 // Returns the first level with the capability. The result is frozen once a release has that level.
@@ -63,6 +65,7 @@ constexpr std::uint64_t level_of(Capability capability) {
     case Capability::kEtcdUsers:
     case Capability::kLongTransactions:
     case Capability::kShortenedLog:
+    case Capability::kLoggedTime:
       break;
   }
   return 5;

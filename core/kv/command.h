@@ -325,6 +325,10 @@ bool only_leaders_propose(const Bytes& command);
 bool changes_access(const Bytes& command);
 // Returns the feature level that the command sets; 1 if it sets none.
 std::uint64_t feature_level_set_by(const Bytes& command);
+// Returns the command with a Unix time, which apply ignores. Returns malformed bytes unchanged.
+Bytes with_time(const Bytes& command, std::uint32_t time_s);
+// Returns that time; zero if the command has none.
+std::uint32_t time_s_of(const Bytes& command);
 Bytes encode_result(const CommandResult& result);
 // Returns whether the result's views, if any, are small enough to be sent to another server.
 bool fits_reply(const CommandResult& result);

@@ -476,6 +476,23 @@ bool changes_access(const Bytes& command) {
   return wire::read_flat<proto::Command>(command, read).value_or(false);
 }
 
+Bytes with_time(const Bytes& command, std::uint32_t time_s) {
+  const auto copy = [time_s](proto::Command::Reader from, const Bytes& buffer) -> Result<Bytes> {
+    wire::FlatBuilder builder(0, buffer.size());
+    builder.copy_root<proto::Command>(from).setTimeS(time_s);
+    return builder.finish();
+  };
+  return wire::read_flat<proto::Command>(command, copy).value_or(command);
+}
+
+std::uint32_t time_s_of(const Bytes& command) {
+  const auto read = [](proto::Command::Reader from,
+                       const Bytes& /*buffer*/) -> Result<std::uint32_t> {
+    return from.getTimeS();
+  };
+  return wire::read_flat<proto::Command>(command, read).value_or(0);
+}
+
 std::uint64_t feature_level_set_by(const Bytes& command) {
   const auto read = [](proto::Command::Reader from,
                        const Bytes& /*buffer*/) -> Result<std::uint64_t> {

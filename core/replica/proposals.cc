@@ -26,7 +26,7 @@ std::optional<Outcome> Proposals::append(ReplicaState& replica, SessionExpiry& s
     }
   }
   forwards_first_ = own_client;
-  const auto position = replica.raft.propose(command);
+  const auto position = replica.append(command);
   if (!position) return NotApplied{Refusal::kOverloaded};
   // Proposals of an earlier term may remain at later indexes, after the log was cut.
   auto place = appended_.end();

@@ -114,6 +114,12 @@ enum class MemoryRoom : std::uint8_t {
   kShort,  // writes that need space are refused, unless a quorum has more room
 };
 
+// The Unix time of this step. Send it at the start, and when the system's clock was set. It only
+// dates the log for backups (LogDates), and no decision depends on it.
+struct WallClock {
+  Duration since_epoch{};
+};
+
 // The result of a read in `Output::log_reads`.
 struct EntriesRead {
   raft::LogRead read;
@@ -155,7 +161,7 @@ using Input =
     std::variant<PeerMessage, ClientRequest, ClientGone, Persisted, PeerUnreachable, PeerConnected,
                  PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom, EntriesRead, Stopping,
                  SnapshotAsked, SnapshotSaved, SnapshotWritten, SnapshotReceived, ClusterReplaced,
-                 SnapshotRetry, raft::DiskDamage, PeerDamaged>;
+                 SnapshotRetry, raft::DiskDamage, PeerDamaged, WallClock>;
 
 // --- Output -----------------------------------------------------------------------------------
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "core/kv/store_disposal.h"
 #include "core/raft/raft.h"
 #include "core/raft/raft_options.h"
+#include "core/replica/log_dates.h"
 #include "core/replica/replica_io.h"
 
 namespace anchor {
@@ -74,7 +76,12 @@ struct ReplicaState {
   bool accepts_writes() const { return !raft.transferring() && serves(); }
   // Proposes a command of the leader itself. Returns whether it is in the log now.
   bool propose(const kv::Command& command) {
-    return raft.propose(kv::encode_command(command, Caller::server())).has_value();
+    return append(kv::encode_command(command, Caller::server())).has_value();
+  }
+  // Proposes an encoded command.
+  std::expected<raft::LogPosition, raft::ProposalRefused> append(const Bytes& command) {
+    if (!store.settings().has(kv::Capability::kLoggedTime)) return raft.propose(command);
+    return dates.propose(raft, command, now);
   }
 
   // Replaces the store. Later steps free the old one.
@@ -95,6 +102,7 @@ struct ReplicaState {
   kv::Store store;
   // The newest entry that `store` includes. Invariant: all later entries are in memory.
   raft::Index applied_index;
+  LogDates dates;
   MemoryRoom memory_room = MemoryRoom::kAmple;
   // Whether the entry after that one is being applied in slices (SlicedCommands).
   bool applies_slices = false;

@@ -138,6 +138,8 @@ class SnapshotScan {
   // As in SnapshotReader.
   Result<void> take(ByteView bytes);
   Result<SnapshotSummary> finish() const;
+  // Returns the cluster, the position and the revision; null until the header was read.
+  const SnapshotSummary* header() const { return begun_ ? &summary_ : nullptr; }
 
  private:
   Result<void> take_frame(const Bytes& bytes);

@@ -45,6 +45,13 @@ class FlatBuilder {
     return message_.initRoot<Root>();
   }
 
+  // Makes a copy of `from` the root, and returns it.
+  template <typename Root>
+  typename Root::Builder copy_root(typename Root::Reader from) {
+    message_.setRoot(from);
+    return message_.getRoot<Root>();
+  }
+
   // Returns a buffer with the space for the header and the message, and stores their size in
   // `size_bytes`. Call once; the builder cannot be used afterwards.
   Buffer finish(std::size_t* size_bytes);

@@ -121,6 +121,7 @@ void Node::step(Instant now) {
   due_ = false;
   requests_.begin_step();
   follow_memory();
+  follow_wall_clock(now);
   stepping_.swap(inputs_);
   const bool had_leader = raft().leader().has_value();
   Output output = replica_.step(now, stepping_);
@@ -145,6 +146,17 @@ void Node::follow_memory() {
   if (room == MemoryRoom::kShort || before == MemoryRoom::kShort) {
     log_.report(room, memory_.watch().resident_bytes(), memory_.watch().budget().limit_bytes());
   }
+}
+
+void Node::follow_wall_clock(Instant now) {
+  // The two clocks are read one after the other, so their distance varies a little.
+  constexpr Duration kJitter = 5ms;
+  const auto wall =
+      std::chrono::duration_cast<Duration>(std::chrono::system_clock::now().time_since_epoch());
+  const Duration offset = wall - (now - Instant());
+  if (std::chrono::abs(offset - wall_offset_) < kJitter) return;
+  wall_offset_ = offset;
+  inputs_.emplace(inputs_.begin(), WallClock{wall});
 }
 
 void Node::carry_out(Output output, Instant now) {

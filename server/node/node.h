@@ -122,12 +122,14 @@ class Node {
   NodeHelp& help() { return help_; }
   const NodeMemory& memory() const { return memory_; }
   const StepMeters& meters() const { return meters_; }
+  const io::LogStore& log_store() const { return *store_; }
   const io::DiskWriter& disk() const { return disk_; }
   const io::DiskRoomFound& disk_room() const { return disk_watch_.latest(); }
 
  private:
   void step(Instant now);
   void follow_memory();
+  void follow_wall_clock(Instant now);
   void carry_out(Output output, Instant now);
   void arm_timer(Instant now);
   void tick();
@@ -145,6 +147,7 @@ class Node {
   std::unique_ptr<io::LogStore> store_;
   Replica replica_;
   Instant leader_known_at_;  // when a leader was last known; at first, the start of this server
+  Duration wall_offset_{};   // of the Unix time from Instant, as the replica knows it
 
   StepMeters meters_{replica_};
   NodeRequests requests_{inputs_, options_.request_timeout};

@@ -61,7 +61,9 @@ bool changes_history_bytes(const kv::CommandBody& body) {
 
 std::uint64_t command_hash(const Bytes& command) {
   auto decoded = kv::decode_command(command);
-  if (!decoded || decoded->origin == kv::Origin()) return hash_bytes(command.view(), 1);
+  // Servers add the origin and the time to what the client has issued.
+  if (!decoded || (decoded->origin == kv::Origin() && kv::time_s_of(command) == 0))
+    return hash_bytes(command.view(), 1);
   decoded->origin = {};
   return hash_bytes(kv::encode_command(*decoded).view(), 1);
 }

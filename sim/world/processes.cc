@@ -56,6 +56,9 @@ void Processes::boot(Node& node, const std::optional<repair::Mends>& mends) {
   state_.count(FaultCounts::kEntriesReplayed,
                node.replica->applied_index() - raft.state().snapshot_index());
   if (node.room != Room::kAmple) report_room(node);
+  // The servers' clocks differ by a fraction of a second, or more.
+  node.inputs.emplace_back(WallClock{1'800'000'000s + (state_.now() - Instant()) +
+                                     static_cast<int>(node.number) * 700ms});
   node.peers = PeerBook(Node::kFarewell);
   node.peers.follow(raft, state_.now());
   node.search.emplace(PeerSearch::Options{.cluster_id = kClusterId,
