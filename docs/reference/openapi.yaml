@@ -423,13 +423,14 @@ paths:
       summary: Sends changes of keys as they happen
       description: >-
         Watches one key, or all keys with a prefix; exactly one of `key` and `prefix` must be given.
-        The answer does not end, and needs HTTP/1.1. Changes are sent in the order of their
+        The answer ends only with `to`, and needs HTTP/1.1. Changes are sent in the order of their
         revisions, and none is left out. If the connection ends, any server can continue after the
         `Last-Event-ID`.
       parameters:
         - $ref: '#/components/parameters/WatchedKey'
         - $ref: '#/components/parameters/WatchedPrefix'
         - $ref: '#/components/parameters/From'
+        - $ref: '#/components/parameters/To'
         - $ref: '#/components/parameters/EventsWithPrevious'
         - $ref: '#/components/parameters/Progress'
         - $ref: '#/components/parameters/LastEventId'
@@ -1228,6 +1229,32 @@ paths:
         '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /backup/log:
+    get:
+      operationId: getBackupLog
+      tags: [cluster]
+      summary: Returns committed entries of the log
+      description: >-
+        Returns about 4 MiB of entries at most, for a continuous backup. The headers describe the
+        end of the log, which includes every write that was acknowledged before the request.
+      parameters:
+        - name: from
+          in: query
+          description: The index of the first entry. Without it, the body is empty.
+          schema: {type: integer, minimum: 1}
+      responses:
+        '200': {$ref: '#/components/responses/BackupLog'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '410': {$ref: '#/components/responses/EntryCompacted'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /metrics:
     get:
       operationId: getMetrics
@@ -1728,6 +1755,13 @@ components:
         The first revision to show, which may be in the future. Without it, the watch shows what is
         written from now on.
       schema: {type: integer, minimum: 1}
+    To:
+      name: to
+      in: query
+      description: >-
+        The last revision to show. The watch then ends with a `progress` event. Without `from`, it
+        begins with the oldest change of the history.
+      schema: {type: integer, minimum: 1}
     FromEvent:
       name: from
       in: query
@@ -2187,6 +2221,22 @@ components:
       content:
         application/octet-stream:
           schema: {type: string}
+    BackupLog:
+      description: The records of consecutive entries.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
+        Anchor-Revision: {$ref: '#/components/headers/Revision'}
+        X-Applied-Index: {$ref: '#/components/headers/AppliedIndex'}
+        Anchor-Cluster-Id:
+          description: The id of the cluster, which the checksums of the records cover.
+          required: true
+          schema: {$ref: '#/components/schemas/Hash'}
+        Anchor-Previous-Entry:
+          description: Identifies the entry before `from`, if the server has it.
+          schema: {$ref: '#/components/schemas/Hash'}
+      content:
+        application/octet-stream:
+          schema: {type: string}
     Metrics:
       description: The metrics in the text format of Prometheus.
       headers: *uncached
@@ -2349,6 +2399,11 @@ components:
       content: *error
     LevelTooLow:
       description: The cluster's feature level is below 4 (`feature_level`).
+      content: *error
+    EntryCompacted:
+      description: This server's log no longer has the entry.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
       content: *error
     AlreadyCompacted:
       description: An earlier request has compacted the history to this revision or a later one.

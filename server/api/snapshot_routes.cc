@@ -28,4 +28,25 @@ io::HttpResponse render_snapshot(const SnapshotRequest& request,
   return response;
 }
 
+std::expected<LogRequest, ApiError> parse_log_request(const io::HttpRequest& /*request*/,
+                                                      const HttpTarget& target) {
+  if (target.parameters.empty()) return LogRequest{};
+  const auto from = parse_number(target.parameters[0].value, 1, io::kLastNumber);
+  if (from) return LogRequest{raft::Index(*from)};
+  return std::unexpected(bad_parameter("from must be the index of an entry, " + number_from(1)));
+}
+
+io::HttpResponse render_log(LogRequests::Answer answer) {
+  if (!answer) return render_error(answer.error(), ErrorStyle::kJson);
+  io::HttpResponse response;
+  response.add_header("Content-Type", "application/octet-stream");
+  response.add_header("Anchor-Cluster-Id", hex16(answer->cluster_id.value()));
+  response.add_header("Anchor-Revision", answer->revision.value());
+  if (!answer->previous.empty()) response.add_header("Anchor-Previous-Entry", answer->previous);
+  response.add_header("X-Applied-Index", answer->applied_index.value());
+  response.add_header("Cache-Control", "no-store");
+  response.body = std::move(answer->records);
+  return response;
+}
+
 }  // namespace anchor::server

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "io/http/http_message.h"
+#include "server/requests/request_parts.h"
+#include "server/streams/log_requests.h"
 #include "server/streams/snapshot_requests.h"
 
 namespace anchor::server {
@@ -8,5 +10,10 @@ namespace anchor::server {
 // Renders the answer to POST /snapshot, which describes the snapshot, or to GET /backup.
 io::HttpResponse render_snapshot(const SnapshotRequest& request,
                                  const SnapshotRequests::Answer& answer);
+
+// GET /backup/log: committed entries, for a continuous backup.
+std::expected<LogRequest, ApiError> parse_log_request(const io::HttpRequest& request,
+                                                      const HttpTarget& target);
+io::HttpResponse render_log(LogRequests::Answer answer);
 
 }  // namespace anchor::server

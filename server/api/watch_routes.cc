@@ -19,12 +19,10 @@ class WatchParser {
     if (name == "key" || name == "prefix") return take_keys(parameter);
     if (name == "prev") return read_flag(parameter, parsed_.previous);
     if (name == "progress") return read_flag(parameter, parsed_.progress);
-    if (name != "from") {
-      return unknown_parameter(parameter, "a watch");
-    }
-    const auto from = parse_number(parameter.value, 1, io::kLastNumber);
-    if (!from) return bad_parameter("from must be a revision, " + number_from(1));
-    parsed_.from = kv::Revision(*from);
+    if (name != "from" && name != "to") return unknown_parameter(parameter, "a watch");
+    const auto revision = parse_number(parameter.value, 1, io::kLastNumber);
+    if (!revision) return bad_parameter(name + " must be a revision, " + number_from(1));
+    (name == "from" ? parsed_.from : parsed_.to) = kv::Revision(*revision);
     return std::nullopt;
   }
 
@@ -33,6 +31,8 @@ class WatchParser {
 
   std::expected<WatchRequest, ApiError> finish() && {
     if (named_.empty()) return std::unexpected(bad_parameter("say what to watch: key or prefix"));
+    if (parsed_.from && parsed_.to && *parsed_.from > parsed_.to->next())
+      return std::unexpected(bad_parameter("the watch would begin after its end"));
     return std::move(parsed_);
   }
 

@@ -17,6 +17,8 @@ struct WatchRequest {
   WatchedKeys keys;
   // The first revision to show; nullopt: only changes after the request.
   std::optional<kv::Revision> from{};
+  // The last revision to show. With it, `from` defaults to the oldest revision of the history.
+  std::optional<kv::Revision> to{};
   // Whether events include the key-value before the change.
   bool previous = false;
   // Whether to send progress events, which name the revision up to which all changes were sent.

@@ -24,6 +24,7 @@ class WatchStreams::Stream final : private WatchPump::Reader {
         ticket_(ticket),
         previous_(request.previous),
         progress_(request.progress),
+        last_(request.to),
         // No change is older than revision 2: revision 1 is that of the empty store.
         position_(std::max(from, kv::Revision(2)).previous()),
         id_(owner.pump_.open({request.keys, from, caller}, *this)) {
@@ -52,7 +53,14 @@ class WatchStreams::Stream final : private WatchPump::Reader {
     // A client that is cut off before the first event reconnects with this id, and misses nothing.
     if (!std::exchange(begun_, true)) append_position(part, position_);
     auto& [events, revision, more, rest] = std::get<Watches::Events>(taken);
+    if (last_) {
+      const auto later = [&](const Watches::Event& event) {
+        return event.change.revision > *last_;
+      };
+      ended_ = std::erase_if(events, later) > 0 || (events.empty() && !more && revision >= *last_);
+    }
     if (!events.empty()) part += owner_.text_of(std::move(events), previous_);
+    if (ended_) append_progress(part, *last_, *last_);
     if (!part.empty()) return part;
     // A long history is searched in pieces, so that other clients are served in between.
     if (more) return std::string(kHeartbeat);
@@ -87,6 +95,7 @@ class WatchStreams::Stream final : private WatchPump::Reader {
   const io::HttpTicket ticket_;
   const bool previous_;
   const bool progress_;
+  const std::optional<kv::Revision> last_;
   // All changes up to this revision were shown. A client that reconnects continues after it.
   kv::Revision position_;
   bool begun_ = false;

@@ -40,7 +40,9 @@ HttpService::MemberParts::MemberParts(HttpService& service, Node& node,
     : pump(node.store()),
       watches(service.loop_, pump, service.http_),
       snapshots(service.loop_, node, service.log_),
-      calls(node, service.http_, watches, snapshots, std::bind_front(&HttpService::deny, &service)),
+      entries(service.loop_, node),
+      calls(node, service.http_, watches, snapshots, entries,
+            std::bind_front(&HttpService::deny, &service)),
       monitor(node, transport, service.passwords_.known(),
               std::bind_front(&HttpService::report, &service)) {}
 
@@ -103,6 +105,7 @@ void HttpService::close(std::function<void()> closed) {
   if (!member_) return http_.close(std::move(closed));
   member_->watches.stop();
   io::close_parts({[this](auto done) { member_->snapshots.close(std::move(done)); },
+                   [this](auto done) { member_->entries.close(std::move(done)); },
                    [this](auto done) { http_.close(std::move(done)); }},
                   std::move(closed));
 }
@@ -256,6 +259,13 @@ void HttpService::answer(MetricsRequest request, io::HttpTicket ticket) {
 void HttpService::answer(const SnapshotRequest& request, io::HttpTicket ticket) {
   auto error = takes_no_requests();
   if (!error && request.wants_file && http_.crowded()) error = clients_too_slow();
+  if (!error) return member_->calls.take(request, ticket, caller_);
+  http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
+}
+
+void HttpService::answer(const LogRequest& request, io::HttpTicket ticket) {
+  auto error = takes_no_requests();
+  if (!error && http_.crowded()) error = clients_too_slow();
   if (!error) return member_->calls.take(request, ticket, caller_);
   http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
 }

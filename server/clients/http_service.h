@@ -70,6 +70,7 @@ class HttpService final : public ClientHandler {
     WatchPump pump;
     WatchStreams watches;
     SnapshotRequests snapshots;
+    LogRequests entries;
     ReplicaCalls calls;
     ClusterMonitor monitor;
   };
@@ -112,6 +113,7 @@ class HttpService final : public ClientHandler {
   void answer(const HealthRequest& request, io::HttpTicket ticket);
   void answer(MetricsRequest request, io::HttpTicket ticket);
   void answer(const SnapshotRequest& request, io::HttpTicket ticket);
+  void answer(const LogRequest& request, io::HttpTicket ticket);
   void answer(const AccessRequest& request, io::HttpTicket ticket);
   void answer(ClusterRequest request, io::HttpTicket ticket);
   void answer(const ConsoleRequest& request, io::HttpTicket ticket);

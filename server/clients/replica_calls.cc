@@ -35,15 +35,15 @@ void ReplicaCalls::take(const WatchRequest& request, io::HttpTicket ticket, cons
   if (request.from && !node_.access().check(caller, kv::Right::kRead, request.keys.range())) {
     return watches_.open(request, *request.from, ticket, caller);
   }
-  node_.submit(Read{.of = request.keys.range()}, caller,
-               [this, request, ticket, caller](Outcome&& outcome) {
-                 if (refuses(ticket, caller, outcome, request.error_style, true)) return;
-                 if (const auto* read = std::get_if<RangeRead>(&outcome)) {
-                   return watches_.open(request, request.from.value_or(read->revision.next()),
-                                        ticket, caller);
-                 }
-                 http_.answer(ticket, std::move(outcome), {.error_style = request.error_style});
-               });
+  node_.submit(
+      Read{.of = request.keys.range()}, caller, [this, request, ticket, caller](Outcome&& outcome) {
+        if (refuses(ticket, caller, outcome, request.error_style, true)) return;
+        if (const auto* read = std::get_if<RangeRead>(&outcome)) {
+          const kv::Revision before = request.to ? node_.store().oldest_readable() : read->revision;
+          return watches_.open(request, request.from.value_or(before.next()), ticket, caller);
+        }
+        http_.answer(ticket, std::move(outcome), {.error_style = request.error_style});
+      });
 }
 
 // Reads first: then this server has everything that was acknowledged before, on any server. Without
@@ -59,6 +59,23 @@ void ReplicaCalls::take(const SnapshotRequest& asked, io::HttpTicket ticket, con
     }
     snapshots_.take({request, caller, answer, [this, ticket] { http_.resume(ticket); }});
   });
+}
+
+// Reads first, so that a backup never takes a server that is cut off for a cluster without writes,
+// and a revoked right counts immediately.
+void ReplicaCalls::take(const LogRequest& request, io::HttpTicket ticket, const Caller& caller) {
+  node_.submit(Read{.of = std::string()}, Caller::server(),
+               [this, request, ticket, caller](Outcome&& read) {
+                 if (!std::holds_alternative<ReadDone>(read)) {
+                   return http_.answer(ticket, std::move(read), {.error_style = ErrorStyle::kJson});
+                 }
+                 const auto answer = [this, ticket](LogRequests::Answer excerpt) {
+                   http_.respond(ticket, render_log(std::move(excerpt)));
+                 };
+                 const auto denied = node_.access().check(caller, kv::Right::kBackup);
+                 if (denied) return answer(std::unexpected(deny_(ticket, caller, *denied)));
+                 entries_.take(request, answer);
+               });
 }
 
 void ReplicaCalls::take(const raft::AdminRequest& request, io::HttpTicket ticket,

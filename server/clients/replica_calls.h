@@ -7,6 +7,7 @@
 #include "server/api/watch_streams.h"
 #include "server/clients/client_port.h"
 #include "server/node/node.h"
+#include "server/streams/log_requests.h"
 #include "server/streams/snapshot_requests.h"
 
 namespace anchor::server {
@@ -16,17 +17,19 @@ class ReplicaCalls {
  public:
   // All references must outlive all calls.
   ReplicaCalls(Node& node, ClientPort& http, WatchStreams& watches, SnapshotRequests& snapshots,
-               Deny deny)
+               LogRequests& entries, Deny deny)
       : node_(node),
         http_(http),
         watches_(watches),
         snapshots_(snapshots),
+        entries_(entries),
         deny_(std::move(deny)) {}
 
   // Each of these functions leads to one answer under `ticket`.
   void take(ReplicaRequest&& request, io::HttpTicket ticket, const Caller& caller);
   void take(const WatchRequest& request, io::HttpTicket ticket, const Caller& caller);
   void take(const SnapshotRequest& request, io::HttpTicket ticket, const Caller& caller);
+  void take(const LogRequest& request, io::HttpTicket ticket, const Caller& caller);
   void take(const raft::AdminRequest& request, io::HttpTicket ticket, const Caller& caller);
 
   // Gives up the wait for a lock, if the request is one, since its client has disconnected.
@@ -47,6 +50,7 @@ class ReplicaCalls {
   ClientPort& http_;
   WatchStreams& watches_;
   SnapshotRequests& snapshots_;
+  LogRequests& entries_;
   const Deny deny_;
   // Requests that may wait for a lock.
   std::map<io::HttpTicket, RequestId> locking_;

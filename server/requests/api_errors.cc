@@ -290,6 +290,12 @@ ApiError revision_compacted(kv::Revision oldest) {
           .message = "the revision is compacted: the oldest that can be read is " +
                      std::to_string(oldest.value())};
 }
+ApiError entry_compacted(raft::Index index) {
+  return {.status = 410,
+          .code = "compacted",
+          .message = "this server's log no longer has entry " + std::to_string(index.value()) +
+                     "; ask another server, or begin with GET /backup"};
+}
 ApiError revision_in_future(kv::Revision current) {
   return bad_parameter("the revision is in the future: the current revision is " +
                        std::to_string(current.value()));

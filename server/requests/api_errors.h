@@ -92,6 +92,7 @@ ApiError key_not_found();
 // `current` is the revision at which the key was last written; zero if there is no such key.
 ApiError condition_failed(kv::Revision current);
 ApiError revision_compacted(kv::Revision oldest);
+ApiError entry_compacted(raft::Index index);
 ApiError revision_in_future(kv::Revision current);
 ApiError state_unmet(kv::Unmet::Reason reason);
 ApiError extended_commands_needed();

@@ -118,6 +118,7 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"/members", kReads, kUser, always<MembersRequest{}>},
     {"/snapshot", kPost, kOperate, always<SnapshotRequest{}>},
     {"/backup", kGet, kBackup, always<SnapshotRequest{.wants_file = true}>},
+    {"/backup/log", kGet, kBackup, by<parse_log_request>, {.parameter = "from"}},
     {"/auth", kReads, kUser, by<parse_access_read>},
     {"/auth/enable", kPost, kRootEvenIfOff, by<parse_access_switch>, kJsonRules},
     {"/auth/disable", kPost, kRoot, by<parse_access_switch>, kJsonRules},

@@ -25,10 +25,10 @@ namespace anchor::server {
 
 // What a client asks for. The last alternative is the answer itself, such as the error for an
 // invalid request.
-using ParsedRequest =
-    std::variant<ReplicaRequest, WatchRequest, EventsRequest, raft::AdminRequest, MembersRequest,
-                 StatusRequest, SettingsRequest, HealthRequest, MetricsRequest, SnapshotRequest,
-                 AccessRequest, ClusterRequest, ConsoleRequest, etcd::Request, io::HttpResponse>;
+using ParsedRequest = std::variant<ReplicaRequest, WatchRequest, EventsRequest, raft::AdminRequest,
+                                   MembersRequest, StatusRequest, SettingsRequest, HealthRequest,
+                                   MetricsRequest, SnapshotRequest, LogRequest, AccessRequest,
+                                   ClusterRequest, ConsoleRequest, etcd::Request, io::HttpResponse>;
 
 Needs needs_of(const io::HttpRequest& request);
 // Returns the request's Authorization header, or its equivalent in etcd's API; nullopt if it has

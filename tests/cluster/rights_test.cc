@@ -102,6 +102,7 @@ const std::vector<Row> kRows{
     {{"POST"}, "/compact?revision=<new revision>", kOperate},
     {{"POST"}, "/snapshot", kOperate},
     {{"GET"}, "/backup", kBackup},
+    {{"GET"}, "/backup/log?from=1", kBackup},
     {{"GET", "HEAD"}, "/members", kAnyUser},
     {{"POST"}, "/join", kOperate, "<join request>"},
     {{"POST"}, "/remove", kOperate, R"({"id": "<learner>"})"},

@@ -35,6 +35,7 @@ const Exchanges kWithoutCluster{
     {{kGet, kHead}, "/metrics", 200},
     {{kPost}, "/snapshot", 503},
     {{kGet}, "/backup", 503},
+    {{kGet}, "/backup/log", 503},
     {{kGet, kHead}, "/members", 503},
     {{kGet, kHead}, "/cluster", 503},
     {{kPost}, "/join", 503, "", R"({"id":"ghost","address":"127.0.0.1:1"})"},
@@ -149,6 +150,7 @@ const Exchanges kWatches{
     {{kGet}, "/watch?key=wend&from=1000000", 200, "Last-Event-ID: 1\r\n", "", "wend"},
     {{kGet}, "/watch?key=wend&progress=true", 200, "", "", "event: progress"},
     {{kGet}, "/watch?key=wend&from=1", 200, "Accept: text/event-stream\r\n", "", "wend"},
+    {{kGet}, "/watch?key=wend&to=1000000", 200, "", "", "wend"},
     {{kGet}, "/watch", 400},
 };
 
@@ -228,6 +230,8 @@ const Exchanges kAdministration{
     {{kGet, kHead}, "/metrics", 200},
     {{kPost}, "/snapshot", 200},
     {{kGet}, "/backup", 200},
+    {{kGet}, "/backup/log?from=1", 200},
+    {{kGet}, "/backup/log?from=0", 400},
     {{kPost},
      "/join",
      200,
@@ -285,6 +289,10 @@ const Exchanges kAtLevel4{
     {{kPost}, "/compact?revision=2", 410},
     {{kPost}, "/compact?revision=1000000", 400},
     {{kPut, kPost}, "/kv/a?large=true", 200, "", std::string(3 << 19, 'v')},
+    // A snapshot leaves 8 MiB of the log.
+    {{kPut, kPost, kPut, kPost}, "/kv/a?large=true", 200, "", std::string(3 << 19, 'v')},
+    {{kPost}, "/snapshot", 200},
+    {{kGet}, "/backup/log?from=1", 410},
     {{kPut, kPost}, "/kv/a?large=true", 413, "", std::string((3 << 19) + 1, 'v')},
     {{kPost},
      "/txn",

@@ -1,0 +1,72 @@
+#include "server/streams/log_requests.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include <span>
+#include "core/codec/record_codec.h"
+#include "core/storage/entry_mark.h"
+
+namespace anchor::server {
+namespace {
+
+constexpr std::uint64_t kExcerptBytes = 4 << 20;
+// A stalled disk must not make requests pile up.
+constexpr std::size_t kWaitingExcerpts = 8;
+
+std::string records_of(raft::ClusterId cluster_id, std::span<const raft::Entry> entries) {
+  std::uint64_t bytes = 0;
+  for (const raft::Entry& entry : entries) bytes += raft::entry_bytes(entry) + 64;
+  std::string records;
+  records.reserve(bytes);
+  for (const raft::Entry& entry : entries) {
+    records += codec::encode_log_record(cluster_id, entry).text();
+  }
+  return records;
+}
+
+}  // namespace
+
+void LogRequests::take(const LogRequest& request, std::function<void(Answer)> answered) {
+  if (!node_.serves()) return answered(std::unexpected(state_distrusted()));
+  const raft::Log& log = node_.raft().log();
+  auto excerpt = std::make_shared<LogExcerpt>(LogExcerpt{
+      node_.raft().state().cluster_id, node_.replica().applied_index(), node_.store().revision()});
+  if (!request.from || *request.from > excerpt->applied_index.next()) return answered(*excerpt);
+  const raft::Index first = *request.from;
+  if (first <= log.base().index) return answered(std::unexpected(entry_compacted(first)));
+  if (waiting_ == kWaitingExcerpts) return answered(std::unexpected(clients_too_slow()));
+
+  const raft::Index start = std::max(first.previous(), log.base().index.next());
+  const raft::Index last =
+      first > excerpt->applied_index
+          ? excerpt->applied_index
+          : std::min(log.last_fitting(first, kExcerptBytes), excerpt->applied_index);
+  const raft::Index last_on_disk = std::min(last, log.released_index());
+  std::vector<raft::Entry> in_memory;
+  for (raft::Index index = std::max(start, last_on_disk.next()); index <= last; ++index)
+    in_memory.push_back(log.at(index));
+  ++waiting_;
+  lane_.run(
+      [=, &disk = node_.log_store(), newer = std::move(in_memory)] {
+        std::vector<raft::Entry> entries;
+        if (start <= last_on_disk) entries = disk.read_entries(start, last_on_disk);
+        if (start + entries.size() > last_on_disk)
+          entries.insert(entries.end(), newer.begin(), newer.end());
+        const bool has_previous = !entries.empty() && start < first;
+        if (has_previous) excerpt->previous = storage::mark_of(entries.front());
+        excerpt->records =
+            records_of(excerpt->cluster_id, std::span(entries).subspan(has_previous ? 1 : 0));
+      },
+      [this, excerpt, first, answered = std::move(answered)] {
+        --waiting_;
+        // The entry was compacted meanwhile, or is damaged.
+        if (excerpt->records.empty() && first <= excerpt->applied_index)
+          return answered(std::unexpected(entry_compacted(first)));
+        answered(std::move(*excerpt));
+      });
+}
+
+}  // namespace anchor::server

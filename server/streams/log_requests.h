@@ -1,0 +1,53 @@
+#pragma once
+
+#include <uv.h>
+
+#include <cstddef>
+#include <expected>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "io/loop/work_lane.h"
+#include "server/node/node.h"
+#include "server/requests/api_errors.h"
+
+namespace anchor::server {
+
+// A backup asks for committed entries.
+struct LogRequest {
+  std::optional<raft::Index> from{};  // nullopt: no entries, only the position
+};
+
+struct LogExcerpt {
+  raft::ClusterId cluster_id;
+  // The last entry that the server had applied, and the revision after it.
+  raft::Index applied_index;
+  kv::Revision revision;
+  // The first entries of the request, as the log stores them.
+  std::string records{};
+  // storage::mark_of() the entry before them; empty if the log does not have it.
+  std::string previous{};
+};
+
+// Serves these requests. Reading and encoding run beside the loop. The log is never kept for a
+// client, so a slow backup costs no space.
+class LogRequests {
+ public:
+  using Answer = std::expected<LogExcerpt, ApiError>;
+
+  // `node` must outlive all calls.
+  LogRequests(uv_loop_t* loop, const Node& node) : node_(node), lane_(loop) {}
+
+  // Calls `answered` once, unless close() comes first.
+  void take(const LogRequest& request, std::function<void(Answer)> answered);
+  // Calls `closed` when no thread works for this object.
+  void close(std::function<void()> closed) { lane_.stop(std::move(closed)); }
+
+ private:
+  const Node& node_;
+  std::size_t waiting_ = 0;
+  io::WorkLane lane_;
+};
+
+}  // namespace anchor::server
