@@ -6,6 +6,9 @@ pkg_check_modules(NCURSESW REQUIRED IMPORTED_TARGET ncursesw)
 pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus)
 find_package(ZLIB REQUIRED)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
+pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
+pkg_check_modules(PUGIXML REQUIRED IMPORTED_TARGET pugixml)
+pkg_check_modules(EXPOSER REQUIRED IMPORTED_TARGET prometheus-cpp-pull)
 find_library(UNISTRING unistring REQUIRED)
 
 # A library with everything except main(), which the program and its tests link.
@@ -16,7 +19,8 @@ target_compile_definitions(anchor_cli PRIVATE ANCHOR_VERSION="${PROJECT_VERSION}
 target_link_libraries(anchor_cli
   PUBLIC anchor_io CURL::libcurl nlohmann_json::nlohmann_json
   PRIVATE CLI11::CLI11 OpenSSL::Crypto PkgConfig::NCURSESW PkgConfig::TOML ${UNISTRING}
-    PkgConfig::ZSTD ZLIB::ZLIB anchor_warnings)
+    PkgConfig::ZSTD PkgConfig::SODIUM PkgConfig::PUGIXML PkgConfig::EXPOSER ZLIB::ZLIB
+    anchor_warnings)
 anchor_compile_together(anchor_cli 2)
 
 add_executable(anchorctl main.cc)

@@ -7,6 +7,7 @@ function(anchor_fuzzer name library)
   target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
 endfunction()
 
+anchor_fuzzer(backup anchor_cli)
 anchor_fuzzer(bolt anchor_cli)
 anchor_fuzzer(cluster anchor_sim_tools)
 anchor_fuzzer(command anchor_core)

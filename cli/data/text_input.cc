@@ -3,6 +3,8 @@
 #include <cerrno>
 #include <utility>
 
+#include <iterator>
+#include <sstream>
 #include "io/storage/file.h"
 
 namespace anchor::cli {
@@ -95,6 +97,16 @@ Result<void> TextInput::convert() {
   piece_.resize(piece_.size() - room);
   raw_.erase(0, raw_.size() - unread);
   return {};
+}
+
+Result<std::string> read_small_text(const std::string& path) {
+  auto bytes = io::read_small_file(path, 1 << 20);
+  if (!bytes) return bytes;
+  std::istringstream source(*std::move(bytes));
+  TextInput input(source);
+  std::string text(std::istreambuf_iterator<char>(&input), {});
+  if (input.error()) return failure(path + " is not a text file");
+  return text;
 }
 
 }  // namespace anchor::cli

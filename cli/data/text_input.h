@@ -48,4 +48,7 @@ class TextInput final : public std::streambuf {
   std::optional<Error> error_;
 };
 
+// Returns a small file of settings or secrets as such a text.
+Result<std::string> read_small_text(const std::string& path);
+
 }  // namespace anchor::cli

@@ -121,12 +121,15 @@ std::expected<void, Failure> follow_changes(Client& client, const WatchQuery& qu
     };
     Target target("/watch");
     target.add(query.prefix ? "prefix" : "key", query.key);
-    target.add("from", place.next()).add("progress", "true");
+    if (place.next() > 0) target.add("from", place.next());
+    if (query.to > 0) target.add("to", query.to);
+    target.add("progress", "true");
     if (query.previous) target.add("prev", "true");
     const auto reply =
         client.send({.target = target.text(), .take_body = feed, .stop = query.stop});
     if (!goes_on) return std::unexpected(goes_on.error());
-    if (!*goes_on || query.stop.stop_requested()) break;
+    if (!*goes_on || query.stop.stop_requested() || (query.to > 0 && place.next() > query.to))
+      break;
     if (!reply && !(link.begun() && is_outage(reply.error())))
       return std::unexpected(reply.error());
     link.wait(place.next());

@@ -16,6 +16,8 @@ struct WatchQuery {
   bool prefix = false;     // all keys that begin with `key`
   bool previous = false;   // changes include the previous key-value
   std::uint64_t from = 1;  // the first revision
+  // If not zero, the watch ends after this revision, and `from` may be zero: the oldest change.
+  std::uint64_t to = 0;
   // Called when the connection is lost, and when it is restored. May be empty.
   std::function<void(const std::string&)> note{};
   std::stop_token stop{};

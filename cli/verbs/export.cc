@@ -2,6 +2,7 @@
 #include <map>
 #include <set>
 
+#include "cli/backup/backup_source.h"
 #include "cli/data/backup_file.h"
 #include "cli/data/etcd_export.h"
 #include "cli/data/key_files.h"
@@ -76,7 +77,9 @@ Exported list_cluster(const KeyPages::Query& query, const Context& context, cons
     }
   }
   if (page) return {};
-  if (page.error().code == ExitCode::kFailed || page.error().code == ExitCode::kNoLeader) {
+  if (query.read.revision && page.error().server_code == "compacted") {
+    page.error().hint = "a backup may still have this revision: add --from URL";
+  } else if (page.error().code == ExitCode::kFailed || page.error().code == ExitCode::kNoLeader) {
     page.error().hint =
         "'anchorctl snapshot save FILE' and 'anchorctl export --from FILE' need neither a leader "
         "nor a history";
@@ -84,16 +87,23 @@ Exported list_cluster(const KeyPages::Query& query, const Context& context, cons
   return std::unexpected(page.error());
 }
 
-Exported list_store(const kv::Store& store, const std::string& prefix, const TakeKey& take) {
-  const auto matches = [&](const kv::Tree::Cursor& at) {
-    return at.valid() && at.item()->key().starts_with(prefix);
-  };
-  std::uint64_t all = 0;
-  for (auto at = store.tree().lower_bound(prefix); matches(at); at.next()) ++all;
-  for (auto at = store.tree().lower_bound(prefix); matches(at); at.next()) {
-    const kv::Item& item = *at.item();
+Exported list_store(const kv::Store& store, const std::string& prefix,
+                    std::optional<std::uint64_t> revision, const TakeKey& take) {
+  const kv::Revision at(revision.value_or(store.revision().value()));
+  const auto view = store.view(kv::KeyRange::of_prefix(prefix), std::min(at, store.revision()));
+  if (!view || at > store.revision()) {
+    return std::unexpected(
+        Failure{ExitCode::kNotFound, "the source has only the revisions from " +
+                                         std::to_string(store.oldest_readable().value()) + " to " +
+                                         std::to_string(store.revision().value())});
+  }
+  const std::uint64_t all = view->count();
+  for (kv::RangeView::Reader reader(*view); reader.peek(); reader.next()) {
+    const kv::Item& item = *reader.peek();
+    // A lease may have ended since an earlier revision.
     const auto lease = store.leases().find(item.lease());
-    const std::uint64_t ttl_ms = lease ? lease->ttl / 1ms : 0;
+    const Duration ended_ttl = item.lease() == kv::LeaseId() ? Duration() : kv::kLeaseTtlLeast;
+    const std::uint64_t ttl_ms = (lease ? lease->ttl : ended_ttl) / 1ms;
     if (auto taken = take({item.key(), as_text(item.value()), item.lease().value(), ttl_ms}, all);
         !taken)
       return taken;
@@ -144,8 +154,15 @@ class ExportVerb final : public Verb {
   }
   void declare(Arguments& arguments) override {
     arguments.text("prefix", "PREFIX", "export only the keys with this prefix", prefix_);
-    arguments.text("--from", "FILE|DIR|-",
-                   "read a snapshot file or a stopped server's data directory", from_);
+    source_.declare(arguments, "FILE|DIR|URL|-",
+                    "read a snapshot file, a stopped server's data directory, or a backup");
+    arguments.add("--rev", "REV", "export this revision; from a backup, it may be a time",
+                  [this](const std::string& text) -> Result<void> {
+                    const auto point = backup::parse_point(text);
+                    if (!point) return std::unexpected(point.error());
+                    point_ = *point;
+                    return {};
+                  });
     arguments.choice("--format", "jsonl|csv|dir|consul|etcd",
                      "the format (default jsonl, or csv for a file *.csv)", format_);
     arguments.flag("--exact", "csv: put no apostrophe before cells that a spreadsheet would run",
@@ -160,11 +177,17 @@ class ExportVerb final : public Verb {
     if (format_ == "dir" && path_ == "-") return failure("--format dir requires -o DIR");
     if (format_ == "etcd" && !prefix_.empty())
       return failure("--format etcd writes the whole store, and takes no prefix");
-    if (from_ && path_ != "-" && is_within(path_, *from_))
+    if (format_ == "etcd" && point_.revision && !reads_backup())
+      return failure("--format etcd takes --rev only with a backup");
+    if (source_.url && !reads_backup() &&
+        (point_.time_ms || source_.key_file || source_.cluster_id))
+      return failure("times, --key-file and --cluster need a backup, and --from names none");
+    if (auto fits = source_.check({point_}); !fits) return fits;
+    if (source_.url && path_ != "-" && is_within(path_, *source_.url))
       return failure("-o must be outside the source, which is only read");
     return io::check_no_tilde(path_);
   }
-  bool asks_servers() const override { return !from_; }
+  bool asks_servers() const override { return !source_.url; }
   ExitCode run(const Context& context) const override {
     const Exported done = format_ == "dir"    ? write_files(context)
                           : format_ == "etcd" ? write_database(context)
@@ -176,6 +199,9 @@ class ExportVerb final : public Verb {
   std::string format() const {
     return !format_.empty() ? format_ : lower_case(path_).ends_with(".csv") ? "csv" : "jsonl";
   }
+  bool reads_backup() const { return source_.url && backup::names_backup(*source_.url); }
+  // Requires: --from is given.
+  std::expected<storage::Snapshot, Failure> load(const Context& context) const;
   Exported for_each_key(const Context& context,
                         const std::function<Exported(const ExportedKey&)>& write) const;
   Exported write_text(const Context& context) const;
@@ -183,11 +209,23 @@ class ExportVerb final : public Verb {
   Exported write_database(const Context& context) const;
 
   std::string prefix_;
-  std::optional<std::string> from_;
+  backup::SourceFlags source_;
+  backup::Point point_;
   std::string format_;
   std::string path_ = "-";
   bool exact_ = false;
 };
+
+std::expected<storage::Snapshot, Failure> ExportVerb::load(const Context& context) const {
+  if (!reads_backup()) return load_state(source_.url.value_or(""), context);
+  const auto source = backup::Source::open(source_, context);
+  if (!source) return std::unexpected(source.error());
+  auto replay = source->replay_to(point_);
+  if (!replay) return std::unexpected(replay.error());
+  print_note("exporting " + backup::describe_state(*replay), context);
+  const storage::SnapshotMeta meta = replay->meta();
+  return storage::Snapshot{meta, std::move(*replay).take_store(), {}};
+}
 
 Exported ExportVerb::for_each_key(const Context& context,
                                   const std::function<Exported(const ExportedKey&)>& write) const {
@@ -204,11 +242,12 @@ Exported ExportVerb::for_each_key(const Context& context,
     return write(item);
   };
   Exported done;
-  if (from_) {
-    const auto state = load_state(*from_, context);
-    done = state ? list_store(state->store, prefix_, take) : std::unexpected(state.error());
+  if (source_.url) {
+    const auto state = load(context);
+    done = state ? list_store(state->store, prefix_, point_.revision, take)
+                 : std::unexpected(state.error());
   } else {
-    done = list_cluster({.prefix = prefix_}, context, take);
+    done = list_cluster({.prefix = prefix_, .read = {.revision = point_.revision}}, context, take);
   }
   bar.erase();
   if (done && count == 0)
@@ -268,7 +307,7 @@ Exported ExportVerb::write_database(const Context& context) const {
     return std::unexpected(snapshot_on_terminal("give -o FILE"));
   auto sink = Sink::open(path_, is_standard_output(path_), context.console);
   if (!sink) return std::unexpected(sink.error());
-  auto state = from_ ? load_state(*from_, context) : download_state(context);
+  auto state = source_.url ? load(context) : download_state(context);
   return state ? export_for_etcd(*std::move(state), *sink, context)
                : std::unexpected(state.error());
 }

@@ -22,6 +22,9 @@ std::span<const VerbFamily> verb_families() {
       {"Access control and TLS", user_verbs},
       {"Access control and TLS", role_verbs},
       {"Access control and TLS", cert_verbs},
+      {"Backups and undo", backup_verbs},
+      {"Backups and undo", history_verbs},
+      {"Backups and undo", revert_verbs},
       {"Moving data", snapshot_verbs},
       {"Moving data", recover_verbs},
       {"Moving data", export_verbs},
@@ -44,7 +47,8 @@ std::span<const VerbGroup> verb_groups() {
       {"user", "show and change users, their tokens and passwords"},
       {"role", "show and change roles and their rights"},
       {"cert", "create certificates for TLS"},
-      {"snapshot", "save, verify and restore backups"},
+      {"backup", "back up a cluster continuously, and restore any point"},
+      {"snapshot", "save, verify and restore snapshot files"},
   });
   return kGroups;
 }

@@ -1,0 +1,55 @@
+#include "cli/backup/agent/agent_state.h"
+
+#include <condition_variable>
+#include <ctime>
+
+#include "cli/backup/typed_time.h"
+#include "cli/escapes.h"
+
+namespace anchor::cli::backup {
+
+void AgentLog::note(const std::string& text) {
+  const std::lock_guard lock(mutex_);
+  if (!context_.options.quiet) write("info", text);
+}
+
+void AgentLog::warn(const std::string& text) {
+  const std::lock_guard lock(mutex_);
+  write("warning", text);
+}
+
+void AgentLog::failed(const std::string& task, const std::string& cause) {
+  constexpr std::uint64_t kSilenceMs = 60'000;
+  ++meters_.failures;
+  const std::lock_guard lock(mutex_);
+  std::uint64_t& logged_ms = failure_logged_ms_[task];
+  if (unix_now_ms() - logged_ms < kSilenceMs) return;
+  logged_ms = unix_now_ms();
+  write("warning", task + " has failed, and is tried again: " + cause);
+}
+
+void AgentLog::succeeded(const std::string& task) {
+  const std::lock_guard lock(mutex_);
+  if (failure_logged_ms_.erase(task) > 0) write("info", task + " works again");
+}
+
+void AgentLog::write(const char* level, const std::string& text) {
+  context_.console.error << local_time_text(unix_now_ms()) + " " + level + ": " + printable(text) +
+                                "\n"
+                         << std::flush;
+}
+
+bool pause_for(Duration time, const std::stop_token& stop) {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
+  return !stop.stop_requested();
+}
+
+Duration agent_uptime() {
+  timespec now{};
+  clock_gettime(CLOCK_BOOTTIME, &now);
+  return std::chrono::seconds(now.tv_sec) + Duration(now.tv_nsec / 1000);
+}
+
+}  // namespace anchor::cli::backup

@@ -1,0 +1,119 @@
+#include "cli/backup/agent/log_follower.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cli/backup/typed_time.h"
+#include "cli/http/answer.h"
+#include "core/storage/entry_mark.h"
+
+namespace anchor::cli::backup {
+namespace {
+
+constexpr const char* kReadingTask = "reading the cluster's log";
+// A busy cluster's log is cut soon after a snapshot, and each request costs it a read.
+constexpr Duration kBusyPause = 50ms;
+constexpr Duration kIdlePause = 250ms;
+
+bool is_compacted(const std::expected<HttpReplyIn, Failure>& reply) {
+  return !reply && reply.error().server_code == "compacted";
+}
+
+}  // namespace
+
+LogFollower::LogFollower(AgentState& agent)
+    : agent_(agent),
+      client_({.endpoints = agent.context.options.endpoints,
+               .security = agent.context.options.security,
+               .timeout = agent.context.options.timeout}) {}
+
+std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
+  const std::uint64_t asked_ms = unix_now_ms();
+  Target target("/backup/log");
+  if (from > 0) target.add("from", from);
+  const HttpRequestOut request{.target = target.text()};
+  auto reply = client_.send(request);
+  // Each server cuts its log at another time.
+  const GlobalOptions& options = agent_.context.options;
+  for (const std::string& endpoint : options.endpoints) {
+    if (!is_compacted(reply)) break;
+    auto other = client_.ask(endpoint, request, {options.timeout, options.timeout});
+    if (other && other->status == 200) reply = *std::move(other);
+  }
+  if (!reply && reply.error().code == ExitCode::kNotFound)
+    reply.error().cause += "; the server is too old for a continuous backup";
+  if (!reply) return std::unexpected(reply.error());
+  const auto cluster_id = parse_cluster_id(reply->header("Anchor-Cluster-Id").value_or(""));
+  const auto applied_index = number_header(*reply, "X-Applied-Index");
+  const auto revision = number_header(*reply, "Anchor-Revision");
+  if (!cluster_id || !applied_index || !revision) return std::unexpected(foreign_reply("log"));
+  const auto entries = decode_records(*cluster_id, from, Bytes::copy_of(reply->body));
+  if (!entries) return std::unexpected(Failure{.cause = entries.error().message});
+  return Excerpt{.cluster_id = *cluster_id,
+                 .applied_index = *applied_index,
+                 .revision = *revision,
+                 .asked_ms = asked_ms,
+                 .entry_count = entries->size(),
+                 .records = std::move(reply->body),
+                 .previous_mark = std::string(reply->header("Anchor-Previous-Entry").value_or("")),
+                 .last_mark = entries->empty() ? "" : storage::mark_of(entries->back())};
+}
+
+std::expected<std::optional<Duration>, Failure> LogFollower::step(raft::ClusterId cluster_id,
+                                                                  Progress& progress) {
+  const std::uint64_t from = progress.next_index();
+  auto excerpt = ask(from);
+  const bool lost = !excerpt && excerpt.error().server_code == "compacted";
+  if (lost) excerpt = position();
+  if (!excerpt) return std::unexpected(excerpt.error());
+  if (excerpt->cluster_id != cluster_id) return std::nullopt;
+  if (!progress.is_continued_by(*excerpt)) {
+    return std::unexpected(Failure{ExitCode::kLocalFile,
+                                   "the cluster lacks writes that the backup has, up to entry " +
+                                       std::to_string(from - 1) +
+                                       ": was it started from old copies of its directories?",
+                                   "keep this backup, and begin another one at a new URL"});
+  }
+  if (lost) {
+    ++agent_.meters.gaps;
+    agent_.log.warn("the backup has a gap, because the servers no longer have entry " +
+                    std::to_string(from) + "; it continues with a new snapshot, after revision " +
+                    std::to_string(excerpt->revision));
+  }
+  if (lost || from == 0) {
+    progress.skip_to(*excerpt);
+    return Duration();
+  }
+  progress.add(*excerpt);
+  if (from + excerpt->entry_count <= excerpt->applied_index) return Duration();
+  return std::min(excerpt->entry_count > 0 ? kBusyPause : kIdlePause, agent_.options.interval / 2);
+}
+
+std::expected<void, Failure> LogFollower::follow(raft::ClusterId cluster_id, Progress& progress,
+                                                 const std::stop_token& stop) {
+  failing_since_ = Duration();
+  for (bool last = false; !last;) {
+    last = !progress.wait_for_room(stop);
+    const Duration began = agent_uptime();
+    const auto pause = step(cluster_id, progress);
+    if (pause && !*pause) break;
+    if (pause) {
+      failing_since_ = Duration();
+      agent_.log.succeeded(kReadingTask);
+    } else if (pause.error().denied_permanently() || pause.error().code == ExitCode::kLocalFile) {
+      return std::unexpected(pause.error());
+    } else {
+      if (failing_since_.load() == Duration()) failing_since_ = began;
+      agent_.log.failed(kReadingTask, pause.error().cause);
+    }
+    pause_for(pause.value_or(kIdlePause).value_or(kIdlePause), stop);
+  }
+  return {};
+}
+
+Duration LogFollower::failing_for() const {
+  const Duration since = failing_since_;
+  return since == Duration() ? Duration() : agent_uptime() - since;
+}
+
+}  // namespace anchor::cli::backup

@@ -1,0 +1,193 @@
+#include "cli/backup/backup_replay.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace anchor::cli::backup {
+namespace {
+
+Error damaged_object(const Archive& archive, const std::string& path, const std::string& reason) {
+  return {archive.store->location(path) + " is damaged: " + reason};
+}
+
+// Reads a snapshot with a storage::SnapshotReader or a storage::SnapshotScan.
+template <typename Reader>
+auto read_snapshot_with(const Archive& archive, raft::ClusterId cluster_id,
+                        const SnapshotObject& snapshot) -> decltype(Reader().finish()) {
+  const std::string path = cluster_folder(cluster_id) + snapshot.name();
+  Reader reader;
+  const Result<void> read =
+      archive.read(path, [&](std::string_view bytes) { return reader.take(as_bytes(bytes)); });
+  if (!read) return std::unexpected(read.error());
+  auto whole = reader.finish();
+  if (!whole) return std::unexpected(damaged_object(archive, path, whole.error().message));
+  raft::ClusterId found;
+  if constexpr (requires { whole->meta; }) {
+    found = whole->meta.cluster_id;
+  } else {
+    found = whole->cluster_id;
+  }
+  if (found == cluster_id && whole->file.position.index.value() == snapshot.index) return whole;
+  return std::unexpected(damaged_object(archive, path, "it holds another snapshot"));
+}
+
+Author author_of(const kv::Command& command, const kv::Store& store) {
+  if (std::holds_alternative<kv::ExpireLeases>(command.body)) return {Author::Kind::kLeaseExpiry};
+  if (command.caller.is_server()) return {Author::Kind::kServer};
+  const kv::User* user = store.access().user_of(command.caller);
+  return user != nullptr ? Author{Author::Kind::kUser, user->name} : Author{};
+}
+
+bool keeps_last_changes(const kv::Settings& settings) {
+  return settings.has(kv::Capability::kKeepsNewestRevision) && settings.history_revisions > 0 &&
+         settings.history_bytes > 0;
+}
+
+// Returns the changes of the store's last revision. If the history lacks them, they are found by
+// comparing with the keys `before`.
+std::vector<kv::Change> last_changes(const kv::Store& store, const kv::Tree& before,
+                                     const kv::KeyRange& keys) {
+  const kv::History& history = store.history();
+  const kv::Revision revision = store.revision();
+  std::vector<kv::Change> changes;
+  if (history.compacted() < revision) {
+    for (std::size_t at = history.first_after(revision.previous()); at < history.size(); ++at) {
+      if (keys.contains(history[at].key())) changes.push_back(history[at]);
+    }
+    return changes;
+  }
+  const kv::RangeView old_keys(before, keys, revision.previous());
+  for (kv::RangeView::Reader reader(old_keys); reader.peek(); reader.next()) {
+    if (!store.find(reader.peek()->key()))
+      changes.push_back({revision, reader.peek(), kv::ItemRef()});
+  }
+  const kv::RangeView new_keys = store.view(keys);
+  for (kv::RangeView::Reader reader(new_keys); reader.peek(); reader.next()) {
+    if (reader.peek()->mod_revision() != revision) continue;
+    const kv::ItemRef* old = before.find(reader.peek()->key());
+    changes.push_back({revision, old != nullptr ? *old : kv::ItemRef(), reader.peek()});
+  }
+  return changes;
+}
+
+}  // namespace
+
+Result<std::vector<DatedEntry>> read_segment(const Archive& archive, raft::ClusterId cluster_id,
+                                             const SegmentObject& segment) {
+  const std::string path = cluster_folder(cluster_id) + segment.name();
+  std::string bytes;
+  const Result<void> read = archive.read(path, [&](std::string_view more) -> Result<void> {
+    bytes += more;
+    return bytes.size() <= kSegmentBytesMost ? Result<void>() : failure("it is too large");
+  });
+  if (!read) return std::unexpected(read.error());
+  auto entries = decode_segment(cluster_id, segment.first, Bytes::copy_of(bytes));
+  if (entries && entries->size() == segment.last - segment.first + 1) return entries;
+  return std::unexpected(damaged_object(
+      archive, path,
+      entries ? "it has other entries than its name says" : entries.error().message));
+}
+
+Result<storage::SnapshotSummary> scan_snapshot(const Archive& archive, raft::ClusterId cluster_id,
+                                               const SnapshotObject& snapshot) {
+  return read_snapshot_with<storage::SnapshotScan>(archive, cluster_id, snapshot);
+}
+
+Result<Replay> Replay::begin(std::shared_ptr<const Archive> archive, raft::ClusterId cluster_id,
+                             const Span& span, const SnapshotObject& snapshot) {
+  auto loaded = read_snapshot_with<storage::SnapshotReader>(*archive, cluster_id, snapshot);
+  if (!loaded) return std::unexpected(loaded.error());
+  Replay replay(std::move(archive), *std::move(loaded));
+  replay.segments_ = span.segments;
+  replay.time_ = {0, snapshot.time_ms};
+  if (replay.store_.settings().has(kv::Capability::kLoggedTime))
+    replay.undated_until_ms_ = snapshot.time_ms / 1000 * 1000 + 1000;
+  return replay;
+}
+
+Result<const DatedEntry*> Replay::next_entry() {
+  while (next_entry_ == entries_.size() || entries_[next_entry_].entry.index.value() <= index()) {
+    if (next_entry_ < entries_.size()) {
+      time_of(entries_[next_entry_++]);
+    } else if (next_segment_ == segments_.size()) {
+      return nullptr;
+    } else if (const SegmentObject& segment = segments_[next_segment_++]; segment.last > index()) {
+      entries_.clear();
+      next_entry_ = 0;
+      auto entries = read_segment(*archive_, cluster_id(), segment);
+      if (!entries) return std::unexpected(entries.error());
+      entries_ = *std::move(entries);
+    }
+  }
+  return &entries_[next_entry_];
+}
+
+Interval Replay::time_of(const DatedEntry& dated) {
+  if (const auto* command = std::get_if<raft::Command>(&dated.entry.payload)) {
+    if (const std::uint64_t second = kv::time_s_of(command->payload); second != 0) {
+      second_ = second;
+      const std::uint64_t time_ms = 1000 * second;
+      const auto [from_ms, to_ms] = dated.committed;
+      clocks_differ_ms_ = std::max({clocks_differ_ms_, std::max(from_ms, time_ms) - time_ms,
+                                    time_ms - std::min(to_ms, time_ms)});
+    }
+  }
+  if (second_ != 0) return {second_ * 1000, second_ * 1000 + 1000};
+  const std::uint64_t to_ms = std::min(dated.committed.to_ms, undated_until_ms_);
+  return {std::min(dated.committed.from_ms, to_ms), to_ms};
+}
+
+Result<void> Replay::advance(const Point& point, const Observer* observer) {
+  while (store_.revision().value() < point.revision.value_or(UINT64_MAX) &&
+         index() < point.index.value_or(UINT64_MAX)) {
+    const auto next = next_entry();
+    if (!next) return std::unexpected(next.error());
+    if (*next == nullptr) break;
+    const raft::Entry& entry = (*next)->entry;
+    if (const auto* logged = std::get_if<raft::Command>(&entry.payload)) {
+      const Interval time = time_of(**next);
+      if (time.to_ms > point.time_ms.value_or(UINT64_MAX)) break;
+      const auto command = kv::command_to_apply(logged->payload, entry.term.value());
+      if (auto applied = command ? apply(*command, time, observer) : Result<void>(); !applied)
+        return applied;
+    }
+    if (const auto* members = std::get_if<raft::SharedConfiguration>(&entry.payload)) {
+      meta_.configuration = *members;
+      meta_.configuration_index = entry.index;
+    }
+    meta_.position = {entry.index, entry.term};
+    ++next_entry_;
+  }
+  return {};
+}
+
+Result<void> Replay::apply(const kv::Command& command, Interval time, const Observer* observer) {
+  const kv::Revision revision = store_.revision();
+  const Author author = observer != nullptr ? author_of(command, store_) : Author();
+  // A copy of the tree makes each write slower.
+  const kv::Tree before =
+      observer != nullptr && !keeps_last_changes(store_.settings()) ? store_.tree() : kv::Tree();
+  const kv::CommandResult result = store_.apply(command);
+  store_.release_memory(SIZE_MAX);
+  if (std::holds_alternative<kv::DigestNoted>(result)) checked_revision_ = revision.value();
+  if (const auto* judged = std::get_if<kv::DigestJudged>(&result)) {
+    if (judged->verdict == kv::DigestVerdict::kAgrees) {
+      ++agreed_digests_;
+      agreed_revision_ = checked_revision_;
+    }
+    if (judged->verdict != kv::DigestVerdict::kDiffers) return {};
+    return failure("at entry " + std::to_string(index() + 1) + " of " +
+                   archive_->store->location(cluster_folder(cluster_id())) +
+                   ", the data differs from the digest that the cluster had agreed on: the "
+                   "snapshot before it came from a server with wrong data");
+  }
+  if (store_.revision() == revision) return {};
+  time_ = time;
+  if (observer == nullptr) return {};
+  for (const kv::Change& change : last_changes(store_, before, observer->keys)) {
+    if (auto taken = observer->take(change, time, author); !taken) return taken;
+  }
+  return {};
+}
+
+}  // namespace anchor::cli::backup

@@ -1,0 +1,100 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/backup/catalog.h"
+#include "cli/backup/segment.h"
+#include "core/kv/store.h"
+#include "core/storage/snapshot_codec.h"
+
+namespace anchor::cli::backup {
+
+// These functions check that the object holds what its name says.
+Result<std::vector<DatedEntry>> read_segment(const Archive& archive, raft::ClusterId cluster_id,
+                                             const SegmentObject& segment);
+// Needs little memory, since it builds no store.
+Result<storage::SnapshotSummary> scan_snapshot(const Archive& archive, raft::ClusterId cluster_id,
+                                               const SnapshotObject& snapshot);
+
+// A place in a cluster's past. If all fields are empty, it is the newest one.
+struct Point {
+  std::optional<std::uint64_t> revision{};
+  std::optional<std::uint64_t> time_ms{};  // after the writes that are known to be earlier
+  std::optional<std::uint64_t> index{};
+};
+
+// Who has made a change.
+struct Author {
+  enum class Kind : std::uint8_t { kUser, kAnonymous, kLeaseExpiry, kServer };
+  Kind kind = Kind::kAnonymous;
+  std::string user{};
+};
+
+// Applies a span's log to one of its snapshots, with the store that servers use.
+class Replay {
+ public:
+  // Takes the changes of some keys. An error ends advance().
+  struct Observer {
+    kv::KeyRange keys;
+    std::function<Result<void>(const kv::Change&, Interval, const Author&)> take;
+  };
+
+  // Loads the snapshot, which must be one of the span's.
+  static Result<Replay> begin(std::shared_ptr<const Archive> archive, raft::ClusterId cluster_id,
+                              const Span& span, const SnapshotObject& snapshot);
+
+  // Applies entries up to the point, or to the span's end if that comes first. Fails if an object
+  // is damaged, or if the state differs from the one that the cluster had agreed on.
+  Result<void> advance(const Point& point, const Observer* observer = nullptr);
+
+  // The position is that of the last applied entry.
+  const storage::SnapshotMeta& meta() const { return meta_; }
+  raft::ClusterId cluster_id() const { return meta_.cluster_id; }
+  const kv::Store& store() const { return store_; }
+  kv::Store take_store() && { return std::move(store_); }
+  std::uint64_t index() const { return meta_.position.index.value(); }
+  // Returns when the store's revision was written.
+  Interval time() const { return time_; }
+  // Returns the number of the cluster's digests that were compared.
+  std::uint64_t agreed_digests() const { return agreed_digests_; }
+  // Returns the revision at the last of these digests; zero before the first.
+  std::uint64_t agreed_revision() const { return agreed_revision_; }
+  // Returns by how much a time in the log has missed the interval in which the agent saw it.
+  std::uint64_t clocks_differ_ms() const { return clocks_differ_ms_; }
+
+ private:
+  Replay(std::shared_ptr<const Archive> archive, storage::Snapshot snapshot)
+      : archive_(std::move(archive)),
+        meta_(std::move(snapshot.meta)),
+        store_(std::move(snapshot.store)) {}
+
+  // Returns null at the end of the span.
+  Result<const DatedEntry*> next_entry();
+  Interval time_of(const DatedEntry& dated);
+  Result<void> apply(const kv::Command& command, Interval time, const Observer* observer);
+
+  std::shared_ptr<const Archive> archive_;
+  storage::SnapshotMeta meta_;
+  kv::Store store_;
+  Interval time_;
+  std::uint64_t agreed_digests_ = 0;
+  std::uint64_t checked_revision_ = 0;  // at the last digest, on which no verdict may have followed
+  std::uint64_t agreed_revision_ = 0;
+  std::uint64_t clocks_differ_ms_ = 0;
+
+  std::vector<SegmentObject> segments_;
+  std::size_t next_segment_ = 0;
+  std::vector<DatedEntry> entries_;  // of the segment before that
+  std::size_t next_entry_ = 0;
+  // The time in the last dated command; zero before the first.
+  std::uint64_t second_ = 0;
+  // If the log is dated, commands before the first dated one are from this time or earlier.
+  std::uint64_t undated_until_ms_ = UINT64_MAX;
+};
+
+}  // namespace anchor::cli::backup

@@ -1,0 +1,228 @@
+#include "cli/backup/backup_source.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <tuple>
+#include <utility>
+
+#include <functional>
+#include "cli/backup/typed_time.h"
+#include "core/base/text.h"
+
+namespace anchor::cli::backup {
+namespace {
+
+constexpr const char* kListHint = "'anchorctl backup list' shows what can be restored";
+// The times in names are by an agent's clock, and those in the log by a leader's.
+constexpr std::uint64_t kClocksDifferMs = 60'000;
+// A running agent is a few seconds behind.
+constexpr std::uint64_t kUsualLagMs = 10'000;
+
+std::uint64_t end_ms_of(const Catalog& catalog) {
+  const std::vector<Span> spans = catalog.spans();
+  return spans.empty() ? 0 : spans.back().end.time_ms;
+}
+
+bool reaches(const Span& span, const Point& point) {
+  const SnapshotObject& first = span.snapshots.front();
+  if (point.revision)
+    return first.revision <= *point.revision && *point.revision <= span.end.revision;
+  return first.time_ms <= point.time_ms.value_or(UINT64_MAX);
+}
+
+// Returns whether another cluster's span also has the point, and is no predecessor of `chosen`.
+bool is_rival(const Span& span, const Span& chosen, const Point& point) {
+  const bool overlaps = span.end.time_ms > chosen.snapshots.front().time_ms &&
+                        chosen.end.time_ms > span.snapshots.front().time_ms;
+  const std::uint64_t wanted_ms = std::min(chosen.end.time_ms, point.time_ms.value_or(UINT64_MAX));
+  return overlaps && reaches(span, point) &&
+         (point.revision || span.end.time_ms + kClocksDifferMs >= wanted_ms);
+}
+
+bool precedes(const SnapshotObject& snapshot, const Point& point) {
+  if (point.revision) return snapshot.revision <= *point.revision;
+  return snapshot.time_ms + kClocksDifferMs <= point.time_ms.value_or(UINT64_MAX);
+}
+
+bool can_continue(const Replay& replay, const Source::Place& place, const Point& point) {
+  return replay.cluster_id() == place.catalog->cluster_id &&
+         replay.index() >= place.span.snapshots.front().index &&
+         replay.index() <= place.span.last_index &&
+         replay.store().revision().value() <= point.revision.value_or(UINT64_MAX) &&
+         replay.time().to_ms <= point.time_ms.value_or(UINT64_MAX);
+}
+
+}  // namespace
+
+Result<Point> parse_point(std::string_view text) {
+  if (parse_number(trimmed(text))) {
+    const auto revision = parse_number(trimmed(text), 1, io::kLastNumber);
+    return revision ? Result<Point>({.revision = *revision}) : std::unexpected(revision.error());
+  }
+  const auto time_ms = parse_typed_time(text, unix_now_ms());
+  return time_ms ? Result<Point>({.time_ms = *time_ms}) : std::unexpected(time_ms.error());
+}
+
+Argument SourceFlags::declare(Arguments& arguments, const char* from_kind, const char* from_help) {
+  Argument from = arguments.text("--from", from_kind, from_help, url);
+  arguments.text("--key-file", "FILE", "the key of an encrypted backup", key_file);
+  arguments.add("--cluster", "ID", "read only this cluster's backup, if the URL has several",
+                [this](const std::string& text) -> Result<void> {
+                  cluster_id = parse_cluster_id(lower_case(trimmed(text)));
+                  if (cluster_id) return {};
+                  return failure("expected 16 hexadecimal digits, as 'backup list' shows them");
+                });
+  return from;
+}
+
+Result<void> SourceFlags::check(const std::vector<Point>& points) const {
+  if (url && names_backup(*url)) return {};
+  if (!url && (key_file || cluster_id)) return failure("--key-file and --cluster need --from URL");
+  if (!url && std::ranges::any_of(points, [](const Point& p) { return p.time_ms.has_value(); }))
+    return failure("only a backup knows times; give a revision, or add --from URL");
+  return {};
+}
+
+bool names_backup(const std::string& url) {
+  std::error_code missing;
+  if (url.contains("://")) return true;
+  for (std::filesystem::directory_iterator at(url, missing), end; !missing && at != end;
+       at.increment(missing)) {
+    if (parse_cluster_id(at->path().filename().string())) return true;
+  }
+  return false;
+}
+
+std::expected<Source, Failure> Source::open(const SourceFlags& flags, const Context& context) {
+  auto archive = open_archive(flags.url.value_or(""), flags.key_file, context.options.environment);
+  if (!archive) return std::unexpected(backup_failure(archive.error()));
+  Source source(context);
+  source.archive_ = std::make_shared<const Archive>(*std::move(archive));
+  auto catalogs = read_catalogs(*source.archive_->store);
+  if (!catalogs) return std::unexpected(backup_failure(catalogs.error()));
+  std::vector<std::pair<std::uint64_t, Catalog*>> by_end;
+  for (Catalog& catalog : *catalogs) {
+    source.highest_revision_ = std::max(source.highest_revision_, catalog.highest_revision());
+    if (catalog.cluster_id == flags.cluster_id.value_or(catalog.cluster_id))
+      by_end.emplace_back(end_ms_of(catalog), &catalog);
+  }
+  std::ranges::sort(by_end);
+  for (const auto& [end_ms, catalog] : by_end) source.catalogs_.push_back(std::move(*catalog));
+  if (!by_end.empty()) return source;
+  const std::string place = source.archive_->store->location("");
+  if (!catalogs->empty()) {
+    return std::unexpected(
+        Failure{ExitCode::kNotFound, place + " has no backup of this cluster", kListHint});
+  }
+  return std::unexpected(Failure{ExitCode::kNotFound, "found no backup in " + place,
+                                 "give the URL of 'anchorctl backup run --to', without a cluster's "
+                                 "folder; 'anchorctl snapshot' reads snapshot files"});
+}
+
+void Source::prefer(raft::ClusterId cluster_id, const Point& point) {
+  const auto has_point = [&](const Catalog& catalog) {
+    return catalog.cluster_id == cluster_id &&
+           std::ranges::any_of(catalog.spans(), [&](const Span& s) { return reaches(s, point); });
+  };
+  if (std::ranges::any_of(catalogs_, has_point)) std::erase_if(catalogs_, std::not_fn(has_point));
+}
+
+std::expected<Source::Place, Failure> Source::find(const Point& point) const {
+  const auto rank = [&](const Span& span) {
+    return std::pair(std::min(span.end.time_ms, point.time_ms.value_or(UINT64_MAX)),
+                     span.snapshots.front().time_ms);
+  };
+  std::optional<Place> best;
+  for (const Catalog& catalog : catalogs_) {
+    for (Span& span : catalog.spans()) {
+      if (reaches(span, point) && (!best || rank(span) >= rank(best->span)))
+        best = {&catalog, std::move(span)};
+    }
+  }
+  if (!best) {
+    const std::string what = point.revision  ? "revision " + std::to_string(*point.revision)
+                             : point.time_ms ? "data from " + local_time_text(*point.time_ms)
+                                             : "snapshot yet";
+    return std::unexpected(Failure{ExitCode::kNotFound, "the backup has no " + what, kListHint});
+  }
+  for (const Catalog& other : catalogs_) {
+    const auto competes = [&](const Span& span) { return is_rival(span, best->span, point); };
+    if (&other == best->catalog || std::ranges::none_of(other.spans(), competes)) continue;
+    return std::unexpected(Failure{ExitCode::kUsage,
+                                   "the clusters " + hex16(best->catalog->cluster_id.value()) +
+                                       " and " + hex16(other.cluster_id.value()) +
+                                       " were backed up here at the same time",
+                                   "choose one with --cluster ID"});
+  }
+  if (const Result<void> fits = best->catalog->check_key(*archive_); !fits)
+    return std::unexpected(backup_failure(fits.error()));
+  return *std::move(best);
+}
+
+std::expected<Replay, Failure> Source::begin(const Place& place, const Point& point) const {
+  const std::vector<SnapshotObject>& snapshots = place.span.snapshots;
+  for (std::size_t at = snapshots.size() - 1;; --at) {
+    if (at > 0 && !precedes(snapshots[at], point)) continue;
+    auto replay = Replay::begin(archive_, place.catalog->cluster_id, place.span, snapshots[at]);
+    if (replay) return *std::move(replay);
+    if (at == 0) return std::unexpected(backup_failure(replay.error()));
+    print_warning(replay.error().message + "; using an earlier snapshot", *context_);
+  }
+}
+
+void Source::warn_of_missing_data(const Place& place, const Point& point) const {
+  if (point.revision) return;
+  const Span& span = place.span;
+
+  const std::optional<ClaimObject>& claim = place.catalog->claim;
+  const bool had_more = span.end.revision < place.catalog->highest_revision() ||
+                        (claim && claim->last > span.last_index);
+  if (had_more ? point.time_ms.value_or(UINT64_MAX) > span.end.time_ms
+               : point.time_ms > span.end.time_ms + kUsualLagMs) {
+    print_warning("writes after " + local_time_text(span.end.time_ms) +
+                      " are not included, because the backup has a gap or its end there",
+                  *context_);
+    for (const std::string& missing : place.catalog->missing()) print_warning(missing, *context_);
+  }
+  for (const Catalog& other : catalogs_) {
+    if (!other.snapshots.empty() || other.segments.empty()) continue;
+    print_warning("the backup of cluster " + hex16(other.cluster_id.value()) +
+                      " is not used, because it has no snapshot",
+                  *context_);
+  }
+}
+
+std::expected<Replay, Failure> Source::replay_to(const Point& point,
+                                                 std::optional<Replay> earlier) const {
+  const auto place = find(point);
+  if (!place) return std::unexpected(place.error());
+  if (earlier && !can_continue(*earlier, *place, point)) earlier.reset();
+  auto replay = earlier ? *std::move(earlier) : begin(*place, point);
+  if (!replay) return replay;
+  if (const Result<void> advanced = replay->advance(point); !advanced) {
+    return std::unexpected(Failure{ExitCode::kLocalFile, advanced.error().message,
+                                   "the log could be read up to " + describe_state(*replay) +
+                                       "; 'anchorctl backup verify' checks all objects"});
+  }
+  if (point.revision && replay->store().revision().value() != *point.revision) {
+    return std::unexpected(Failure{ExitCode::kNotFound,
+                                   "the backup has no revision " + std::to_string(*point.revision),
+                                   kListHint});
+  }
+  warn_of_missing_data(*place, point);
+  if (point.time_ms && replay->clocks_differ_ms() > kUsualLagMs) {
+    print_warning(
+        "a leader's clock and the agent's differed by " +
+            std::to_string(replay->clocks_differ_ms() / 1000) +
+            " s, so the time may select the wrong revision; 'anchorctl history' finds one",
+        *context_);
+  }
+  return replay;
+}
+
+std::string describe_state(const Replay& replay) {
+  return "revision " + std::to_string(replay.store().revision().value()) + " of cluster " +
+         hex16(replay.cluster_id().value()) + " (written " + interval_text(replay.time()) + ")";
+}
+
+}  // namespace anchor::cli::backup

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cli/backup/catalog.h"
+
+namespace anchor::cli::backup {
+
+struct Verification {
+  std::uint64_t entries = 0;
+  // Comparisons with the digests that the cluster had agreed on, and with later snapshots.
+  std::uint64_t digests = 0;
+  std::uint64_t revision = 0;           // the highest that was reached
+  std::uint64_t compared_revision = 0;  // the highest that a digest has confirmed
+  // Each names an object that is missing or damaged.
+  std::vector<std::string> problems{};
+};
+
+// Reads every object of a cluster, and replays each span. If objects expire meanwhile, it begins
+// again and updates `catalog`.
+Verification verify(const std::shared_ptr<const Archive>& archive, Catalog& catalog);
+
+}  // namespace anchor::cli::backup

@@ -1,0 +1,194 @@
+#include "cli/backup/catalog.h"
+
+#include <algorithm>
+#include <set>
+#include <sstream>
+#include "core/base/crc32c.h"
+
+namespace anchor::cli::backup {
+namespace {
+
+// Returns no names if the object is damaged. No snapshot expires then.
+Result<std::vector<std::string>> read_kept(ObjectStore& store, const std::string& path) {
+  constexpr std::size_t kMostBytes = 16 << 20;
+  std::string text;
+  const Result<void> read = store.read(path, [&](std::string_view bytes) -> Result<void> {
+    text += bytes;
+    return text.size() <= kMostBytes ? Result<void>()
+                                     : failure(store.location(path) + " is too large");
+  });
+  if (!read) return std::unexpected(read.error());
+  std::vector<std::string> names;
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) names.push_back(line);
+  if (!names.empty()) names.pop_back();
+  return kept_text(names) == text ? names : std::vector<std::string>();
+}
+
+Result<void> set_expired_apart(ObjectStore& store, Catalog& catalog) {
+  const auto marks = list_objects<KeptObject>(store, catalog.path(kKeptFolder));
+  if (!marks) return std::unexpected(marks.error());
+  if (marks->empty()) return {};
+  auto kept = read_kept(store, catalog.path(marks->back().name()));
+  if (!kept) return std::unexpected(kept.error());
+  catalog.expired_index = marks->back().index;
+  const auto expires = [&](const auto& object, bool expired) {
+    if (expired) catalog.expired.push_back(object.name());
+    return expired;
+  };
+  std::erase_if(catalog.segments, [&](const SegmentObject& segment) {
+    return expires(segment, segment.last <= catalog.expired_index);
+  });
+  if (kept->empty()) return {};
+  catalog.kept = *std::move(kept);
+  std::erase_if(catalog.snapshots, [&](const SnapshotObject& snapshot) {
+    return expires(snapshot, snapshot.index < catalog.expired_index &&
+                                 std::ranges::count(catalog.kept, snapshot.name()) == 0);
+  });
+  for (const KeptObject& mark : *marks) expires(mark, mark.index < catalog.expired_index);
+  return {};
+}
+
+std::string missing_entries(std::uint64_t first, std::uint64_t last) {
+  const std::string name = SegmentObject{.first = first}.name();
+  return name.substr(0, name.find('-')) + "-* is missing: entries " + std::to_string(first) +
+         " to " + std::to_string(last) + " of the log";
+}
+
+void extend(Reached& end, const Reached& other) {
+  end = {std::max(end.revision, other.revision), std::max(end.time_ms, other.time_ms)};
+}
+
+}  // namespace
+
+std::string kept_text(const std::vector<std::string>& names) {
+  std::string text;
+  for (const std::string& name : names) text += name + "\n";
+  return text + "crc32c " + std::to_string(crc32c(as_bytes(text))) + "\n";
+}
+
+std::uint64_t Span::size_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const SnapshotObject& snapshot : snapshots) bytes += snapshot.size_bytes;
+  for (const SegmentObject& segment : segments) bytes += segment.size_bytes;
+  return bytes;
+}
+
+std::vector<Span> Catalog::spans() const {
+  std::vector<Span> spans;
+  auto next = segments.begin();
+  for (const SnapshotObject& snapshot : snapshots) {
+    if (spans.empty() || snapshot.index > spans.back().last_index)
+      spans.push_back({.last_index = snapshot.index});
+    Span& span = spans.back();
+    span.snapshots.push_back(snapshot);
+    extend(span.end, {snapshot.revision, snapshot.time_ms});
+    // The log between an old snapshot and `expired_index` is gone, or goes soon.
+    if (snapshot.index < expired_index) continue;
+    for (; next != segments.end() && next->first <= span.last_index + 1; ++next) {
+      if (next->last <= span.last_index) continue;
+      span.segments.push_back(*next);
+      span.last_index = next->last;
+      extend(span.end, next->reached);
+    }
+  }
+  // Without writes, only the claim says that time has passed.
+  if (claim && !spans.empty() && std::max(claim->last, claim->snapshot) <= spans.back().last_index)
+    extend(spans.back().end, {.time_ms = claim->time_ms});
+  return spans;
+}
+
+std::vector<std::string> Catalog::missing() const {
+  std::vector<std::string> found;
+  std::set<std::uint64_t> needed_snapshots;
+  std::uint64_t covered = expired_index;
+  for (const SegmentObject& segment : segments) {
+    if (segment.first > covered + 1 && !segment.after_gap) {
+      found.push_back(covered > 0 ? missing_entries(covered + 1, segment.first - 1)
+                                  : "the objects before " + segment.name() + " are missing");
+    }
+    covered = std::max(covered, segment.last);
+    needed_snapshots.insert(segment.snapshot);
+  }
+  if (claim) {
+    if (claim->last > covered) found.push_back(missing_entries(covered + 1, claim->last));
+    needed_snapshots.insert(claim->snapshot);
+  }
+  for (const SnapshotObject& snapshot : snapshots) needed_snapshots.erase(snapshot.index);
+  for (const std::uint64_t index : needed_snapshots) {
+    const std::string name = SnapshotObject{.index = index}.name();
+    if (index > expired_index) found.push_back(name.substr(0, name.find('-')) + "-* is missing");
+  }
+  for (const std::string& name : kept) {
+    if (std::ranges::count(snapshots, name, &SnapshotObject::name) == 0)
+      found.push_back(name + " is missing");
+  }
+  if (expired_index > 0 && kept.empty())
+    found.push_back(KeptObject{expired_index}.name() + " is damaged");
+  return found;
+}
+
+std::uint64_t Catalog::highest_revision() const {
+  std::uint64_t highest = 0;
+  for (const SnapshotObject& snapshot : snapshots) highest = std::max(highest, snapshot.revision);
+  for (const SegmentObject& segment : segments)
+    highest = std::max(highest, segment.highest_revision);
+  return highest;
+}
+
+Result<void> Catalog::check_key(const Archive& archive) const {
+  std::set<std::string> others;
+  for (const SnapshotObject& snapshot : snapshots) others.insert(snapshot.suffix);
+  for (const SegmentObject& segment : segments) others.insert(segment.suffix);
+  others.erase(archive.suffix());
+  if (others.empty()) return {};
+  const std::string backup = "the backup in " + archive.store->location(path(""));
+  if (!archive.key) return failure(backup + " is encrypted; give its key with --key-file");
+  const std::size_t dash = others.begin()->find('-');
+  if (dash == std::string::npos)
+    return failure(backup + " is not encrypted; omit --key-file, or use another URL");
+  return failure(backup + " is encrypted with the key " + others.begin()->substr(dash + 1) +
+                 ", but --key-file has the key " + archive.key->id);
+}
+
+// An agent may work meanwhile. In this order, whatever an object refers to is listed after it.
+Result<Catalog> read_catalog(ObjectStore& store, raft::ClusterId cluster_id) {
+  Catalog catalog{cluster_id};
+  const auto claims = list_objects<ClaimObject>(store, catalog.path(kClaimFolder));
+  if (!claims) return std::unexpected(claims.error());
+  if (!claims->empty()) catalog.claim = claims->back();
+  auto segments = list_objects<SegmentObject>(store, catalog.path(kLogFolder));
+  if (!segments) return std::unexpected(segments.error());
+  catalog.segments = *std::move(segments);
+  auto snapshots = list_objects<SnapshotObject>(store, catalog.path(kSnapshotFolder));
+  if (!snapshots) return std::unexpected(snapshots.error());
+  catalog.snapshots = *std::move(snapshots);
+  if (auto done = set_expired_apart(store, catalog); !done) return std::unexpected(done.error());
+  return catalog;
+}
+
+Result<std::vector<Catalog>> read_catalogs(ObjectStore& store) {
+  auto folders = store.list("");
+  if (!folders) return std::unexpected(folders.error());
+  std::ranges::sort(*folders, {}, &Listed::name);
+  std::vector<Catalog> catalogs;
+  for (const Listed& folder : *folders) {
+    const auto id = parse_cluster_id(folder.name.substr(0, folder.name.size() - 1));
+    if (!id || !folder.name.ends_with('/')) continue;
+    const auto layouts = store.list(folder.name);
+    if (!layouts) return std::unexpected(layouts.error());
+    for (const Listed& layout : *layouts) {
+      if (layout.name.starts_with('v') && layout.name.ends_with('/') &&
+          layout.name != kLayoutFolder) {
+        return failure(store.location(folder.name + layout.name) +
+                       " has the layout of a later version; use a newer anchorctl");
+      }
+    }
+    auto catalog = read_catalog(store, *id);
+    if (!catalog) return std::unexpected(catalog.error());
+    catalogs.push_back(*std::move(catalog));
+  }
+  return catalogs;
+}
+
+}  // namespace anchor::cli::backup

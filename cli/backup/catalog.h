@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/backup/object_codec.h"
+#include "cli/backup/object_names.h"
+
+namespace anchor::cli::backup {
+
+// A snapshot, and the log that follows it without a gap. Each of its revisions can be restored.
+struct Span {
+  std::vector<SnapshotObject> snapshots{};  // ascending; at least one
+  std::vector<SegmentObject> segments{};    // ascending; they may overlap
+  std::uint64_t last_index = 0;
+  Reached end{};
+
+  std::uint64_t size_bytes() const;
+};
+
+// The objects of one cluster's backup. Those that have expired are set apart.
+struct Catalog {
+  raft::ClusterId cluster_id;
+  std::vector<SnapshotObject> snapshots{};
+  std::vector<SegmentObject> segments{};
+  std::optional<ClaimObject> claim{};
+  // The newest KeptObject, and its lines.
+  std::uint64_t expired_index = 0;
+  std::vector<std::string> kept{};
+  // The names of the objects that wait to be removed.
+  std::vector<std::string> expired{};
+
+  // Returns an object's name in the store.
+  std::string path(const std::string& name) const { return cluster_folder(cluster_id) + name; }
+  // Returns the spans, the oldest first.
+  std::vector<Span> spans() const;
+  // Describes the objects that other objects prove to have existed, and that have not expired.
+  std::vector<std::string> missing() const;
+  // Returns the highest revision that the cluster is known to have had.
+  std::uint64_t highest_revision() const;
+  // Returns an error if the archive's key, or its lack of one, does not fit all objects.
+  Result<void> check_key(const Archive& archive) const;
+};
+
+// Returns the content of a KeptObject.
+std::string kept_text(const std::vector<std::string>& names);
+
+Result<Catalog> read_catalog(ObjectStore& store, raft::ClusterId cluster_id);
+// Returns the catalogs of all clusters. Fails if one of them has a layout of a later version.
+Result<std::vector<Catalog>> read_catalogs(ObjectStore& store);
+
+}  // namespace anchor::cli::backup

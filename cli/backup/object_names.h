@@ -1,0 +1,97 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <algorithm>
+#include <vector>
+#include "cli/backup/object_store.h"
+#include "core/raft/raft_types.h"
+
+// The objects of a backup. Their names hold all that is needed to choose among them, so a listing
+// describes a backup (docs/reference/data-format.md). Times are Unix times by the agent's clock.
+namespace anchor::cli::backup {
+
+inline constexpr std::string_view kLayoutFolder = "v1/";
+inline constexpr const char* kSnapshotFolder = "snapshots/";
+inline constexpr const char* kLogFolder = "log/";
+inline constexpr const char* kKeptFolder = "kept/";
+inline constexpr const char* kClaimFolder = "agent/";
+
+// Returns the folder that holds the four above.
+std::string cluster_folder(raft::ClusterId id);
+// Parses 16 hexadecimal digits.
+std::optional<raft::ClusterId> parse_cluster_id(std::string_view text);
+
+// In these types, name() is relative to the cluster's folder, and parse() takes an object of the
+// type's own folder. It returns nullopt for any other file.
+
+struct SnapshotObject {
+  std::uint64_t index = 0;
+  std::uint64_t revision = 0;
+  std::uint64_t time_ms = 0;  // it has no later write
+  std::string suffix{};
+  std::uint64_t size_bytes = 0;
+
+  std::string name() const;
+  static std::optional<SnapshotObject> parse(const Listed& listed);
+};
+
+// The state of a cluster at a moment when the agent had read all of its log.
+struct Reached {
+  std::uint64_t revision = 0;
+  std::uint64_t time_ms = 0;  // all earlier writes are included
+};
+
+// Consecutive entries of the log.
+struct SegmentObject {
+  std::uint64_t first = 0;
+  std::uint64_t last = 0;
+  bool after_gap = false;              // the entry before `first` was never stored
+  std::uint64_t snapshot = 0;          // the index of the newest snapshot so far; zero if none
+  std::uint64_t highest_revision = 0;  // of the cluster, which may have been ahead
+  Reached reached{};                   // by this segment or an earlier one
+  std::string suffix{};
+  std::uint64_t size_bytes = 0;
+
+  std::string name() const;
+  static std::optional<SegmentObject> parse(const Listed& listed);
+};
+
+// Says that the log up to a snapshot has expired. Its lines name the snapshots up to there that
+// remain, including that one.
+struct KeptObject {
+  std::uint64_t index = 0;
+
+  std::string name() const;
+  static std::optional<KeptObject> parse(const Listed& listed);
+};
+
+// An empty object. The one with the highest name says which agent works, and how far it has come.
+struct ClaimObject {
+  std::uint64_t number = 0;
+  std::uint64_t agent = 0;
+  std::uint64_t last = 0;      // the last entry in a segment; zero if none
+  std::uint64_t snapshot = 0;  // as in a segment
+  std::uint64_t time_ms = 0;   // all earlier writes can be restored; zero if unknown
+
+  std::string name() const;
+  static std::optional<ClaimObject> parse(const Listed& listed);
+};
+
+// Returns the objects of a folder, in the order of their names.
+template <typename Object>
+Result<std::vector<Object>> list_objects(ObjectStore& store, const std::string& folder) {
+  auto all = store.list(folder);
+  if (!all) return std::unexpected(all.error());
+  std::ranges::sort(*all, {}, &Listed::name);
+  std::vector<Object> objects;
+  for (const Listed& listed : *all) {
+    if (auto object = Object::parse(listed)) objects.push_back(*std::move(object));
+  }
+  return objects;
+}
+
+}  // namespace anchor::cli::backup

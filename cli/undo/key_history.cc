@@ -1,0 +1,166 @@
+#include "cli/undo/key_history.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cli/backup/typed_time.h"
+#include "cli/http/resuming_watch.h"
+#include "core/base/text.h"
+
+namespace anchor::cli::undo {
+namespace {
+
+std::expected<HistoryEntry, Failure> entry_of_event(const std::string& type, const Json& change) {
+  if (type == "put") {
+    auto version = Version::of(change);
+    if (!version) return std::unexpected(version.error());
+    return HistoryEntry{*std::move(version)};
+  }
+  auto key = bytes_in(change, "key", "key_encoding");
+  if (!key) return std::unexpected(key.error());
+  return HistoryEntry{{.key = *std::move(key), .revision = number_in(change, "mod_revision")},
+                      true};
+}
+
+Failure after_newest(std::uint64_t revision) {
+  return {.cause = "--rev begins after the newest revision, which is " + std::to_string(revision)};
+}
+
+// Replays the spans of one cluster.
+class BackupHistory {
+ public:
+  BackupHistory(const backup::Source& source, const Selection& selection, const Period& period,
+                const TakeEntry& take)
+      : source_(source), selection_(selection), period_(period), take_(take) {}
+
+  // Returns whether the span has changes after the beginning of the period.
+  bool concerns(const backup::Span& span) const {
+    if (!period_.from) return true;
+    return period_.from->revision ? span.end.revision >= *period_.from->revision
+                                  : span.end.time_ms >= period_.from->time_ms.value_or(0);
+  }
+
+  std::expected<void, Failure> replay(const backup::Source::Place& place) {
+    const backup::Point from = period_.from.value_or(backup::Point{.revision = 0});
+    auto replay = source_.begin(place, from);
+    if (!replay) return std::unexpected(replay.error());
+    const backup::Replay::Observer observer{selection_.range(),
+                                            std::bind_front(&BackupHistory::take_change, this)};
+    Result<void> advanced = replay->advance(from);
+    if (advanced) {
+      const kv::ItemRef first =
+          selection_.prefix ? kv::ItemRef() : replay->store().find(selection_.key);
+      if (first && first->mod_revision() > shown_) take_({Version::of(*first)});
+      advanced = replay->advance(period_.to, &observer);
+    }
+    shown_ = replay->store().revision();
+    if (advanced) return {};
+    return std::unexpected(backup::backup_failure(advanced.error()));
+  }
+
+ private:
+  Result<void> take_change(const kv::Change& change, backup::Interval time,
+                           const backup::Author& author) const {
+    take_({change.after
+               ? Version::of(*change.after)
+               : Version{.key = std::string(change.key()), .revision = change.revision.value()},
+           !change.after, time, author});
+    return {};
+  }
+
+  const backup::Source& source_;
+  const Selection& selection_;
+  const Period& period_;
+  const TakeEntry& take_;
+  kv::Revision shown_;
+};
+
+}  // namespace
+
+Result<Period> parse_period(std::string_view text) {
+  const std::size_t dots = text.find("..");
+  const std::string_view from = trimmed(text.substr(0, dots));
+  const std::string_view to = dots == std::string_view::npos ? "" : trimmed(text.substr(dots + 2));
+  if (from.empty() && to.empty()) return failure("expected A..B, such as 40..52");
+  const auto first = from.empty() ? backup::Point() : backup::parse_point(from);
+  const auto last = to.empty() ? backup::Point() : backup::parse_point(to);
+  if (!first || !last) return std::unexpected(first ? last.error() : first.error());
+  return Period{from.empty() ? std::nullopt : std::optional(*first), *last};
+}
+
+std::expected<void, Failure> history_in_cluster(const Selection& selection, const Period& period,
+                                                const Context& context, const TakeEntry& take) {
+  // Finds the last revision, or checks that it exists.
+  auto last = keys_in_cluster(context.client, {selection.key, false}, period.to.revision);
+  if (!last) return std::unexpected(last.error());
+  if (period.from && period.from->revision > last->revision)
+    return std::unexpected(after_newest(last->revision));
+  bool shows_first = !selection.prefix;
+  const auto take_event = [&](const std::string& type, const Json& change) -> WatchGoesOn {
+    const auto before = change.find("prev");
+    if (std::exchange(shows_first, false) && before != change.end() && before->is_object()) {
+      const auto entry = entry_of_event("put", *before);
+      if (entry) take(*entry);
+    }
+    const auto entry = entry_of_event(type, change);
+    if (!entry) return std::unexpected(entry.error());
+    take(*entry);
+    return true;
+  };
+  auto followed = follow_changes(context.client,
+                                 {.key = selection.key,
+                                  .prefix = selection.prefix,
+                                  .previous = shows_first,
+                                  .from = period.from ? period.from->revision.value_or(0) + 1 : 0,
+                                  .to = last->revision},
+                                 take_event);
+  if (!followed && followed.error().server_code == "compacted")
+    followed.error().hint = "give a later revision with --rev, or read a backup with --from URL";
+  if (!followed || !shows_first) return followed;
+  const auto unchanged = last->next();
+  if (!unchanged) return std::unexpected(unchanged.error());
+  if (*unchanged) take({**unchanged});
+  return {};
+}
+
+std::expected<void, Failure> history_in_backup(const backup::Source& source,
+                                               const Selection& selection, const Period& period,
+                                               const Context& context, const TakeEntry& take) {
+  const auto last = source.find(period.to);
+  if (!last) return std::unexpected(last.error());
+  if (period.from && period.from->revision > last->span.end.revision)
+    return std::unexpected(after_newest(last->span.end.revision));
+  source.warn_of_missing_data(*last, period.to);
+  BackupHistory history(source, selection, period, take);
+  std::optional<backup::Reached> previous;
+  for (backup::Span& span : last->catalog->spans()) {
+    if (span.last_index > last->span.last_index) break;
+    // An old snapshot without a log has no changes.
+    const bool is_last = span.last_index == last->span.last_index;
+    if (!is_last && (span.segments.empty() || !history.concerns(span))) continue;
+    const backup::SnapshotObject& first = span.snapshots.front();
+    if (previous) {
+      print_warning("the backup lacks the changes after revision " +
+                        std::to_string(previous->revision) + " up to " +
+                        std::to_string(first.revision),
+                    context);
+    } else {
+      const std::string beginning = "the log of cluster " +
+                                    hex16(last->catalog->cluster_id.value()) +
+                                    " is read from revision " + std::to_string(first.revision) +
+                                    " on, at " + backup::local_time_text(first.time_ms);
+      if (!period.from) {
+        print_note(beginning, context);
+      } else if (period.from->revision.value_or(UINT64_MAX) < first.revision ||
+                 period.from->time_ms.value_or(UINT64_MAX) < first.time_ms) {
+        print_warning(beginning + "; the backup lacks the changes before", context);
+      }
+    }
+    previous = span.end;
+    if (auto replayed = history.replay({last->catalog, std::move(span)}); !replayed)
+      return replayed;
+  }
+  return {};
+}
+
+}  // namespace anchor::cli::undo

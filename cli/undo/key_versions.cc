@@ -1,0 +1,147 @@
+#include "cli/undo/key_versions.h"
+
+#include <memory>
+#include <utility>
+
+#include "cli/http/key_calls.h"
+#include "io/http/json_bytes.h"
+
+namespace anchor::cli::undo {
+namespace {
+
+class PagedVersions {
+ public:
+  PagedVersions(Client& client, KeyPages::Query query) : pages_(client, std::move(query)) {}
+
+  // Returns false after the last page.
+  std::expected<bool, Failure> turn_page() {
+    auto page = pages_.next();
+    if (!page) return std::unexpected(page.error());
+    if (!*page) return false;
+    page_ = **std::move(page);
+    at_ = 0;
+    return true;
+  }
+  std::uint64_t revision() const { return number_in(page_, "revision"); }
+
+  std::expected<std::optional<Version>, Failure> next() {
+    while (at_ == list_in(page_, "kvs").size()) {
+      const auto turned = turn_page();
+      if (!turned) return std::unexpected(turned.error());
+      if (!*turned) return std::nullopt;
+    }
+    return Version::of(list_in(page_, "kvs")[at_++]);
+  }
+
+ private:
+  KeyPages pages_;
+  Json page_;
+  std::size_t at_ = 0;
+};
+
+struct StoredVersions {
+  kv::RangeView view;
+  kv::RangeView::Reader reader{view};
+};
+
+}  // namespace
+
+Version Version::of(const kv::Item& item) {
+  return {std::string(item.key()), std::string(as_text(item.value())), item.mod_revision().value(),
+          item.lease().value()};
+}
+
+std::expected<Version, Failure> Version::of(const Json& item) {
+  auto key = bytes_in(item, "key", "key_encoding");
+  auto value = bytes_in(item, "value", "encoding");
+  if (!key || !value) return std::unexpected(foreign_reply("key"));
+  return Version{*std::move(key), *std::move(value), number_in(item, "mod_revision"),
+                 number_in(item, "lease")};
+}
+
+Json Version::json() const {
+  Json fields;
+  io::put_bytes(fields, "value", "encoding", value);
+  fields["mod_revision"] = revision;
+  fields["lease"] = lease;
+  return fields;
+}
+
+std::expected<KeysAt, Failure> keys_in_cluster(Client& client, const Selection& selection,
+                                               std::optional<std::uint64_t> revision) {
+  const auto pages =
+      std::make_shared<PagedVersions>(client, KeyPages::Query{.prefix = selection.key,
+                                                              .exact = !selection.prefix,
+                                                              .read = {.revision = revision}});
+  if (auto first = pages->turn_page(); !first) {
+    if (first.error().server_code == "compacted")
+      first.error().hint = "a backup may still have this revision: add --from URL";
+    return std::unexpected(first.error());
+  }
+  return KeysAt{revision.value_or(pages->revision()), [pages] { return pages->next(); }};
+}
+
+KeysAt keys_in_store(const kv::Store& store, const Selection& selection) {
+  const auto keys = std::make_shared<StoredVersions>(store.view(selection.range()));
+  return {store.revision().value(), [keys]() -> std::optional<Version> {
+            if (!keys->reader.peek()) return std::nullopt;
+            return Version::of(*keys->reader.next());
+          }};
+}
+
+Json Difference::json() const {
+  Json fields{{"type", !before ? "created" : !after ? "deleted" : "changed"}};
+  io::put_bytes(fields, "key", "key_encoding", key());
+  fields["before"] = before ? before->json() : Json();
+  fields["after"] = after ? after->json() : Json();
+  return fields;
+}
+
+void Difference::print(const Context& context) const {
+  const bool leases_differ = before && after && before->lease != after->lease;
+  const auto print_line = [&](const char* sign, const Version& version, Color color) {
+    std::string line = sign + cell_text(version.key, context.console) + "  " +
+                       cell_text(version.value, context.console);
+    if (leases_differ) line += "  (lease " + std::to_string(version.lease) + ")";
+    print_table({{{line, color}}}, context);
+  };
+  if (before) print_line("- ", *before, Color::kRed);
+  if (after) print_line("+ ", *after, Color::kGreen);
+}
+
+std::expected<void, Failure> for_each_difference(const KeysAt& before, const KeysAt& after,
+                                                 const TakeDifference& take) {
+  auto left = before.next();
+  auto right = after.next();
+  while (left && right && (*left || *right)) {
+    const int order = !*left ? 1 : !*right ? -1 : (*left)->key.compare((*right)->key);
+    Difference pair;
+    if (order <= 0) pair.before = *std::exchange(left, before.next());
+    if (order >= 0) pair.after = *std::exchange(right, after.next());
+    const bool same = pair.before && pair.after && pair.before->value == pair.after->value &&
+                      pair.before->lease == pair.after->lease;
+    if (same) continue;
+    if (auto taken = take(std::move(pair)); !taken) return taken;
+  }
+  if (left && right) return {};
+  return std::unexpected(left ? right.error() : left.error());
+}
+
+JsonListPrinter::JsonListPrinter(const Context& context, Json fields, const char* list_name)
+    : context_(context) {
+  fields[list_name] = Json::array();
+  beginning_ = fields.dump();
+  beginning_.resize(beginning_.size() - std::string_view("]}").size());
+}
+
+void JsonListPrinter::add(const Json& element) {
+  if (context_.options.format != OutputFormat::kJson) return;
+  write_json_text((beginning_.empty() ? "," : std::exchange(beginning_, {})) + element.dump(),
+                  context_.console);
+}
+
+void JsonListPrinter::finish() {
+  if (context_.options.format == OutputFormat::kJson) context_.console.out << beginning_ << "]}\n";
+}
+
+}  // namespace anchor::cli::undo

@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "cli/http/answer.h"
+#include "cli/http/client.h"
+#include "cli/output.h"
+#include "core/kv/store.h"
+
+// The keys at one revision, from a cluster or from a store, and how two such sets differ.
+namespace anchor::cli::undo {
+
+struct Selection {
+  std::string key{};
+  bool prefix = true;  // all keys that begin with `key`
+
+  kv::KeyRange range() const {
+    return prefix ? kv::KeyRange::of_prefix(key) : kv::KeyRange::of_key(key);
+  }
+};
+
+struct Version {
+  std::string key{};
+  std::string value{};
+  std::uint64_t revision = 0;
+  std::uint64_t lease = 0;
+
+  static Version of(const kv::Item& item);
+  // Reads a key-value of the HTTP API.
+  static std::expected<Version, Failure> of(const Json& item);
+  // Returns the fields besides the key, as the HTTP API names them.
+  Json json() const;
+};
+
+struct KeysAt {
+  std::uint64_t revision = 0;
+  // Returns the keys in ascending order, and then nullopt.
+  std::function<std::expected<std::optional<Version>, Failure>()> next{};
+};
+
+// Reads page by page, at the present if `revision` is nullopt. The client must outlive the result.
+std::expected<KeysAt, Failure> keys_in_cluster(Client& client, const Selection& selection,
+                                               std::optional<std::uint64_t> revision);
+KeysAt keys_in_store(const kv::Store& store, const Selection& selection);
+
+// A key whose value or lease differs. One of the two may be missing.
+struct Difference {
+  std::optional<Version> before{};
+  std::optional<Version> after{};
+
+  const std::string& key() const { return before ? before->key : after.value().key; }
+  Json json() const;
+  // Prints a line with '-' for `before`, and one with '+' for `after`.
+  void print(const Context& context) const;
+};
+
+// Passes the differences to `take` in the order of their keys.
+using TakeDifference = std::function<std::expected<void, Failure>(Difference)>;
+std::expected<void, Failure> for_each_difference(const KeysAt& before, const KeysAt& after,
+                                                 const TakeDifference& take);
+
+// Prints a JSON object whose last field is a list of any length.
+class JsonListPrinter {
+ public:
+  // Prints nothing unless the output format is JSON. `context` must outlive this object.
+  JsonListPrinter(const Context& context, Json fields, const char* list_name);
+
+  void add(const Json& element);
+  void finish();
+
+ private:
+  const Context& context_;
+  std::string beginning_;  // until it is printed
+};
+
+}  // namespace anchor::cli::undo

@@ -1,0 +1,201 @@
+#include <utility>
+
+#include "cli/backup/typed_time.h"
+#include "cli/undo/key_history.h"
+#include "cli/verbs/verbs.h"
+#include "core/base/text.h"
+
+namespace anchor::cli {
+namespace {
+
+constexpr const char* kPastUrlHelp =
+    "read this backup instead of the cluster's history; revisions may then be times";
+
+Argument declare_period(Arguments& arguments, const char* help, undo::Period& period) {
+  return arguments.add("--rev", "A..B", help, [&period](const std::string& text) -> Result<void> {
+    const auto parsed = undo::parse_period(text);
+    if (!parsed) return std::unexpected(parsed.error());
+    period = *parsed;
+    return {};
+  });
+}
+
+const char* author_kind(const backup::Author& author) {
+  switch (author.kind) {
+    case backup::Author::Kind::kUser:
+      return "user";
+    case backup::Author::Kind::kLeaseExpiry:
+      return "lease-expiry";
+    case backup::Author::Kind::kServer:
+      return "server";
+    case backup::Author::Kind::kAnonymous:
+      break;
+  }
+  return "anonymous";
+}
+
+Json history_json(const undo::HistoryEntry& entry) {
+  Json json{{"type", entry.deleted ? "delete" : "put"}};
+  io::put_bytes(json, "key", "key_encoding", entry.version.key);
+  json.update(entry.deleted ? Json{{"mod_revision", entry.version.revision}}
+                            : entry.version.json());
+  if (entry.time) json["time"] = backup::interval_text(*entry.time);
+  if (entry.author) json["by"] = author_kind(*entry.author);
+  if (entry.author && !entry.author->user.empty()) json["user"] = entry.author->user;
+  return json;
+}
+
+// Returns the columns of a change's time and author.
+std::string origin_text(const undo::HistoryEntry& entry) {
+  if (!entry.time || !entry.author) return "-  -  ";
+  const std::string& user = entry.author->user;
+  return backup::interval_text(*entry.time) + "  " +
+         (user.empty() ? "(" + std::string(author_kind(*entry.author)) + ")" : printable(user)) +
+         "  ";
+}
+
+class HistoryVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {
+        "history", "show the changes of a key, or of all keys with a prefix",
+        "anchorctl history config/port              as far back as the cluster's history\n"
+        "anchorctl history app/ --prefix --from /var/backups/anchor     also when, and by whom\n"
+        "anchorctl history app/ --prefix --from s3://bucket/anchor --rev '14:00..14:30'"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.text("key", "KEY", "the key, or the prefix", selection_.key).required();
+    arguments.flag("--prefix", "all keys that begin with KEY", selection_.prefix);
+    declare_period(arguments, "only the changes after A, up to B; either may be left out", period_);
+    source_.declare(arguments, "URL", kPastUrlHelp);
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    if (selection_.key.empty() && !selection_.prefix) return failure("the key is empty");
+    const backup::Point from = period_.from.value_or(backup::Point());
+    if ((period_.to.revision && from.revision > period_.to.revision) ||
+        (period_.to.time_ms && from.time_ms > period_.to.time_ms)) {
+      return failure("--rev: A is later than B");
+    }
+    return source_.check({from, period_.to});
+  }
+  bool asks_servers() const override { return !source_.url; }
+  ExitCode run(const Context& context) const override;
+
+ private:
+  undo::Selection selection_{.prefix = false};
+  undo::Period period_;
+  backup::SourceFlags source_;
+};
+
+ExitCode HistoryVerb::run(const Context& context) const {
+  undo::JsonListPrinter list(context, Json::object(), "changes");
+  std::uint64_t count = 0;
+  const undo::TakeEntry print = [&](const undo::HistoryEntry& entry) {
+    ++count;
+    if (context.options.format == OutputFormat::kJson) return list.add(history_json(entry));
+    const undo::Version& version = entry.version;
+    context.console.out << version.revision << "  " << (source_.url ? origin_text(entry) : "")
+                        << (entry.deleted ? "delete  " : "put  ")
+                        << cell_text(version.key, context.console)
+                        << (entry.deleted ? "" : "  " + cell_text(version.value, context.console))
+                        << "\n";
+  };
+  std::expected<void, Failure> shown;
+  if (!source_.url) {
+    shown = undo::history_in_cluster(selection_, period_, context, print);
+  } else if (const auto source = backup::Source::open(source_, context)) {
+    shown = undo::history_in_backup(*source, selection_, period_, context, print);
+  } else {
+    shown = std::unexpected(source.error());
+  }
+  if (!shown) return report(shown.error(), context);
+  list.finish();
+  if (count > 0) return ExitCode::kOk;
+  return report(Failure{ExitCode::kNotFound, "found no changes of " + in_quotes(selection_.key),
+                        !selection_.prefix ? "for all keys that begin with it, add --prefix"
+                        : source_.url      ? "'anchorctl backup list' shows what the backup covers"
+                                           : "a backup reaches further back: add --from URL"},
+                context);
+}
+
+class DiffVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"diff", "show how the keys differ between two revisions",
+            "anchorctl diff app/ --rev 40..52\n"
+            "anchorctl diff --rev 40                    all keys, from revision 40 until now\n"
+            "anchorctl diff app/ --from /var/backups/anchor --rev 'yesterday 18:00..09:00'"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.text("prefix", "PREFIX", "compare only the keys with this prefix", selection_.key);
+    declare_period(arguments, "the two revisions; without B, the newest", period_).required();
+    source_.declare(arguments, "URL", kPastUrlHelp);
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    if (!period_.from) return failure("--rev: the first revision is missing");
+    return source_.check({*period_.from, period_.to});
+  }
+  bool asks_servers() const override { return !source_.url; }
+  ExitCode run(const Context& context) const override;
+
+ private:
+  using Sides = std::expected<std::pair<undo::KeysAt, undo::KeysAt>, Failure>;
+  Sides sides_in_cluster(const backup::Point& from, const Context& context) const;
+  Sides sides_in_backup(const backup::Point& from, const Context& context) const;
+
+  undo::Selection selection_;
+  undo::Period period_;
+  backup::SourceFlags source_;
+};
+
+DiffVerb::Sides DiffVerb::sides_in_cluster(const backup::Point& from,
+                                           const Context& context) const {
+  const auto before = undo::keys_in_cluster(context.client, selection_, from.revision);
+  if (!before) return std::unexpected(before.error());
+  const auto after = undo::keys_in_cluster(context.client, selection_, period_.to.revision);
+  if (!after) return std::unexpected(after.error());
+  return std::pair(*before, *after);
+}
+
+DiffVerb::Sides DiffVerb::sides_in_backup(const backup::Point& from, const Context& context) const {
+  const auto source = backup::Source::open(source_, context);
+  if (!source) return std::unexpected(source.error());
+  auto first = source->replay_to(from);
+  if (!first) return std::unexpected(first.error());
+  const undo::KeysAt before = undo::keys_in_store(first->store(), selection_);
+  const std::string first_text = backup::describe_state(*first);
+  const auto second = source->replay_to(period_.to, *std::move(first));
+  if (!second) return std::unexpected(second.error());
+  print_note("comparing " + first_text + " with " + backup::describe_state(*second), context);
+  return std::pair(before, undo::keys_in_store(second->store(), selection_));
+}
+
+ExitCode DiffVerb::run(const Context& context) const {
+  const backup::Point from = period_.from.value_or(backup::Point());
+  const Sides sides =
+      source_.url ? sides_in_backup(from, context) : sides_in_cluster(from, context);
+  if (!sides) return report(sides.error(), context);
+  const auto& [before, after] = *sides;
+  undo::JsonListPrinter list(
+      context, {{"from_revision", before.revision}, {"to_revision", after.revision}}, "changes");
+  bool differs = false;
+  const auto compared = undo::for_each_difference(
+      before, after, [&](const undo::Difference& difference) -> std::expected<void, Failure> {
+        differs = true;
+        context.options.format == OutputFormat::kJson ? list.add(difference.json())
+                                                      : difference.print(context);
+        return {};
+      });
+  if (!compared) return report(compared.error(), context);
+  list.finish();
+  if (!differs) print_note("no key differs", context);
+  return ExitCode::kOk;
+}
+
+}  // namespace
+
+Verbs history_verbs() {
+  return make_verbs<HistoryVerb, DiffVerb>();
+}
+
+}  // namespace anchor::cli

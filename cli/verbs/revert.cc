@@ -1,0 +1,180 @@
+#include <map>
+#include <utility>
+
+#include "cli/backup/backup_source.h"
+#include "cli/input.h"
+#include "cli/undo/revert_plan.h"
+#include "cli/verbs/verbs.h"
+#include "core/base/text.h"
+
+namespace anchor::cli {
+namespace {
+
+using Skip = undo::RevertPlan::Skip;
+
+struct SkipText {
+  const char* name;
+  const char* keys;
+};
+
+SkipText skip_text(Skip skip) {
+  switch (skip) {
+    case Skip::kLock:
+      return {"lock", "keys of locks"};
+    case Skip::kLeaseEnded:
+      return {"lease_ended", "keys whose lease has ended"};
+    case Skip::kForeignLease:
+      return {"foreign_lease", "keys with a lease of another user"};
+    case Skip::kNewer:
+    case Skip::kNone:
+      break;
+  }
+  return {"newer", "newer keys, which only --delete deletes"};
+}
+
+class RevertVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"revert", "write the values of an earlier revision again",
+            "anchorctl revert app/ --to 41              shows the changes, and asks\n"
+            "anchorctl revert app/ --to 41 --delete     also deletes the keys that are newer\n"
+            "anchorctl revert app/ --to 14:30 --from /var/backups/anchor"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.text("prefix", "PREFIX", "revert the keys with this prefix; '' for all", prefix_)
+        .required();
+    arguments
+        .add("--to", "REV", "the revision whose values are written",
+             [this](const std::string& text) -> Result<void> {
+               const auto point = backup::parse_point(text);
+               if (!point) return std::unexpected(point.error());
+               to_ = *point;
+               return {};
+             })
+        .required();
+    arguments.flag("--exact", "only the key that equals PREFIX", exact_);
+    arguments.flag("--delete", "also delete the keys that did not exist then", deletes_);
+    arguments.flag("--dry-run", "only show the changes", dry_run_);
+    arguments.flag("-y,--yes", "do not ask; needed without a terminal", yes_);
+    source_.declare(arguments, "URL",
+                    "take the values from this backup; the revision may then be a time");
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    return exact_ && prefix_.empty() ? failure("the key is empty") : source_.check({to_});
+  }
+  ExitCode run(const Context& context) const override;
+
+ private:
+  undo::Selection selection() const { return {prefix_, !exact_}; }
+  std::expected<undo::KeysAt, Failure> past_keys(const Context& context) const;
+  // Fills the plan, and shows it. In JSON, that is the whole standard output.
+  std::expected<void, Failure> show(undo::RevertPlan& plan, const Context& context) const;
+  std::expected<void, Failure> confirm(const undo::RevertPlan& plan, const Context& context) const;
+
+  std::string prefix_;
+  backup::Point to_;
+  bool exact_ = false;
+  bool deletes_ = false;
+  bool dry_run_ = false;
+  bool yes_ = false;
+  backup::SourceFlags source_;
+};
+
+std::expected<undo::KeysAt, Failure> RevertVerb::past_keys(const Context& context) const {
+  if (!source_.url) return undo::keys_in_cluster(context.client, selection(), to_.revision);
+  auto source = backup::Source::open(source_, context);
+  if (!source) return std::unexpected(source.error());
+  const auto members = ask_json(context.client, {.target = "/members"});
+  if (!members) return std::unexpected(members.error());
+  const auto running = backup::parse_cluster_id(text_in(*members, "cluster_id"));
+  if (running) source->prefer(*running, to_);
+  const auto replay = source->replay_to(to_);
+  if (!replay) return std::unexpected(replay.error());
+  if (running != replay->cluster_id() && !source_.cluster_id) {
+    return std::unexpected(
+        Failure{ExitCode::kUsage,
+                "the backup has " + backup::describe_state(*replay) +
+                    ", but the endpoints are of cluster " + text_in(*members, "cluster_id"),
+                "to write these values anyway, as after a restore, add --cluster " +
+                    hex16(replay->cluster_id().value())});
+  }
+  print_note("the values are those of " + backup::describe_state(*replay), context);
+  return undo::keys_in_store(replay->store(), selection());
+}
+
+std::expected<void, Failure> RevertVerb::show(undo::RevertPlan& plan,
+                                              const Context& context) const {
+  const auto past = past_keys(context);
+  if (!past) return std::unexpected(past.error());
+  const auto present = undo::keys_in_cluster(context.client, selection(), std::nullopt);
+  if (!present) return std::unexpected(present.error());
+  undo::JsonListPrinter list(
+      context, {{"from_revision", present->revision}, {"to_revision", past->revision}}, "changes");
+  std::map<Skip, std::pair<std::uint64_t, std::string>> skipped;  // the count, and the first key
+  const auto take = [&](const undo::Difference& difference) -> std::expected<void, Failure> {
+    const auto skip = plan.add(difference);
+    if (!skip) return std::unexpected(skip.error());
+    if (*skip != Skip::kNone) ++skipped.try_emplace(*skip, 0, difference.key()).first->second.first;
+    if (context.options.format == OutputFormat::kJson) {
+      Json json = difference.json();
+      if (*skip != Skip::kNone) json["skipped"] = skip_text(*skip).name;
+      list.add(json);
+    } else if (*skip == Skip::kNone) {
+      difference.print(context);
+    }
+    return {};
+  };
+  if (auto compared = undo::for_each_difference(*present, *past, take); !compared) return compared;
+  list.finish();
+  // Nothing is written that the user could not see.
+  if (!context.console.out.flush()) return std::unexpected(output_failed());
+  for (const auto& [skip, keys] : skipped) {
+    print_note(std::string("skipped ") + skip_text(skip).keys + ": " + grouped(keys.first) +
+                   (keys.first > 1 ? ", such as " : ", ") + in_quotes(keys.second),
+               context);
+  }
+  return {};
+}
+
+std::expected<void, Failure> RevertVerb::confirm(const undo::RevertPlan& plan,
+                                                 const Context& context) const {
+  if (yes_) return {};
+  if (!asks_first(context.console)) {
+    return std::unexpected(Failure{ExitCode::kUsage, "nothing was written",
+                                   "without a terminal, add --yes to make these changes"});
+  }
+  const std::string keys =
+      plan.size() == 1 ? "this key" : "these " + grouped(plan.size()) + " keys";
+  if (confirmed("change " + keys + "?", context.console)) return {};
+  return std::unexpected(Failure{.cause = "nothing was written"});
+}
+
+ExitCode RevertVerb::run(const Context& context) const {
+  undo::RevertPlan plan(context.client, deletes_);
+  if (const auto shown = show(plan, context); !shown) return report(shown.error(), context);
+  if (plan.size() == 0) {
+    print_note("there is nothing to write", context);
+    return ExitCode::kOk;
+  }
+  if (plan.transactions() > 1) {
+    print_warning("the change is too large to be atomic: it takes " + grouped(plan.transactions()) +
+                      " transactions, and clients can see the states between them",
+                  context);
+  }
+  if (dry_run_) return ExitCode::kOk;
+  if (const auto agreed = confirm(plan, context); !agreed) return report(agreed.error(), context);
+  const auto revision = plan.apply();
+  if (!revision) return report(revision.error(), context);
+  print_note("reverted " + grouped(plan.size()) + (plan.size() == 1 ? " key" : " keys") +
+                 " at revision " + std::to_string(*revision),
+             context);
+  return ExitCode::kOk;
+}
+
+}  // namespace
+
+Verbs revert_verbs() {
+  return make_verbs<RevertVerb>();
+}
+
+}  // namespace anchor::cli

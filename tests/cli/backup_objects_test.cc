@@ -1,0 +1,185 @@
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <set>
+
+#include "cli/backup/backup_source.h"
+#include "cli/backup/backup_verification.h"
+#include "cli/backup/directory_store.h"
+#include "cli/backup/retention.h"
+#include "cli/backup/s3_settings.h"
+#include "core/base/random.h"
+#include "core/codec/record_codec.h"
+#include "tests/io/temporary_directory.h"
+
+namespace anchor::cli::backup::backup_objects_test {
+namespace {
+
+constexpr raft::ClusterId kCluster(7);
+constexpr std::uint64_t kHourMs = 3'600'000;
+constexpr std::uint64_t kDayMs = 24 * kHourMs;
+
+class BackupObjects : public testing::Test {
+ protected:
+  ObjectStore& store() { return *archive_->store; }
+  Catalog catalog() { return read_catalog(store(), kCluster).value(); }
+  void touch(const std::string& name) {
+    const std::filesystem::path path = store().location(cluster_folder(kCluster) + name);
+    std::filesystem::create_directories(path.parent_path());
+    std::ofstream{path};
+  }
+  void write(const std::string& name, std::string_view bytes) {
+    const auto upload = archive_->create(name).value();
+    ASSERT_TRUE(upload->append(bytes) && upload->finish());
+  }
+  Result<std::string> read(const std::string& name) {
+    std::string all;
+    const Result<void> done = archive_->read(name, [&](std::string_view bytes) {
+      all += bytes;
+      return Result<void>();
+    });
+    return done ? Result<std::string>(all) : std::unexpected(done.error());
+  }
+  void expire(const char* keep, std::uint64_t now_ms, std::uint64_t damaged_index = 0) {
+    const auto kept =
+        choose_kept(catalog(), parse_retention(keep).value(), now_ms,
+                    [&](const SnapshotObject& s) { return s.index != damaged_index; });
+    if (!kept.empty()) {
+      ASSERT_TRUE(record_kept(store(), catalog(), kept));
+    }
+    ASSERT_TRUE(remove_expired(store(), catalog(), [] { return true; }));
+  }
+  // Adds the hour's segment of ten entries, and a snapshot every six hours.
+  void add_hour(std::uint64_t hour) {
+    const std::uint64_t last = 10 * hour;
+    touch(SegmentObject{last - 9, last, hour == 1, 0, last, {last, hour * kHourMs}, ".zst"}.name());
+    if (hour % 6 == 1) touch(SnapshotObject{last - 5, last - 5, hour * kHourMs, ".zst"}.name());
+  }
+
+  io::TemporaryDirectory directory_;
+  std::shared_ptr<Archive> archive_ =
+      std::make_shared<Archive>(Archive{directory_store(directory_.path())});
+};
+
+TEST_F(BackupObjects, AreWholeOrAbsentAndNeverReplaced) {
+  ASSERT_TRUE(store().create("f/abandoned").value()->append("half"));
+  write("f/object", "first");
+  write("f/object", "second");
+  EXPECT_EQ(read("f/object"), "first");
+  EXPECT_EQ(std::ranges::distance(std::filesystem::directory_iterator(store().location("f"))), 1);
+}
+
+TEST_F(BackupObjects, EncryptionCoversEachLengthAndTheName) {
+  std::ofstream(store().location("key")) << std::string(32, 'k');
+  archive_->key = read_key_file(store().location("key")).value();
+  Random random(1);
+  std::string bytes;
+  while (bytes.size() < (64 << 10) - 40) bytes += static_cast<char>(random.below(256));
+  // zstd adds a few bytes, so that one of these objects fills a message exactly.
+  for (int more = 0; more < 48; ++more, bytes += static_cast<char>(random.below(256))) {
+    const std::string name = std::to_string(more);
+    write(name, bytes);
+    ASSERT_TRUE(read(name) == bytes) << more;
+    const std::string path = store().location(name);
+    std::filesystem::copy(path, path + "x");
+    EXPECT_FALSE(read(name + "x"));
+    std::filesystem::resize_file(path, std::filesystem::file_size(path) - 17);
+    EXPECT_FALSE(read(name));
+  }
+}
+
+TEST_F(BackupObjects, RetentionKeepsWindowDaysAndWeeks) {
+  constexpr std::uint64_t kHours = 1200;
+  for (std::uint64_t hour = 1; hour <= kHours; ++hour) {
+    add_hour(hour);
+    if (hour % 25 != 0) continue;
+    expire("24h,7d,4w", hour * kHourMs);
+    const Catalog now = catalog();
+    ASSERT_EQ(now.missing(), std::vector<std::string>());
+    ASSERT_EQ(now.expired, std::vector<std::string>());
+    ASSERT_LE(now.spans().back().snapshots.front().time_ms, (hour - 24) * kHourMs);
+    ASSERT_EQ(now.spans().back().last_index, 10 * hour);
+    ASSERT_LE(now.segments.size(), 31U);
+  }
+  std::set<std::uint64_t> days;
+  for (const SnapshotObject& snapshot : catalog().snapshots) days.insert(snapshot.time_ms / kDayMs);
+  EXPECT_EQ(days, (std::set<std::uint64_t>{21, 28, 35, 42, 43, 44, 45, 46, 47, 48, 49}));
+}
+
+TEST_F(BackupObjects, LastGoodBackupNeverExpires) {
+  for (std::uint64_t hour = 1; hour <= 14; ++hour) add_hour(hour);
+  expire("1h", 1000 * kDayMs, 125);
+  const std::vector<Span> spans = catalog().spans();
+  ASSERT_EQ(spans.size(), 1U);
+  EXPECT_EQ(spans[0].snapshots.front().index, 65U);
+  EXPECT_EQ(spans[0].last_index, 140U);
+}
+
+TEST_F(BackupObjects, DamagedListOfKeptSnapshotsLetsNoneExpire) {
+  for (std::uint64_t hour = 1; hour <= 14; ++hour) add_hour(hour);
+  touch(KeptObject{125}.name());
+  expire("all", 0);
+  EXPECT_EQ(catalog().snapshots.size(), 3U);
+  EXPECT_EQ(catalog().missing(), std::vector{KeptObject{125}.name() + " is damaged"});
+}
+
+TEST_F(BackupObjects, VerificationFindsSoundObjectsWithWrongData) {
+  const auto members = std::make_shared<const raft::Configuration>(raft::founding_configuration(
+      {{raft::ServerId("n1"), raft::Incarnation(), "n1:9001", "n1:8001"}}));
+  storage::SnapshotWriter writer(
+      {kCluster, {raft::Index(1), raft::Term(1)}, raft::Index(1), members}, kv::Store());
+  std::string bytes;
+  while (const auto frame = writer.next()) bytes += frame->text();
+  write(cluster_folder(kCluster) + SnapshotObject{1, 1, 1, ".zst"}.name(), bytes);
+
+  const kv::Command check(kv::CheckDigest{2});
+  kv::Store checked;
+  checked.apply(check);
+  for (const std::uint64_t difference : {0, 1}) {
+    std::string records;
+    raft::Index index(1);
+    for (const kv::Command& command :
+         {check, kv::Command(kv::JudgeDigest{2, checked.digest_check().digest + difference})}) {
+      const raft::Command payload{kv::encode_command(command, Caller::server())};
+      records += codec::encode_log_record(kCluster, {++index, raft::Term(1), payload}).text();
+    }
+    bytes.clear();
+    append_batch(bytes, {1, 2}, records);
+    const std::string name =
+        cluster_folder(kCluster) + SegmentObject{2, 3, true, 1, 1, {}, ".zst"}.name();
+    ASSERT_TRUE(store().remove(name));
+    write(name, bytes);
+    Catalog all = catalog();
+    const Verification found = verify(archive_, all);
+    EXPECT_EQ(found.digests, 1 - difference);
+    ASSERT_EQ(found.problems.size(), difference);
+    EXPECT_TRUE(difference == 0 || found.problems[0].contains("differs from the digest"));
+  }
+}
+
+TEST(BackupRetention, RefusesWhatItDoesNotUnderstand) {
+  for (const char* text : {"", "7", "0d", "24h,", "24h,30m", "24h;7d", "1s,all", "-1h", "6M"})
+    EXPECT_FALSE(parse_retention(text)) << text;
+  EXPECT_EQ(parse_retention(" 90m, 2w ").value().window, std::chrono::minutes(90));
+}
+
+TEST(S3Url, SelectsEndpointRegionAndStyle) {
+  const auto url = [](const char* text, Environment environment = {}) {
+    environment.emplace("HOME", "/nonexistent");
+    const auto settings = parse_s3_url(text, environment);
+    return settings ? settings->bucket_url + " " + settings->prefix : "refused";
+  };
+  EXPECT_EQ(url("b"), "https://b.s3.us-east-1.amazonaws.com ");
+  EXPECT_EQ(url("b//x/y/", {{"AWS_REGION", "eu-west-1"}}),
+            "https://b.s3.eu-west-1.amazonaws.com x/y/");
+  EXPECT_EQ(url("a.b?region=r", {{"AWS_REGION", "s"}}), "https://s3.r.amazonaws.com/a.b ");
+  EXPECT_EQ(url("b/x", {{"AWS_ENDPOINT_URL", "http://h:9000/"}}), "http://h:9000/b x/");
+  EXPECT_EQ(url("b?endpoint=h&path-style=false"), "https://b.h ");
+  for (const char* text : {"", "k:s@b", "b/../c", "b?secret=s", "b?endpoint=ftp://h",
+                           "b?endpoint=https://k:s@h", "b?region=a&region=b", "b?path-style=1"})
+    EXPECT_EQ(url(text), "refused") << text;
+}
+
+}  // namespace
+}  // namespace anchor::cli::backup::backup_objects_test
