@@ -5,6 +5,7 @@ import { byId, pair, setChildren, setText } from './dom.js';
 import { openEditor } from './editor.js';
 import { followKey } from './follow_key.js';
 import { amount, grouped } from './format.js';
+import { openHistory } from './key_history.js';
 import { currentRoute, linkTo } from './route.js';
 import { isRestricted } from './sign_in.js';
 import { isReadOnly, STALE_NOTE } from './store.js';
@@ -79,6 +80,7 @@ function show() {
   const liveness = warning ? 'stale' : 'live';
   setText(byId('liveness'), item === undefined ? '' : liveness);
   byId('liveness').dataset.tone = warning ? 'warning' : 'good';
+  byId('show-history').hidden = item === undefined || readOnly === null;
   byId('read-only').hidden = !readOnly || !item;
   for (const button of [byId('edit'), byId('delete')]) {
     const offered = item && readOnly === false;
@@ -111,6 +113,7 @@ function select(written) {
 byId('new-key').onclick = () => openEditor(currentRoute().prefix, null, select);
 byId('edit').onclick = () => openEditor(key, shown, select);
 byId('delete').onclick = () => shown && confirmDeletion(shown, select);
+byId('show-history').onclick = () => openHistory(key, readOnly === false, select);
 byId('show-all').onclick = () => {
   showsAll = true;
   byId('value').focus();

@@ -71,7 +71,20 @@ export async function readKey(key, { withValue }) {
  * @param {(item: Item | null, revision: number) => void} onChange
  */
 export async function watchKey(key, after, signal, onChange) {
-  const { body } = await send(`watch?key=${toUrl(key)}&from=${after + 1}`, signal);
+  await readEvents(`key=${toUrl(key)}&from=${after + 1}`, signal, (type, json) => {
+    if (type === 'put' || type === 'delete') {
+      onChange(type === 'put' ? itemOf(json) : null, json.mod_revision);
+    }
+  });
+}
+
+/**
+ * Reports the events of a watch, until it ends.
+ * @param {string} query @param {AbortSignal} signal
+ * @param {(type: string, json: Record<string, any>) => void} onEvent
+ */
+async function readEvents(query, signal, onEvent) {
+  const { body } = await send(`watch?${query}`, signal);
   if (!body) return;
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
@@ -79,12 +92,38 @@ export async function watchKey(key, after, signal, onChange) {
     const events = (rest + chunk.value).split('\n\n');
     rest = events.pop() ?? '';
     for (const event of events) {
-      const [, type, data] = /event: (put|delete)\ndata: ([^\n]*)/.exec(event) ?? [];
-      if (!data) continue;
-      const item = itemOf(JSON.parse(data));
-      onChange(type === 'put' ? item : null, item.revision);
+      const [, type, data] = /event: (\w+)\ndata: ([^\n]*)/.exec(event) ?? [];
+      if (type && data) onEvent(type, JSON.parse(data));
     }
   }
+}
+
+/**
+ * A state of a key. `item` is null after a deletion. `before` is absent if the history lacks it.
+ * @typedef {{revision: number, item: Item | null, before?: Item | null}} Version
+ */
+
+/**
+ * Returns the newest versions of a key in the cluster's history, the newest first.
+ * @param {Bytes} key @param {number} most @param {AbortSignal} signal
+ * @returns {Promise<Version[]>}
+ */
+export async function readHistory(key, most, signal) {
+  const { item, revision } = await readKey(key, { withValue: true });
+  /** @type {Version[]} */
+  const versions = [];
+  let complete = false;
+  await readEvents(`key=${toUrl(key)}&to=${revision}&prev=true`, signal, (type, json) => {
+    complete = type === 'progress';
+    if (type !== 'put' && type !== 'delete') return;
+    const before = json.prev ? itemOf(json.prev) : null;
+    if (before && versions.length === 0) versions.push({ revision: before.revision, item: before });
+    const after = type === 'put' ? itemOf(json) : null;
+    versions.push({ revision: json.mod_revision, item: after, before });
+    if (versions.length > most) versions.shift();
+  });
+  if (!complete) throw new Error('The history could not be read to its end. Try again.');
+  return versions.length === 0 && item ? [{ revision: item.revision, item }] : versions.reverse();
 }
 
 /**

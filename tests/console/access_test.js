@@ -54,6 +54,11 @@ test('offers what the rights allow, and keeps typed text across a sign-in', asyn
   await page.getByRole('link', { name: 'config/url' }).click();
   await shows(page, '#read-only', 'read-only');
   assert.equal(await page.getByRole('button', { name: /Edit|Delete/ }).count(), 0);
+  await server.put('config/url', 'newer');
+  await press(page, 'History');
+  await page.selectOption('#history-versions', { index: 1 });
+  assert(await page.isHidden('#history-restore'));
+  await press(page, 'Close');
 
   await page.getByLabel('Prefix').fill('app/');
   await page.getByRole('link', { name: 'app/stock' }).click();

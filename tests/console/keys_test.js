@@ -44,6 +44,28 @@ test('shows an edit in a second window through a watch', async (t) => {
   await shows(second, '#no-value', 'This key does not exist.');
 });
 
+test('shows the history of a deleted key, and puts a value back safely', async (t) => {
+  const [server] = await startCluster(t, 1);
+  await server.put('a', 'host: one\nport: 1\n<b>end</b>');
+  await server.put('a', 'host: one\nport: 2\n<b>end</b>');
+  await server.request('DELETE', 'kv/a');
+  const page = await openConsole(t, server, '#keys?key=a');
+  await press(page, 'History');
+  await shows(page, '#history-versions', /4: deleted \(present\).*3: changed.*2: created/s);
+  assert(await page.isHidden('#history-restore'));
+  await page.selectOption('#history-versions', { index: 1 });
+  await shows(page, '#history-diff del', /^- port: 1\s*$/);
+  await shows(page, '#history-diff', /\+ port: 2\s+<b>end<\/b>/);
+  await assertAccessible(page);
+  await server.put('a', 'theirs');
+  await press(page, 'Put this value back');
+  await shows(page, '#history-problem', /changed meanwhile/);
+  assert.equal((await server.get('a'))?.value, 'theirs');
+  await page.selectOption('#history-versions', { index: 2 });
+  await press(page, 'Put this value back');
+  await shows(page, '#value', /port: 2/);
+});
+
 test('loses neither a concurrent change nor the typed text in a conflict', async (t) => {
   const [server] = await startCluster(t, 1);
   await server.put('a', 'first');
