@@ -19,14 +19,14 @@ install(FILES ${manuals}/anchorctl.bash
 install(FILES ${manuals}/anchorctl.zsh DESTINATION ${share}/zsh/site-functions RENAME _anchorctl)
 install(FILES ${manuals}/anchorctl.fish DESTINATION ${share}/fish/vendor_completions.d)
 
-# The unit has the server's path, which is not known before `cmake --install --prefix`.
+# The units have the programs' paths, which are not known before `cmake --install --prefix`.
 install(CODE "
-  set(template [[${CMAKE_CURRENT_SOURCE_DIR}/systemd/anchor.service.in]])
+  set(templates [[${CMAKE_CURRENT_SOURCE_DIR}/systemd]])
   set(bindir [[${CMAKE_INSTALL_BINDIR}]])")
 install(SCRIPT systemd/install_unit.cmake)
 install(FILES systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME anchor.conf)
 
-install(FILES anchor.toml DESTINATION ${share}/anchor)
+install(FILES anchor.toml backup.env DESTINATION ${share}/anchor)
 file(GLOB integrations CONFIGURE_DEPENDS monitoring proxies)
 install(DIRECTORY ${integrations} DESTINATION ${share}/anchor USE_SOURCE_PERMISSIONS)
 install(FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/LICENSE TYPE DOC)

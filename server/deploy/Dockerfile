@@ -9,7 +9,7 @@ RUN groupadd --gid 10001 anchor \
  && install -d -o anchor -g anchor -m 0700 /var/lib/anchor \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-      systemd-standalone-sysusers /tmp/anchor_*.deb \
+      ca-certificates systemd-standalone-sysusers /tmp/anchor_*.deb \
  && rm -r /tmp/anchor_*.deb /var/lib/apt/lists/*
 
 ENV ANCHOR_DIR=/var/lib/anchor ANCHOR_HTTP_PORT=8001

@@ -3,7 +3,9 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { Deployment } from "kubernetes-models/apps/v1/Deployment";
 import { StatefulSet } from "kubernetes-models/apps/v1/StatefulSet";
+import { CronJob } from "kubernetes-models/batch/v1/CronJob";
 import { PodDisruptionBudget } from "kubernetes-models/policy/v1/PodDisruptionBudget";
 import { Service } from "kubernetes-models/v1/Service";
 import { parseAllDocuments } from "yaml";
@@ -20,11 +22,15 @@ export function required(value) {
   return value;
 }
 
+/** @param {string} path of a kustomization @returns {object[]} */
+export function objectsIn(path) {
+  const text = execFileSync("kubectl", ["kustomize", path], { stdio: "pipe" });
+  return parseAllDocuments(text.toString()).map((document) => document.toJS());
+}
+
 /** @param {string} overlay */
 export function render(overlay) {
-  const text = execFileSync("kubectl", ["kustomize", `${OVERLAYS}/${overlay}`], { stdio: "pipe" });
-  /** @type {object[]} */
-  const objects = parseAllDocuments(text.toString()).map((document) => document.toJS());
+  const objects = objectsIn(`${OVERLAYS}/${overlay}`);
   const set = required(objects.find(StatefulSet.is));
   const spec = required(set.spec);
   const pod = required(spec.template.spec);
@@ -45,7 +51,8 @@ export function render(overlay) {
  * @param {object} object
  */
 export function validate(object) {
-  const model = [StatefulSet, Service, PodDisruptionBudget].find((each) => each.is(object));
+  const models = [StatefulSet, Service, PodDisruptionBudget, Deployment, CronJob];
+  const model = models.find((each) => each.is(object));
   assert(model, "unknown apiVersion or kind");
   /** @type {Set<string>} */
   const unread = new Set();

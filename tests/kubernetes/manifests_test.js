@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { test } from "node:test";
-import { OVERLAYS, readSource, render, required, validate } from "./manifests.js";
+import { objectsIn, OVERLAYS, readSource, render, required, validate } from "./manifests.js";
 
 for (const overlay of readdirSync(OVERLAYS)) {
   const { objects, spec, pod, container, services, budget } = render(overlay);
@@ -37,6 +37,15 @@ for (const overlay of readdirSync(OVERLAYS)) {
     assert.equal(container.image, `anchor:${version}`);
   });
 }
+
+test("backup: fits the schemas, and its pods are not taken for servers", () => {
+  const objects = objectsIn(`${OVERLAYS}/../backup`);
+  assert.equal(objects.length, 2);
+  objects.forEach(validate);
+  const text = JSON.stringify(objects);
+  assert(!text.includes('"app.kubernetes.io/name":"anchor"'));
+  assert.equal(text.split(`"image":"${render("three").container.image}"`).length, 3);
+});
 
 test("validation rejects misspelt fields and wrong values", () => {
   const text = JSON.stringify(render("three").set);

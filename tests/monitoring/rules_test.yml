@@ -344,6 +344,41 @@ tests:
           - {labels: '{alertname="AnchorDiskDamaged", cluster="a", instance="a1"}', value: 1}
       - *cleared
 
+  - name: the backup agent stops, and another one starts later
+    interval: 1m
+    input_series:
+      - *a1_up
+      - *a1_has_leader
+      - series: anchor_backup_last_success_timestamp_seconds{cluster="a", instance="b1"}
+        values: 0+60x5
+      - series: anchor_backup_last_success_timestamp_seconds{cluster="a", instance="b2"}
+        values: _x30 1800+60x69
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="AnchorBackupBehind", cluster="a"}', value: 1}
+      - *cleared
+
+  - name: one backup agent has a gap, another keeps failing, and a third fails once
+    interval: 1m
+    input_series:
+      - *a1_up
+      - *a1_has_leader
+      - series: anchor_backup_gaps_total{cluster="a", instance="b1"}
+        values: 0 1x98
+      - series: anchor_backup_failures_total{cluster="a", instance="b2"}
+        values: 0+1x30 30x68
+      - series: anchor_backup_failures_total{cluster="a", instance="b3"}
+        values: 0x10 1x88
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="AnchorBackupFailing", cluster="a", instance="b1"}', value: 1}
+          - {labels: '{alertname="AnchorBackupFailing", cluster="a", instance="b2"}', value: 1}
+      - *cleared
+
   - name: a disk is nearly full
     interval: 1m
     input_series:

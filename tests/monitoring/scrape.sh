@@ -20,7 +20,7 @@ follow() {
 }
 
 start_prometheus() {
-  sed -E "s/db([123]):/$network.\\1:/g; s/15s/500ms/; s/^( +)#([a-z]|  )/\\1\\2/" \
+  sed -E "s/db([123]):/$network.\\1:/g; s/15s/500ms/; s/^( +)#([-a-z]|  )/\\1\\2/" \
     "$deploy/prometheus.yml" >prometheus.yml
   cp "$deploy/anchor-rules.yml" .
   cp ca.crt anchor-ca.crt
@@ -83,8 +83,9 @@ export ANCHOR_TOKEN
 follow operate/monitoring.md
 anchorctl -q auth enable >/dev/null
 use_cluster
+anchorctl backup run --to backup --metrics-listen "$network.1:8009" 2>agent.log &
 start_prometheus
-await '1 1 1' values up
+await '1 1 1 1' values up
 await Healthy shown_by Cluster
 await Follower,Follower,Leader shown_by Servers
 await 3 values cluster:anchor_members:max

@@ -198,6 +198,18 @@ check_restrictions() {
   done
 }
 
+check_backup() {
+  local from='--from /var/lib/anchor-backup --key-file /etc/anchor/backup.key'
+  run 1 'cd /etc/anchor; head -c 32 /dev/urandom >backup.key; chgrp anchor backup.key
+    chmod 640 backup.key; sed "s/^#BACKUP_KEY/BACKUP_KEY/" /usr/share/anchor/backup.env >backup.env
+    chmod 600 backup.env; systemctl enable --now anchor-backup anchor-backup-verify.timer'
+  write 1 backed-up
+  eventually on 1 sh -c "anchorctl export $from | grep backed-up"
+  run 1 'systemctl start anchor-backup-verify; systemctl disable --now anchor-backup'
+  prints success on 1 systemctl show --value --property Result anchor-backup
+  eventually on 1 journalctl --unit anchor-backup-verify --grep 'objects are intact'
+}
+
 step "$way: boot three clean machines"
 create_machines
 step "install: the service is disabled, and does not start without a configuration"
@@ -227,6 +239,8 @@ each has taken-over-1
 if [[ $way == deb ]]; then
   step "the watchdog restarts a server that hangs"
   restarts_after 1 STOP
+  step "the backup and its verification run within their units' restrictions"
+  check_backup
   step "TLS, snapshots and reloading work within the unit's restrictions"
   check_restrictions
   step "a server with a wrong configuration is not restarted"

@@ -14,6 +14,11 @@ unit=$prefix/lib/systemd/system/anchor.service
 quietly grep -F "ExecStart=\"$prefix/bin/anchor\"" "$unit"
 prints '' systemd-analyze verify --recursive-errors=no "$unit"
 quietly systemd-analyze security --offline=true --threshold=15 "$unit"
+for unit in "$prefix"/lib/systemd/system/anchor-backup*.service; do
+  quietly grep -F "ExecStart=\"$prefix/bin/anchorctl\"" "$unit"
+  quietly systemd-analyze security --offline=true --threshold=20 "$unit"
+done
+prints '' systemd-analyze verify --recursive-errors=no "$prefix"/lib/systemd/system/anchor-backup*
 
 step "the example configuration, also with the options that are commented out"
 example=$prefix/share/anchor/anchor.toml

@@ -216,6 +216,29 @@ groups:
           description: Replace the file. The server loads it without a restart.
           runbook: docs/operate/runbooks.md#anchorcertificateexpiring
 
+      # Looks back, so that it also fires when all agents have stopped.
+      - alert: AnchorBackupBehind
+        expr: |
+          time() - max by (cluster) (max_over_time(anchor_backup_last_success_timestamp_seconds[7d])) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The backup of {{ $labels.cluster }} lacks the writes of more than five minutes.
+          description: No agent runs, or it reaches neither the cluster nor its target. See the agent's log.
+          runbook: docs/operate/runbooks.md#anchorbackupbehind
+
+      # One gap is enough. Failures must recur, as when the log is stored but snapshots are not.
+      - alert: AnchorBackupFailing
+        expr: |
+          (increase(anchor_backup_gaps_total[1h]) > 0 or increase(anchor_backup_failures_total[15m]) > 0)
+          and on (cluster) cluster:anchor_has_leader:max == 1
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: The backup agent {{ $labels.instance }} of {{ $labels.cluster }} has had a gap, or keeps failing.
+          description: See the agent's log.
+          runbook: docs/operate/runbooks.md#anchorbackupfailing
+
       - alert: AnchorNotScraped
         expr: absent_over_time(up{job="anchor"}[1h])
         for: 5m

@@ -22,3 +22,10 @@ scrape_configs:
     # With access control:
     #authorization:
     #  credentials_file: anchor.token
+
+  # With a continuous backup, each `anchorctl backup run --metrics-listen`:
+  #- job_name: anchor-backup
+  #  static_configs:
+  #    - targets: ["db1:8009"]
+  #      labels:
+  #        cluster: production
