@@ -144,6 +144,15 @@ anchor_script_test(docs.day docs/day.sh SERIAL TIMEOUT 120)
 anchor_script_test(docs.options docs/options.sh)
 anchor_script_test(docs.tutorial docs/tutorial.sh)
 
+anchor_command_test(docs.undo NEEDS anchor anchorctl
+  COMMAND ${here}/docs/http_api.sh $<TARGET_FILE:anchor> docs/operate/undo.md
+  $<TARGET_FILE:anchorctl>)
+foreach(name backup undo s3_errors faults)
+  anchor_command_test(backup.${name} NEEDS anchor anchorctl
+    COMMAND ${here}/backup/run.sh ${PROJECT_BINARY_DIR} ${name}_test)
+  set_tests_properties(backup.${name} PROPERTIES PROCESSORS ${slots_of_cluster_test})
+endforeach()
+
 anchor_script_test(docs.moving_data docs/moving_data.sh OTHER_PROGRAMS SERIAL TIMEOUT 400)
 anchor_script_test(monitoring.rules monitoring/rules.sh OTHER_PROGRAMS)
 anchor_script_test(monitoring.scrape monitoring/scrape.sh OTHER_PROGRAMS)

@@ -1,0 +1,126 @@
+"""A small S3 in memory, whose answers a test can spoil. It checks no signatures."""
+
+import hashlib
+import re
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import parse_qsl, unquote, urlsplit
+from xml.sax.saxutils import escape
+
+PAGE = 3
+
+
+def xml(name, *children):
+    return f"<{name}>{''.join(map(str, children))}</{name}>"
+
+
+def error(status, code):
+    return status, xml("Error", xml("Code", code), xml("Message", "as the test wants")).encode()
+
+
+class FailingS3(ThreadingHTTPServer):
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.objects = {}
+        self.uploads = {}
+        self.lock = threading.Lock()
+        # Takes the request and a function that carries it out. Returns the status and the body.
+        self.spoil = lambda request, carry_out: carry_out()
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def handle_error(self, request, client_address):
+        """Clients are killed in the middle of requests."""
+
+
+class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def log_message(self, *arguments):
+        pass
+
+    def handle_request(self):
+        url = urlsplit(self.path)
+        self.key = unquote(url.path).removeprefix("/bucket/")
+        self.query = dict(parse_qsl(url.query, keep_blank_values=True))
+        self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.cut_at = None  # bytes of the body after which the connection is closed
+        self.pause_after_head = 0
+        status, body = self.server.spoil(self, self.carry_out)
+        self.send_response(status)
+        self.send_header("ETag", f'"{hashlib.md5(self.body).hexdigest()}"')
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        time.sleep(self.pause_after_head)
+        self.wfile.write(body[: self.cut_at])
+        self.close_connection = self.cut_at is not None
+
+    do_GET = do_PUT = do_POST = do_DELETE = handle_request
+
+    def carry_out(self):
+        if hashlib.sha256(self.body).hexdigest() != self.headers["x-amz-content-sha256"]:
+            return error(400, "XAmzContentSHA256Mismatch")
+        with self.server.lock:
+            if "uploads" in self.query or "uploadId" in self.query:
+                return self.upload()
+            return self.object() if self.key else self.listing()
+
+    def store(self, content):
+        assert self.headers["If-None-Match"] == "*"
+        if self.key in self.server.objects:
+            return error(412, "PreconditionFailed")
+        self.server.objects[self.key] = content
+        return 200, b""
+
+    def object(self):
+        if self.command == "PUT":
+            return self.store(self.body)
+        if self.command == "DELETE":
+            self.server.objects.pop(self.key, None)
+            return 204, b""
+        if self.key not in self.server.objects:
+            return error(404, "NoSuchKey")
+        start = int(re.sub(r"\D", "", self.headers.get("Range", "0")))
+        return 206 if start else 200, self.server.objects[self.key][start:]
+
+    def listing(self):
+        prefix = self.query["prefix"]
+        found = {}
+        for key, content in self.server.objects.items():
+            name, slash, _ = key.removeprefix(prefix).partition("/")
+            name = prefix + name + slash
+            if key.startswith(prefix) and name > self.query.get("continuation-token", ""):
+                found[name] = (
+                    xml("CommonPrefixes", xml("Prefix", escape(name)))
+                    if slash
+                    else xml("Contents", xml("Key", escape(name)), xml("Size", len(content)))
+                )
+        page = sorted(found)[:PAGE]
+        parts = [found[name] for name in page]
+        if len(found) > PAGE:
+            parts += [xml("IsTruncated", "true"), xml("NextContinuationToken", escape(page[-1]))]
+        return 200, xml("ListBucketResult", *parts).encode()
+
+    def upload(self):
+        uploads = self.server.uploads
+        if self.command == "GET":
+            parts = [
+                xml("Upload", xml("Key", escape(key)), xml("UploadId", name))
+                for name, (key, _) in uploads.items()
+            ]
+            return 200, xml("ListMultipartUploadsResult", *parts).encode()
+        if "uploads" in self.query:
+            name = f"{len(uploads)}/+={hashlib.md5(self.key.encode()).hexdigest()}"
+            uploads[name] = (self.key, {})
+            return 200, xml("InitiateMultipartUploadResult", xml("UploadId", name)).encode()
+        name = self.query["uploadId"]
+        if name not in uploads:
+            return error(404, "NoSuchUpload")
+        if self.command == "PUT":
+            uploads[name][1][int(self.query["partNumber"])] = self.body
+            return 200, b""
+        parts = uploads.pop(name)[1]
+        if self.command == "DELETE":
+            return 204, b""
+        return self.store(b"".join(parts[number] for number in sorted(parts)))

@@ -1,0 +1,248 @@
+"""Real servers and agents on the loopback. ANCHOR_PROGRAMS is the directory with the programs."""
+
+import base64
+import http.client
+import json
+import os
+import random
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+PROGRAMS = Path(os.environ["ANCHOR_PROGRAMS"]).resolve()
+ENVIRONMENT = {
+    name: value
+    for name, value in os.environ.items()
+    if not name.startswith(("ANCHOR_", "AWS_")) and not name.lower().endswith("_proxy")
+} | {"XDG_CONFIG_HOME": "/dev/null", "HOME": "/nonexistent", "TZ": "UTC"}
+_used_ports = set()
+
+
+def free_port():
+    """Returns a port below those that the kernel assigns."""
+    while True:
+        port = random.SystemRandom().randrange(12000, 19000)
+        with socket.socket() as probe:
+            if port not in _used_ports and probe.connect_ex(("127.0.0.1", port)) != 0:
+                _used_ports.add(port)
+                return port
+
+
+def eventually(condition, seconds=90):
+    """Returns the first true result."""
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        try:
+            if result := condition():
+                return result
+        except (OSError, http.client.HTTPException):
+            pass
+        time.sleep(0.03)
+    raise AssertionError("the condition never held")
+
+
+def ask(port, method, path, body=None, token=None):
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
+    headers = {"Accept": "application/json"}
+    if token:
+        headers["Authorization"] = f"Bearer {token}"
+    try:
+        connection.request(method, path, body, headers)
+        reply = connection.getresponse()
+        return reply.status, reply.read()
+    finally:
+        connection.close()
+
+
+class Process:
+    """A program that ends with the test."""
+
+    def __init__(self, test, command, environment=None):
+        self.command = ["setpriv", "--pdeathsig", "KILL", *map(str, command)]
+        self.environment = ENVIRONMENT | (environment or {})
+        self.log = test.path(f"{len(test.processes)}.log")
+        test.processes.append(self)
+        self.start()
+
+    def start(self):
+        with self.log.open("ab") as log:
+            self.child = subprocess.Popen(
+                self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.environment
+            )
+
+    def kill(self):
+        self.child.kill()
+        self.child.wait()
+
+    def stop(self):
+        self.child.send_signal(signal.SIGTERM)
+        return self.child.wait(60)
+
+    def output(self):
+        return self.log.read_text(errors="replace")
+
+    def runs(self):
+        assert self.child.poll() is None, self.output()[-2000:]
+        return True
+
+    def says(self, text, count=1):
+        eventually(lambda: self.output().count(text) >= count)
+
+
+class Server(Process):
+    def __init__(self, test, name, directory, ports, options=()):
+        self.peer_port, self.port = ports
+        super().__init__(test, [
+            PROGRAMS / "anchor", "--id", name, "--dir", directory, "--listen", "127.0.0.1",
+            "--port", self.peer_port, "--http-port", self.port, "--disk-reserve", "1MiB",
+            "--digest-interval", "500ms", *options,
+        ])
+
+    def wait_until_ready(self):
+        eventually(lambda: self.runs() and ask(self.port, "GET", "/readyz")[0] == 200)
+
+    def status(self):
+        return json.loads(ask(self.port, "GET", "/status")[1])
+
+    def keys(self, prefix=""):
+        """Returns the revision, and all keys with their values, revisions and leases."""
+        status, body = ask(self.port, "GET", f"/kv/?prefix={prefix}&limit=10000")
+        if status != 200:
+            raise ConnectionError(body)
+        page = json.loads(body)
+        assert not page["more"]
+        return page["revision"], page["kvs"]
+
+
+class Agent(Process):
+    def __init__(self, test, options, environment):
+        self.port = free_port()
+        super().__init__(test, [
+            PROGRAMS / "anchorctl", "backup", "run", "--to", test.url, *test.key_options,
+            "--metrics-listen", f"127.0.0.1:{self.port}", *options,
+        ], environment)
+
+    def metric(self, name):
+        for line in ask(self.port, "GET", "/metrics")[1].decode().splitlines():
+            if line.startswith(f"anchor_backup_{name} "):
+                return float(line.split()[1])
+        raise AssertionError(f"no metric {name}")
+
+    def catch_up(self):
+        now = time.time()
+        eventually(lambda: self.runs() and self.metric("last_success_timestamp_seconds") > now)
+
+
+class BackupCase(unittest.TestCase):
+    maxDiff = 4000
+
+    def setUp(self):
+        self.directory = Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.directory)
+        self.processes = []
+        self.addCleanup(self.end_processes)
+        self.url = str(self.path("backup"))
+        self.key_options = []
+        self.environment = {}
+        self.servers = []
+
+    def run(self, result=None):
+        self.result, self.problems = result, len(result.failures + result.errors)
+        return super().run(result)
+
+    def end_processes(self):
+        for process in self.processes:
+            process.kill()
+            failed = len(self.result.failures + self.result.errors) > self.problems
+            if failed and isinstance(process, Agent):
+                print(process.output()[-3000:])
+            self.assertNotIn("Sanitizer", process.output())
+
+    def path(self, name):
+        return self.directory / name
+
+    def start_cluster(self, count=1, options=(), name="n"):
+        ports = [(free_port(), free_port()) for _ in range(count)]
+        peers = ",".join(f"127.0.0.1:{peer}" for peer, _ in ports)
+        founding = ["--bootstrap-expect", count, *(["--peers", peers] if count > 1 else [])]
+        self.servers = [
+            Server(self, f"n{i}", self.path(f"{name}{i}"), ports[i], [*founding, *options])
+            for i in range(count)
+        ]
+        for server in self.servers:
+            server.wait_until_ready()
+        self.environment["ANCHOR_ENDPOINTS"] = ",".join(f"127.0.0.1:{http}" for _, http in ports)
+
+    def start_agent(self, *options, interval="50ms", environment=None):
+        variables = self.environment | (environment or {})
+        return Agent(self, ["--interval", interval, *options], variables)
+
+    def encrypt(self):
+        self.path("key").write_text(base64.b64encode(os.urandom(32)).decode() + "\n")
+        self.key_options = ["--key-file", self.path("key")]
+
+    def ctl(self, *arguments, code=0, given=b"", environment=None):
+        done = subprocess.run(
+            [PROGRAMS / "anchorctl", *map(str, arguments)], input=given, capture_output=True,
+            env=ENVIRONMENT | self.environment | (environment or {}), timeout=240, check=False,
+        )
+        done.out = done.stdout.decode(errors="replace")
+        done.error = done.stderr.decode(errors="replace")
+        if code is not None:
+            self.assertEqual(done.returncode, code, f"{arguments}\n{done.out[-999:]}\n{done.error}")
+        return done
+
+    def from_backup(self, *arguments, **options):
+        return self.ctl(*arguments, "--from", self.url, *self.key_options, **options)
+
+    def json_from_backup(self, *arguments, **options):
+        return json.loads(self.from_backup(*arguments, "-o", "json", **options).out)
+
+    def spans(self):
+        return self.json_from_backup("backup", "list")["spans"]
+
+    def put(self, key, value, *options):
+        given = value if isinstance(value, bytes) else value.encode()
+        return int(self.ctl("put", *options, "--", key, "-", given=given).out)
+
+    def exported(self, *options):
+        lines = self.from_backup("export", *options).out.splitlines()
+        return {item["key"]: item["value"] for item in map(json.loads, lines)}
+
+    def restore(self, *options, ports=None):
+        """Returns the description of the restore, and the running server."""
+        ports = ports or (free_port(), free_port())
+        directory = self.path(f"restored{len(self.processes)}")
+        done = self.from_backup(
+            "backup", "restore", "--dir", directory, "--id", "r", "-o", "json", *options,
+            "--advertise", f"127.0.0.1:{ports[0]}", "--http-advertise", f"127.0.0.1:{ports[1]}",
+        )
+        server = Server(self, "r", directory, ports)
+        server.wait_until_ready()
+        return json.loads(done.out) | {"error": done.error}, server
+
+    def objects(self, folder):
+        """Returns the finished objects of a backup in a directory."""
+        paths = Path(self.url).glob(f"*/v1/{folder}/*")
+        return sorted(path for path in paths if ".part-" not in path.name)
+
+    def protect(self):
+        """Switches access control on. Returns the token of a user with the right `backup`."""
+        root = self.ctl("user", "add", "root", "--role", "root").out.strip()
+        self.environment["ANCHOR_TOKEN"] = root
+        self.ctl("role", "set", "saver", "--backup")
+        token = self.ctl("user", "add", "saver", "--role", "saver").out.strip()
+        self.ctl("auth", "enable", "--insecure-peers")
+        return token
+
+
+def next_second():
+    """Waits for the beginning of the next second, and returns it as anchorctl accepts it."""
+    second = int(time.time()) + 1
+    time.sleep(second + 0.02 - time.time())
+    return f"@{second}"

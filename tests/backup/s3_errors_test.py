@@ -1,0 +1,117 @@
+"""How the agent and its readers deal with the errors of S3."""
+
+import collections
+import os
+import threading
+import time
+
+from failing_s3 import FailingS3, error
+from harness import BackupCase, eventually
+
+
+class S3Errors(BackupCase):
+    def setUp(self):
+        super().setUp()
+        self.s3 = FailingS3()
+        self.addCleanup(self.s3.server_close)
+        self.addCleanup(self.s3.shutdown)
+        self.url = f"s3://bucket/a & ä?endpoint=http://127.0.0.1:{self.s3.server_port}"
+        self.environment |= {"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret"}
+        self.start_cluster()
+
+    def fill(self, megabytes):
+        for number in range(megabytes):
+            self.put(str(number), os.urandom(1 << 20))
+
+    def test_passing_errors_and_lost_answers_do_no_harm(self):
+        self.fill(18)
+        attempts = collections.Counter()
+
+        def spoil(request, carry_out):
+            attempts[request.command, request.path] += 1
+            attempt = attempts[request.command, request.path]
+            # Claims and listings recur, and would make the test slow.
+            if attempt > 2 or "agent" in request.path:
+                return carry_out()
+            if attempt == 1:
+                return error(200 if request.command == "POST" else 503, "SlowDown")
+            status, body = carry_out()
+            if request.command == "GET":
+                request.cut_at = len(body) // 2
+                return status, body
+            return error(500, "InternalError")
+
+        self.s3.spoil = spoil
+        agent = self.start_agent(interval="500ms")
+        agent.catch_up()
+        self.put("a", "1")
+        agent.catch_up()
+        self.assertEqual(agent.metric("failures_total"), 0)
+        self.assertTrue(any("partNumber=2" in path for _, path in attempts))
+        eventually(lambda: not self.s3.uploads)
+        self.from_backup("backup", "verify")
+        self.assertEqual(self.exported("a"), {"a": "1"})
+
+    def test_cluster_serves_while_the_target_hangs_and_the_agent_catches_up(self):
+        agent = self.start_agent()
+        agent.catch_up()
+        released = threading.Event()
+        self.addCleanup(released.set)
+        self.s3.spoil = lambda request, carry_out: released.wait(100) and carry_out()
+        self.fill(5)
+        eventually(lambda: agent.metric("lag_seconds") > 1)
+        released.set()
+        agent.catch_up()
+        self.assertEqual([span["last_revision"] for span in self.spans()], [6])
+
+    def test_lasting_errors_name_their_cause(self):
+        for answer, text in (
+            (error(403, "SignatureDoesNotMatch"), "check AWS_ACCESS_KEY_ID"),
+            (error(404, "NoSuchBucket"), "create the bucket"),
+            (error(301, "PermanentRedirect"), "?region=NAME"),
+            (error(500, "\x1b[2J"), "status 500"),
+            ((200, b"<html>a web server</html>"), "does not answer like S3"),
+        ):
+            self.s3.spoil = lambda request, carry_out, answer=answer: answer
+            said = self.from_backup("backup", "list", code=10).error
+            self.assertIn(text, said)
+            self.assertNotIn("\x1b", said)
+        self.s3.spoil = lambda request, carry_out: error(403, "AccessDenied")
+        self.start_agent().says("AccessDenied")
+        self.assertEqual(list(self.path("n0/snapshots").glob("*")), [])
+
+    def test_credentials_come_from_the_file_and_may_be_renewed(self):
+        self.environment = {"ANCHOR_ENDPOINTS": self.environment["ANCHOR_ENDPOINTS"]}
+        self.assertIn("no credentials", self.from_backup("backup", "list", code=10).error)
+        file = self.path("credentials")
+        self.environment |= {"AWS_SHARED_CREDENTIALS_FILE": str(file), "AWS_PROFILE": "backup"}
+        seen = set()
+
+        def note(request, carry_out):
+            signer = request.headers["Authorization"].split("=")[1].split("/")[0]
+            seen.add((signer, request.headers["x-amz-security-token"]))
+            return carry_out()
+
+        self.s3.spoil = note
+        text = "[default]\naws_access_key_id=wrong\n[backup]\r\naws_access_key_id = {}\r\n"
+        text += "aws_secret_access_key=s\naws_session_token = t=\n"
+        file.write_text(text.format("first"))
+        self.start_agent().catch_up()
+        file.write_text(text.format("second"))
+        eventually(lambda: seen == {("first", "t="), ("second", "t=")})
+        said = self.ctl("backup", "list", "--from", "s3://id:hidden@bucket", code=10).error
+        self.assertNotIn("hidden", said)
+
+    def test_snapshot_may_take_longer_to_begin_than_a_stream_may_be_silent(self):
+        snapshot = self.ctl("snapshot", "save", "-").stdout
+
+        def serve_like_a_large_store(request, _):
+            if request.path == "/backup":
+                time.sleep(31)
+                request.pause_after_head = 1.5
+            return 200, snapshot
+
+        self.s3.spoil = serve_like_a_large_store
+        endpoint = f"127.0.0.1:{self.s3.server_port}"
+        saved = self.ctl("snapshot", "save", "-", "--endpoints", endpoint)
+        self.assertEqual(saved.stdout, snapshot)

@@ -1,0 +1,180 @@
+"""history, diff, revert and export --rev, on a cluster's history and on a backup."""
+
+import json
+import os
+import pty
+import subprocess
+
+from harness import ENVIRONMENT, PROGRAMS, BackupCase, ask, eventually, next_second
+
+
+class OnCluster(BackupCase):
+    def setUp(self):
+        super().setUp()
+        self.start_cluster()
+
+    def past(self, *arguments, **options):
+        return self.ctl(*arguments, **options)
+
+    def past_json(self, *arguments, **options):
+        return json.loads(self.past(*arguments, "-o", "json", **options).out)
+
+    def values(self):
+        return {item["key"]: item["value"] for item in self.servers[0].keys()[1]}
+
+    def test_history_shows_each_change_in_order(self):
+        self.put("a", "1")
+        self.put("ab", "other")
+        self.put("a", b"\xff\n")
+        self.ctl("del", "a")
+        self.put("a", "3")
+        changes = self.past_json("history", "a")["changes"]
+        self.assertEqual(
+            [(c["mod_revision"], c["type"], c.get("value")) for c in changes],
+            [(2, "put", "1"), (4, "put", "/wo="), (5, "delete", None), (6, "put", "3")],
+        )
+        self.assertIn("\\x0a\n5  ", self.past("history", "a").out)
+        for arguments, revisions in (
+            (("a", "--rev", "3..5"), [2, 4, 5]),
+            (("a", "--prefix", "--rev", "2..4"), [3, 4]),
+            (("", "--prefix"), [2, 3, 4, 5, 6]),
+            (("ab", "--rev", "4.."), [3]),
+        ):
+            changes = self.past_json("history", *arguments)["changes"]
+            self.assertEqual([change["mod_revision"] for change in changes], revisions, arguments)
+        self.past("history", "nothing", code=3)
+
+    def test_diff_and_export_read_earlier_revisions(self):
+        for key in ("p/changed", "p/deleted", "p/same"):
+            old = self.put(key, "old")
+        self.put("p/changed", "new")
+        self.put("p/same", "old")
+        self.put("p/created", "new")
+        self.put("q", "elsewhere")
+        self.ctl("del", "p/deleted")
+        self.assertEqual(
+            self.past("diff", "p/", "--rev", old).out,
+            "- p/changed  old\n+ p/changed  new\n+ p/created  new\n- p/deleted  old\n",
+        )
+        backwards = self.past_json("diff", "--rev", f"{old + 1}..{old}")
+        self.assertEqual([c["after"]["value"] for c in backwards["changes"]], ["old"])
+        self.assertEqual(self.past("export", "--rev", old).out.count('"old"'), 3)
+
+    def test_revert_writes_new_revisions_and_deletes_only_on_request(self):
+        self.put("p/a", "old")
+        old = self.put("p/b", "old")
+        self.put("p/a", "new")
+        self.ctl("del", "p/b")
+        last = self.put("p/c", "new")
+        self.assertIn("--yes", self.past("revert", "p/", "--to", old, code=2).error)
+        self.past("revert", "p/", "--to", old, "--dry-run")
+        self.assertEqual(self.servers[0].keys()[0], last)
+        self.assertIn("only --delete", self.past("revert", "p/", "--to", old, "--yes").error)
+        self.assertEqual(self.values(), {"p/a": "old", "p/b": "old", "p/c": "new"})
+        events = self.ctl("watch", "p/", "--prefix", "--rev", last + 1, "--count", 2).out
+        self.assertEqual(events, f"{last + 1} put p/a old\n{last + 1} put p/b old\n")
+        self.past("revert", "p/", "--to", old, "--yes", "--delete")
+        self.assertEqual(self.values(), {"p/a": "old", "p/b": "old"})
+
+    def test_revert_skips_locks_and_ended_leases(self):
+        port = self.servers[0].port
+        living, ended = (int(self.ctl("lease", "grant", "10m").out) for _ in range(2))
+        self.put("living", "1", "--lease", living)
+        self.put("ended", "1", "--lease", ended)
+        old = self.put(f"election/{living:x}", "1", "--lease", living)
+        self.ctl("del", "", "--prefix", "--yes")
+        self.ctl("lease", "revoke", ended)
+        self.assertEqual(ask(port, "POST", "/lock/held?ttl=10m")[0], 200)
+        plan = self.past_json("revert", "", "--to", old, "--yes", "--delete")["changes"]
+        self.assertEqual([c.get("skipped") for c in plan], ["lock", "lease_ended", None, "lock"])
+        keys = self.servers[0].keys()[1]
+        self.assertEqual([item["key"][:6] for item in keys], ["living", "lock/h"])
+        self.assertEqual(keys[0]["lease"], living)
+
+    def test_large_revert_says_that_it_is_not_atomic(self):
+        lines = "".join(json.dumps({"key": f"p/{i}", "value": "v"}) + "\n" for i in range(1500))
+        self.ctl("import", "-", given=lines.encode())
+        large = os.urandom(1_300_000)
+        old = self.put("p/large", large, "--large")
+        self.ctl("del", "p/", "--prefix", "--yes")
+        said = self.past("revert", "p/", "--to", old, "--yes").error
+        self.assertIn("too large to be atomic", said)
+        self.assertEqual(self.ctl("count", "p/").out, "1501\n")
+        self.assertEqual(self.ctl("get", "p/large", "-o", "raw").stdout, large)
+
+
+class OnBackup(OnCluster):
+    """The same tests, with --from."""
+
+    def setUp(self):
+        super().setUp()
+        self.agent = self.start_agent()
+        self.agent.catch_up()
+
+    def past(self, *arguments, **options):
+        self.agent.catch_up()
+        return self.from_backup(*arguments, **options)
+
+    def test_history_names_who_and_when_even_if_the_cluster_keeps_none(self):
+        self.ctl("settings", "history_revisions=0")
+        self.put("a", "1")
+        self.agent.stop()
+        self.agent = self.start_agent(environment={"ANCHOR_TOKEN": self.protect()})
+        between = next_second()
+        self.put("a", "2", "--ttl", "1s")
+        eventually(lambda: self.ctl("get", "a", code=None).returncode == 3)
+        changes = self.past_json("history", "a")["changes"]
+        self.assertEqual(
+            [(change["by"], change.get("user")) for change in changes],
+            [("anonymous", None), ("user", "root"), ("lease-expiry", None)],
+        )
+        later = self.past_json("history", "", "--prefix", "--rev", between)["changes"]
+        self.assertEqual(later, changes[1:])
+        # The printed time of a change is the moment before it.
+        self.past("revert", "a", "--exact", "--to", changes[1]["time"], "--yes")
+        self.assertEqual(self.ctl("get", "a").out, "1\n")
+
+
+class Safety(BackupCase):
+    def test_revert_does_not_overwrite_a_change_after_its_question(self):
+        self.start_cluster()
+        self.put("p/a", "old")
+        old = self.put("p/b", "old")
+        self.ctl("del", "p/", "--prefix", "--yes")
+        master, terminal = pty.openpty()
+        revert = subprocess.Popen(
+            [PROGRAMS / "anchorctl", "revert", "p/", "--to", str(old)], stdin=terminal,
+            stdout=terminal, stderr=terminal, env=ENVIRONMENT | self.environment,
+        )
+        self.addCleanup(revert.kill)
+        os.close(terminal)
+        shown = b""
+        while b"[y/N]" not in shown:
+            shown += os.read(master, 1000)
+        self.put("p/b", "theirs")
+        os.write(master, b"y\n")
+        self.assertEqual(revert.wait(60), 4)
+        os.close(master)
+        self.assertEqual(self.ctl("get", "p/", "--prefix").out, "p/b  theirs\n")
+
+    def test_compacted_history_points_to_a_backup(self):
+        self.start_cluster(options=["--history-revisions", "2"])
+        for value in "12345":
+            self.put("a", value)
+        self.assertEqual(self.ctl("history", "a").out, "4  put  a  3\n5  put  a  4\n6  put  a  5\n")
+        for arguments in (("history", "a", "--rev"), ("diff", "--rev"), ("revert", "a", "--to")):
+            self.assertIn("--from URL", self.ctl(*arguments, 2, code=1).error)
+            self.assertIn("only a backup knows times", self.ctl(*arguments, "14:30", code=2).error)
+
+    def test_rights_apply_as_for_reads_and_writes(self):
+        self.start_cluster()
+        old = self.put("app/a", "old")
+        self.put("app/a", "new")
+        self.protect()
+        self.ctl("role", "set", "reader", "--read", "app/")
+        reader = {"ANCHOR_TOKEN": self.ctl("user", "add", "anna", "--role", "reader").out.strip()}
+        self.ctl("history", "app/", "--prefix", environment=reader)
+        self.ctl("history", "ap", "--prefix", code=8, environment=reader)
+        self.ctl("diff", "--rev", old, code=8, environment=reader)
+        self.ctl("revert", "app/", "--to", old, "--yes", code=8, environment=reader)
+        self.assertEqual(self.ctl("get", "app/a").out, "new\n")
