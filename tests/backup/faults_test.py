@@ -94,6 +94,7 @@ class Faults(BackupCase):
         for client in clients:
             client.join()
         agent.catch_up()
+        self.assertEqual(agent.stop(), 0)
         self.check_restores()
 
     def check_restores(self):

@@ -34,7 +34,9 @@ Result<bool> Claim::renew(ClaimObject claim, bool takes_over) {
     holds_until_ = Duration();
     return false;
   }
-  claim.number = claims->empty() ? 1 : claims->back().number + 1;
+  // A takeover skips numbers, so that it wins against renewals that are written meanwhile.
+  constexpr std::uint64_t kSkipped = 1000;
+  claim.number = claims->empty() ? 1 : claims->back().number + (takes_over ? kSkipped : 1);
   claim.agent = agent_;
   attempted_ = claim.number;
   if (auto written = store_.write(folder_ + claim.name(), ""); !written)
