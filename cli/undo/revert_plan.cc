@@ -94,8 +94,7 @@ std::expected<std::uint64_t, Failure> RevertPlan::send(const Batch& batch) {
   if (batch.large) return number_header(*reply, "Anchor-Revision");
   const auto answer = json_of(*reply);
   if (!answer) return std::unexpected(answer.error());
-  if (answer->value("succeeded", Json()) != true)
-    return std::unexpected(changed_meanwhile());
+  if (answer->value("succeeded", Json()) != true) return std::unexpected(changed_meanwhile());
   return number_in(*answer, "revision");
 }
 
