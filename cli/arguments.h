@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/result.h"
@@ -47,6 +48,17 @@ class Arguments {
   // Called with each value that was given for the argument.
   using Take = std::function<Result<void>(const std::string&)>;
   Argument add(const char* name, const char* kind, const char* help, Take take);
+  // `parse` takes the text, and returns a Result with the value for `target`.
+  template <typename Parse, typename Target>
+  Argument parsed(const char* name, const char* kind, const char* help, Parse parse,
+                  Target& target) {
+    return add(name, kind, help, [parse, &target](const std::string& text) -> Result<void> {
+      auto value = parse(text);
+      if (!value) return std::unexpected(value.error());
+      target = *std::move(value);
+      return {};
+    });
+  }
 
   Argument text(const char* name, const char* kind, const char* help, std::string& target);
   Argument text(const char* name, const char* kind, const char* help,

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <tuple>
 #include <utility>
 
-#include <functional>
 #include "cli/backup/typed_time.h"
 #include "core/base/text.h"
 
@@ -75,11 +75,10 @@ Argument SourceFlags::declare(Arguments& arguments, const char* from_kind, const
   return from;
 }
 
-Result<void> SourceFlags::check(const std::vector<Point>& points) const {
-  if (url && names_backup(*url)) return {};
-  if (!url && (key_file || cluster_id)) return failure("--key-file and --cluster need --from URL");
-  if (!url && std::ranges::any_of(points, [](const Point& p) { return p.time_ms.has_value(); }))
-    return failure("only a backup knows times; give a revision, or add --from URL");
+Result<void> SourceFlags::check_without_backup(const std::vector<Point>& points) const {
+  if (key_file || cluster_id) return failure("--key-file and --cluster need --from with a backup");
+  if (std::ranges::any_of(points, [](const Point& p) { return p.time_ms.has_value(); }))
+    return failure("only a backup knows times; give a revision, or --from with a backup");
   return {};
 }
 
@@ -173,7 +172,6 @@ std::expected<Replay, Failure> Source::begin(const Place& place, const Point& po
 void Source::warn_of_missing_data(const Place& place, const Point& point) const {
   if (point.revision) return;
   const Span& span = place.span;
-
   const std::optional<ClaimObject>& claim = place.catalog->claim;
   const bool had_more = span.end.revision < place.catalog->highest_revision() ||
                         (claim && claim->last > span.last_index);

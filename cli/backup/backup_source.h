@@ -24,8 +24,12 @@ struct SourceFlags {
 
   // Declares --key-file and --cluster, and returns --from.
   Argument declare(Arguments& arguments, const char* from_kind, const char* from_help);
-  // Returns an error if a flag or one of the points needs --from.
-  Result<void> check(const std::vector<Point>& points = {}) const;
+  // Returns an error if a flag or one of the points needs a backup.
+  Result<void> check_without_backup(const std::vector<Point>& points) const;
+  // The same, unless --from is given.
+  Result<void> check(const std::vector<Point>& points) const {
+    return url ? Result<void>() : check_without_backup(points);
+  }
 };
 
 // Returns whether --from names a backup, and not a snapshot file or a data directory.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <sstream>
+
 #include "core/base/crc32c.h"
 
 namespace anchor::cli::backup {

@@ -1,12 +1,12 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-
-#include <algorithm>
 #include <vector>
+
 #include "cli/backup/object_store.h"
 #include "core/raft/raft_types.h"
 

@@ -11,7 +11,11 @@
 namespace anchor::cli::backup {
 
 Result<void> ObjectStore::write(const std::string& name, std::string_view bytes) {
-  const auto upload = create(name);
+  return upload_whole(create(name), bytes);
+}
+
+Result<void> upload_whole(const Result<std::unique_ptr<ObjectStore::Upload>>& upload,
+                          std::string_view bytes) {
   if (!upload) return std::unexpected(upload.error());
   const Result<void> appended = (*upload)->append(bytes);
   return appended ? (*upload)->finish() : appended;

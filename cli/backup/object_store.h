@@ -53,6 +53,10 @@ class ObjectStore {
   Result<void> write(const std::string& name, std::string_view bytes);
 };
 
+// Appends the bytes and finishes the upload, unless it could not be created.
+Result<void> upload_whole(const Result<std::unique_ptr<ObjectStore::Upload>>& upload,
+                          std::string_view bytes);
+
 // Opens a path, file://PATH or s3://BUCKET/PREFIX. Does not access it yet.
 Result<std::unique_ptr<ObjectStore>> open_object_store(const std::string& url,
                                                        const Environment& environment);

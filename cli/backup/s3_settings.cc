@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <cctype>
+#include <filesystem>
 #include <initializer_list>
 #include <map>
+#include <optional>
 #include <ranges>
 #include <sstream>
 
-#include <filesystem>
-#include <optional>
 #include "cli/data/text_input.h"
 #include "core/base/text.h"
 #include "io/http/percent_encoding.h"

@@ -6,8 +6,8 @@
 #include <optional>
 #include <regex>
 #include <set>
-
 #include <utility>
+
 #include "core/base/text.h"
 
 namespace anchor::cli::backup {

@@ -1,10 +1,10 @@
 #include "cli/data/text_input.h"
 
 #include <cerrno>
-#include <utility>
-
 #include <iterator>
 #include <sstream>
+#include <utility>
+
 #include "io/storage/file.h"
 
 namespace anchor::cli {

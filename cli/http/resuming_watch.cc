@@ -1,11 +1,10 @@
 #include "cli/http/resuming_watch.h"
 
 #include <algorithm>
-#include <condition_variable>
-#include <mutex>
 #include <utility>
 
 #include "cli/http/event_stream.h"
+#include "cli/process/pause.h"
 
 namespace anchor::cli {
 namespace {
@@ -61,9 +60,7 @@ class WatchLink {
     if (!std::exchange(lost_, true) && query_.note) {
       query_.note("connection lost; will continue from revision " + std::to_string(next));
     }
-    std::mutex mutex;
-    std::unique_lock lock(mutex);
-    std::condition_variable_any().wait_for(lock, query_.stop, pause_, [] { return false; });
+    pause_for(pause_, query_.stop);
     pause_ = std::min<Duration>(2 * pause_, 2s);
   }
 

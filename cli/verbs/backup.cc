@@ -32,33 +32,23 @@ class BackupRunVerb final : public Verb {
     arguments.text("--to", "URL", kBackupUrlHelp, url_).required();
     arguments.text("--key-file", "FILE", "encrypt with this key; 'openssl rand -hex 32' makes one",
                    key_file_);
-    arguments.text("--keep", "TIME,...",
-                   "keep every revision of the first time, then one snapshot for each of so many "
-                   "hours, days, weeks or years, such as 24h,7d,4w (default: all)",
-                   keep_);
+    arguments.parsed("--keep", "TIME,...",
+                     "keep every revision of the first time, then one snapshot for each of so many "
+                     "hours, days, weeks or years, such as 24h,7d,4w (default: all)",
+                     backup::parse_retention, options_.retention);
     arguments.duration("--interval", "store new entries after this time (default 3s)",
                        {.least = 10ms, .most = 3600s}, options_.interval);
     arguments.duration("--snapshot-every",
                        "store a snapshot after this time, if the data has changed (default 6h)",
                        {.least = 100ms, .most = std::chrono::days(30)}, options_.snapshot_every);
-    arguments.add("--metrics-listen", "HOST:PORT", "serve /metrics there, without credentials",
-                  [this](const std::string& text) -> Result<void> {
-                    const auto address = io::parse_written_address(text);
-                    if (!address) return std::unexpected(address.error());
-                    metrics_ = *address;
-                    return {};
-                  });
-  }
-  Result<void> check(const GlobalOptions&) const override {
-    const auto retention = backup::parse_retention(keep_);
-    return retention ? Result<void>() : failure("--keep: " + retention.error().message);
+    arguments.parsed("--metrics-listen", "HOST:PORT", "serve /metrics there, without credentials",
+                     io::parse_written_address, metrics_);
   }
   ExitCode run(const Context& context) const override;
 
  private:
   std::string url_;
   std::optional<std::string> key_file_;
-  std::string keep_ = "all";
   backup::AgentOptions options_;
   std::optional<io::HostPort> metrics_;
 };
@@ -68,9 +58,7 @@ ExitCode BackupRunVerb::run(const Context& context) const {
   const SignalQueue signals;
   auto archive = backup::open_archive(url_, key_file_, context.options.environment);
   if (!archive) return report(Failure{ExitCode::kUsage, archive.error().message}, context);
-  backup::AgentOptions options = options_;
-  options.retention = backup::parse_retention(keep_).value_or(backup::Retention());
-  backup::AgentState agent{context, options, *std::move(archive)};
+  backup::AgentState agent{context, options_, *std::move(archive)};
   const auto metrics = metrics_ ? backup::serve_metrics(*metrics_, agent.meters) : nullptr;
   if (!metrics) return report(Failure{.cause = metrics.error().message}, context);
 
@@ -224,14 +212,13 @@ class BackupRestoreVerb final : public BackupReaderVerb {
     arguments.number("--revision", "restore this revision (default: the newest)", {.low = 1},
                      point_.revision);
     arguments
-        .add("--at", "TIME",
-             "restore the data as it was at this time, such as '2026-03-01 14:30' or '10m ago'",
-             [this](const std::string& text) -> Result<void> {
-               const auto time_ms = backup::parse_typed_time(text, backup::unix_now_ms());
-               if (!time_ms) return std::unexpected(time_ms.error());
-               point_.time_ms = *time_ms;
-               return {};
-             })
+        .parsed(
+            "--at", "TIME",
+            "restore the data as it was at this time, such as '2026-03-01 14:30' or '10m ago'",
+            [](const std::string& text) {
+              return backup::parse_typed_time(text, backup::unix_now_ms());
+            },
+            point_.time_ms)
         .excludes("--revision");
     arguments
         .text("--dir", "DIR", "the new data directory; must be empty or absent", cluster_.directory)

@@ -156,13 +156,8 @@ class ExportVerb final : public Verb {
     arguments.text("prefix", "PREFIX", "export only the keys with this prefix", prefix_);
     source_.declare(arguments, "FILE|DIR|URL|-",
                     "read a snapshot file, a stopped server's data directory, or a backup");
-    arguments.add("--rev", "REV", "export this revision; from a backup, it may be a time",
-                  [this](const std::string& text) -> Result<void> {
-                    const auto point = backup::parse_point(text);
-                    if (!point) return std::unexpected(point.error());
-                    point_ = *point;
-                    return {};
-                  });
+    arguments.parsed("--rev", "REV", "export this revision; from a backup, it may be a time",
+                     backup::parse_point, point_);
     arguments.choice("--format", "jsonl|csv|dir|consul|etcd",
                      "the format (default jsonl, or csv for a file *.csv)", format_);
     arguments.flag("--exact", "csv: put no apostrophe before cells that a spreadsheet would run",
@@ -179,10 +174,8 @@ class ExportVerb final : public Verb {
       return failure("--format etcd writes the whole store, and takes no prefix");
     if (format_ == "etcd" && point_.revision && !reads_backup())
       return failure("--format etcd takes --rev only with a backup");
-    if (source_.url && !reads_backup() &&
-        (point_.time_ms || source_.key_file || source_.cluster_id))
-      return failure("times, --key-file and --cluster need a backup, and --from names none");
-    if (auto fits = source_.check({point_}); !fits) return fits;
+    if (auto fits = reads_backup() ? Result<void>() : source_.check_without_backup({point_}); !fits)
+      return fits;
     if (source_.url && path_ != "-" && is_within(path_, *source_.url))
       return failure("-o must be outside the source, which is only read");
     return io::check_no_tilde(path_);

@@ -11,15 +11,6 @@ namespace {
 constexpr const char* kPastUrlHelp =
     "read this backup instead of the cluster's history; revisions may then be times";
 
-Argument declare_period(Arguments& arguments, const char* help, undo::Period& period) {
-  return arguments.add("--rev", "A..B", help, [&period](const std::string& text) -> Result<void> {
-    const auto parsed = undo::parse_period(text);
-    if (!parsed) return std::unexpected(parsed.error());
-    period = *parsed;
-    return {};
-  });
-}
-
 const char* author_kind(const backup::Author& author) {
   switch (author.kind) {
     case backup::Author::Kind::kUser:
@@ -66,7 +57,8 @@ class HistoryVerb final : public Verb {
   void declare(Arguments& arguments) override {
     arguments.text("key", "KEY", "the key, or the prefix", selection_.key).required();
     arguments.flag("--prefix", "all keys that begin with KEY", selection_.prefix);
-    declare_period(arguments, "only the changes after A, up to B; either may be left out", period_);
+    arguments.parsed("--rev", "A..B", "only the changes after A, up to B; either may be left out",
+                     undo::parse_period, period_);
     source_.declare(arguments, "URL", kPastUrlHelp);
   }
   Result<void> check(const GlobalOptions&) const override {
@@ -128,7 +120,10 @@ class DiffVerb final : public Verb {
   }
   void declare(Arguments& arguments) override {
     arguments.text("prefix", "PREFIX", "compare only the keys with this prefix", selection_.key);
-    declare_period(arguments, "the two revisions; without B, the newest", period_).required();
+    arguments
+        .parsed("--rev", "A..B", "the two revisions; without B, the newest", undo::parse_period,
+                period_)
+        .required();
     source_.declare(arguments, "URL", kPastUrlHelp);
   }
   Result<void> check(const GlobalOptions&) const override {

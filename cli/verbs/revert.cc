@@ -44,13 +44,7 @@ class RevertVerb final : public Verb {
     arguments.text("prefix", "PREFIX", "revert the keys with this prefix; '' for all", prefix_)
         .required();
     arguments
-        .add("--to", "REV", "the revision whose values are written",
-             [this](const std::string& text) -> Result<void> {
-               const auto point = backup::parse_point(text);
-               if (!point) return std::unexpected(point.error());
-               to_ = *point;
-               return {};
-             })
+        .parsed("--to", "REV", "the revision whose values are written", backup::parse_point, to_)
         .required();
     arguments.flag("--exact", "only the key that equals PREFIX", exact_);
     arguments.flag("--delete", "also delete the keys that did not exist then", deletes_);

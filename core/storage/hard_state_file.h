@@ -2,8 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
-
 #include <optional>
+
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/codec/record_codec.h"

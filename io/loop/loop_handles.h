@@ -5,11 +5,11 @@
 
 #include <uv.h>
 
+#include <cstdint>
 #include <functional>
 #include <utility>
 #include <vector>
 
-#include <cstdint>
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "io/loop/uv_support.h"

@@ -3,9 +3,9 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
-#include <string_view>
 #include "core/repair/repair.h"
 #include "io/storage/data_directory.h"
 #include "io/storage/log_store.h"

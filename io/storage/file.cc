@@ -6,10 +6,10 @@
 #include <sys/file.h>
 #include <sys/statvfs.h>
 #include <cerrno>
+#include <cstdio>
 #include <system_error>
 #include <utility>
 
-#include <cstdio>
 #include "core/base/assert.h"
 
 namespace anchor::io {

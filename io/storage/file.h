@@ -4,12 +4,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <span>
 #include <string>
-
-#include <filesystem>
 #include <string_view>
+
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 

@@ -1,8 +1,8 @@
 #pragma once
 
+#include <string>
 #include <utility>
 
-#include <string>
 #include "core/base/result.h"
 #include "core/codec/record_codec.h"
 #include "core/storage/hard_state_file.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <optional>
-
 #include <vector>
+
 #include "core/base/bytes.h"
 #include "io/storage/file.h"
 #include "io/storage/lmdb_format.h"

@@ -2,11 +2,11 @@
 
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <string>
+#include <string_view>
 #include <variant>
 
-#include <functional>
-#include <string_view>
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 

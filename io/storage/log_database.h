@@ -6,12 +6,12 @@
 #include <array>
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
 
-#include <map>
 #include "core/codec/record_codec.h"
 #include "core/storage/recovery.h"
 #include "io/storage/lmdb.h"

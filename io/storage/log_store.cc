@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include <functional>
 #include "core/base/assert.h"
 #include "core/storage/recovery.h"
 #include "io/storage/lmdb_check.h"

@@ -1,13 +1,13 @@
 #pragma once
 
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <shared_mutex>
 #include <span>
 #include <utility>
 #include <vector>
 
-#include <mutex>
 #include "core/base/result.h"
 #include "core/codec/record_codec.h"
 #include "core/kv/store.h"

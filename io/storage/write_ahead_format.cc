@@ -4,8 +4,8 @@
 #include <bit>
 #include <cstring>
 #include <type_traits>
-
 #include <utility>
+
 #include "core/base/crc32c.h"
 
 namespace anchor::io::wal {

@@ -8,9 +8,9 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
-#include <string_view>
 #include "core/base/bytes.h"
 #include "core/raft/step.h"
 

@@ -1,12 +1,12 @@
 #pragma once
 
 #include <expected>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
 
-#include <memory>
 #include "core/base/result.h"
 #include "core/discovery/founding.h"
 #include "core/discovery/joining.h"

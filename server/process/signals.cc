@@ -3,9 +3,9 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <string_view>
 #include <utility>
 
-#include <string_view>
 #include "io/system/controlling_terminal.h"
 #include "server/process/exit_codes.h"
 #include "server/process/service_manager.h"

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
-#include <span>
 #include "core/codec/record_codec.h"
 #include "core/storage/entry_mark.h"
 

@@ -1,12 +1,12 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include <algorithm>
 #include "core/replica/replica.h"
 #include "sim/checks/lease_checks.h"
 #include "sim/checks/lock_checks.h"

@@ -1,10 +1,10 @@
 #include "sim/world/disk.h"
 
 #include <algorithm>
-#include <utility>
-
 #include <array>
 #include <string>
+#include <utility>
+
 #include "core/base/assert.h"
 #include "core/base/random.h"
 #include "core/storage/recovery.h"

@@ -8,6 +8,7 @@
 #include "cli/backup/agent/log_follower.h"
 #include "cli/backup/agent/snapshot_keeper.h"
 #include "cli/backup/backup_source.h"
+#include "cli/process/pause.h"
 #include "core/base/text.h"
 
 namespace anchor::cli::backup {
@@ -15,20 +16,13 @@ namespace {
 
 constexpr const char* kClaimTask = "reaching the backup";
 
-Result<void> store_segment(const Archive& archive, raft::ClusterId cluster_id,
-                           const Progress::Segment& segment) {
-  const auto upload = archive.create(cluster_folder(cluster_id) + segment.object.name());
-  if (!upload) return std::unexpected(upload.error());
-  const Result<void> appended = (*upload)->append(segment.bytes);
-  return appended ? (*upload)->finish() : appended;
-}
-
 // Needs no claim: when the cluster is lost, the last entries must still be stored.
 void store_log(AgentState& agent, raft::ClusterId cluster_id, Progress& progress,
                const std::stop_token& gives_up) {
   constexpr const char* kTask = "storing the log";
   while (const Progress::Segment* segment = progress.next_segment()) {
-    if (const Result<void> stored = store_segment(agent.archive, cluster_id, *segment)) {
+    const std::string name = cluster_folder(cluster_id) + segment->object.name();
+    if (const Result<void> stored = upload_whole(agent.archive.create(name), segment->bytes)) {
       progress.stored();
       agent.log.succeeded(kTask);
     } else {
@@ -108,7 +102,7 @@ class Agent {
     bool holds = true;
     while (holds && pause_for(state_.options.interval, end.get_token())) {
       // Another agent may be able to reach the cluster.
-      if (follower_.failing_for() < state_.options.claim_lasts()) holds = renew(claim, progress);
+      if (!follower_.has_failed_for(state_.options.claim_lasts())) holds = renew(claim, progress);
     }
     end.request_stop();
     reader.join();

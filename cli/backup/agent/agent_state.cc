@@ -1,8 +1,5 @@
 #include "cli/backup/agent/agent_state.h"
 
-#include <condition_variable>
-#include <ctime>
-
 #include "cli/backup/typed_time.h"
 #include "cli/escapes.h"
 
@@ -37,19 +34,6 @@ void AgentLog::write(const char* level, const std::string& text) {
   context_.console.error << local_time_text(unix_now_ms()) + " " + level + ": " + printable(text) +
                                 "\n"
                          << std::flush;
-}
-
-bool pause_for(Duration time, const std::stop_token& stop) {
-  std::mutex mutex;
-  std::unique_lock lock(mutex);
-  std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
-  return !stop.stop_requested();
-}
-
-Duration agent_uptime() {
-  timespec now{};
-  clock_gettime(CLOCK_BOOTTIME, &now);
-  return std::chrono::seconds(now.tv_sec) + Duration(now.tv_nsec / 1000);
 }
 
 }  // namespace anchor::cli::backup

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
-#include <stop_token>
 #include <string>
 
 #include "cli/backup/object_codec.h"
@@ -63,11 +62,5 @@ struct AgentState {
   AgentMeters meters{};
   AgentLog log{context, meters};
 };
-
-// Waits for the time, or until `stop` is requested. Returns whether it was not.
-bool pause_for(Duration time, const std::stop_token& stop);
-
-// The time on a clock that also runs while the machine sleeps.
-Duration agent_uptime();
 
 }  // namespace anchor::cli::backup

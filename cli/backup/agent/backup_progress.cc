@@ -81,7 +81,7 @@ void Progress::add(const Excerpt& excerpt) {
     if (!open_) {
       open_ = Segment{.object = {.first = next_index_, .after_gap = after_gap_}};
       after_gap_ = false;
-      open_due_ = agent_uptime() + agent_.options.interval;
+      open_due_ = BootClock::now() + agent_.options.interval;
     }
     append_batch(open_->bytes, {read_.time_ms, unix_now_ms()}, excerpt.records);
     next_index_ += excerpt.entry_count;
@@ -126,7 +126,7 @@ const Progress::Segment* Progress::next_segment() {
   while (closed_.empty() && !ended_) {
     if (!open_) {
       changed_.wait(lock);
-    } else if (const Duration left = open_due_ - agent_uptime(); left > Duration()) {
+    } else if (const auto left = open_due_ - BootClock::now(); left > Duration()) {
       changed_.wait_for(lock, left);
     } else {
       close_segment();

@@ -11,6 +11,7 @@
 #include "cli/backup/agent/agent_state.h"
 #include "cli/backup/catalog.h"
 #include "cli/backup/segment.h"
+#include "cli/process/boot_clock.h"
 
 namespace anchor::cli::backup {
 
@@ -85,7 +86,7 @@ class Progress {
   bool ended_ = false;
   Reached read_;                 // with all entries that were added
   std::optional<Segment> open_;  // takes further entries
-  Duration open_due_{};
+  BootClock::time_point open_due_;
   std::deque<Segment> closed_;
   std::uint64_t closed_bytes_ = 0;
 

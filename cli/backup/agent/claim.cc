@@ -2,8 +2,6 @@
 
 #include <random>
 
-#include "cli/backup/agent/agent_state.h"
-
 namespace anchor::cli::backup {
 
 Claim::Claim(ObjectStore& store, raft::ClusterId cluster_id, Duration lasts)
@@ -18,20 +16,20 @@ Result<bool> Claim::is_vacant() {
   if (claims->empty() || claims->back().agent == agent_) return true;
   if (!seen_ || seen_->name() != claims->back().name()) {
     seen_ = claims->back();
-    seen_since_ = agent_uptime();
+    seen_since_ = BootClock::now();
   }
-  return agent_uptime() - seen_since_ > lasts_;
+  return BootClock::now() - seen_since_ > lasts_;
 }
 
 Result<bool> Claim::renew(ClaimObject claim, bool takes_over) {
   // The process may be paused at any point after this.
-  const Duration began = agent_uptime();
+  const auto began = BootClock::now();
   const auto claims = list_objects<ClaimObject>(store_, folder_ + kClaimFolder);
   if (!claims) return std::unexpected(claims.error());
   const bool is_own = !claims->empty() && claims->back().agent == agent_ &&
                       claims->back().number >= written_ && claims->back().number <= attempted_;
   if (!takes_over && !is_own) {
-    holds_until_ = Duration();
+    holds_until_ = BootClock::time_point();
     return false;
   }
   // A takeover skips numbers, so that it wins against renewals that are written meanwhile.
@@ -52,7 +50,7 @@ Result<bool> Claim::renew(ClaimObject claim, bool takes_over) {
 }
 
 bool Claim::holds() const {
-  return agent_uptime() < holds_until_.load();
+  return BootClock::now() < holds_until_.load();
 }
 
 }  // namespace anchor::cli::backup

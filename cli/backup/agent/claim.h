@@ -6,6 +6,7 @@
 #include <string>
 
 #include "cli/backup/object_names.h"
+#include "cli/process/boot_clock.h"
 #include "core/base/time.h"
 
 namespace anchor::cli::backup {
@@ -39,8 +40,8 @@ class Claim {
   std::uint64_t written_ = 0;
   std::uint64_t attempted_ = 0;
   std::optional<ClaimObject> seen_;
-  Duration seen_since_{};
-  std::atomic<Duration> holds_until_{};
+  BootClock::time_point seen_since_;
+  std::atomic<BootClock::time_point> holds_until_{};
 };
 
 }  // namespace anchor::cli::backup

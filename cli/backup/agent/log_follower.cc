@@ -5,6 +5,7 @@
 
 #include "cli/backup/typed_time.h"
 #include "cli/http/answer.h"
+#include "cli/process/pause.h"
 #include "core/storage/entry_mark.h"
 
 namespace anchor::cli::backup {
@@ -91,19 +92,19 @@ std::expected<std::optional<Duration>, Failure> LogFollower::step(raft::ClusterI
 
 std::expected<void, Failure> LogFollower::follow(raft::ClusterId cluster_id, Progress& progress,
                                                  const std::stop_token& stop) {
-  failing_since_ = Duration();
+  failing_since_ = kNotFailing;
   for (bool last = false; !last;) {
     last = !progress.wait_for_room(stop);
-    const Duration began = agent_uptime();
+    const auto began = BootClock::now();
     const auto pause = step(cluster_id, progress);
     if (pause && !*pause) break;
     if (pause) {
-      failing_since_ = Duration();
+      failing_since_ = kNotFailing;
       agent_.log.succeeded(kReadingTask);
     } else if (pause.error().denied_permanently() || pause.error().code == ExitCode::kLocalFile) {
       return std::unexpected(pause.error());
     } else {
-      if (failing_since_.load() == Duration()) failing_since_ = began;
+      if (failing_since_.load() == kNotFailing) failing_since_ = began;
       agent_.log.failed(kReadingTask, pause.error().cause);
     }
     pause_for(pause.value_or(kIdlePause).value_or(kIdlePause), stop);
@@ -111,9 +112,8 @@ std::expected<void, Failure> LogFollower::follow(raft::ClusterId cluster_id, Pro
   return {};
 }
 
-Duration LogFollower::failing_for() const {
-  const Duration since = failing_since_;
-  return since == Duration() ? Duration() : agent_uptime() - since;
+bool LogFollower::has_failed_for(Duration time) const {
+  return failing_since_.load() <= BootClock::now() - time;
 }
 
 }  // namespace anchor::cli::backup

@@ -7,6 +7,7 @@
 
 #include "cli/backup/agent/backup_progress.h"
 #include "cli/http/client.h"
+#include "cli/process/boot_clock.h"
 
 namespace anchor::cli::backup {
 
@@ -23,10 +24,12 @@ class LogFollower {
   // cluster has another history.
   std::expected<void, Failure> follow(raft::ClusterId cluster_id, Progress& progress,
                                       const std::stop_token& stop);
-  // Returns for how long follow() has not reached the cluster. Thread-safe.
-  Duration failing_for() const;
+  // Returns whether follow() has not reached the cluster for that time. Thread-safe.
+  bool has_failed_for(Duration time) const;
 
  private:
+  static constexpr BootClock::time_point kNotFailing = BootClock::time_point::max();
+
   std::expected<Excerpt, Failure> ask(std::uint64_t from);
   // Reads the next entries, or skips a gap. Returns the pause before the next call; nullopt if
   // another cluster has answered.
@@ -35,7 +38,7 @@ class LogFollower {
 
   AgentState& agent_;
   Client client_;
-  std::atomic<Duration> failing_since_{};  // zero while it does not fail
+  std::atomic<BootClock::time_point> failing_since_ = kNotFailing;
 };
 
 }  // namespace anchor::cli::backup

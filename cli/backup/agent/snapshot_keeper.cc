@@ -8,6 +8,7 @@
 #include "cli/backup/typed_time.h"
 #include "cli/data/backup_download.h"
 #include "cli/http/client.h"
+#include "cli/process/pause.h"
 #include "core/base/text.h"
 #include "io/monitor/format.h"
 
@@ -67,8 +68,8 @@ class SnapshotKeeper {
   void run() {
     while (pause_for(std::min<Duration>(agent_.options.interval, 100ms), stop_)) {
       if (!claim_.holds()) continue;
-      if (agent_uptime() >= next_snapshot_ && progress_.snapshot_is_due()) take_snapshot();
-      if (agent_uptime() >= next_expiry_ && !stop_.stop_requested()) expire();
+      if (BootClock::now() >= next_snapshot_ && progress_.snapshot_is_due()) take_snapshot();
+      if (BootClock::now() >= next_expiry_ && !stop_.stop_requested()) expire();
     }
   }
 
@@ -77,9 +78,9 @@ class SnapshotKeeper {
   // them ever more rarely.
   void take_snapshot() {
     constexpr const char* kTask = "storing a snapshot";
-    const Duration began = agent_uptime();
+    const auto began = BootClock::now();
     const auto snapshot = store_snapshot();
-    const Duration took = agent_uptime() - began;
+    const auto took = std::chrono::floor<Duration>(BootClock::now() - began);
     if (stop_.stop_requested() && !snapshot) return;
     if (snapshot) {
       back_off_ = Duration();
@@ -88,13 +89,13 @@ class SnapshotKeeper {
       agent_.log.note("stored a snapshot of revision " + std::to_string(snapshot->revision) + ", " +
                       monitor::amount(snapshot->size_bytes) + ", in " +
                       monitor::span_of_time(took));
-      next_expiry_ = Duration();
+      next_expiry_ = {};
     } else {
       back_off_ = std::min<Duration>(2 * back_off_ + agent_.options.interval, 600s);
       agent_.log.failed(kTask, snapshot.error().message);
       std::ranges::rotate(options_.endpoints, options_.endpoints.begin() + 1);
     }
-    next_snapshot_ = agent_uptime() + std::max(back_off_, std::min<Duration>(3 * took, 600s));
+    next_snapshot_ = BootClock::now() + std::max(back_off_, std::min<Duration>(3 * took, 600s));
   }
 
   Result<SnapshotObject> store_snapshot() {
@@ -119,7 +120,7 @@ class SnapshotKeeper {
     done ? agent_.log.succeeded(kTask) : agent_.log.failed(kTask, done.error().message);
     const Duration window = agent_.options.retention.window.value_or(Duration::max());
     next_expiry_ =
-        agent_uptime() + std::min({window / 4, (done ? 600 : 20) * agent_.options.interval});
+        BootClock::now() + std::min({window / 4, (done ? 600 : 20) * agent_.options.interval});
   }
 
   Result<void> expire_objects() {
@@ -158,8 +159,8 @@ class SnapshotKeeper {
   const std::stop_token stop_;
   GlobalOptions options_;  // the first endpoint is asked first
   Duration back_off_{};
-  Duration next_snapshot_{};
-  Duration next_expiry_{};
+  BootClock::time_point next_snapshot_;
+  BootClock::time_point next_expiry_;
 };
 
 }  // namespace
