@@ -2,6 +2,7 @@
 
 import collections
 import os
+import signal
 import threading
 import time
 
@@ -63,6 +64,56 @@ class S3Errors(BackupCase):
         released.set()
         agent.catch_up()
         self.assertEqual([span["last_revision"] for span in self.spans()], [6])
+
+    def test_request_of_a_former_agent_may_arrive_late(self):
+        options = ("--keep", "1s", "--snapshot-every", "200ms")
+        for method, folder in (
+            ("DELETE", "log"), ("DELETE", "snapshots"), ("DELETE", "agent"),
+            ("PUT", "log"), ("PUT", "snapshots"), ("PUT", "agent"), ("PUT", "kept"),
+        ):
+            with self.subTest(method=method, folder=folder):
+                self.check_late_request(method, folder, options)
+
+    def check_late_request(self, method, folder, options):
+        """Holds such a request of one agent back, until the next agent has let data expire."""
+        held, released, done = threading.Event(), threading.Event(), threading.Event()
+        self.addCleanup(released.set)
+
+        def hold(request, carry_out):
+            is_former = "=former/" in request.headers["Authorization"]
+            is_kind = request.command == method and f"/{folder}/" in request.key
+            if not (is_former and is_kind):
+                return carry_out()
+            held.set()
+            released.wait(100)
+            answer = carry_out()
+            done.set()
+            return answer
+
+        def write_until(condition):
+            return eventually(lambda: self.put("a", str(time.time())) and condition())
+
+        def revisions():
+            return [(span["first_revision"], span["last_revision"]) for span in self.spans()]
+
+        former = self.start_agent(*options, environment={"AWS_ACCESS_KEY_ID": "former"})
+        former.catch_up()
+        self.s3.spoil = hold
+        write_until(held.is_set)
+        former.child.send_signal(signal.SIGSTOP)
+        successor = self.start_agent(*options)
+        write_until(lambda: "has expired" in successor.output())
+        last = self.put("a", "last")
+        self.assertEqual(successor.stop(), 0)
+        objects, spans = dict(self.s3.objects), revisions()
+        released.set()
+        self.assertTrue(done.wait(60))
+        former.kill()
+        for key in objects.keys() & self.s3.objects.keys():
+            self.assertEqual(self.s3.objects[key], objects[key])
+        self.assertEqual(revisions(), spans)
+        self.assertEqual(spans[-1][1], last)
+        self.from_backup("backup", "verify")
 
     def test_lasting_errors_name_their_cause(self):
         for answer, text in (
