@@ -6,7 +6,7 @@ import { diffLines } from './line_diff.js';
 import { compareAndSwap, readHistory } from './store.js';
 
 /** @import {Bytes} from './bytes.js' */
-/** @import {Version} from './store.js' */
+/** @import {Item, Version} from './store.js' */
 
 const MOST_VERSIONS = 100;
 const CONTEXT_LINES = 3;
@@ -65,7 +65,7 @@ function optionOf({ revision, item, before }, position) {
 
 /**
  * @param {Version[]} versions @param {boolean} writable
- * @returns {Bytes | null} the selected value, if it may be put back
+ * @returns {Item | null} the selected version, if it may be put back
  */
 function showSelected(versions, writable) {
   const version = versions[list.selectedIndex];
@@ -80,7 +80,7 @@ function showSelected(versions, writable) {
     : "The cluster's history reaches this far. A backup has more, with times and users.");
   const offered = writable && differs && !leased;
   byId('history-restore').hidden = !offered;
-  return offered ? item.value : null;
+  return offered ? item : null;
 }
 
 /** @param {Bytes} key @param {boolean} writable @param {(key: Bytes) => void} onWritten */
@@ -102,9 +102,9 @@ export function openHistory(key, writable, onWritten) {
   list.onchange = () => showSelected(versions, writable);
   showSelected(versions, writable);
   onSubmit(form, async () => {
-    const value = showSelected(versions, writable);
-    if (value === null) return;
-    const { done } = await compareAndSwap(key, versions[0]?.item ?? null, value);
+    const old = showSelected(versions, writable);
+    if (old === null) return;
+    const { done } = await compareAndSwap(key, versions[0]?.item ?? null, old.value, old.lease);
     if (!done) {
       await load();
       list.focus();

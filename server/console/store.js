@@ -132,11 +132,11 @@ export async function readHistory(key, most, signal) {
  * @param {Bytes} key
  * @param {Item | null} expected null if the key must not exist
  * @param {Bytes | null} value null to delete the key
+ * @param {number} lease that of `expected`, or 0
  * @returns {Promise<{done: boolean, found: Item | null}>} `found` was there instead of `expected`
  */
-export async function compareAndSwap(key, expected, value) {
+export async function compareAndSwap(key, expected, value, lease = expected?.lease ?? 0) {
   const named = keyFields(key);
-  const lease = expected?.lease ?? 0;
   // JavaScript rounds the ids that etcd's clients may choose.
   const leased = Number.isSafeInteger(lease) ? { lease } : { keep_lease: true };
   const write = value === null

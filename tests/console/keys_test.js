@@ -66,6 +66,19 @@ test('shows the history of a deleted key, and puts a value back safely', async (
   await shows(page, '#value', /port: 2/);
 });
 
+test('puts a value without a lease back without the present lease', async (t) => {
+  const [server] = await startCluster(t, 1);
+  await server.put('a', 'permanent');
+  await server.request('PUT', 'kv/a?ttl=10m', 'expires');
+  const page = await openConsole(t, server, '#keys?key=a');
+  await press(page, 'History');
+  await shows(page, '#history-versions', /3: changed.*2: created/s);
+  await page.selectOption('#history-versions', { index: 1 });
+  await press(page, 'Put this value back');
+  await shows(page, '#value', 'permanent');
+  assert.equal((await server.get('a'))?.lease, 0);
+});
+
 test('loses neither a concurrent change nor the typed text in a conflict', async (t) => {
   const [server] = await startCluster(t, 1);
   await server.put('a', 'first');
