@@ -98,6 +98,7 @@ Result<Replay> Replay::begin(std::shared_ptr<const Archive> archive, raft::Clust
   auto loaded = read_snapshot_with<storage::SnapshotReader>(*archive, cluster_id, snapshot);
   if (!loaded) return std::unexpected(loaded.error());
   Replay replay(std::move(archive), *std::move(loaded));
+  replay.origin_ = snapshot;
   replay.segments_ = span.segments;
   replay.time_ = {0, snapshot.time_ms};
   if (replay.store_.settings().has(kv::Capability::kLoggedTime))
@@ -176,10 +177,10 @@ Result<void> Replay::apply(const kv::Command& command, Interval time, const Obse
       agreed_revision_ = checked_revision_;
     }
     if (judged->verdict != kv::DigestVerdict::kDiffers) return {};
-    return failure("at entry " + std::to_string(index() + 1) + " of " +
-                   archive_->store->location(cluster_folder(cluster_id())) +
-                   ", the data differs from the digest that the cluster had agreed on: the "
-                   "snapshot before it came from a server with wrong data");
+    has_wrong_data_ = true;
+    return failure(archive_->store->location(cluster_folder(cluster_id()) + origin_.name()) +
+                   " came from a server with wrong data: at entry " + std::to_string(index() + 1) +
+                   ", its replay differs from the digest that the cluster had agreed on");
   }
   if (store_.revision() == revision) return {};
   time_ = time;

@@ -66,6 +66,10 @@ class Replay {
   std::uint64_t agreed_revision() const { return agreed_revision_; }
   // Returns by how much a time in the log has missed the interval in which the agent saw it.
   std::uint64_t clocks_differ_ms() const { return clocks_differ_ms_; }
+  // Returns the snapshot that the replay began with.
+  const SnapshotObject& origin() const { return origin_; }
+  // Returns whether advance() has failed because a digest differs.
+  bool has_wrong_data() const { return has_wrong_data_; }
 
  private:
   Replay(std::shared_ptr<const Archive> archive, storage::Snapshot snapshot)
@@ -81,6 +85,8 @@ class Replay {
   std::shared_ptr<const Archive> archive_;
   storage::SnapshotMeta meta_;
   kv::Store store_;
+  SnapshotObject origin_;
+  bool has_wrong_data_ = false;
   Interval time_;
   std::uint64_t agreed_digests_ = 0;
   std::uint64_t checked_revision_ = 0;  // at the last digest, on which no verdict may have followed

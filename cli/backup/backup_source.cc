@@ -3,18 +3,16 @@
 #include <algorithm>
 #include <filesystem>
 #include <functional>
-#include <tuple>
 #include <utility>
 
 #include "cli/backup/typed_time.h"
 #include "core/base/text.h"
+#include "core/raft/successor.h"
 
 namespace anchor::cli::backup {
 namespace {
 
 constexpr const char* kListHint = "'anchorctl backup list' shows what can be restored";
-// The times in names are by an agent's clock, and those in the log by a leader's.
-constexpr std::uint64_t kClocksDifferMs = 60'000;
 // A running agent is a few seconds behind.
 constexpr std::uint64_t kUsualLagMs = 10'000;
 
@@ -30,15 +28,40 @@ bool reaches(const Span& span, const Point& point) {
   return first.time_ms <= point.time_ms.value_or(UINT64_MAX);
 }
 
-// Returns whether another cluster's span also has the point, and is no predecessor of `chosen`.
-bool is_rival(const Span& span, const Span& chosen, const Point& point) {
-  const bool overlaps = span.end.time_ms > chosen.snapshots.front().time_ms &&
-                        chosen.end.time_ms > span.snapshots.front().time_ms;
-  const std::uint64_t wanted_ms = std::min(chosen.end.time_ms, point.time_ms.value_or(UINT64_MAX));
-  return overlaps && reaches(span, point) &&
-         (point.revision || span.end.time_ms + kClocksDifferMs >= wanted_ms);
+// Returns the catalog's last span that has the point, or begins before it.
+std::optional<Span> span_with(const Catalog& catalog, const Point& point) {
+  std::optional<Span> last;
+  for (Span& span : catalog.spans()) {
+    if (reaches(span, point)) last = std::move(span);
+  }
+  return last;
 }
 
+// Returns the clusters that restores connect with this one, in any direction, and itself.
+std::vector<raft::ClusterId> family_of(raft::ClusterId id, const std::vector<Catalog>& catalogs) {
+  std::vector<raft::ClusterId> family{id};
+  for (std::size_t at = 0; at < family.size(); ++at) {
+    for (const Catalog& catalog : catalogs) {
+      const raft::ClusterId other = catalog.cluster_id;
+      if ((is_successor(other, family[at]) || is_successor(family[at], other)) &&
+          std::ranges::count(family, other) == 0)
+        family.push_back(other);
+    }
+  }
+  return family;
+}
+
+// Requires: both have a snapshot.
+bool ran_together(const Catalog& one, const Catalog& other) {
+  return end_ms_of(one) > other.snapshots.front().time_ms &&
+         end_ms_of(other) > one.snapshots.front().time_ms;
+}
+
+std::string describe_cluster(const Catalog& catalog) {
+  return hex16(catalog.cluster_id.value()) + " (until " + local_time_text(end_ms_of(catalog)) + ")";
+}
+
+// The times in names are by an agent's clock, and those in the log by a leader's.
 bool precedes(const SnapshotObject& snapshot, const Point& point) {
   if (point.revision) return snapshot.revision <= *point.revision;
   return snapshot.time_ms + kClocksDifferMs <= point.time_ms.value_or(UINT64_MAX);
@@ -120,23 +143,19 @@ std::expected<Source, Failure> Source::open(const SourceFlags& flags, const Cont
 
 void Source::prefer(raft::ClusterId cluster_id, const Point& point) {
   const auto has_point = [&](const Catalog& catalog) {
-    return catalog.cluster_id == cluster_id &&
-           std::ranges::any_of(catalog.spans(), [&](const Span& s) { return reaches(s, point); });
+    return catalog.cluster_id == cluster_id && span_with(catalog, point);
   };
   if (std::ranges::any_of(catalogs_, has_point)) std::erase_if(catalogs_, std::not_fn(has_point));
 }
 
 std::expected<Source::Place, Failure> Source::find(const Point& point) const {
-  const auto rank = [&](const Span& span) {
-    return std::pair(std::min(span.end.time_ms, point.time_ms.value_or(UINT64_MAX)),
-                     span.snapshots.front().time_ms);
-  };
+  std::vector<const Catalog*> candidates;
   std::optional<Place> best;
   for (const Catalog& catalog : catalogs_) {
-    for (Span& span : catalog.spans()) {
-      if (reaches(span, point) && (!best || rank(span) >= rank(best->span)))
-        best = {&catalog, std::move(span)};
-    }
+    auto span = span_with(catalog, point);
+    if (!span) continue;
+    candidates.push_back(&catalog);
+    best = {&catalog, *std::move(span)};
   }
   if (!best) {
     const std::string what = point.revision  ? "revision " + std::to_string(*point.revision)
@@ -144,14 +163,16 @@ std::expected<Source::Place, Failure> Source::find(const Point& point) const {
                                              : "snapshot yet";
     return std::unexpected(Failure{ExitCode::kNotFound, "the backup has no " + what, kListHint});
   }
-  for (const Catalog& other : catalogs_) {
-    const auto competes = [&](const Span& span) { return is_rival(span, best->span, point); };
-    if (&other == best->catalog || std::ranges::none_of(other.spans(), competes)) continue;
-    return std::unexpected(Failure{ExitCode::kUsage,
-                                   "the clusters " + hex16(best->catalog->cluster_id.value()) +
-                                       " and " + hex16(other.cluster_id.value()) +
-                                       " were backed up here at the same time",
-                                   "choose one with --cluster ID"});
+  const std::vector<raft::ClusterId> family = family_of(best->catalog->cluster_id, catalogs_);
+  for (const Catalog* other : candidates) {
+    const bool was_replaced =
+        std::ranges::count(family, other->cluster_id) > 0 && !ran_together(*other, *best->catalog);
+    if (other == best->catalog || was_replaced) continue;
+    return std::unexpected(
+        Failure{ExitCode::kUsage,
+                "several clusters were backed up here: " + describe_cluster(*other) + " and " +
+                    describe_cluster(*best->catalog),
+                "choose one with --cluster ID; 'anchorctl backup list' shows them"});
   }
   if (const Result<void> fits = best->catalog->check_key(*archive_); !fits)
     return std::unexpected(backup_failure(fits.error()));
@@ -190,18 +211,32 @@ void Source::warn_of_missing_data(const Place& place, const Point& point) const 
   }
 }
 
+std::expected<Replay, Failure> Source::advance_within(Place place, const Point& point,
+                                                      std::optional<Replay> earlier) const {
+  while (true) {
+    auto replay = earlier ? *std::exchange(earlier, std::nullopt) : begin(place, point);
+    if (!replay) return replay;
+    const Result<void> advanced = replay->advance(point);
+    if (advanced) return replay;
+    std::erase_if(place.span.snapshots, [&](const SnapshotObject& snapshot) {
+      return snapshot.index >= replay->origin().index;
+    });
+    if (!replay->has_wrong_data() || place.span.snapshots.empty()) {
+      return std::unexpected(Failure{ExitCode::kLocalFile, advanced.error().message,
+                                     "the log could be read up to " + describe_state(*replay) +
+                                         "; 'anchorctl backup verify' checks all objects"});
+    }
+    print_warning(advanced.error().message + "; using an earlier snapshot", *context_);
+  }
+}
+
 std::expected<Replay, Failure> Source::replay_to(const Point& point,
                                                  std::optional<Replay> earlier) const {
   const auto place = find(point);
   if (!place) return std::unexpected(place.error());
   if (earlier && !can_continue(*earlier, *place, point)) earlier.reset();
-  auto replay = earlier ? *std::move(earlier) : begin(*place, point);
+  auto replay = advance_within(*place, point, std::move(earlier));
   if (!replay) return replay;
-  if (const Result<void> advanced = replay->advance(point); !advanced) {
-    return std::unexpected(Failure{ExitCode::kLocalFile, advanced.error().message,
-                                   "the log could be read up to " + describe_state(*replay) +
-                                       "; 'anchorctl backup verify' checks all objects"});
-  }
   if (point.revision && replay->store().revision().value() != *point.revision) {
     return std::unexpected(Failure{ExitCode::kNotFound,
                                    "the backup has no revision " + std::to_string(*point.revision),

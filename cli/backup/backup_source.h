@@ -54,7 +54,7 @@ class Source {
   // Leaves only this cluster, if its backup has the point.
   void prefer(raft::ClusterId cluster_id, const Point& point);
   // Returns the span with the point. For a time in a gap, that is the span before it. Fails if
-  // several clusters ran at that point.
+  // several clusters have the point, unless each has replaced the one before it by a restore.
   std::expected<Place, Failure> find(const Point& point) const;
   // Loads the span's last sound snapshot before the point.
   std::expected<Replay, Failure> begin(const Place& place, const Point& point) const;
@@ -66,6 +66,9 @@ class Source {
 
  private:
   explicit Source(const Context& context) : context_(&context) {}
+  // Begins again with an earlier snapshot if one turns out to have wrong data.
+  std::expected<Replay, Failure> advance_within(Place place, const Point& point,
+                                                std::optional<Replay> earlier) const;
 
   const Context* context_;
   std::shared_ptr<const Archive> archive_;

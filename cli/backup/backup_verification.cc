@@ -21,7 +21,13 @@ class Verifier {
     if (catalog_.snapshots.empty())
       add({archive_->store->location(catalog_.path(kSnapshotFolder)) + " has no snapshot"});
     std::set<std::string> replayed;
-    for (const Span& span : catalog_.spans()) {
+    const std::vector<Span> spans = catalog_.spans();
+    if (!spans.empty() && !catalog_.segments.empty() &&
+        catalog_.segments.back().last > spans.back().last_index) {
+      add({"revisions after " + std::to_string(spans.back().end.revision) +
+           " cannot be restored: the log has a gap there, and no snapshot follows yet"});
+    }
+    for (const Span& span : spans) {
       if (!replay_span(span)) continue;
       for (const SegmentObject& segment : span.segments) replayed.insert(segment.name());
     }

@@ -38,7 +38,7 @@ Result<void> set_expired_apart(ObjectStore& store, Catalog& catalog) {
     return expired;
   };
   std::erase_if(catalog.segments, [&](const SegmentObject& segment) {
-    return expires(segment, segment.last <= catalog.expired_index);
+    return segment.last <= catalog.expired_index;
   });
   if (kept->empty()) return {};
   catalog.kept = *std::move(kept);
@@ -58,6 +58,25 @@ std::string missing_entries(std::uint64_t first, std::uint64_t last) {
 
 void extend(Reached& end, const Reached& other) {
   end = {std::max(end.revision, other.revision), std::max(end.time_ms, other.time_ms)};
+}
+
+// An agent may work meanwhile. In this order, whatever an object refers to is listed after it.
+Result<Catalog> read_catalog_from(ObjectStore& store, raft::ClusterId cluster_id,
+                                  std::uint64_t first) {
+  Catalog catalog{cluster_id};
+  const auto claims = list_objects<ClaimObject>(store, catalog.path(kClaimFolder));
+  if (!claims) return std::unexpected(claims.error());
+  if (!claims->empty()) catalog.claim = claims->back();
+  auto segments = list_objects<SegmentObject>(store, catalog.path(kLogFolder), numbered(first));
+  if (!segments) return std::unexpected(segments.error());
+  catalog.segments = *std::move(segments);
+  if (first > 0 && !catalog.segments.empty())
+    catalog.unlisted_index = catalog.segments.front().first - 1;
+  auto snapshots = list_objects<SnapshotObject>(store, catalog.path(kSnapshotFolder));
+  if (!snapshots) return std::unexpected(snapshots.error());
+  catalog.snapshots = *std::move(snapshots);
+  if (auto done = set_expired_apart(store, catalog); !done) return std::unexpected(done.error());
+  return catalog;
 }
 
 }  // namespace
@@ -83,7 +102,7 @@ std::vector<Span> Catalog::spans() const {
       spans.push_back({.last_index = snapshot.index});
     Span& span = spans.back();
     span.snapshots.push_back(snapshot);
-    extend(span.end, {snapshot.revision, snapshot.time_ms});
+    extend(span.end, snapshot.reached());
     // The log between an old snapshot and `expired_index` is gone, or goes soon.
     if (snapshot.index < expired_index) continue;
     for (; next != segments.end() && next->first <= span.last_index + 1; ++next) {
@@ -102,10 +121,11 @@ std::vector<Span> Catalog::spans() const {
 std::vector<std::string> Catalog::missing() const {
   std::vector<std::string> found;
   std::set<std::uint64_t> needed_snapshots;
-  std::uint64_t covered = expired_index;
+  std::uint64_t covered = std::max(expired_index, unlisted_index);
   for (const SegmentObject& segment : segments) {
-    if (segment.first > covered + 1 && !segment.after_gap) {
-      found.push_back(covered > 0 ? missing_entries(covered + 1, segment.first - 1)
+    const std::uint64_t end = segment.gap_from > 0 ? segment.gap_from : segment.first;
+    if (end > covered + 1) {
+      found.push_back(covered > 0 ? missing_entries(covered + 1, end - 1)
                                   : "the objects before " + segment.name() + " are missing");
     }
     covered = std::max(covered, segment.last);
@@ -152,31 +172,34 @@ Result<void> Catalog::check_key(const Archive& archive) const {
                  ", but --key-file has the key " + archive.key->id);
 }
 
-// An agent may work meanwhile. In this order, whatever an object refers to is listed after it.
 Result<Catalog> read_catalog(ObjectStore& store, raft::ClusterId cluster_id) {
-  Catalog catalog{cluster_id};
-  const auto claims = list_objects<ClaimObject>(store, catalog.path(kClaimFolder));
-  if (!claims) return std::unexpected(claims.error());
-  if (!claims->empty()) catalog.claim = claims->back();
-  auto segments = list_objects<SegmentObject>(store, catalog.path(kLogFolder));
-  if (!segments) return std::unexpected(segments.error());
-  catalog.segments = *std::move(segments);
-  auto snapshots = list_objects<SnapshotObject>(store, catalog.path(kSnapshotFolder));
+  return read_catalog_from(store, cluster_id, 0);
+}
+
+Result<Catalog> read_recent_catalog(ObjectStore& store, raft::ClusterId cluster_id) {
+  const std::string folder = cluster_folder(cluster_id);
+  const auto snapshots = list_objects<SnapshotObject>(store, folder + kSnapshotFolder);
   if (!snapshots) return std::unexpected(snapshots.error());
-  catalog.snapshots = *std::move(snapshots);
-  if (auto done = set_expired_apart(store, catalog); !done) return std::unexpected(done.error());
-  return catalog;
+  const std::uint64_t index = snapshots->empty() ? 0 : snapshots->back().index;
+  // Names sort by the first entry, and a segment has any number of entries.
+  for (std::uint64_t back = 1000; back < index; back *= 2) {
+    const auto any = list_objects<SegmentObject>(store, folder + kLogFolder,
+                                                 numbered(index - back, index + 1, 1));
+    if (!any) return std::unexpected(any.error());
+    if (!any->empty()) return read_catalog_from(store, cluster_id, index - back);
+  }
+  return read_catalog(store, cluster_id);
 }
 
 Result<std::vector<Catalog>> read_catalogs(ObjectStore& store) {
-  auto folders = store.list("");
+  auto folders = store.list("", {});
   if (!folders) return std::unexpected(folders.error());
   std::ranges::sort(*folders, {}, &Listed::name);
   std::vector<Catalog> catalogs;
   for (const Listed& folder : *folders) {
     const auto id = parse_cluster_id(folder.name.substr(0, folder.name.size() - 1));
     if (!id || !folder.name.ends_with('/')) continue;
-    const auto layouts = store.list(folder.name);
+    const auto layouts = store.list(folder.name, {});
     if (!layouts) return std::unexpected(layouts.error());
     for (const Listed& layout : *layouts) {
       if (layout.name.starts_with('v') && layout.name.ends_with('/') &&

@@ -29,8 +29,10 @@ struct Catalog {
   // The newest KeptObject, and its lines.
   std::uint64_t expired_index = 0;
   std::vector<std::string> kept{};
-  // The names of the objects that wait to be removed.
+  // The names of the snapshots and KeptObjects that wait to be removed.
   std::vector<std::string> expired{};
+  // The log up to this entry was not listed.
+  std::uint64_t unlisted_index = 0;
 
   // Returns an object's name in the store.
   std::string path(const std::string& name) const { return cluster_folder(cluster_id) + name; }
@@ -48,6 +50,9 @@ struct Catalog {
 std::string kept_text(const std::vector<std::string>& names);
 
 Result<Catalog> read_catalog(ObjectStore& store, raft::ClusterId cluster_id);
+// Leaves out most of the log before the newest snapshot, so its size does not depend on the
+// backup's age. Only the end of the last span is right.
+Result<Catalog> read_recent_catalog(ObjectStore& store, raft::ClusterId cluster_id);
 // Returns the catalogs of all clusters. Fails if one of them has a layout of a later version.
 Result<std::vector<Catalog>> read_catalogs(ObjectStore& store);
 

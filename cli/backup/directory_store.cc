@@ -65,10 +65,10 @@ class DirectoryStore final : public ObjectStore {
  public:
   explicit DirectoryStore(std::string path) : root_(std::move(path)) {}
 
-  Result<std::vector<Listed>> list(const std::string& folder) override {
-    auto all = list_all(folder);
-    if (all) std::erase_if(*all, [](const Listed& each) { return each.name.contains(kPartMark); });
-    return all;
+  Result<std::vector<Listed>> list(const std::string& folder, const NameRange& range) override {
+    return list_if(folder, range.most, [&](std::string_view name) {
+      return range.contains(name) && !name.contains(kPartMark);
+    });
   }
 
   Result<void> read(const std::string& name, const TakeBytes& take) override {
@@ -104,11 +104,11 @@ class DirectoryStore final : public ObjectStore {
 
   Result<void> remove_unfinished(const std::string& folder,
                                  const std::function<bool(std::string_view)>& obsolete) override {
-    const auto all = list_all(folder);
-    if (!all) return std::unexpected(all.error());
-    for (const Listed& each : *all) {
-      const std::size_t mark = each.name.find(kPartMark);
-      if (mark == std::string::npos || !obsolete(each.name.substr(0, mark))) continue;
+    const auto parts =
+        list_if(folder, SIZE_MAX, [](std::string_view name) { return name.contains(kPartMark); });
+    if (!parts) return std::unexpected(parts.error());
+    for (const Listed& each : *parts) {
+      if (!obsolete(each.name.substr(0, each.name.find(kPartMark)))) continue;
       if (auto removed = remove(folder + each.name); !removed) return removed;
     }
     return {};
@@ -119,13 +119,15 @@ class DirectoryStore final : public ObjectStore {
   }
 
  private:
-  Result<std::vector<Listed>> list_all(const std::string& folder) const {
+  Result<std::vector<Listed>> list_if(const std::string& folder, std::size_t most,
+                                      const std::function<bool(std::string_view)>& wanted) const {
     std::vector<Listed> all;
     std::error_code error;
-    for (fs::directory_iterator at(root_ / folder, error), end; !error && at != end;
-         at.increment(error)) {
+    for (fs::directory_iterator at(root_ / folder, error), end;
+         !error && at != end && all.size() < most; at.increment(error)) {
       std::error_code gone;
       const std::string name = at->path().filename();
+      if (!wanted(name)) continue;
       if (at->is_directory(gone)) {
         all.push_back({name + "/"});
       } else if (const std::uint64_t size_bytes = at->file_size(gone); !gone) {

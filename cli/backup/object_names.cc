@@ -67,21 +67,28 @@ std::optional<raft::ClusterId> parse_cluster_id(std::string_view text) {
   return hex16(id) == text ? std::optional(raft::ClusterId(id)) : std::nullopt;
 }
 
+NameRange numbered(std::uint64_t low, std::uint64_t high, std::size_t most) {
+  return {leading(low), leading(high), most};
+}
+
 std::string SnapshotObject::name() const {
-  return kSnapshotFolder + leading(index) + field('r', revision) + field('t', time_ms) + suffix;
+  return kSnapshotFolder + leading(index) + field('r', revision) + field('t', time_ms) +
+         (complete_ms ? field('c', *complete_ms) : "") + suffix;
 }
 
 std::optional<SnapshotObject> SnapshotObject::parse(const Listed& listed) {
-  const auto numbers = numbers_of(stem_of(listed.name), "rt");
+  const std::string_view stem = stem_of(listed.name);
+  const auto numbers = numbers_of(stem.substr(0, stem.find("-c")), "rt");
   const std::string suffix = suffix_of(listed.name);
   if (!numbers || suffix.empty()) return std::nullopt;
   const auto [index, revision, time_ms] = *numbers;
-  return if_named(SnapshotObject{index, revision, time_ms, suffix, listed.size_bytes},
-                  kSnapshotFolder, listed);
+  SnapshotObject snapshot{index, revision, time_ms, suffix, listed.size_bytes};
+  if (const auto all = numbers_of(stem, "rtc")) snapshot.complete_ms = all->back();
+  return if_named(std::move(snapshot), kSnapshotFolder, listed);
 }
 
 std::string SegmentObject::name() const {
-  return kLogFolder + leading(first) + field('l', last) + field('g', after_gap ? 1 : 0) +
+  return kLogFolder + leading(first) + field('l', last) + field('g', gap_from) +
          field('s', snapshot) + field('h', highest_revision) + field('r', reached.revision) +
          field('t', reached.time_ms) + suffix;
 }
@@ -91,9 +98,9 @@ std::optional<SegmentObject> SegmentObject::parse(const Listed& listed) {
   const std::string suffix = suffix_of(listed.name);
   if (!numbers || suffix.empty()) return std::nullopt;
   const auto [first, last, gap, snapshot, highest, revision, time_ms] = *numbers;
-  if (first == 0 || last < first) return std::nullopt;
-  return if_named(SegmentObject{first, last, gap != 0, snapshot, highest,
-                                Reached{revision, time_ms}, suffix, listed.size_bytes},
+  if (first == 0 || last < first || gap > first) return std::nullopt;
+  return if_named(SegmentObject{first, last, gap, snapshot, highest, Reached{revision, time_ms},
+                                suffix, listed.size_bytes},
                   kLogFolder, listed);
 }
 

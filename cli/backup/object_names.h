@@ -20,10 +20,19 @@ inline constexpr const char* kLogFolder = "log/";
 inline constexpr const char* kKeptFolder = "kept/";
 inline constexpr const char* kClaimFolder = "agent/";
 
+// Clocks that are set differ by less than this.
+inline constexpr std::uint64_t kClocksDifferMs = 60'000;
+
 // Returns the folder that holds the four above.
 std::string cluster_folder(raft::ClusterId id);
 // Parses 16 hexadecimal digits.
 std::optional<raft::ClusterId> parse_cluster_id(std::string_view text);
+
+// The state of a cluster at a moment when the agent had read all of its log.
+struct Reached {
+  std::uint64_t revision = 0;
+  std::uint64_t time_ms = 0;  // all earlier writes are included
+};
 
 // In these types, name() is relative to the cluster's folder, and parse() takes an object of the
 // type's own folder. It returns nullopt for any other file.
@@ -34,23 +43,20 @@ struct SnapshotObject {
   std::uint64_t time_ms = 0;  // it has no later write
   std::string suffix{};
   std::uint64_t size_bytes = 0;
+  // It has all writes before this time, which is `time_ms` unless it is set.
+  std::optional<std::uint64_t> complete_ms{};
 
+  Reached reached() const { return {revision, complete_ms.value_or(time_ms)}; }
   std::string name() const;
   static std::optional<SnapshotObject> parse(const Listed& listed);
-};
-
-// The state of a cluster at a moment when the agent had read all of its log.
-struct Reached {
-  std::uint64_t revision = 0;
-  std::uint64_t time_ms = 0;  // all earlier writes are included
 };
 
 // Consecutive entries of the log.
 struct SegmentObject {
   std::uint64_t first = 0;
   std::uint64_t last = 0;
-  bool after_gap = false;              // the entry before `first` was never stored
-  std::uint64_t snapshot = 0;          // the index of the newest snapshot so far; zero if none
+  std::uint64_t gap_from = 0;  // the entries from here to `first` were never stored; zero if none
+  std::uint64_t snapshot = 0;  // the index of the newest snapshot so far; zero if none
   std::uint64_t highest_revision = 0;  // of the cluster, which may have been ahead
   Reached reached{};                   // by this segment or an earlier one
   std::string suffix{};
@@ -81,10 +87,14 @@ struct ClaimObject {
   static std::optional<ClaimObject> parse(const Listed& listed);
 };
 
+// Returns the names whose first number is at least `low`, and less than `high`.
+NameRange numbered(std::uint64_t low, std::uint64_t high = UINT64_MAX, std::size_t most = SIZE_MAX);
+
 // Returns the objects of a folder, in the order of their names.
 template <typename Object>
-Result<std::vector<Object>> list_objects(ObjectStore& store, const std::string& folder) {
-  auto all = store.list(folder);
+Result<std::vector<Object>> list_objects(ObjectStore& store, const std::string& folder,
+                                         const NameRange& range = {}) {
+  auto all = store.list(folder, range);
   if (!all) return std::unexpected(all.error());
   std::ranges::sort(*all, {}, &Listed::name);
   std::vector<Object> objects;

@@ -20,6 +20,17 @@ struct Listed {
   std::uint64_t size_bytes = 0;
 };
 
+// A part of a folder's listing.
+struct NameRange {
+  std::string after{};
+  std::string before{};  // empty: up to the end
+  // If the range has more names, any of them are listed.
+  std::size_t most = SIZE_MAX;
+
+  bool ends_before(std::string_view name) const { return !before.empty() && name >= before; }
+  bool contains(std::string_view name) const { return name > after && !ends_before(name); }
+};
+
 // Where backups are kept: a directory, or a bucket of S3. Objects never change once they exist.
 // Names are relative, with '/' between their parts; a folder is empty or ends with '/'.
 // Thread-safe. Errors name the object.
@@ -37,7 +48,7 @@ class ObjectStore {
   virtual ~ObjectStore() = default;
 
   // Returns the folder's objects and subfolders in any order; none if it does not exist.
-  virtual Result<std::vector<Listed>> list(const std::string& folder) = 0;
+  virtual Result<std::vector<Listed>> list(const std::string& folder, const NameRange& range) = 0;
   virtual Result<void> read(const std::string& name, const TakeBytes& take) = 0;
   // This store must outlive the upload.
   virtual Result<std::unique_ptr<Upload>> create(const std::string& name) = 0;

@@ -1,8 +1,8 @@
 #include "cli/backup/retention.h"
 
 #include <algorithm>
+#include <map>
 #include <ranges>
-#include <set>
 #include <utility>
 
 #include "core/base/text.h"
@@ -25,6 +25,37 @@ std::optional<Retention::Series> parse_series(std::string_view text) {
 
 std::uint64_t in_ms(Duration duration) {
   return static_cast<std::uint64_t>(duration / 1ms);
+}
+
+// Returns the snapshots at which the log could begin. Leaves out those that seem older than an
+// earlier one, since the clock was behind then.
+std::vector<SnapshotObject> before_window(const Catalog& catalog, Duration window,
+                                          std::uint64_t now_ms) {
+  std::vector<SnapshotObject> old;
+  std::uint64_t latest_ms = 0;
+  for (const SnapshotObject& snapshot : catalog.snapshots) {
+    if (snapshot.time_ms < latest_ms || snapshot.time_ms > now_ms + kClocksDifferMs) continue;
+    latest_ms = snapshot.time_ms;
+    if (snapshot.index > catalog.expired_index && latest_ms + in_ms(window) <= now_ms)
+      old.push_back(snapshot);
+  }
+  return old;
+}
+
+Result<void> remove_expired_log(ObjectStore& store, const Catalog& catalog,
+                                const std::function<bool()>& may_remove) {
+  constexpr std::size_t kBatch = 10'000;
+  for (bool more = catalog.expired_index > 0; std::exchange(more, false);) {
+    const auto segments = list_objects<SegmentObject>(
+        store, catalog.path(kLogFolder), numbered(0, catalog.expired_index + 1, kBatch));
+    if (!segments) return std::unexpected(segments.error());
+    for (const SegmentObject& segment : *segments) {
+      if (segment.last > catalog.expired_index || !may_remove()) continue;
+      if (auto removed = store.remove(catalog.path(segment.name())); !removed) return removed;
+      more = true;
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -68,23 +99,28 @@ std::vector<SnapshotObject> choose_kept(
     const Catalog& catalog, const Retention& retention, std::uint64_t now_ms,
     const std::function<bool(const SnapshotObject&)>& is_sound) {
   if (!retention.window) return {};
-  const auto begins_window = [&](const SnapshotObject& snapshot) {
-    return snapshot.index > catalog.expired_index &&
-           snapshot.time_ms + in_ms(*retention.window) <= now_ms && is_sound(snapshot);
+  std::map<std::string, bool> verdicts;
+  const auto is_good = [&](const SnapshotObject& snapshot) {
+    const auto [verdict, is_new] = verdicts.try_emplace(snapshot.name());
+    if (is_new) verdict->second = is_sound(snapshot);
+    return verdict->second;
   };
-  const auto base =
-      std::find_if(catalog.snapshots.rbegin(), catalog.snapshots.rend(), begins_window);
-  if (base == catalog.snapshots.rend()) return {};
-  // The first snapshot of a period stays its choice when later ones are added.
-  std::set<std::pair<Duration, std::uint64_t>> represented;
+  const std::vector<SnapshotObject> old = before_window(catalog, *retention.window, now_ms);
+  const auto base = std::find_if(old.rbegin(), old.rend(), is_good);
+  if (base == old.rend()) return {};
+  // The first sound snapshot of a period stays its choice when later ones are added.
+  std::map<std::pair<Duration, std::uint64_t>, const SnapshotObject*> choices;
   std::vector<SnapshotObject> kept;
   for (const SnapshotObject& snapshot : catalog.snapshots) {
     if (snapshot.index >= base->index) break;
     bool stays = false;
     for (const auto& [period, count] : retention.series) {
       const std::uint64_t number = snapshot.time_ms / in_ms(period);
-      if (number + count >= now_ms / in_ms(period))
-        stays |= represented.emplace(period, number).second;
+      if (number + count < now_ms / in_ms(period)) continue;
+      const SnapshotObject*& choice = choices[{period, number}];
+      if (choice != nullptr && is_good(*choice)) continue;
+      choice = &snapshot;
+      stays = true;
     }
     if (stays) kept.push_back(snapshot);
   }
@@ -101,6 +137,7 @@ Result<void> record_kept(ObjectStore& store, const Catalog& catalog,
 
 Result<void> remove_expired(ObjectStore& store, const Catalog& catalog,
                             const std::function<bool()>& may_remove) {
+  if (auto removed = remove_expired_log(store, catalog, may_remove); !removed) return removed;
   for (const std::string& name : catalog.expired) {
     if (!may_remove()) return {};
     if (auto removed = store.remove(catalog.path(name)); !removed) return removed;

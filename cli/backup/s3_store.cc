@@ -1,5 +1,6 @@
 #include "cli/backup/s3_store.h"
 
+#include <algorithm>
 #include <pugixml.hpp>
 #include <sstream>
 #include <utility>
@@ -124,13 +125,18 @@ class S3Store final : public ObjectStore {
  public:
   explicit S3Store(S3Settings settings) : requests_(std::move(settings)) {}
 
-  Result<std::vector<Listed>> list(const std::string& folder) override {
+  Result<std::vector<Listed>> list(const std::string& folder, const NameRange& range) override {
     const std::string prefix = key_of(folder);
     S3Request request{.parameters = {{"delimiter", "/"}, {"list-type", "2"}, {"prefix", prefix}}};
+    if (!range.after.empty()) request.parameters["start-after"] = prefix + range.after;
     std::vector<Listed> all;
+    // S3 lists in the order of the names.
+    bool has_all = false;
     const auto add = [&](std::string_view key, std::uint64_t size_bytes) {
-      if (key.size() > prefix.size())
-        all.push_back({std::string(key.substr(prefix.size())), size_bytes});
+      const std::string_view name = key.substr(std::min(prefix.size(), key.size()));
+      if (range.contains(name) && all.size() < range.most)
+        all.push_back({std::string(name), size_bytes});
+      has_all = has_all || range.ends_before(name) || all.size() == range.most;
     };
     while (true) {
       pugi::xml_document document;
@@ -140,7 +146,7 @@ class S3Store final : public ObjectStore {
         add(object.child_value("Key"), object.child("Size").text().as_ullong());
       for (const pugi::xml_node& subfolder : page->children("CommonPrefixes"))
         add(subfolder.child_value("Prefix"), 0);
-      if (!page->child("IsTruncated").text().as_bool()) return all;
+      if (has_all || !page->child("IsTruncated").text().as_bool()) return all;
       const std::string next = page->child_value("NextContinuationToken");
       if (next.empty() || std::exchange(request.parameters["continuation-token"], next) == next)
         return failure("cannot list " + location(folder) + ": S3 does not continue the listing");

@@ -40,7 +40,8 @@ struct OldCopy {
 
 class BackupDownload {
  public:
-  BackupDownload(Sink& sink, const Context& context) : sink_(sink), context_(context) {}
+  BackupDownload(Sink& sink, const Context& context, std::stop_token stop)
+      : sink_(sink), context_(context), stop_(std::move(stop)) {}
 
   std::expected<storage::SnapshotSummary, Failure> save() {
     using Clock = std::chrono::steady_clock;
@@ -111,13 +112,14 @@ class BackupDownload {
 
   std::expected<HttpReplyIn, NoReply> ask(const std::string& endpoint, std::string target) const {
     const Duration timeout = context_.options.timeout;
-    return context_.client.ask(endpoint, {.target = std::move(target)}, {timeout, timeout});
+    return context_.client.ask(endpoint, {.target = std::move(target), .stop = stop_},
+                               {timeout, timeout});
   }
 
   void take(std::expected<storage::SnapshotSummary, Failure> next) {
     if (result_) print_note(result_->error().cause, context_);
     // Another server would not help against a local error or a denial.
-    over_ = next || next.error().code == ExitCode::kLocalFile ||
+    over_ = next || stop_.stop_requested() || next.error().code == ExitCode::kLocalFile ||
             next.error().code == ExitCode::kDenied || !sink_.restart();
     result_ = std::move(next);
   }
@@ -126,6 +128,7 @@ class BackupDownload {
 
   Sink& sink_;
   const Context& context_;
+  const std::stop_token stop_;
   std::optional<std::expected<storage::SnapshotSummary, Failure>> result_;
   bool over_ = false;
   std::string cluster_id_;  // empty until a server was passed over
@@ -155,7 +158,8 @@ std::expected<storage::SnapshotSummary, Failure> BackupDownload::save_from(
                                      bar.draw_bytes("save", done_bytes, all_bytes);
                                      return !failed;
                                    },
-                               .expect_bytes = [&](std::uint64_t bytes) { all_bytes = bytes; }};
+                               .expect_bytes = [&](std::uint64_t bytes) { all_bytes = bytes; },
+                               .stop = stop_};
   const auto reply = reply_or_failure(judge(
       endpoint, request,
       context_.client.ask(endpoint, request, {context_.options.timeout, kLongestPreparation})));
@@ -171,9 +175,9 @@ std::expected<storage::SnapshotSummary, Failure> BackupDownload::save_from(
 
 }  // namespace
 
-std::expected<storage::SnapshotSummary, Failure> download_backup(Sink& sink,
-                                                                 const Context& context) {
-  return BackupDownload(sink, context).save();
+std::expected<storage::SnapshotSummary, Failure> download_backup(Sink& sink, const Context& context,
+                                                                 const std::stop_token& stop) {
+  return BackupDownload(sink, context, stop).save();
 }
 
 }  // namespace anchor::cli

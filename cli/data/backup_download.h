@@ -1,6 +1,7 @@
 #pragma once
 
 #include <expected>
+#include <stop_token>
 
 #include "cli/data/sink.h"
 #include "cli/output.h"
@@ -10,7 +11,7 @@ namespace anchor::cli {
 
 // Writes and verifies the snapshot of the first endpoint that has every write acknowledged before
 // this call. If none has within the timeout, takes the newest data, and prints a warning.
-std::expected<storage::SnapshotSummary, Failure> download_backup(Sink& sink,
-                                                                 const Context& context);
+std::expected<storage::SnapshotSummary, Failure> download_backup(Sink& sink, const Context& context,
+                                                                 const std::stop_token& stop = {});
 
 }  // namespace anchor::cli

@@ -39,6 +39,7 @@ std::expected<RevertPlan::Skip, Failure> RevertPlan::add(const Difference& diffe
 
 std::expected<RevertPlan::Skip, Failure> RevertPlan::check_lease(std::uint64_t lease) {
   if (const auto known = leases_.find(lease); known != leases_.end()) return known->second;
+  if (skips_leased_) return Skip::kOtherCluster;
   const auto shown = client_.send({.target = "/lease/" + std::to_string(lease)});
   if (shown) return leases_[lease] = Skip::kNone;
   if (shown.error().code == ExitCode::kNotFound) return leases_[lease] = Skip::kLeaseEnded;

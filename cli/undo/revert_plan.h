@@ -15,11 +15,20 @@ namespace anchor::cli::undo {
 class RevertPlan {
  public:
   // Why a key is left as it is.
-  enum class Skip : std::uint8_t { kNone, kNewer, kLock, kLeaseEnded, kForeignLease };
+  enum class Skip : std::uint8_t {
+    kNone,
+    kNewer,
+    kLock,
+    kLeaseEnded,
+    kForeignLease,
+    kOtherCluster
+  };
 
   // `client` must outlive this object. `deletes`: newer keys are deleted.
   RevertPlan(Client& client, bool deletes) : client_(client), deletes_(deletes) {}
 
+  // Call first if the past is that of an unrelated cluster, whose lease ids mean other leases.
+  void skip_leased_keys() { skips_leased_ = true; }
   // Adds the write from the present (`before`) to the past (`after`), unless the key is skipped.
   std::expected<Skip, Failure> add(const Difference& difference);
   std::size_t size() const { return size_; }
@@ -44,6 +53,7 @@ class RevertPlan {
 
   Client& client_;
   const bool deletes_;
+  bool skips_leased_ = false;
   std::map<std::uint64_t, Skip> leases_{{0, Skip::kNone}};
   std::vector<Batch> batches_;
   std::size_t size_ = 0;

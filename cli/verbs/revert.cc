@@ -6,6 +6,7 @@
 #include "cli/undo/revert_plan.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
+#include "core/raft/successor.h"
 
 namespace anchor::cli {
 namespace {
@@ -25,6 +26,8 @@ SkipText skip_text(Skip skip) {
       return {"lease_ended", "keys whose lease has ended"};
     case Skip::kForeignLease:
       return {"foreign_lease", "keys with a lease of another user"};
+    case Skip::kOtherCluster:
+      return {"other_cluster", "keys with a lease of another cluster"};
     case Skip::kNewer:
     case Skip::kNone:
       break;
@@ -60,7 +63,8 @@ class RevertVerb final : public Verb {
 
  private:
   undo::Selection selection() const { return {prefix_, !exact_}; }
-  std::expected<undo::KeysAt, Failure> past_keys(const Context& context) const;
+  std::expected<undo::KeysAt, Failure> past_keys(undo::RevertPlan& plan,
+                                                 const Context& context) const;
   // Fills the plan, and shows it. In JSON, that is the whole standard output.
   std::expected<void, Failure> show(undo::RevertPlan& plan, const Context& context) const;
   std::expected<void, Failure> confirm(const undo::RevertPlan& plan, const Context& context) const;
@@ -74,7 +78,8 @@ class RevertVerb final : public Verb {
   backup::SourceFlags source_;
 };
 
-std::expected<undo::KeysAt, Failure> RevertVerb::past_keys(const Context& context) const {
+std::expected<undo::KeysAt, Failure> RevertVerb::past_keys(undo::RevertPlan& plan,
+                                                           const Context& context) const {
   if (!source_.url) return undo::keys_in_cluster(context.client, selection(), to_.revision);
   auto source = backup::Source::open(source_, context);
   if (!source) return std::unexpected(source.error());
@@ -92,13 +97,15 @@ std::expected<undo::KeysAt, Failure> RevertVerb::past_keys(const Context& contex
                 "to write these values anyway, as after a restore, add --cluster " +
                     hex16(replay->cluster_id().value())});
   }
+  if (running != replay->cluster_id() && !(running && is_successor(*running, replay->cluster_id())))
+    plan.skip_leased_keys();
   print_note("the values are those of " + backup::describe_state(*replay), context);
   return undo::keys_in_store(replay->store(), selection());
 }
 
 std::expected<void, Failure> RevertVerb::show(undo::RevertPlan& plan,
                                               const Context& context) const {
-  const auto past = past_keys(context);
+  const auto past = past_keys(plan, context);
   if (!past) return std::unexpected(past.error());
   const auto present = undo::keys_in_cluster(context.client, selection(), std::nullopt);
   if (!present) return std::unexpected(present.error());

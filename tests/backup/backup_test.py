@@ -8,6 +8,7 @@ import time
 from pathlib import Path
 
 from harness import BackupCase, ask, eventually, next_second
+from proxy import Proxy
 
 
 class Restore(BackupCase):
@@ -133,6 +134,7 @@ class Agents(BackupCase):
         agent.catch_up()
         early = self.put("a", "early")
         self.assertEqual(agent.stop(), 0)
+        last_before_gap = self.objects("log")[-1]
         port = self.servers[0].port
         while ask(port, "GET", "/backup/log?from=20")[0] != 410:
             self.put("filler", "x" * 40_000)
@@ -146,6 +148,14 @@ class Agents(BackupCase):
         self.from_backup("export", "--rev", early + 1, code=3)
         self.assertIn("lacks the changes", self.from_backup("history", "a").error)
         self.from_backup("backup", "verify")
+        self.assertEqual(agent.stop(), 0)
+        last_before_gap.rename(self.path("away"))
+        self.assertIn("missing", self.from_backup("backup", "verify", code=10).out)
+        self.path("away").rename(last_before_gap)
+        for path in self.objects("snapshots")[1:]:
+            path.unlink()
+        said = self.from_backup("backup", "verify", code=10).out
+        self.assertIn(f"revisions after {early} cannot be restored", said)
 
     def test_retention_keeps_its_window_and_only_touches_its_own_objects(self):
         self.start_cluster()
@@ -222,6 +232,55 @@ class Agents(BackupCase):
         self.environment = agents[0][1]
         self.from_backup("revert", "a", "--to", revision, "--yes")
         self.assertEqual(self.ctl("get", "a").out, "production\n")
+
+    def test_empty_cluster_after_a_loss_does_not_hide_the_lost_one(self):
+        self.start_cluster()
+        agent = self.start_agent()
+        agent.catch_up()
+        self.put("permanent", "1")
+        self.put("leased", "1", "--lease", self.ctl("lease", "grant", "10m").out.strip())
+        self.assertEqual(agent.stop(), 0)
+        (span,) = self.spans()
+        self.start_cluster(name="empty")
+        self.start_agent().catch_up()
+        self.assertIn(span["cluster_id"], self.from_backup("export", code=2).error)
+        # This lease has the same id as the lost cluster's.
+        self.ctl("lease", "grant", "10m")
+        plan = self.json_from_backup(
+            "revert", "", "--to", span["last_revision"], "--cluster", span["cluster_id"], "--yes"
+        )
+        self.assertEqual([c.get("skipped") for c in plan["changes"]], ["other_cluster", None])
+
+    def test_damaged_snapshot_of_an_idle_cluster_is_replaced_once(self):
+        self.start_cluster(options=["--feature-level", "1"])
+        agent = self.start_agent("--keep", "2s")
+        agent.catch_up()
+        self.objects("snapshots")[0].write_bytes(b"rot")
+        agent.says("has expired")
+        self.assertEqual(agent.output().count("stored a snapshot"), 2)
+
+    def test_clock_that_is_ahead_lets_nothing_expire(self):
+        self.start_cluster()
+        port = self.servers[0].port
+        proxy = Proxy(self, port)
+        proxy.clock_offset = -3600
+        agent = self.start_agent("--keep", "1s", "--snapshot-every", "500ms")
+        agent.says("set its clock")
+        while agent.output().count("stored a snapshot") < 5:
+            ask(port, "PUT", "/kv/a", "1")
+        self.assertNotIn("has expired", agent.output())
+        self.assertGreater(agent.metric("lag_seconds"), 3000)
+        proxy.clock_offset = 0
+        agent.says("has expired")
+        agent.catch_up()
+
+    def test_agent_stops_while_a_server_prepares_a_snapshot(self):
+        self.start_cluster()
+        proxy = Proxy(self, self.servers[0].port)
+        proxy.passes_snapshots.clear()
+        agent = self.start_agent()
+        self.assertTrue(proxy.snapshot_requested.wait(60))
+        self.assertEqual(agent.stop(), 0)
 
 
 class Verification(BackupCase):

@@ -86,11 +86,12 @@ class Handler(BaseHTTPRequestHandler):
 
     def listing(self):
         prefix = self.query["prefix"]
+        after = self.query.get("continuation-token") or self.query.get("start-after", "")
         found = {}
         for key, content in self.server.objects.items():
             name, slash, _ = key.removeprefix(prefix).partition("/")
             name = prefix + name + slash
-            if key.startswith(prefix) and name > self.query.get("continuation-token", ""):
+            if key.startswith(prefix) and name > after:
                 found[name] = (
                     xml("CommonPrefixes", xml("Prefix", escape(name)))
                     if slash

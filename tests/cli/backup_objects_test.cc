@@ -11,6 +11,7 @@
 #include "cli/backup/s3_settings.h"
 #include "core/base/random.h"
 #include "core/codec/record_codec.h"
+#include "tests/cli/run_cli.h"
 #include "tests/io/temporary_directory.h"
 
 namespace anchor::cli::backup::backup_objects_test {
@@ -53,8 +54,40 @@ class BackupObjects : public testing::Test {
   // Adds the hour's segment of ten entries, and a snapshot every six hours.
   void add_hour(std::uint64_t hour) {
     const std::uint64_t last = 10 * hour;
-    touch(SegmentObject{last - 9, last, hour == 1, 0, last, {last, hour * kHourMs}, ".zst"}.name());
+    touch(
+        SegmentObject{last - 9, last, hour == 1 ? 1U : 0U, 0, last, {last, hour * kHourMs}, ".zst"}
+            .name());
     if (hour % 6 == 1) touch(SnapshotObject{last - 5, last - 5, hour * kHourMs, ".zst"}.name());
+  }
+  std::vector<std::uint64_t> snapshot_indexes() {
+    const Catalog now = catalog();
+    std::vector<std::uint64_t> indexes(now.snapshots.size());
+    std::ranges::transform(now.snapshots, indexes.begin(), &SnapshotObject::index);
+    return indexes;
+  }
+  void write_snapshot(std::uint64_t index, const kv::Store& state) {
+    const auto members = std::make_shared<const raft::Configuration>(raft::founding_configuration(
+        {{raft::ServerId("n1"), raft::Incarnation(), "n1:9001", "n1:8001"}}));
+    storage::SnapshotWriter writer(
+        {kCluster, {raft::Index(index), raft::Term(1)}, raft::Index(1), members}, state);
+    std::string bytes;
+    while (const auto frame = writer.next()) bytes += frame->text();
+    write(cluster_folder(kCluster) + SnapshotObject{index, 1, 1, ".zst"}.name(), bytes);
+  }
+  // Replaces the log from entry 2 on.
+  void write_log(const std::vector<kv::Command>& commands) {
+    std::string records;
+    raft::Index index(1);
+    for (const kv::Command& command : commands) {
+      const raft::Command payload{kv::encode_command(command, Caller::server())};
+      records += codec::encode_log_record(kCluster, {++index, raft::Term(1), payload}).text();
+    }
+    std::string bytes;
+    append_batch(bytes, {1, 2}, records);
+    const std::string name =
+        cluster_folder(kCluster) + SegmentObject{2, index.value(), 1, 1, 1, {}, ".zst"}.name();
+    ASSERT_TRUE(store().remove(name));
+    write(name, bytes);
   }
 
   io::TemporaryDirectory directory_;
@@ -100,7 +133,7 @@ TEST_F(BackupObjects, RetentionKeepsWindowDaysAndWeeks) {
     ASSERT_EQ(now.expired, std::vector<std::string>());
     ASSERT_LE(now.spans().back().snapshots.front().time_ms, (hour - 24) * kHourMs);
     ASSERT_EQ(now.spans().back().last_index, 10 * hour);
-    ASSERT_LE(now.segments.size(), 31U);
+    ASSERT_LE(store().list(now.path(kLogFolder), {}).value().size(), 31U);
   }
   std::set<std::uint64_t> days;
   for (const SnapshotObject& snapshot : catalog().snapshots) days.insert(snapshot.time_ms / kDayMs);
@@ -116,6 +149,39 @@ TEST_F(BackupObjects, LastGoodBackupNeverExpires) {
   EXPECT_EQ(spans[0].last_index, 140U);
 }
 
+TEST_F(BackupObjects, DayKeepsASoundSnapshot) {
+  for (std::uint64_t hour = 1; hour <= 26; ++hour) add_hour(hour);
+  expire("1h,7d", 26 * kHourMs, 5);
+  EXPECT_EQ(snapshot_indexes(), (std::vector<std::uint64_t>{5, 65, 245}));
+}
+
+TEST_F(BackupObjects, SnapshotWithAWrongTimeDoesNotMoveTheWindow) {
+  for (std::uint64_t hour = 1; hour <= 14; ++hour) add_hour(hour);
+  touch(SnapshotObject{30, 30, 1000 * kDayMs, ".zst"}.name());
+  touch(SnapshotObject{130, 130, 1, ".zst"}.name());
+  expire("5h", 14 * kHourMs);
+  EXPECT_EQ(snapshot_indexes(), (std::vector<std::uint64_t>{65, 125, 130}));
+}
+
+TEST_F(BackupObjects, SnapshotWithoutLogEndsWhenItWasRequested) {
+  touch(SnapshotObject{5, 5, 9000, ".zst", 0, 2000}.name());
+  EXPECT_EQ(catalog().spans().at(0).end.time_ms, 2000U);
+}
+
+TEST_F(BackupObjects, RecentCatalogLeavesOutTheOldLog) {
+  for (std::uint64_t hour = 1; hour <= 1000; ++hour) add_hour(hour);
+  const auto expect_end = [&](std::uint64_t last_index, std::size_t most_segments) {
+    const Catalog recent = read_recent_catalog(store(), kCluster).value();
+    EXPECT_LE(recent.segments.size(), most_segments);
+    EXPECT_EQ(recent.spans().back().last_index, last_index);
+    EXPECT_EQ(recent.missing(), std::vector<std::string>());
+  };
+  expect_end(10'000, 110);
+  touch(SegmentObject{10'001, 14'000, 0, 0, 1, {}, ".zst"}.name());
+  touch(SnapshotObject{13'500, 1, 1, ".zst"}.name());
+  expect_end(14'000, 60);
+}
+
 TEST_F(BackupObjects, DamagedListOfKeptSnapshotsLetsNoneExpire) {
   for (std::uint64_t hour = 1; hour <= 14; ++hour) add_hour(hour);
   touch(KeptObject{125}.name());
@@ -125,37 +191,36 @@ TEST_F(BackupObjects, DamagedListOfKeptSnapshotsLetsNoneExpire) {
 }
 
 TEST_F(BackupObjects, VerificationFindsSoundObjectsWithWrongData) {
-  const auto members = std::make_shared<const raft::Configuration>(raft::founding_configuration(
-      {{raft::ServerId("n1"), raft::Incarnation(), "n1:9001", "n1:8001"}}));
-  storage::SnapshotWriter writer(
-      {kCluster, {raft::Index(1), raft::Term(1)}, raft::Index(1), members}, kv::Store());
-  std::string bytes;
-  while (const auto frame = writer.next()) bytes += frame->text();
-  write(cluster_folder(kCluster) + SnapshotObject{1, 1, 1, ".zst"}.name(), bytes);
-
+  write_snapshot(1, kv::Store());
   const kv::Command check(kv::CheckDigest{2});
   kv::Store checked;
   checked.apply(check);
   for (const std::uint64_t difference : {0, 1}) {
-    std::string records;
-    raft::Index index(1);
-    for (const kv::Command& command :
-         {check, kv::Command(kv::JudgeDigest{2, checked.digest_check().digest + difference})}) {
-      const raft::Command payload{kv::encode_command(command, Caller::server())};
-      records += codec::encode_log_record(kCluster, {++index, raft::Term(1), payload}).text();
-    }
-    bytes.clear();
-    append_batch(bytes, {1, 2}, records);
-    const std::string name =
-        cluster_folder(kCluster) + SegmentObject{2, 3, true, 1, 1, {}, ".zst"}.name();
-    ASSERT_TRUE(store().remove(name));
-    write(name, bytes);
+    write_log({check, kv::Command(kv::JudgeDigest{2, checked.digest_check().digest + difference})});
     Catalog all = catalog();
     const Verification found = verify(archive_, all);
     EXPECT_EQ(found.digests, 1 - difference);
     ASSERT_EQ(found.problems.size(), difference);
     EXPECT_TRUE(difference == 0 || found.problems[0].contains("differs from the digest"));
   }
+}
+
+TEST_F(BackupObjects, ReadersAvoidASnapshotWithWrongData) {
+  const kv::Command first(kv::CheckDigest{2});
+  const kv::Command second(kv::CheckDigest{3});
+  kv::Store right;
+  write_snapshot(1, right);
+  right.apply(first);
+  kv::Store wrong = right;
+  wrong.skip_ahead(5);
+  write_snapshot(2, wrong);
+  right.apply(second);
+  write_log({first, second, kv::Command(kv::JudgeDigest{3, right.digest_check().digest})});
+  const auto exported = run_cli({"export", "--from", directory_.path()});
+  EXPECT_EQ(exported.code, ExitCode::kOk);
+  EXPECT_TRUE(exported.error.contains("0002-r1-t1.zst came from a server with wrong data"))
+      << exported.error;
+  EXPECT_TRUE(exported.error.contains("exporting revision 1 ")) << exported.error;
 }
 
 TEST(BackupRetention, RefusesWhatItDoesNotUnderstand) {

@@ -64,8 +64,8 @@ class Agent {
       if (const auto& seen = claim_->seen()) state_.meters.complete_ms = seen->time_ms;
       return {};
     }
-    const auto catalog =
-        vacant ? read_catalog(*state_.archive.store, cluster_id) : std::unexpected(vacant.error());
+    const auto catalog = vacant ? read_recent_catalog(*state_.archive.store, cluster_id)
+                                : std::unexpected(vacant.error());
     if (!catalog) {
       state_.log.failed(kClaimTask, catalog.error().message);
       return {};

@@ -19,6 +19,15 @@ constexpr std::uint64_t kWaitingBytes = 48 << 20;
 constexpr std::uint64_t kLogBytesLeast = 256 << 20;
 constexpr std::uint64_t kLogPerSnapshot = 4;
 
+// Such a time is from a clock that has been corrected since.
+bool is_in_future(std::uint64_t time_ms) {
+  return time_ms > unix_now_ms() + kClocksDifferMs;
+}
+
+std::uint64_t later_of(std::uint64_t known_ms, std::uint64_t new_ms) {
+  return is_in_future(known_ms) ? new_ms : std::max(known_ms, new_ms);
+}
+
 }  // namespace
 
 Progress::Progress(AgentState& agent, const Catalog& catalog) : agent_(agent) {
@@ -27,8 +36,8 @@ Progress::Progress(AgentState& agent, const Catalog& catalog) : agent_(agent) {
   if (!catalog.snapshots.empty()) snapshot_ = catalog.snapshots.back();
   for (const SegmentObject& segment : catalog.segments) {
     if (segment.first > stored_index_ + 1) run_first_ = segment.first;
+    if (segment.last > stored_index_) read_ = segment.reached;
     stored_index_ = std::max(stored_index_, segment.last);
-    if (segment.reached.time_ms > read_.time_ms) read_ = segment.reached;
     if (snapshot_ && segment.last > snapshot_->index) bytes_since_snapshot_ += segment.size_bytes;
   }
   const auto last = std::ranges::find(catalog.segments, stored_index_, &SegmentObject::last);
@@ -40,8 +49,8 @@ Progress::Progress(AgentState& agent, const Catalog& catalog) : agent_(agent) {
       run_first_ = stored_index_ + 1;
     }
   }
-  after_gap_ = stored_index_ == 0;
-  if (!after_gap_) {
+  gap_from_ = stored_index_ == 0 ? 1 : 0;
+  if (stored_index_ > 0) {
     next_index_ = stored_index_ + 1;
   } else if (snapshot_) {
     next_index_ = run_first_ = snapshot_->index + 1;
@@ -79,8 +88,7 @@ void Progress::add(const Excerpt& excerpt) {
   if (excerpt.entry_count > 0) {
     last_mark_ = excerpt.last_mark;
     if (!open_) {
-      open_ = Segment{.object = {.first = next_index_, .after_gap = after_gap_}};
-      after_gap_ = false;
+      open_ = Segment{.object = {.first = next_index_, .gap_from = std::exchange(gap_from_, 0)}};
       open_due_ = BootClock::now() + agent_.options.interval;
     }
     append_batch(open_->bytes, {read_.time_ms, unix_now_ms()}, excerpt.records);
@@ -96,8 +104,9 @@ void Progress::add(const Excerpt& excerpt) {
 void Progress::skip_to(const Excerpt& excerpt) {
   const std::lock_guard lock(mutex_);
   close_segment();
+  if (gap_from_ == 0) gap_from_ = next_index_;
   next_index_ = run_first_ = excerpt.applied_index + 1;
-  after_gap_ = has_read_ = true;
+  has_read_ = true;
   last_mark_.clear();
   read_ = {excerpt.revision, excerpt.asked_ms};
   changed_.notify_all();
@@ -139,7 +148,7 @@ void Progress::stored() {
   const std::lock_guard lock(mutex_);
   const Segment& segment = closed_.front();
   stored_index_ = segment.object.last;
-  stored_ms_ = std::max(stored_ms_, segment.object.reached.time_ms);
+  stored_ms_ = later_of(stored_ms_, segment.object.reached.time_ms);
   bytes_since_snapshot_ += segment.bytes.size();
   closed_bytes_ -= segment.bytes.size();
   closed_.pop_front();
@@ -154,9 +163,14 @@ bool Progress::snapshot_is_due() const {
   if (!snapshot_ || lacks_snapshot()) return true;
   const auto oldest_ms = static_cast<std::uint64_t>(agent_.options.snapshot_every / 1ms);
   return next_index_ > snapshot_->index + 1 &&
-         (unix_now_ms() >= snapshot_->time_ms + oldest_ms ||
+         (unix_now_ms() >= snapshot_->time_ms + oldest_ms || is_in_future(snapshot_->time_ms) ||
           bytes_since_snapshot_ >
               std::max(kLogBytesLeast, kLogPerSnapshot * snapshot_->size_bytes));
+}
+
+Reached Progress::reached() const {
+  const std::lock_guard lock(mutex_);
+  return read_;
 }
 
 void Progress::stored(const SnapshotObject& snapshot) {
@@ -176,9 +190,9 @@ void Progress::forget_snapshot() {
 }
 
 void Progress::publish() {
-  if (!open_ && closed_.empty()) stored_ms_ = std::max(stored_ms_, read_.time_ms);
+  if (!open_ && closed_.empty()) stored_ms_ = later_of(stored_ms_, read_.time_ms);
   if (!lacks_snapshot())
-    agent_.meters.complete_ms = std::max(agent_.meters.complete_ms.load(), stored_ms_);
+    agent_.meters.complete_ms = later_of(agent_.meters.complete_ms, stored_ms_);
 }
 
 ClaimObject Progress::claim() const {

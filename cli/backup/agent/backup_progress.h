@@ -20,7 +20,7 @@ struct Excerpt {
   raft::ClusterId cluster_id;
   std::uint64_t applied_index = 0;
   std::uint64_t revision = 0;
-  std::uint64_t asked_ms = 0;
+  std::uint64_t asked_ms = 0;  // not much later than the server's clock says
   std::uint64_t entry_count = 0;
   std::string records{};
   // storage::mark_of() the entry before the records, and of their last; empty if unknown.
@@ -62,6 +62,8 @@ class Progress {
 
   // --- For the thread that stores snapshots ---
   bool snapshot_is_due() const;
+  // Returns how far the log was read.
+  Reached reached() const;
   void stored(const SnapshotObject& snapshot);
   // Call if the stored objects do not restore the present. A snapshot is then due.
   void forget_snapshot();
@@ -80,8 +82,8 @@ class Progress {
 
   std::uint64_t next_index_ = 0;
   std::uint64_t run_first_ = 0;  // the log has no gap from this entry on
-  bool after_gap_ = true;
-  std::string last_mark_;  // of the entry before `next_index_`; empty if unknown
+  std::uint64_t gap_from_ = 0;   // for the next segment
+  std::string last_mark_;        // of the entry before `next_index_`; empty if unknown
   bool has_read_ = false;
   bool ended_ = false;
   Reached read_;                 // with all entries that were added

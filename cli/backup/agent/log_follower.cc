@@ -1,6 +1,9 @@
 #include "cli/backup/agent/log_follower.h"
 
+#include <curl/curl.h>
+
 #include <algorithm>
+#include <ctime>
 #include <utility>
 
 #include "cli/backup/typed_time.h"
@@ -28,6 +31,22 @@ LogFollower::LogFollower(AgentState& agent)
                .security = agent.context.options.security,
                .timeout = agent.context.options.timeout}) {}
 
+// A time from a clock that is ahead would make the backup seem complete, and old objects expired.
+std::uint64_t LogFollower::checked_time(std::uint64_t asked_ms, const HttpReplyIn& reply) {
+  constexpr const char* kTask = "comparing clocks";
+  const std::time_t second =
+      curl_getdate(std::string(reply.header("Date").value_or("")).c_str(), nullptr);
+  if (second < 0) return asked_ms;
+  const std::uint64_t server_ms = 1000 * static_cast<std::uint64_t>(second);
+  if (asked_ms > server_ms + kClocksDifferMs || server_ms > unix_now_ms() + kClocksDifferMs) {
+    agent_.log.failed(kTask, "a server's clock says " + local_time_text(server_ms) +
+                                 "; set its clock or this machine's");
+  } else {
+    agent_.log.succeeded(kTask);
+  }
+  return std::min(asked_ms, server_ms + kClocksDifferMs);
+}
+
 std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
   const std::uint64_t asked_ms = unix_now_ms();
   Target target("/backup/log");
@@ -53,7 +72,7 @@ std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
   return Excerpt{.cluster_id = *cluster_id,
                  .applied_index = *applied_index,
                  .revision = *revision,
-                 .asked_ms = asked_ms,
+                 .asked_ms = checked_time(asked_ms, *reply),
                  .entry_count = entries->size(),
                  .records = std::move(reply->body),
                  .previous_mark = std::string(reply->header("Anchor-Previous-Entry").value_or("")),

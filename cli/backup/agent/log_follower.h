@@ -30,6 +30,7 @@ class LogFollower {
  private:
   static constexpr BootClock::time_point kNotFailing = BootClock::time_point::max();
 
+  std::uint64_t checked_time(std::uint64_t asked_ms, const HttpReplyIn& reply);
   std::expected<Excerpt, Failure> ask(std::uint64_t from);
   // Reads the next entries, or skips a gap. Returns the pause before the next call; nullopt if
   // another cluster has answered.

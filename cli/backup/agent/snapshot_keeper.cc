@@ -18,8 +18,9 @@ namespace {
 // Passes a snapshot on while it arrives. Its name is known once its header has.
 class SnapshotUpload {
  public:
-  SnapshotUpload(const Archive& archive, raft::ClusterId cluster_id)
-      : archive_(archive), cluster_id_(cluster_id) {}
+  // `before`: what the cluster had reached before the snapshot was requested.
+  SnapshotUpload(const Archive& archive, raft::ClusterId cluster_id, Reached before)
+      : archive_(archive), cluster_id_(cluster_id), before_(before) {}
 
   Result<void> append(std::string_view bytes) {
     object_.size_bytes += bytes.size();
@@ -31,6 +32,8 @@ class SnapshotUpload {
     if (header->cluster_id != cluster_id_) return failure("the server belongs to another cluster");
     object_ = {header->file.position.index.value(), header->revision.value(), unix_now_ms(),
                archive_.suffix(), object_.size_bytes};
+    // A server without a quorum may send older data.
+    object_.complete_ms = object_.revision >= before_.revision ? before_.time_ms : 0;
     auto upload = archive_.create(cluster_folder(cluster_id_) + object_.name());
     if (!upload) return std::unexpected(upload.error());
     upload_ = *std::move(upload);
@@ -46,6 +49,7 @@ class SnapshotUpload {
  private:
   const Archive& archive_;
   const raft::ClusterId cluster_id_;
+  const Reached before_;
   storage::SnapshotScan scan_;
   std::string beginning_;
   SnapshotObject object_;
@@ -99,17 +103,15 @@ class SnapshotKeeper {
   }
 
   Result<SnapshotObject> store_snapshot() {
-    SnapshotUpload upload(agent_.archive, cluster_id_);
-    Sink sink([&](std::string_view bytes) {
-      return stop_.stop_requested() ? failure("the agent stops") : upload.append(bytes);
-    });
+    SnapshotUpload upload(agent_.archive, cluster_id_, progress_.reached());
+    Sink sink([&](std::string_view bytes) { return upload.append(bytes); });
     // Other threads use the real console.
     std::stringstream said;
     Console console{.in = said, .out = said, .error = said};
     Client client({.endpoints = options_.endpoints,
                    .security = options_.security,
                    .timeout = options_.timeout});
-    const auto saved = download_backup(sink, {options_, console, client});
+    const auto saved = download_backup(sink, {options_, console, client}, stop_);
     if (!said.view().empty()) agent_.log.warn(std::string(trimmed(said.view())));
     return saved ? upload.finish() : failure(saved.error().cause);
   }
@@ -126,7 +128,7 @@ class SnapshotKeeper {
   Result<void> expire_objects() {
     ObjectStore& store = *agent_.archive.store;
     const ClaimObject stored = progress_.claim();
-    auto catalog = read_catalog(store, cluster_id_);
+    auto catalog = read_recent_catalog(store, cluster_id_);
     if (!catalog) return std::unexpected(catalog.error());
     const std::vector<Span> spans = catalog->spans();
     if (stored.snapshot > 0 && (spans.empty() || spans.back().last_index < stored.last))
@@ -136,15 +138,18 @@ class SnapshotKeeper {
     const auto is_sound = [&](const SnapshotObject& snapshot) {
       const auto scanned = scan_snapshot(agent_.archive, cluster_id_, snapshot);
       if (!scanned) agent_.log.failed("checking a snapshot", scanned.error().message);
-      if (!scanned && snapshot.index == stored.snapshot) progress_.forget_snapshot();
+      if (!scanned && snapshot.name() == catalog->snapshots.back().name())
+        progress_.forget_snapshot();
       return scanned.has_value();
     };
     const auto may_remove = [&] { return claim_.holds() && !stop_.stop_requested(); };
+    // This time was compared with a server's clock.
+    const std::uint64_t now_ms = std::min(progress_.reached().time_ms, unix_now_ms());
     const std::vector<SnapshotObject> kept =
-        choose_kept(*catalog, agent_.options.retention, unix_now_ms(), is_sound);
+        choose_kept(*catalog, agent_.options.retention, now_ms, is_sound);
     if (!kept.empty() && may_remove()) {
       if (auto recorded = record_kept(store, *catalog, kept); !recorded) return recorded;
-      catalog = read_catalog(store, cluster_id_);
+      catalog = read_recent_catalog(store, cluster_id_);
       if (!catalog) return std::unexpected(catalog.error());
       agent_.log.note("the log before revision " + std::to_string(kept.back().revision) +
                       " has expired");

@@ -1,0 +1,47 @@
+"""A proxy in front of a server, which a test can give another clock or hold snapshots back in."""
+
+import http.client
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+
+class Proxy(ThreadingHTTPServer):
+    def __init__(self, test, port):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.port = port
+        self.clock_offset = 0
+        self.snapshot_requested = threading.Event()
+        self.passes_snapshots = threading.Event()
+        self.passes_snapshots.set()
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+        for cleanup in (self.server_close, self.shutdown, self.passes_snapshots.set):
+            test.addCleanup(cleanup)
+        test.environment["ANCHOR_ENDPOINTS"] = f"127.0.0.1:{self.server_port}"
+
+    def handle_error(self, request, client_address):
+        """Clients are killed in the middle of requests."""
+
+
+class Handler(BaseHTTPRequestHandler):
+    def log_message(self, *arguments):
+        pass
+
+    def date_time_string(self, timestamp=None):
+        return super().date_time_string(time.time() + self.server.clock_offset)
+
+    def do_GET(self):
+        if self.path == "/backup":
+            self.server.snapshot_requested.set()
+            self.server.passes_snapshots.wait(100)
+        connection = http.client.HTTPConnection("127.0.0.1", self.server.port, timeout=20)
+        connection.request("GET", self.path, headers={"Accept": self.headers["Accept"] or "*/*"})
+        reply = connection.getresponse()
+        body = reply.read()
+        connection.close()
+        self.send_response(reply.status)
+        for name, value in reply.getheaders():
+            if name not in ("Date", "Connection"):
+                self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
