@@ -14,11 +14,13 @@ namespace {
 // A request may have 2 MiB.
 constexpr std::size_t kBatchBytes = (2 << 20) - 1024;
 
-// The key of a lock or an election of etcd's clients ends with its lease's id.
+// The key of a lock or an election of etcd's clients ends with the id that its lease has for them.
 bool is_lock(const std::optional<Version>& version) {
   if (!version || version->lease == 0) return false;
+  const std::int64_t id = kv::etcd_id_of(kv::LeaseId(version->lease));
+  const auto bits = static_cast<std::uint64_t>(id);
   std::ostringstream ending;
-  ending << '/' << std::hex << version->lease;
+  ending << (id < 0 ? "/-" : "/") << std::hex << (id < 0 ? -bits : bits);
   return Locks::name_of(version->key) || version->key.ends_with(ending.view());
 }
 
