@@ -83,7 +83,8 @@ Result<Point> parse_point(std::string_view text) {
     return revision ? Result<Point>({.revision = *revision}) : std::unexpected(revision.error());
   }
   const auto time_ms = parse_typed_time(text, unix_now_ms());
-  return time_ms ? Result<Point>({.time_ms = *time_ms}) : std::unexpected(time_ms.error());
+  if (time_ms) return Point{.time_ms = *time_ms};
+  return failure("expected a revision or a time: " + time_ms.error().message);
 }
 
 Argument SourceFlags::declare(Arguments& arguments, const char* from_kind, const char* from_help) {
@@ -107,7 +108,7 @@ Result<void> SourceFlags::check_without_backup(const std::vector<Point>& points)
 
 bool names_backup(const std::string& url) {
   std::error_code missing;
-  if (url.contains("://")) return true;
+  if (url.contains("://") || url.starts_with("s3:")) return true;
   for (std::filesystem::directory_iterator at(url, missing), end; !missing && at != end;
        at.increment(missing)) {
     if (parse_cluster_id(at->path().filename().string())) return true;

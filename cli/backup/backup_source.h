@@ -44,6 +44,7 @@ class Source {
   const std::shared_ptr<const Archive>& archive() const { return archive_; }
   // Returns the catalog of --cluster, or else those of all clusters. The last has the newest data.
   std::vector<Catalog>& catalogs() { return catalogs_; }
+  const std::vector<Catalog>& catalogs() const { return catalogs_; }
   // Returns the highest revision of any cluster, whatever --cluster says.
   std::uint64_t highest_revision() const { return highest_revision_; }
 

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "core/base/crc32c.h"
+#include "core/base/text.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -58,6 +59,18 @@ std::string missing_entries(std::uint64_t first, std::uint64_t last) {
 
 void extend(Reached& end, const Reached& other) {
   end = {std::max(end.revision, other.revision), std::max(end.time_ms, other.time_ms)};
+}
+
+Result<std::vector<raft::ClusterId>> list_clusters(ObjectStore& store) {
+  const auto folders = store.list("", {});
+  if (!folders) return std::unexpected(folders.error());
+  std::vector<raft::ClusterId> ids;
+  for (const Listed& folder : *folders) {
+    const auto id = parse_cluster_id(folder.name.substr(0, folder.name.size() - 1));
+    if (id && folder.name.ends_with('/')) ids.push_back(*id);
+  }
+  std::ranges::sort(ids);
+  return ids;
 }
 
 // An agent may work meanwhile. In this order, whatever an object refers to is listed after it.
@@ -192,27 +205,43 @@ Result<Catalog> read_recent_catalog(ObjectStore& store, raft::ClusterId cluster_
 }
 
 Result<std::vector<Catalog>> read_catalogs(ObjectStore& store) {
-  auto folders = store.list("", {});
-  if (!folders) return std::unexpected(folders.error());
-  std::ranges::sort(*folders, {}, &Listed::name);
+  const auto ids = list_clusters(store);
+  if (!ids) return std::unexpected(ids.error());
   std::vector<Catalog> catalogs;
-  for (const Listed& folder : *folders) {
-    const auto id = parse_cluster_id(folder.name.substr(0, folder.name.size() - 1));
-    if (!id || !folder.name.ends_with('/')) continue;
-    const auto layouts = store.list(folder.name, {});
+  for (const raft::ClusterId id : *ids) {
+    const std::string folder = hex16(id.value()) + "/";
+    const auto layouts = store.list(folder, {});
     if (!layouts) return std::unexpected(layouts.error());
     for (const Listed& layout : *layouts) {
       if (layout.name.starts_with('v') && layout.name.ends_with('/') &&
           layout.name != kLayoutFolder) {
-        return failure(store.location(folder.name + layout.name) +
+        return failure(store.location(folder + layout.name) +
                        " has the layout of a later version; use a newer anchorctl");
       }
     }
-    auto catalog = read_catalog(store, *id);
+    auto catalog = read_catalog(store, id);
     if (!catalog) return std::unexpected(catalog.error());
     catalogs.push_back(*std::move(catalog));
   }
   return catalogs;
+}
+
+Result<std::optional<Error>> objection_to_new_folder(const Archive& archive) {
+  ObjectStore& store = *archive.store;
+  const auto own =
+      list_objects<SnapshotObject>(store, std::string(kLayoutFolder) + kSnapshotFolder);
+  const auto ids = own ? list_clusters(store) : std::unexpected(own.error());
+  if (!ids) return std::unexpected(ids.error());
+  if (!own->empty())
+    return Error{store.location("") +
+                 " is a cluster's folder in a backup; give the URL without it"};
+  for (const raft::ClusterId id : *ids) {
+    auto snapshots = list_objects<SnapshotObject>(store, cluster_folder(id) + kSnapshotFolder);
+    if (!snapshots) return std::unexpected(snapshots.error());
+    if (const auto fits = Catalog{id, *std::move(snapshots)}.check_key(archive); !fits)
+      return fits.error();
+  }
+  return std::nullopt;
 }
 
 }  // namespace anchor::cli::backup

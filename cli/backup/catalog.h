@@ -55,5 +55,8 @@ Result<Catalog> read_catalog(ObjectStore& store, raft::ClusterId cluster_id);
 Result<Catalog> read_recent_catalog(ObjectStore& store, raft::ClusterId cluster_id);
 // Returns the catalogs of all clusters. Fails if one of them has a layout of a later version.
 Result<std::vector<Catalog>> read_catalogs(ObjectStore& store);
+// Returns why another cluster's backup must not begin in this archive, or nullopt if it may. Fails
+// if the store cannot be read.
+Result<std::optional<Error>> objection_to_new_folder(const Archive& archive);
 
 }  // namespace anchor::cli::backup

@@ -35,7 +35,7 @@ Result<std::unique_ptr<ObjectStore>> open_object_store(const std::string& url,
   if (scheme == "file") {
     path = io::percent_decoded(text.substr(colon + 3)).value_or("");
     if (!path.starts_with('/')) return failure("write a directory as a path, or as file:///PATH");
-  } else if (colon != std::string::npos) {
+  } else if (text.substr(0, text.find('/')).ends_with(':') || lower_case(text).starts_with("s3:")) {
     return failure(
         "expected a directory or s3://BUCKET/PREFIX; for another server than AWS, add "
         "?endpoint=https://HOST:PORT");

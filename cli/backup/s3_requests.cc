@@ -93,6 +93,8 @@ class S3Transfer {
     if (code == CURLE_OK) return judge_reply();
     reply_.status = 0;
     reply_.problem = error[0] != '\0' ? error.data() : curl_easy_strerror(code);
+    if (code == CURLE_SSL_CONNECT_ERROR)
+      reply_.problem += "; an endpoint without TLS begins with http://";
     if (code != CURLE_PEER_FAILED_VERIFICATION) return true;
     reply_.problem += "; AWS_CA_BUNDLE names the CA to trust";
     return false;

@@ -2,7 +2,9 @@
 
 #include <array>
 #include <chrono>
+#include <cstdlib>
 #include <ctime>
+#include <filesystem>
 #include <optional>
 #include <regex>
 #include <set>
@@ -90,6 +92,20 @@ std::set<std::time_t> moments_of(const Typed& typed) {
   return moments;
 }
 
+// The C library takes a zone that it does not know for UTC.
+Result<void> check_local_zone() {
+  const char* variable = std::getenv("TZ");
+  std::string zone = variable != nullptr ? variable : "";
+  if (zone.starts_with(':')) zone.erase(0, 1);
+  const char* folder = std::getenv("TZDIR");
+  const std::filesystem::path zones = folder != nullptr ? folder : "/usr/share/zoneinfo";
+  const bool is_rule = zone.find_first_of("0123456789") < zone.find('/');
+  std::error_code missing;
+  if (zone.empty() || zone == "UTC" || is_rule || is_regular_file(zones / zone, missing)) return {};
+  return failure("this machine does not know the time zone TZ=" + in_quotes(zone) +
+                 "; correct it, or give the time with an offset such as +01:00");
+}
+
 // Parses the duration before " ago".
 std::optional<Duration> parse_age(const std::string& text) {
   static const std::regex kUnit(R"( ?(?:(s)ec(?:ond)?|(m)in(?:ute)?|(h)(?:ou)?r|(d)ay)s?\b ?)");
@@ -130,6 +146,8 @@ Result<std::uint64_t> parse_typed_time(std::string_view text, std::uint64_t now_
   }
   auto typed = parse_fields(plain);
   if (!typed) return std::unexpected(invalid);
+  if (auto known = check_local_zone(); !known && !typed->zone_s)
+    return std::unexpected(known.error());
   tzset();
   const auto now = static_cast<std::time_t>(now_ms / 1000);
   if (typed->fields.tm_mday == 0) fill_in_date(*typed, now);

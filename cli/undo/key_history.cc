@@ -85,6 +85,11 @@ Result<Period> parse_period(std::string_view text) {
   const auto first = from.empty() ? backup::Point() : backup::parse_point(from);
   const auto last = to.empty() ? backup::Point() : backup::parse_point(to);
   if (!first || !last) return std::unexpected(first ? last.error() : first.error());
+  if (last->time_ms && first->time_ms > last->time_ms) {
+    return failure(backup::local_time_text(first->time_ms.value_or(0)) + " is later than " +
+                   backup::local_time_text(last->time_ms.value_or(0)) +
+                   "; a time without a date is the last such time, and 'A..' ends now");
+  }
   return Period{from.empty() ? std::nullopt : std::optional(*first), *last};
 }
 
@@ -131,6 +136,11 @@ std::expected<void, Failure> history_in_backup(const backup::Source& source,
   if (period.from && period.from->revision > last->span.end.revision)
     return std::unexpected(after_newest(last->span.end.revision));
   source.warn_of_missing_data(*last, period.to);
+  for (const backup::Catalog& other : source.catalogs()) {
+    if (&other == last->catalog) break;
+    print_note("the changes before a restore are not shown", context,
+               "add --cluster " + hex16(other.cluster_id.value()) + " for those of that cluster");
+  }
   BackupHistory history(source, selection, period, take);
   std::optional<backup::Reached> previous;
   for (backup::Span& span : last->catalog->spans()) {
@@ -153,7 +163,7 @@ std::expected<void, Failure> history_in_backup(const backup::Source& source,
         print_note(beginning, context);
       } else if (period.from->revision.value_or(UINT64_MAX) < first.revision ||
                  period.from->time_ms.value_or(UINT64_MAX) < first.time_ms) {
-        print_warning(beginning + "; the backup lacks the changes before", context);
+        print_warning(beginning + "; its backup lacks the changes before", context);
       }
     }
     previous = span.end;

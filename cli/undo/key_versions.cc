@@ -1,10 +1,12 @@
 #include "cli/undo/key_versions.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "cli/http/key_calls.h"
 #include "io/http/json_bytes.h"
+#include "io/monitor/format.h"
 
 namespace anchor::cli::undo {
 namespace {
@@ -89,6 +91,15 @@ KeysAt keys_in_store(const kv::Store& store, const Selection& selection) {
           }};
 }
 
+std::string value_cell(std::string_view value, const Console& console, std::size_t offset) {
+  constexpr std::size_t kShownBytes = 400;
+  if (!console.out_is_terminal || value.size() <= kShownBytes) return cell_text(value, console);
+  const std::size_t first = offset < kShownBytes / 2 ? 0 : offset - kShownBytes / 10;
+  return (first > 0 ? "..." : "") + cell_text(value.substr(first, kShownBytes), console) +
+         (first + kShownBytes < value.size() ? "..." : "") + "  (" + monitor::amount(value.size()) +
+         ")";
+}
+
 Json Difference::json() const {
   Json fields{{"type", !before ? "created" : !after ? "deleted" : "changed"}};
   io::put_bytes(fields, "key", "key_encoding", key());
@@ -99,9 +110,13 @@ Json Difference::json() const {
 
 void Difference::print(const Context& context) const {
   const bool leases_differ = before && after && before->lease != after->lease;
+  const std::size_t same_bytes =
+      before && after
+          ? std::ranges::mismatch(before->value, after->value).in1 - before->value.begin()
+          : 0;
   const auto print_line = [&](const char* sign, const Version& version, Color color) {
     std::string line = sign + cell_text(version.key, context.console) + "  " +
-                       cell_text(version.value, context.console);
+                       value_cell(version.value, context.console, same_bytes);
     if (leases_differ) line += "  (lease " + std::to_string(version.lease) + ")";
     print_table({{{line, color}}}, context);
   };

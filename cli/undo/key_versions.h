@@ -47,6 +47,9 @@ std::expected<KeysAt, Failure> keys_in_cluster(Client& client, const Selection& 
                                                std::optional<std::uint64_t> revision);
 KeysAt keys_in_store(const kv::Store& store, const Selection& selection);
 
+// Returns a value for one line. On a terminal, a long one is cut to the part around this offset.
+std::string value_cell(std::string_view value, const Console& console, std::size_t offset = 0);
+
 // A key whose value or lease differs. One of the two may be missing.
 struct Difference {
   std::optional<Version> before{};

@@ -160,13 +160,14 @@ class BackupVerifyVerb final : public BackupReaderVerb {
 ExitCode BackupVerifyVerb::run(const Context& context) const {
   auto source = open(context);
   if (!source) return report(source.error(), context);
+  for (const backup::Catalog& catalog : source->catalogs()) {
+    if (const Result<void> fits = catalog.check_key(*source->archive()); !fits)
+      return report(backup::backup_failure(fits.error()), context);
+  }
   Json clusters = Json::array();
   bool sound = true;
   for (backup::Catalog& catalog : source->catalogs()) {
-    const Result<void> fits = catalog.check_key(*source->archive());
-    const backup::Verification found =
-        fits ? backup::verify(source->archive(), catalog)
-             : backup::Verification{.problems = {fits.error().message}};
+    const backup::Verification found = backup::verify(source->archive(), catalog);
     const std::string id = hex16(catalog.cluster_id.value());
     const std::uint64_t objects = catalog.snapshots.size() + catalog.segments.size();
     clusters.push_back({{"cluster_id", id},
@@ -256,8 +257,8 @@ ExitCode BackupRestoreVerb::run(const Context& context) const {
   print_new_cluster(description, context);
   if (has_users) {
     print_warning(
-        "tokens and passwords that were revoked after this revision are valid again; "
-        "check 'anchorctl user list', and revoke them once more",
+        "tokens and passwords that were revoked after this revision are valid again, and "
+        "newer ones are gone; check 'anchorctl user list', and the backup agent's token",
         context);
   }
   return ExitCode::kOk;

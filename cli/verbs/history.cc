@@ -64,10 +64,8 @@ class HistoryVerb final : public Verb {
   Result<void> check(const GlobalOptions&) const override {
     if (selection_.key.empty() && !selection_.prefix) return failure("the key is empty");
     const backup::Point from = period_.from.value_or(backup::Point());
-    if ((period_.to.revision && from.revision > period_.to.revision) ||
-        (period_.to.time_ms && from.time_ms > period_.to.time_ms)) {
+    if (period_.to.revision && from.revision > period_.to.revision)
       return failure("--rev: A is later than B");
-    }
     return source_.check({from, period_.to});
   }
   bool asks_servers() const override { return !source_.url; }
@@ -89,7 +87,8 @@ ExitCode HistoryVerb::run(const Context& context) const {
     context.console.out << version.revision << "  " << (source_.url ? origin_text(entry) : "")
                         << (entry.deleted ? "delete  " : "put  ")
                         << cell_text(version.key, context.console)
-                        << (entry.deleted ? "" : "  " + cell_text(version.value, context.console))
+                        << (entry.deleted ? ""
+                                          : "  " + undo::value_cell(version.value, context.console))
                         << "\n";
   };
   std::expected<void, Failure> shown;

@@ -146,7 +146,8 @@ std::expected<void, Failure> RevertVerb::confirm(const undo::RevertPlan& plan,
   }
   const std::string keys =
       plan.size() == 1 ? "this key" : "these " + grouped(plan.size()) + " keys";
-  if (confirmed("change " + keys + "?", context.console)) return {};
+  const char* place = context.console.out_is_terminal ? "" : ", as standard output has shown";
+  if (confirmed("change " + keys + place + "?", context.console)) return {};
   return std::unexpected(Failure{.cause = "nothing was written"});
 }
 
@@ -154,7 +155,9 @@ ExitCode RevertVerb::run(const Context& context) const {
   undo::RevertPlan plan(context.client, deletes_);
   if (const auto shown = show(plan, context); !shown) return report(shown.error(), context);
   if (plan.size() == 0) {
-    print_note("there is nothing to write", context);
+    print_note("there is nothing to write for " + std::string(exact_ ? "the key " : "the prefix ") +
+                   in_quotes(prefix_),
+               context);
     return ExitCode::kOk;
   }
   if (plan.transactions() > 1) {

@@ -65,6 +65,9 @@ class Restore(BackupCase):
         self.assertEqual(len({span["cluster_id"] for span in self.spans()}), 2)
         self.assertEqual(self.exported(), {"a": "new"})
         self.assertEqual(self.exported("--cluster", first["restored_cluster_id"]), {"a": "old"})
+        self.assertIn(first["restored_cluster_id"], self.from_backup("history", "a").error)
+        folder = Path(self.url) / first["restored_cluster_id"]
+        self.assertIn("without it", self.ctl("backup", "run", "--to", folder, code=10).error)
         second, _ = self.restore("--revision", old)
         self.assertEqual(second["revision"], used + 1_000_000_000)
 
@@ -338,6 +341,9 @@ class Verification(BackupCase):
         self.key_options = []
         self.assertIn("is encrypted", self.from_backup("export", code=10).error)
         self.assertTrue(self.spans()[0]["encrypted"])
+        self.assertNotIn("damaged", self.from_backup("backup", "verify", code=10).error)
+        self.start_cluster(name="next")
+        self.assertIn("is encrypted", self.ctl("backup", "run", "--to", self.url, code=10).error)
 
     def test_restore_avoids_a_damaged_snapshot_and_names_the_way_around_a_damaged_segment(self):
         self.fill()
@@ -373,6 +379,13 @@ class Verification(BackupCase):
 
     def test_later_layout_and_wrong_url_are_refused(self):
         self.assertIn("found no backup", self.from_backup("backup", "verify", code=3).error)
+        for url in ("s3:/bucket/x", "s3:bucket", "https:/host/bucket"):
+            self.assertIn("s3://BUCKET", self.ctl("backup", "run", "--to", url, code=2).error)
+        said = self.from_backup("diff", "--rev", "1m ago..2m ago", code=2).error
+        self.assertIn("is later than", said)
+        zone = {"TZ": "Europe/Berln"}
+        said = self.from_backup("export", "--rev", "9am", code=2, environment=zone).error
+        self.assertIn("does not know the time zone", said)
         (Path(self.url) / "0123456789abcdef/v2").mkdir(parents=True)
         self.assertIn("later version", self.from_backup("backup", "list", code=10).error)
 

@@ -131,7 +131,8 @@ class Agent(Process):
         for line in ask(self.port, "GET", "/metrics")[1].decode().splitlines():
             if line.startswith(f"anchor_backup_{name} "):
                 return float(line.split()[1])
-        raise AssertionError(f"no metric {name}")
+        # The port opens a moment before the metrics exist.
+        raise ConnectionError(f"no metric {name}")
 
     def catch_up(self):
         now = time.time()

@@ -1,5 +1,6 @@
 """history, diff, revert and export --rev, on a cluster's history and on a backup."""
 
+import base64
 import json
 import os
 import pty
@@ -81,12 +82,19 @@ class OnCluster(BackupCase):
         living, ended = (int(self.ctl("lease", "grant", "10m").out) for _ in range(2))
         self.put("living", "1", "--lease", living)
         self.put("ended", "1", "--lease", ended)
-        old = self.put(f"election/{living:x}", "1", "--lease", living)
+        for lease in (77, -5, 0):
+            granted = ask(port, "POST", "/v3/lease/grant", json.dumps({"ID": lease, "TTL": 600}))[1]
+            name = base64.b64encode(f"etcd{lease}".encode()).decode()
+            request = json.dumps({"name": name, "lease": json.loads(granted)["ID"]})
+            self.assertEqual(ask(port, "POST", "/v3/lock/lock", request)[0], 200)
+        old = self.servers[0].keys()[0]
         self.ctl("del", "", "--prefix", "--yes")
         self.ctl("lease", "revoke", ended)
         self.assertEqual(ask(port, "POST", "/lock/held?ttl=10m")[0], 200)
         plan = self.past_json("revert", "", "--to", old, "--yes", "--delete")["changes"]
-        self.assertEqual([c.get("skipped") for c in plan], ["lock", "lease_ended", None, "lock"])
+        self.assertEqual(
+            [c.get("skipped") for c in plan], ["lease_ended", "lock", "lock", "lock", None, "lock"]
+        )
         keys = self.servers[0].keys()[1]
         self.assertEqual([item["key"][:6] for item in keys], ["living", "lock/h"])
         self.assertEqual(keys[0]["lease"], living)
@@ -138,9 +146,10 @@ class OnBackup(OnCluster):
 class Safety(BackupCase):
     def test_revert_does_not_overwrite_a_change_after_its_question(self):
         self.start_cluster()
-        self.put("p/a", "old")
+        self.put("p/a", "x" * 5000 + "old" + "y" * 5000)
         old = self.put("p/b", "old")
-        self.ctl("del", "p/", "--prefix", "--yes")
+        self.put("p/a", "x" * 5000 + "new" + "y" * 5000)
+        self.ctl("del", "p/b")
         master, terminal = pty.openpty()
         revert = subprocess.Popen(
             [PROGRAMS / "anchorctl", "revert", "p/", "--to", str(old)], stdin=terminal,
@@ -151,11 +160,14 @@ class Safety(BackupCase):
         shown = b""
         while b"[y/N]" not in shown:
             shown += os.read(master, 1000)
+        self.assertRegex(shown, rb"(?s)\.\.\.x+newy+\.\.\..*\.\.\.x+oldy+\.\.\.")
+        self.assertLess(len(shown), 2000)
         self.put("p/b", "theirs")
         os.write(master, b"y\n")
         self.assertEqual(revert.wait(60), 4)
         os.close(master)
-        self.assertEqual(self.ctl("get", "p/", "--prefix").out, "p/b  theirs\n")
+        self.assertEqual(self.ctl("get", "p/b").out, "theirs\n")
+        self.assertIn("new", self.ctl("get", "p/a").out)
 
     def test_compacted_history_points_to_a_backup(self):
         self.start_cluster(options=["--history-revisions", "2"])

@@ -66,12 +66,13 @@ class Agent {
     }
     const auto catalog = vacant ? read_recent_catalog(*state_.archive.store, cluster_id)
                                 : std::unexpected(vacant.error());
-    if (!catalog) {
-      state_.log.failed(kClaimTask, catalog.error().message);
+    const auto objection = catalog ? objection_to(*catalog) : std::unexpected(catalog.error());
+    if (!objection) {
+      state_.log.failed(kClaimTask, objection.error().message);
       return {};
     }
-    if (const Result<void> fits = catalog->check_key(state_.archive); !fits)
-      return std::unexpected(backup_failure(fits.error()));
+    if (const std::optional<Error>& reason = *objection)
+      return std::unexpected(backup_failure(*reason));
     Progress progress(state_, *catalog);
     if (const Result<bool> taken = claim_->renew(progress.claim(), true); !taken) {
       state_.log.failed(kClaimTask, taken.error().message);
@@ -84,6 +85,12 @@ class Agent {
     auto done = work(*claim_, progress);
     state_.meters.works = false;
     return done;
+  }
+
+  Result<std::optional<Error>> objection_to(const Catalog& catalog) const {
+    if (const Result<void> fits = catalog.check_key(state_.archive); !fits) return fits.error();
+    if (!catalog.snapshots.empty()) return std::nullopt;
+    return objection_to_new_folder(state_.archive);
   }
 
   std::expected<void, Failure> work(Claim& claim, Progress& progress) {
