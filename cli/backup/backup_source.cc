@@ -18,14 +18,16 @@ constexpr std::uint64_t kUsualLagMs = 10'000;
 
 std::uint64_t end_ms_of(const Catalog& catalog) {
   const std::vector<Span> spans = catalog.spans();
-  return spans.empty() ? 0 : spans.back().end.time_ms;
+  return spans.empty() ? 0 : std::max(spans.back().end.time_ms, catalog.snapshots.back().time_ms);
 }
 
 bool reaches(const Span& span, const Point& point) {
   const SnapshotObject& first = span.snapshots.front();
   if (point.revision)
     return first.revision <= *point.revision && *point.revision <= span.end.revision;
-  return first.time_ms <= point.time_ms.value_or(UINT64_MAX);
+  // The clock may have been ahead at the first snapshot.
+  return std::ranges::min(span.snapshots, {}, &SnapshotObject::time_ms).time_ms <=
+         point.time_ms.value_or(UINT64_MAX);
 }
 
 // Returns the catalog's last span that has the point, or begins before it.
@@ -166,8 +168,9 @@ std::expected<Source::Place, Failure> Source::find(const Point& point) const {
   }
   const std::vector<raft::ClusterId> family = family_of(best->catalog->cluster_id, catalogs_);
   for (const Catalog* other : candidates) {
-    const bool was_replaced =
-        std::ranges::count(family, other->cluster_id) > 0 && !ran_together(*other, *best->catalog);
+    const bool was_replaced = std::ranges::count(family, other->cluster_id) > 0 &&
+                              !is_successor(other->cluster_id, best->catalog->cluster_id) &&
+                              !ran_together(*other, *best->catalog);
     if (other == best->catalog || was_replaced) continue;
     return std::unexpected(
         Failure{ExitCode::kUsage,

@@ -235,13 +235,16 @@ Result<std::optional<Error>> objection_to_new_folder(const Archive& archive) {
   if (!own->empty())
     return Error{store.location("") +
                  " is a cluster's folder in a backup; give the URL without it"};
+  std::optional<Error> objection;
   for (const raft::ClusterId id : *ids) {
     auto snapshots = list_objects<SnapshotObject>(store, cluster_folder(id) + kSnapshotFolder);
     if (!snapshots) return std::unexpected(snapshots.error());
-    if (const auto fits = Catalog{id, *std::move(snapshots)}.check_key(archive); !fits)
-      return fits.error();
+    if (snapshots->empty()) continue;
+    const Result<void> fits = Catalog{id, *std::move(snapshots)}.check_key(archive);
+    if (fits) return std::nullopt;
+    objection = fits.error();
   }
-  return std::nullopt;
+  return objection;
 }
 
 }  // namespace anchor::cli::backup

@@ -138,7 +138,8 @@ std::expected<void, Failure> history_in_backup(const backup::Source& source,
   source.warn_of_missing_data(*last, period.to);
   for (const backup::Catalog& other : source.catalogs()) {
     if (&other == last->catalog) break;
-    print_note("the changes before a restore are not shown", context,
+    if (other.snapshots.empty()) continue;
+    print_note("the changes of an earlier cluster are not shown", context,
                "add --cluster " + hex16(other.cluster_id.value()) + " for those of that cluster");
   }
   BackupHistory history(source, selection, period, take);

@@ -160,14 +160,15 @@ class BackupVerifyVerb final : public BackupReaderVerb {
 ExitCode BackupVerifyVerb::run(const Context& context) const {
   auto source = open(context);
   if (!source) return report(source.error(), context);
-  for (const backup::Catalog& catalog : source->catalogs()) {
-    if (const Result<void> fits = catalog.check_key(*source->archive()); !fits)
-      return report(backup::backup_failure(fits.error()), context);
-  }
   Json clusters = Json::array();
   bool sound = true;
+  bool damaged = false;
   for (backup::Catalog& catalog : source->catalogs()) {
-    const backup::Verification found = backup::verify(source->archive(), catalog);
+    const Result<void> fits = catalog.check_key(*source->archive());
+    const backup::Verification found =
+        fits ? backup::verify(source->archive(), catalog)
+             : backup::Verification{.problems = {fits.error().message}};
+    damaged = damaged || (fits && !found.problems.empty());
     const std::string id = hex16(catalog.cluster_id.value());
     const std::uint64_t objects = catalog.snapshots.size() + catalog.segments.size();
     clusters.push_back({{"cluster_id", id},
@@ -194,6 +195,9 @@ ExitCode BackupVerifyVerb::run(const Context& context) const {
   if (context.options.format == OutputFormat::kJson)
     print_json({{"sound", sound}, {"clusters", clusters}}, context);
   if (sound) return ExitCode::kOk;
+  if (!damaged)
+    return report(Failure{ExitCode::kLocalFile, "a backup could not be checked with this key"},
+                  context);
   return report(Failure{ExitCode::kLocalFile, "the backup has not passed",
                         "move damaged objects away and restart the agent, which then stores a new "
                         "snapshot if that is needed"},

@@ -256,26 +256,38 @@ class Agents(BackupCase):
 
     def test_damaged_snapshot_of_an_idle_cluster_is_replaced_once(self):
         self.start_cluster(options=["--feature-level", "1"])
-        agent = self.start_agent("--keep", "2s")
+        agent = self.start_agent()
         agent.catch_up()
+        self.assertEqual(agent.stop(), 0)
         self.objects("snapshots")[0].write_bytes(b"rot")
+        agent = self.start_agent("--keep", "2s")
         agent.says("has expired")
-        self.assertEqual(agent.output().count("stored a snapshot"), 2)
+        self.assertEqual(agent.output().count("stored a snapshot"), 1)
 
-    def test_clock_that_is_ahead_lets_nothing_expire(self):
+    def check_nothing_expires_until_clocks_agree(self, server_ahead_s):
         self.start_cluster()
         port = self.servers[0].port
         proxy = Proxy(self, port)
-        proxy.clock_offset = -3600
+        proxy.clock_offset = server_ahead_s
         agent = self.start_agent("--keep", "1s", "--snapshot-every", "500ms")
+
+        def write_until(text, count):
+            eventually(lambda: ask(port, "PUT", "/kv/a") and agent.output().count(text) >= count)
+
         agent.says("set its clock")
-        while agent.output().count("stored a snapshot") < 5:
-            ask(port, "PUT", "/kv/a", "1")
+        write_until("stored a snapshot", 5)
         self.assertNotIn("has expired", agent.output())
-        self.assertGreater(agent.metric("lag_seconds"), 3000)
+        lag = agent.metric("lag_seconds")
         proxy.clock_offset = 0
-        agent.says("has expired")
+        write_until("has expired", 1)
         agent.catch_up()
+        return lag
+
+    def test_clock_that_is_ahead_lets_nothing_expire(self):
+        self.assertGreater(self.check_nothing_expires_until_clocks_agree(-3600), 3000)
+
+    def test_clock_that_is_behind_lets_nothing_expire(self):
+        self.check_nothing_expires_until_clocks_agree(3600)
 
     def test_agent_stops_while_a_server_prepares_a_snapshot(self):
         self.start_cluster()

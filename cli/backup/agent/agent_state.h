@@ -8,6 +8,7 @@
 
 #include "cli/backup/object_codec.h"
 #include "cli/backup/retention.h"
+#include "cli/backup/typed_time.h"
 #include "cli/context.h"
 
 namespace anchor::cli::backup {
@@ -61,6 +62,11 @@ struct AgentState {
   const Archive archive;
   AgentMeters meters{};
   AgentLog log{context, meters};
+  // By how much the server's clock is ahead; zero unless that exceeds kClocksDifferMs.
+  std::atomic<std::uint64_t> server_ahead_ms = 0;
+
+  // Returns the Unix time by the clock that is ahead. What has this time never expires too soon.
+  std::uint64_t later_clock_ms() const { return unix_now_ms() + server_ahead_ms; }
 };
 
 }  // namespace anchor::cli::backup

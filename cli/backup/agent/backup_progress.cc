@@ -19,13 +19,9 @@ constexpr std::uint64_t kWaitingBytes = 48 << 20;
 constexpr std::uint64_t kLogBytesLeast = 256 << 20;
 constexpr std::uint64_t kLogPerSnapshot = 4;
 
-// Such a time is from a clock that has been corrected since.
-bool is_in_future(std::uint64_t time_ms) {
-  return time_ms > unix_now_ms() + kClocksDifferMs;
-}
-
+// A time in the future is from a clock that has been corrected since.
 std::uint64_t later_of(std::uint64_t known_ms, std::uint64_t new_ms) {
-  return is_in_future(known_ms) ? new_ms : std::max(known_ms, new_ms);
+  return known_ms > unix_now_ms() + kClocksDifferMs ? new_ms : std::max(known_ms, new_ms);
 }
 
 }  // namespace
@@ -161,9 +157,11 @@ bool Progress::snapshot_is_due() const {
   // The log is read first, so that it begins before the snapshot.
   if (!has_read_) return false;
   if (!snapshot_ || lacks_snapshot()) return true;
+  const std::uint64_t now_ms = agent_.later_clock_ms();
   const auto oldest_ms = static_cast<std::uint64_t>(agent_.options.snapshot_every / 1ms);
   return next_index_ > snapshot_->index + 1 &&
-         (unix_now_ms() >= snapshot_->time_ms + oldest_ms || is_in_future(snapshot_->time_ms) ||
+         (now_ms >= snapshot_->time_ms + oldest_ms ||
+          snapshot_->time_ms > now_ms + kClocksDifferMs ||
           bytes_since_snapshot_ >
               std::max(kLogBytesLeast, kLogPerSnapshot * snapshot_->size_bytes));
 }

@@ -38,7 +38,9 @@ std::uint64_t LogFollower::checked_time(std::uint64_t asked_ms, const HttpReplyI
       curl_getdate(std::string(reply.header("Date").value_or("")).c_str(), nullptr);
   if (second < 0) return asked_ms;
   const std::uint64_t server_ms = 1000 * static_cast<std::uint64_t>(second);
-  if (asked_ms > server_ms + kClocksDifferMs || server_ms > unix_now_ms() + kClocksDifferMs) {
+  const std::uint64_t now_ms = unix_now_ms();
+  agent_.server_ahead_ms = server_ms > now_ms + kClocksDifferMs ? server_ms - now_ms : 0;
+  if (asked_ms > server_ms + kClocksDifferMs || agent_.server_ahead_ms > 0) {
     agent_.log.failed(kTask, "a server's clock says " + local_time_text(server_ms) +
                                  "; set its clock or this machine's");
   } else {

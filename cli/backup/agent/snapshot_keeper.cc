@@ -19,8 +19,8 @@ namespace {
 class SnapshotUpload {
  public:
   // `before`: what the cluster had reached before the snapshot was requested.
-  SnapshotUpload(const Archive& archive, raft::ClusterId cluster_id, Reached before)
-      : archive_(archive), cluster_id_(cluster_id), before_(before) {}
+  SnapshotUpload(const AgentState& agent, raft::ClusterId cluster_id, Reached before)
+      : agent_(agent), cluster_id_(cluster_id), before_(before) {}
 
   Result<void> append(std::string_view bytes) {
     object_.size_bytes += bytes.size();
@@ -30,11 +30,11 @@ class SnapshotUpload {
     const storage::SnapshotSummary* header = scan_.header();
     if (header == nullptr) return {};
     if (header->cluster_id != cluster_id_) return failure("the server belongs to another cluster");
-    object_ = {header->file.position.index.value(), header->revision.value(), unix_now_ms(),
-               archive_.suffix(), object_.size_bytes};
+    object_ = {header->file.position.index.value(), header->revision.value(),
+               agent_.later_clock_ms(), agent_.archive.suffix(), object_.size_bytes};
     // A server without a quorum may send older data.
     object_.complete_ms = object_.revision >= before_.revision ? before_.time_ms : 0;
-    auto upload = archive_.create(cluster_folder(cluster_id_) + object_.name());
+    auto upload = agent_.archive.create(cluster_folder(cluster_id_) + object_.name());
     if (!upload) return std::unexpected(upload.error());
     upload_ = *std::move(upload);
     return upload_->append(beginning_);
@@ -47,7 +47,7 @@ class SnapshotUpload {
   }
 
  private:
-  const Archive& archive_;
+  const AgentState& agent_;
   const raft::ClusterId cluster_id_;
   const Reached before_;
   storage::SnapshotScan scan_;
@@ -103,7 +103,7 @@ class SnapshotKeeper {
   }
 
   Result<SnapshotObject> store_snapshot() {
-    SnapshotUpload upload(agent_.archive, cluster_id_, progress_.reached());
+    SnapshotUpload upload(agent_, cluster_id_, progress_.reached());
     Sink sink([&](std::string_view bytes) { return upload.append(bytes); });
     // Other threads use the real console.
     std::stringstream said;
