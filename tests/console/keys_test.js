@@ -69,7 +69,7 @@ test('shows the history of a deleted key, and puts a value back safely', async (
 test('puts a value without a lease back without the present lease', async (t) => {
   const [server] = await startCluster(t, 1);
   await server.put('a', 'permanent');
-  await server.request('PUT', 'kv/a?ttl=10m', 'expires');
+  await server.request('PUT', 'kv/a?ttl=10m', { expires: true });
   const page = await openConsole(t, server, '#keys?key=a');
   await press(page, 'History');
   await shows(page, '#history-versions', /3: changed.*2: created/s);
