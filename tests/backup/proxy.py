@@ -41,7 +41,8 @@ class Handler(BaseHTTPRequestHandler):
         connection.close()
         self.send_response(reply.status)
         for name, value in reply.getheaders():
-            if name not in ("Date", "Connection"):
+            if name not in ("Date", "Connection", "Content-Length", "Transfer-Encoding"):
                 self.send_header(name, value)
+        self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
