@@ -4,8 +4,11 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <iostream>
 #include <string>
+#include <vector>
 
+#include "core/kv/capabilities.h"
 #include "tests/cluster/harness/data_sample.h"
 #include "tests/cluster/harness/steady_clients.h"
 #include "tests/cluster/harness/test_cluster.h"
@@ -24,17 +27,27 @@ using cluster::Ended;
 using cluster::Node;
 using cluster::SteadyClients;
 
+constexpr int kNewestLevel = kv::kFeatureLevel;
+
 std::string released_program() {
   const char* path = std::getenv("ANCHOR_RELEASED");
   return path == nullptr ? "" : path;
 }
 
+// Starts a released server, and returns the newest feature level that it knows.
+int released_level() {
+  const Cluster alone(1);
+  alone[0].set_program(released_program());
+  alone[0].start();
+  EXPECT_TRUE(alone.wait_until_ready()) << alone[0].output();
+  int level = kNewestLevel;
+  while (level > 1 && request_level(alone[0], level).status == 400) --level;
+  EXPECT_TRUE(level == 1 || request_level(alone[0], level).status == 200);
+  return level;
+}
+
 class Compatibility : public testing::Test {
  protected:
-  void SetUp() override {
-    ASSERT_TRUE(std::filesystem::is_regular_file(released_program()))
-        << "ANCHOR_RELEASED is not the path of a program; use ./dev compat";
-  }
   // Restarts the server with another program, as an operator does.
   static void replace_program(const Cluster& cluster, Node& node, const std::string& program,
                               const SteadyClients& clients) {
@@ -66,7 +79,7 @@ TEST_F(Compatibility, RollingUpgradeAndDowngradeFailNoRequest) {
   EXPECT_EQ(post_json(leader.client(), "/transfer", to_released)->status, 200);
   ASSERT_TRUE(clients.wait_for_acknowledged(500));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
-  raise_feature_level(leader, 5);
+  raise_feature_level(leader, kNewestLevel);
   ASSERT_TRUE(clients.wait_for_acknowledged(500));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
 
@@ -88,7 +101,7 @@ TEST_F(Compatibility, AllServersOfMixedClusterReturnSameData) {
     const nlohmann::json to_first{{"to", cluster[0].id()}};
     EXPECT_EQ(post_json(cluster[0].client(), "/transfer", to_first)->status, 200);
     ASSERT_TRUE(cluster::eventually([&] { return &cluster.leader() == &cluster[0]; }));
-    // Released servers make no reports, and still count as up.
+    // Servers of the first releases make no reports, and still count as up.
     EXPECT_TRUE(cluster::eventually([&] {
       return cluster[released_leads ? 1 : 0].status()->at("diagnosis").at("health") == "HEALTHY";
     }));
@@ -129,7 +142,9 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
   Cluster cluster(1);
   Node& node = cluster[0];
   node.set_program(released_program());
-  node.start({"--disk-reserve", "0"});
+  std::vector<std::string> options{"--disk-reserve", "0"};
+  if (released_level() >= 5) options.insert(options.end(), {"--max-txn-ops", "1000"});
+  node.start(options);
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
   const nlohmann::json written = write_newest_sample(node);
   const nlohmann::json found = read_newest_sample(node, written);
@@ -147,7 +162,7 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
   EXPECT_EQ(cluster::without_new_fields(read_newest_sample(node, written), found), found);
 
-  raise_feature_level(node, 5);
+  raise_feature_level(node, kNewestLevel);
   const nlohmann::json raised = read_newest_sample(node, written);
   node.kill();
   node.start();
@@ -162,18 +177,9 @@ class FeatureLevel : public Compatibility, public testing::WithParamInterface<in
  protected:
   // Starts n1 with this version, as a cluster of its own.
   void SetUp() override {
-    ASSERT_NO_FATAL_FAILURE(Compatibility::SetUp());
-    if (released_knows_level()) GTEST_SKIP() << "the released server knows this level";
     built_.start(cluster::kAtFirstLevel);
     ASSERT_TRUE(cluster_.wait_until_ready());
     released_.set_program(released_program());
-  }
-
-  static bool released_knows_level() {
-    const Cluster alone(1);
-    alone[0].set_program(released_program());
-    alone[0].start();
-    return alone.wait_until_ready() && request_level(alone[0], GetParam()).status != 400;
   }
 
   void expect_level_rises_only_after_upgrade() {
@@ -239,8 +245,19 @@ TEST_P(FeatureLevel, ReleasedServerCannotJoinAfterRaise) {
   EXPECT_EQ(expect_ok(built_.client(), "GET /members").at("members").size(), 1U);
 }
 
-INSTANTIATE_TEST_SUITE_P(Each, FeatureLevel, testing::Values(2, 3, 4, 5),
+// There are cases only for the levels that the release lacks.
+INSTANTIATE_TEST_SUITE_P(Each, FeatureLevel, testing::Range(released_level() + 1, kNewestLevel + 1),
                          testing::PrintToStringParamName());
+GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(FeatureLevel);
 
 }  // namespace
 }  // namespace anchor::compat
+
+int main(int argc, char** argv) {
+  if (!std::filesystem::is_regular_file(anchor::compat::released_program())) {
+    std::cerr << "ANCHOR_RELEASED is not the path of a program; use ./dev compat\n";
+    return 2;
+  }
+  testing::InitGoogleTest(&argc, argv);
+  return RUN_ALL_TESTS();
+}

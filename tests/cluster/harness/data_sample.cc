@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "core/base/text.h"
 #include "tests/cluster/harness/test_users.h"
 
 namespace anchor::cluster {
@@ -54,6 +55,49 @@ json write_sample_user(const Node& node, const std::string& name) {
           {"credentials", {token, basic(name, "sample"), revoked.bearer}},
           {"lease", expect_ok(node.client_as(token), "POST /lease?ttl=24h").at("id")},
           {"session", expect_ok(node.client_as(token), "POST /session").at("id")}};
+}
+
+// Adds a user like write_sample_user(), with the commands of level 5 that etcd's calls make. The
+// user then replaces its own credentials.
+json write_etcd_user(const Node& node, const std::string& role, std::int64_t lease) {
+  const std::string name = "system:" + role;
+  const auto call = [&](const std::string& path, const json& body) {
+    return expect_ok(node.client(), "POST /v3/" + path, body.dump());
+  };
+  const std::string key = base64(as_bytes("many/2"));
+  call("auth/role/add", {{"name", role}});
+  call("auth/role/grant", {{"name", role}, {"perm", {{"permType", "READ"}, {"key", key}}}});
+  call("auth/user/add", {{"name", name}, {"options", {{"no_password", true}}}});
+  call("auth/user/add", {{"name", role}, {"password", "first"}});
+  const std::string bcrypt = "$2a$04$jGqR5jCcDrRoiZkzfjLLiOfR3TAtSqjEeenaU1uIIzbhPqjZeXRMq";
+  call("auth/user/add", {{"name", role + "2"}, {"hashedPassword", base64(as_bytes(bcrypt))}});
+  for (const std::string& user : {name, role, role + "2"})
+    call("auth/user/grant", {{"user", user}, {"role", role}});
+  call("auth/authenticate", {{"name", role}, {"password", "first"}});
+  const json change = {{"user", role}, {"old_password", "first"}, {"password", "second"}};
+  expect_ok(node.client_as(""), "POST /auth/password", change.dump());
+  const std::string old = bearer(expect_ok(node.client(), "POST /auth/users/" + name + "/tokens"));
+  const std::string token = bearer(expect_ok(node.client_as(old), "POST /auth/token"));
+
+  expect_ok(node.client_as(token), "POST /v3/lease/grant",
+            json{{"ID", lease}, {"TTL", 86400}}.dump());
+  json long_list(300, json{{"request_range", {{"key", key}}}});
+  long_list.push_back({{"request_put", {{"key", base64(as_bytes(name))}, {"lease", lease}}}});
+  call("kv/txn", {{"success", long_list}});
+  return {{"name", name},
+          {"credentials",
+           {token, old, basic(role, "first"), basic(role, "second"), basic(role + "2", "first")}},
+          {"lease", expect_ok(node.client_as(token), "POST /lease?ttl=24h").at("id")},
+          {"session", expect_ok(node.client_as(token), "POST /session").at("id")}};
+}
+
+// Adds a learner that has a number and a URL, but no name. It is removed again, since an absent
+// member would prevent later feature levels.
+void write_unnamed_member(const Node& node) {
+  const json added = expect_ok(node.client(), "POST /v3/cluster/member/add",
+                               R"({"peerURLs": ["http://127.0.0.1:1"], "isLearner": true})");
+  expect_ok(node.client(), "POST /v3/cluster/member/remove",
+            json{{"ID", added.at("member").at("ID")}}.dump());
 }
 
 // Returns what the credential may do with the keys, lease and session of `owner`. Changes nothing.
@@ -123,12 +167,19 @@ json write_newest_sample(Node& node) {
   if (request_level(node, 2).status == 400) return write_data_sample(node.client());
   // Older servers refuse some of these.
   for (const int level : {3, 4}) request_level(node, level);
+  const bool level_5 = request_level(node, 5).status == 200;
   answer_to(node.client(), "POST /compact?revision=1");
   node.access().authorization = add_root(node).bearer;
   expect_ok(node.client(), "POST /auth/enable", kInsecurePeers);
-  const json in_snapshot = write_sample_user(node, "anna");
+  json users = json::array({write_sample_user(node, "anna")});
+  if (level_5) users.push_back(write_etcd_user(node, "carl", 7'000'000'001));
   json written = write_data_sample(node.client());
-  written["users"] = {in_snapshot, write_sample_user(node, "bert")};
+  users.push_back(write_sample_user(node, "bert"));
+  if (level_5) {
+    users.push_back(write_etcd_user(node, "dora", 7'000'000'002));
+    write_unnamed_member(node);
+  }
+  written["users"] = users;
   written["root"] = node.access().authorization;
   return written;
 }

@@ -18,8 +18,9 @@ nlohmann::json read_data_sample(HttpClient client, const nlohmann::json& written
 
 // Writes the sample above at the newest feature level that the server knows. From level 2 on,
 // access control is on, and there are users, roles, and leases and sessions with owners, both in
-// the snapshot and in the log after it. The node's clients then use the authorization that the
-// result has in "root". Requires: the server is the only member of its cluster.
+// the snapshot and in the log after it. Level 5 adds etcd's users and members. The node's clients
+// then use the authorization that the result has in "root". Requires: the server is the only member
+// of its cluster, and from level 5 on has a --max-txn-ops above 300.
 nlohmann::json write_newest_sample(Node& node);
 nlohmann::json read_newest_sample(const Node& node, const nlohmann::json& written);
 

@@ -86,6 +86,10 @@ RC_GTEST_PROP(FoundingCodec, RoundTripsOtherReplies,
 
 TEST(FoundingCodec, MatchesGoldenFiles) {
   expect_golden("founding_codec", "proposal", encode_founding_proposal(proposal()));
+  FoundingProposal by_hosts = proposal();
+  by_hosts.feature_level = 5;
+  by_hosts.accepts_hosts = true;
+  expect_golden("founding_codec", "proposal_level_5", encode_founding_proposal(by_hosts));
   for (const Request& example : requests()) {
     expect_golden("founding_codec", example.name, encode_founding_request(example.request));
   }

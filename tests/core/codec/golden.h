@@ -32,7 +32,7 @@ inline std::string hex_of(std::string_view bytes) {
 // Returns the bytes of each released version that wrote others than this version does.
 inline std::vector<Bytes> released_bytes(const std::string& target, const std::string& name) {
   std::vector<Bytes> all;
-  for (const char* release : {"b692051-", "1642853-"}) {
+  for (const char* release : {"b692051-", "1642853-", "1ac75ca-"}) {
     std::ifstream file(golden_path(target, release + name), std::ios::binary);
     if (file) all.push_back(Bytes::copy_of(std::string(std::istreambuf_iterator<char>(file), {})));
   }

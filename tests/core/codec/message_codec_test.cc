@@ -103,6 +103,33 @@ std::vector<Example> admin_examples() {
   };
 }
 
+// Returns messages with the fields that came with feature level 5.
+std::vector<Example> level_5_examples() {
+  const raft::ServerId n3("n3");
+  const raft::MemberUrls urls{{"https://c:1"}, {"https://c:2", "https://d:2"}};
+  const raft::AddServer add{.id = n3,
+                            .address = "c:1",
+                            .http_address = "c:2",
+                            .number = 77,
+                            .urls = urls,
+                            .only_if_added = true};
+  const raft::MoveServer move{.member = {n3, raft::Incarnation(12)},
+                              .address = "c:1",
+                              .http_address = "c:2",
+                              .urls = urls,
+                              .keeps_address = true};
+  raft::AppendAccepted accepted{raft::Index(8), raft::Round(31)};
+  accepted.short_of_memory = true;
+  return {
+      {"forward_add_unnamed_server", forwarded(raft::AdminRequest(add))},
+      {"forward_change_urls", forwarded(raft::AdminRequest(move))},
+      {"vote_reply_end_unknown",
+       raft::VoteReply{.campaign_term = raft::Term(10), .log_end_unknown = true}},
+      {"append_accepted_short_of_memory", accepted},
+      {"reply_short_of_memory", answered(Bytes(), raft::ForwardOutcome::kShortOfMemory)},
+  };
+}
+
 std::vector<Example> examples() {
   std::vector<Example> all{
       {"request_vote", raft::RequestVote{.campaign_term = raft::Term(10),
@@ -138,6 +165,7 @@ std::vector<Example> examples() {
       {"forward_reply", answered(Bytes::copy_of("a result"), raft::ForwardOutcome::kOverloaded)},
   };
   std::ranges::move(admin_examples(), std::back_inserter(all));
+  std::ranges::move(level_5_examples(), std::back_inserter(all));
   return all;
 }
 

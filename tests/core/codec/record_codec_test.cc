@@ -139,6 +139,20 @@ TEST(StableStateCodec, MatchesGoldenFiles) {
   expect_golden("record_codec", "stable_state", encode_stable_state(state));
 }
 
+TEST(StableStateCodec, LevelFiveMatchesGoldenFile) {
+  raft::Configuration members = members_told();
+  members.accepts_hosts = true;
+  members.members.back().number = 77;
+  members.members.back().urls = {{"https://b:1"}, {"https://b:2"}};
+  StableState state = state_with_vote();
+  state.hard_state.log_end_unknown = true;
+  state.notes = {.features = {.level = 5, .access_index = kIndex},
+                 .contradicted = true,
+                 .members = std::make_shared<const raft::Configuration>(members)};
+  expect_golden("record_codec", "stable_state_level_5", encode_stable_state(state));
+  EXPECT_EQ(decode_stable_state(encode_stable_state(state)), state);
+}
+
 TEST(StableStateCodec, ReadsBytesOfReleases) {
   StableState state = state_with_vote();
   for (const char* name : {"stable_state_with_vote", "stable_state"}) {

@@ -1,8 +1,11 @@
 #include <gtest/gtest.h>
 
+#include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "core/base/crc32c.h"
 #include "tests/core/codec/golden.h"
 #include "tests/core/kv/sample_users.h"
 #include "tests/core/storage/snapshots.h"
@@ -55,6 +58,111 @@ TEST(FeatureLevels, LevelOneHasRecordedDigestAndSnapshot) {
 TEST(FeatureLevels, LevelTwoHasRecordedDigestAndSnapshot) {
   EXPECT_EQ(level_two().digest(), 0x450148791083f444U);
   codec::expect_golden("snapshot", "level_2", file_of(meta_at(9, 2), level_two()));
+}
+
+// The user dora of level_four_commands(), with her password.
+constexpr Caller kDora{UserId(9), 10};
+
+std::vector<kv::Command> level_four_commands() {
+  const kv::LeaseId chosen(std::uint64_t{7} << 60);
+  const kv::Transaction inner{
+      {}, {kv::PutOperation{"a4", Bytes::copy_of("nested"), true, chosen}}, {}};
+  const kv::ViewOperation past{kv::KeyRange::of_prefix("a"), kv::Revision(4)};
+  return {kv::by(kv::kAdmin, kv::ChangeAccess{kv::AddUser{"dora", {"app"}, "", "old"}}),
+          kv::by(kv::kAnna, kv::GrantLease{30s, chosen}),
+          kv::by(kv::kAnna, kv::Transaction{{}, {inner, past}, {}}),
+          kv::by(kv::kAdmin, kv::Compact{kv::Revision(3)}),
+          kv::by(kDora, kv::LogIn{kv::token_hash('l'), 100, 900}),
+          // Level 5 drops this login when the next is added; level 4 keeps it behind the older one.
+          kv::by(kDora, kv::LogIn{kv::token_hash('m'), 100, 200}),
+          kv::by(kDora, kv::LogIn{kv::token_hash('n'), 100, 800}),
+          kv::by(kDora, kv::LogIn{kv::token_hash('o'), 700, 990})};
+}
+
+// Requires: level_four_commands() were applied before.
+std::vector<kv::Command> level_five_commands() {
+  const auto by_admin = [](const kv::ChangeAccess& change) { return kv::by(kv::kAdmin, change); };
+  kv::Transaction long_list;
+  long_list.success.assign(kv::kExtendedOperations,
+                           kv::DeleteOperation{kv::KeyRange::of_key("a1")});
+  long_list.success.emplace_back(kv::PutOperation{"a5", Bytes::copy_of("long")});
+  return {kv::by(kDora, kv::LogIn{kv::token_hash('l'), 750, 1500, 1}),
+          kv::by(kDora, kv::ChangeAccess{kv::ChangeOwnPassword{"new"}}),
+          kv::by(kv::kBert, kv::ChangeAccess{kv::ReplaceOwnToken{kv::token_hash('x')}}),
+          by_admin({kv::AddUser{"system:node"}}),
+          by_admin({kv::AddRole{"nodes"}}),
+          by_admin({kv::GrantKeys{"nodes", kv::KeyRange::of_prefix("n"), true, false}}),
+          by_admin({kv::GrantRole{"system:node", "nodes"}}),
+          by_admin({kv::GrantRole{"carl", "app", false}}),
+          by_admin({kv::AddUser{"root", {"root"}, "", "secret"}}),
+          by_admin({kv::SwitchAccess{false}}),
+          kv::ChangeAccess{kv::EnableForRoot{}},
+          kv::by(kv::kAnna, long_list)};
+}
+
+// The state and the results after the commands of all levels. A level refuses those of later ones.
+struct Outcome {
+  explicit Outcome(std::uint64_t level) {
+    apply(kv::by(kv::kAdmin, kv::ChangeSettings{{{"feature_level", level}}}));
+    for (const kv::Command& command : level_four_commands()) apply(command);
+    for (const kv::Command& command : level_five_commands()) apply(command);
+  }
+
+  void apply(const kv::Command& command) {
+    const std::uint64_t before = store.digest();
+    const kv::CommandResult result = store.apply(kv::encode_command(command));
+    results_checksum = crc32c(kv::encode_result(result).view(), results_checksum);
+    effects += store.digest() == before ? '-' : '+';
+  }
+
+  kv::Store store = level_two();
+  std::uint32_t results_checksum = 0;
+  std::string effects;  // for each command, whether it has changed the digest
+};
+
+// The numbers and files of the next tests are those of the release 1ac75ca.
+TEST(FeatureLevels, LevelThreeHasRecordedResultsDigestAndSnapshot) {
+  const Outcome outcome(3);
+  EXPECT_EQ(outcome.effects, "++---------------++--");
+  EXPECT_EQ(outcome.results_checksum, 0x634e954dU);
+  EXPECT_EQ(outcome.store.digest(), 0x4a9c2e753eb62fa4U);
+  codec::expect_golden("snapshot", "level_3", file_of(meta_at(9, 2), outcome.store));
+}
+
+TEST(FeatureLevels, LevelFourHasRecordedResultsDigestAndSnapshot) {
+  const Outcome outcome(4);
+  EXPECT_EQ(outcome.effects, "+++++++++--------++--");
+  EXPECT_EQ(outcome.results_checksum, 0x2f867bc2U);
+  EXPECT_EQ(outcome.store.digest(), 0x976de9c7092a326eU);
+  codec::expect_golden("snapshot", "level_4", file_of(meta_at(9, 2), outcome.store));
+}
+
+TEST(FeatureLevels, LevelFiveHasRecordedResultsDigestAndSnapshot) {
+  const Outcome outcome(5);
+  EXPECT_EQ(outcome.effects, "+++++++++++++++++++++");
+  EXPECT_EQ(outcome.results_checksum, 0x46ae535bU);
+  EXPECT_EQ(outcome.store.digest(), 0x9b12a57d47070c4eU);
+
+  SnapshotMeta meta = meta_at(9, 2);
+  raft::Configuration members = *meta.configuration;
+  members.accepts_hosts = true;
+  members.members.back().join_token = 99;
+  members.members.back().number = 77;
+  members.members.back().urls = {{"https://b:1"}, {"https://b:2"}};
+  meta.configuration = std::make_shared<const raft::Configuration>(members);
+  const Bytes file = file_of(meta, outcome.store);
+  codec::expect_golden("snapshot", "level_5", file);
+  EXPECT_EQ(read_file(file).value().store.digest(), outcome.store.digest());
+}
+
+TEST(FeatureLevels, LevelFiveHasRecordedCommands) {
+  int number = 0;
+  for (const kv::Command& command : level_five_commands()) {
+    codec::expect_golden("command", "level_5_" + std::to_string(++number),
+                         kv::encode_command(command));
+  }
+  const Bytes put = kv::encode_command(put_of("a", "first"));
+  codec::expect_golden("command", "put_with_time", kv::with_time(put, 1'800'000'000));
 }
 
 TEST(FeatureLevels, SnapshotKeepsUsersRolesAndOwners) {
