@@ -85,11 +85,14 @@ NamedCounts counts_of(const LeaseCounts& leases, const LockCounts& locks) {
           {"requests for locks that were not served", locks.not_served, false}};
 }
 
-bool print_all(const NamedCounts& counts) {
+void print_all(const NamedCounts& counts) {
   std::cout << "watches, leases and locks:\n";
   for (const auto& [name, count, needed] : counts) {
     std::cout << "  " << count << " x " << name << '\n';
   }
+}
+
+bool has_some_of_each(const NamedCounts& counts) {
   return std::ranges::none_of(counts, [](const NamedCount& c) { return c.needed && c.count == 0; });
 }
 

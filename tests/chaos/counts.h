@@ -31,7 +31,8 @@ using NamedCounts = std::vector<NamedCount>;
 
 NamedCounts counts_of(const WatcherCounts& counts);
 NamedCounts counts_of(const LeaseCounts& leases, const LockCounts& locks);
-// Returns false if a count is zero that is needed.
-bool print_all(const NamedCounts& counts);
+void print_all(const NamedCounts& counts);
+// Returns false if a count that is needed is zero.
+bool has_some_of_each(const NamedCounts& counts);
 
 }  // namespace anchor::chaos

@@ -26,6 +26,8 @@ namespace {
 // The exit code that tells ctest that a test was skipped.
 constexpr int kSkipped = 77;
 constexpr Duration kRound = 20s;
+// Maximum rounds after the requested time, for cases that have not occurred yet.
+constexpr int kExtraRounds = 6;
 // A short history, so that watches fall behind it now and then.
 constexpr auto kSettings = R"({"history_revisions": 500})";
 
@@ -91,10 +93,16 @@ class Run {
     const auto end =
         Clock::now() + std::chrono::duration_cast<Duration>(
                            std::chrono::duration<double, std::ratio<60>>(options_.minutes));
-    for (int round = 1; violations_.empty() && Clock::now() < end; ++round) {
+    int round = 1;
+    for (; violations_.empty() && Clock::now() < end; ++round) {
       nemesis_.disturb(
           std::min<Duration>(kRound, std::chrono::duration_cast<Duration>(end - Clock::now())));
       require_service(round);
+    }
+    for (int extra = 0; extra < kExtraRounds; ++extra) {
+      if (!violations_.empty() || has_some_of_each(joined_counts())) break;
+      nemesis_.disturb(kRound);
+      require_service(round + extra);
     }
     clients_->stop();
     holders_->stop();
@@ -110,8 +118,8 @@ class Run {
     print_events(options_.directory);
     print_operations(clients_->history());
     print_counts(clients_->counts());
-    const bool some_of_each = print_all(joined_counts());
-    if (!some_of_each && options_.minutes >= 1 && violations_.empty()) {
+    print_all(joined_counts());
+    if (!has_some_of_each(joined_counts()) && violations_.empty()) {
       violations_.push_back("tested too little, because some of the counts above are zero");
     }
     return report();

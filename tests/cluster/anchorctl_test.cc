@@ -1,5 +1,4 @@
 #include <gtest/gtest.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -30,7 +29,8 @@ class Anchorctl : public testing::Test {
     words.insert(words.begin(), {"-q", "--endpoints", endpoints.substr(1)});
     return std::make_unique<Process>(
         words, output_path(),
-        Surroundings{.program = program_path("anchorctl"), .environment = environment});
+        Surroundings{
+            .program = program_path("anchorctl"), .environment = environment, .own_group = true});
   }
   std::string output_path() const { return cluster_.path_of("output"); }
   // Returns all complete lines that anchorctl has printed so far.
@@ -213,24 +213,7 @@ std::string state_of(const std::string& pid) {
   return state;
 }
 
-// Returns whether SIGTSTP stops a process here. The kernel discards it in an orphaned process
-// group, such as that of tests in the background of a shell that has ended.
-bool may_be_stopped() {
-  const pid_t child = ::fork();
-  if (child == 0) {
-    ::raise(SIGTSTP);
-    ::_exit(0);
-  }
-  int status = 0;
-  ::waitpid(child, &status, WUNTRACED);
-  if (!WIFSTOPPED(status)) return false;
-  ::kill(child, SIGKILL);
-  ::waitpid(child, &status, 0);
-  return true;
-}
-
 TEST_F(Anchorctl, LockPausesCommandAndStaysHeld) {
-  if (!may_be_stopped()) GTEST_SKIP() << "the test runs in an orphaned process group";
   const auto lock = start({"lock", "job", "--", "sh", "-c", kWorker});
   ASSERT_TRUE(prints(1));
   const std::string worker = lines()[0];

@@ -102,16 +102,24 @@ TEST_F(LeasesOfACluster, DeleteAllKeysAtOneRevisionWhenRevoked) {
 }
 
 TEST_F(LeasesOfACluster, DeleteAllKeysAtOneRevisionWhenExpired) {
-  const auto begin = Clock::now();
-  const std::uint64_t id = grant(cluster_.follower(), "2s");
-  const auto first = cluster_[0].put("/kv/k/1?lease=" + std::to_string(id), "v");
-  const auto second = cluster_[1].put("/kv/k/2?lease=" + std::to_string(id), "v");
-  if (second->status == 404) GTEST_SKIP() << "the machine is too slow for a lease of two seconds";
-  ASSERT_EQ(first->status, 200);
-  ASSERT_EQ(second->status, 200);
+  auto ttl = 1s;
+  Clock::time_point begin;
+  std::uint64_t id = 0;
+  std::uint64_t last = 0;
+  // On a busy machine, the lease may expire before it has both keys. The next one lasts longer.
+  while (last == 0) {
+    ttl *= 2;
+    begin = Clock::now();
+    id = grant(cluster_.follower(), std::to_string(ttl.count()) + "s");
+    const auto first = cluster_[0].put("/kv/k/1?lease=" + std::to_string(id), "v");
+    const auto second = cluster_[1].put("/kv/k/2?lease=" + std::to_string(id), "v");
+    if (second->status == 404 && Clock::now() - begin >= ttl) continue;
+    ASSERT_EQ(first->status, 200);
+    ASSERT_EQ(second->status, 200);
+    last = std::stoull(second->header("Anchor-Revision"));
+  }
   ASSERT_TRUE(eventually([&] { return count(cluster_[0], "k/") == 0; }));
-  EXPECT_GE(Clock::now() - begin, 2s);
-  const std::uint64_t last = std::stoull(second->header("Anchor-Revision"));
+  EXPECT_GE(Clock::now() - begin, ttl);
   ASSERT_TRUE(cluster_.wait_until_equal());
   for (const auto& node : cluster_.nodes()) {
     EXPECT_EQ(count(*node, "k/", last), 2U);

@@ -10,6 +10,9 @@
 namespace anchor::cluster::removal_test {
 namespace {
 
+// For tests that count terms: with these options, a busy machine causes no election.
+const std::vector<std::string> kPatient{"--election-timeout", "10s"};
+
 class Removal : public Membership {
  protected:
   static bool says_that_it_is_removed(const Node& node) {
@@ -56,19 +59,21 @@ TEST_F(Removal, OtherServersContinueWhenLeaderIsRemovedUnderLoad) {
 }
 
 TEST_F(Removal, RemovedFollowerDoesNotCauseElections) {
-  grow(3);
+  grow(2, kPatient);
   Node& leading = leader();
-  Node& removed = *rest(leading)[0];
+  Node& removed = cluster_[2];
+  join(removed);
+  ASSERT_TRUE(has_voters(leading, 3) && becomes_ready(removed));
   const auto term = leading.status()->at("term");
   // The follower receives the request to remove it, and can still answer.
   const HttpAnswer answer = post(removed, "/remove", {{"id", removed.id()}});
   EXPECT_EQ(answer.status, 200) << answer.body;
   ASSERT_TRUE(says_that_it_is_removed(removed)) << removed.output();
   EXPECT_NE(removed.status()->at("role"), "Leader");
-  // These writes take longer than an election.
-  const auto later = leading.status()->at("commit_index").get<std::uint64_t>() + 100;
-  for (std::uint64_t i = 0; i < 100; ++i) ASSERT_EQ(leading.put("/kv/a", "1")->status, 200);
-  EXPECT_GE(leading.status()->at("commit_index").get<std::uint64_t>(), later);
+  // The removed server's election timeout passes several times during these writes.
+  const auto end = std::chrono::steady_clock::now() + 2s;
+  while (std::chrono::steady_clock::now() < end) ASSERT_EQ(leading.put("/kv/a", "1")->status, 200);
+  EXPECT_EQ(removed.status()->at("term"), term);
   EXPECT_EQ(leading.status()->at("term"), term);
   EXPECT_EQ(removed.terminate(), Ended{.exit_code = 0});
 }
@@ -226,7 +231,7 @@ TEST_F(Transfer, LosesNoWrites) {
 }
 
 TEST_F(Transfer, HappensWhenLeaderShutsDown) {
-  grow(3);
+  grow(3, kPatient);
   Node& leading = leader();
   const auto term = leading.status()->at("term").get<std::uint64_t>();
   EXPECT_EQ(leading.terminate(), Ended{.exit_code = 0});

@@ -36,7 +36,9 @@ TEST(Simulation, SeedsHaveRecordedHashes) {
 TEST(Simulation, DifferentSeedsGiveDifferentRuns) {
   std::set<std::uint64_t> hashes;
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {
-    hashes.insert(simulate(options_of(seed)).hash);
+    const SimulationResult result = simulate(options_of(seed));
+    EXPECT_FALSE(result.violation) << seed << " " << what(result);
+    hashes.insert(result.hash);
   }
   EXPECT_EQ(hashes.size(), 8u);
 }
@@ -90,7 +92,9 @@ TEST(Simulation, CalmProfileHasNoFaults) {
 TEST(Simulation, ClusterWithoutFaultsElectsOneLeader) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const auto run = [](Driver& driver) { driver.run_until(Instant(60s)); };
-    EXPECT_EQ(run_world({.seed = seed, .nodes = 5}, nullptr, run).elections, 1u) << "seed " << seed;
+    const SimulationResult result = run_world({.seed = seed, .nodes = 5}, nullptr, run);
+    EXPECT_FALSE(result.violation) << seed << " " << what(result);
+    EXPECT_EQ(result.elections, 1u) << "seed " << seed;
   }
 }
 
@@ -104,6 +108,7 @@ TEST(Simulation, DefaultProfileHasEachKindOfFault) {
   std::uint64_t searched = 0;
   for (std::uint64_t seed = 1; seed <= 100 && !missing.empty(); ++seed) {
     const SimulationResult result = simulate(options_of(seed));
+    EXPECT_FALSE(result.violation) << seed << " " << what(result);
     std::erase_if(missing, [&](auto kind) { return result.faults.of[kind] > 0; });
     searched += result.searched;
   }

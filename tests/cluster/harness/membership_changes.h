@@ -15,16 +15,19 @@ namespace anchor::cluster {
 class Membership : public testing::Test {
  protected:
   // Starts the first `count` servers: one that bootstraps a cluster, and others that join it.
-  void grow(std::size_t count) {
-    cluster_[0].start();
+  void grow(std::size_t count, const std::vector<std::string>& options = {}) {
+    cluster_[0].start(options);
     ASSERT_TRUE(becomes_ready(cluster_[0]));
     for (std::size_t i = 1; i < count; ++i) {
-      join(cluster_[i]);
+      join(cluster_[i], options);
       ASSERT_TRUE(has_voters(cluster_[0], i + 1)) << cluster_[i].output();
     }
     for (std::size_t i = 0; i < count; ++i) ASSERT_TRUE(becomes_ready(cluster_[i]));
   }
-  void join(Node& node) { node.start({"--peers", cluster_[0].peer_address()}); }
+  void join(Node& node, std::vector<std::string> options = {}) {
+    options.insert(options.end(), {"--peers", cluster_[0].peer_address()});
+    node.start(options);
+  }
 
   static bool becomes_ready(const Node& node) {
     return eventually([&] { return node.is_ready(); });

@@ -43,6 +43,7 @@ std::vector<std::string> clean_environment() {
                          const Surroundings& surroundings) {
   // The process must also end if the test program is killed.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (surroundings.own_group) ::setpgid(0, 0);
   if (surroundings.descriptor_limit > 0) {
     const rlimit limit{.rlim_cur = surroundings.descriptor_limit,
                        .rlim_max = surroundings.descriptor_limit};

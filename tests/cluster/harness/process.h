@@ -30,6 +30,9 @@ struct Surroundings {
   std::size_t descriptor_limit = 0;        // of open files; zero: inherited
   int network_namespace = -1;              // for setns(2); -1: inherited
   std::vector<std::string> environment{};  // "NAME=value"; added to the inherited one
+  // Starts a process group, as a shell does. The kernel discards SIGTSTP in an orphaned group,
+  // which that of the test may be.
+  bool own_group = false;
 };
 
 // Returns the environment with which a program loads tests/libLIBRARY.so first.
