@@ -26,13 +26,28 @@ if(ANCHOR_CLIENT_ONLY)
   return()
 endif()
 
-set(ANCHOR_SANITIZE "" CACHE STRING "sanitizers to build with: address,undefined or thread")
+# CMakePresets.json has the usual combinations of these options (docs/internals/building.md).
+option(ANCHOR_WERROR "make the compiler's warnings errors" OFF)
 option(ANCHOR_FUZZ "build the libFuzzer targets (needs clang)" OFF)
+option(ANCHOR_TEST_OTHER_PROGRAMS "add the tests that need etcd, proxies or a browser" OFF)
+option(ANCHOR_UNITY "compile several files of a target as one batch" ON)
+option(ANCHOR_PRECOMPILE "precompile the slowest headers, and do not use ccache" OFF)
+set(ANCHOR_BATCH_FILES "" CACHE STRING "maximum files in a batch; empty: few large batches")
+set(ANCHOR_OPTIMISED "" CACHE STRING "targets that get -O1 in an unoptimised build")
+set(ANCHOR_SANITIZE "" CACHE STRING "sanitizers to build with: address,undefined or thread")
+
+# Ninja starts no more compilers and linkers than fit into the memory.
+execute_process(COMMAND ${PROJECT_SOURCE_DIR}/.dev/jobs.sh
+  OUTPUT_VARIABLE jobs OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+set_property(GLOBAL PROPERTY JOB_POOLS memory=${jobs})
+set(CMAKE_JOB_POOL_COMPILE memory)
+set(CMAKE_JOB_POOL_LINK memory)
 
 find_program(CCACHE ccache)
-if(CCACHE)
-  set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+if(CCACHE AND NOT ANCHOR_PRECOMPILE)
+  # With the base directory, all clones on a machine share ccache's results.
+  set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_C_COMPILER_LAUNCHER})
 endif()
 # Makes the table of imported functions read-only when a program has started.
 add_link_options(LINKER:-z,relro,-z,now)
@@ -42,8 +57,6 @@ add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 if(ANCHOR_SANITIZE)
   add_compile_options(
     -fsanitize=${ANCHOR_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
-  # With more optimisation, instrumented code takes much longer to compile.
-  add_compile_options(-O1)
   # The vptr check opens pipes, and reports false errors if no file descriptor is free.
   add_compile_options(-fno-sanitize=vptr)
   add_link_options(-fsanitize=${ANCHOR_SANITIZE})
@@ -68,7 +81,7 @@ endif()
 add_library(anchor_warnings INTERFACE)
 target_compile_options(anchor_warnings INTERFACE
   $<$<COMPILE_LANGUAGE:CXX>:-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wno-sign-conversion
-  -Wnon-virtual-dtor -Wold-style-cast -Woverloaded-virtual -Werror>)
+  -Wnon-virtual-dtor -Wold-style-cast -Woverloaded-virtual $<$<BOOL:${ANCHOR_WERROR}>:-Werror>>)
 target_include_directories(anchor_warnings INTERFACE ${PROJECT_SOURCE_DIR})
 
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
@@ -88,10 +101,25 @@ if(NOT ANCHOR_SANITIZE)
   target_compile_definitions(anchor_allocator INTERFACE ANCHOR_JEMALLOC)
 endif()
 
+# Gives each folder of the target its own batches, so that a new file changes no other folder's.
+function(anchor_batch_by_folder target)
+  get_target_property(files ${target} SOURCES)
+  foreach(file ${files})
+    cmake_path(ABSOLUTE_PATH file)
+    cmake_path(RELATIVE_PATH file BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE folder)
+    cmake_path(GET folder PARENT_PATH folder)
+    string(MAKE_C_IDENTIFIER ${folder} folder)
+    list(LENGTH files_of_${folder} earlier)
+    list(APPEND files_of_${folder} ${file})
+    math(EXPR batch "${earlier} / ${ANCHOR_BATCH_FILES}")
+    set_source_files_properties(${file} PROPERTIES UNITY_GROUP ${folder}_${batch})
+  endforeach()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+endfunction()
+
 # Most of the time to compile a file goes into headers that the whole folder includes. So several
 # files are compiled as one, and names in their unnamed namespaces must differ within a target.
-option(ANCHOR_UNITY "compile several files of a folder as one" ON)
-# A second argument asks for that many batches of equal size.
+# A second argument is the number of large batches.
 function(anchor_compile_together target)
   set(size 26)
   if(ARGC GREATER 1)
@@ -101,6 +129,9 @@ function(anchor_compile_together target)
   endif()
   set_target_properties(${target} PROPERTIES
     UNITY_BUILD ${ANCHOR_UNITY} UNITY_BUILD_BATCH_SIZE ${size})
+  if(ANCHOR_BATCH_FILES)
+    anchor_batch_by_folder(${target})
+  endif()
 endfunction()
 
 include(CTest)
@@ -113,9 +144,30 @@ add_subdirectory(server)
 add_subdirectory(cli)
 add_subdirectory(cli/library)
 add_subdirectory(server/deploy)
+foreach(target ${ANCHOR_OPTIMISED})
+  target_compile_options(${target} PRIVATE -O1)
+endforeach()
 if(BUILD_TESTING)
   add_subdirectory(tests)
 endif()
 if(ANCHOR_FUZZ)
   add_subdirectory(fuzz)
+endif()
+
+# Each of these headers takes seconds to compile, which many small batches would repeat.
+if(ANCHOR_PRECOMPILE)
+  function(anchor_precompile targets)
+    foreach(target ${targets})
+      if(TARGET ${target})
+        target_precompile_headers(${target} PRIVATE ${ARGN})
+      endif()
+    endforeach()
+  endfunction()
+  anchor_precompile("tests_core;tests_sim;tests_io;tests_server;tests_cli" <gtest/gtest.h>)
+  anchor_precompile("anchor_core;anchor_sim_lib;anchor_io;tests_core;tests_sim;tests_io"
+    core/replica/replica.h)
+  anchor_precompile("anchor_server;anchor_etcd;tests_server"
+    server/node/node.h server/requests/request_parts.h)
+  anchor_precompile("anchor_cli;tests_cli" cli/verbs/verbs.h cli/http/answer.h core/kv/store.h)
+  anchor_precompile(tests_cluster <gtest/gtest.h> tests/cluster/harness/test_cluster.h)
 endif()

@@ -1,10 +1,16 @@
-# libFuzzer needs clang. `./dev fuzz` builds every library with sanitizers and coverage.
+# libFuzzer needs clang. The preset `fuzz` adds the coverage that guides a search; without it, a
+# target only replays inputs.
 
-# Builds fuzz/NAME_fuzz.cc and links the library that it tests.
+# Builds fuzz/NAME_fuzz.cc and links the library that it tests. The test fuzz.NAME replays the
+# stored inputs.
 function(anchor_fuzzer name library)
   add_executable(fuzz_${name} ${name}_fuzz.cc)
   target_link_libraries(fuzz_${name} PRIVATE ${library} anchor_warnings)
   target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
+  if(BUILD_TESTING)
+    anchor_command_test(fuzz.${name} NEEDS fuzz_${name}
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run.sh ${PROJECT_BINARY_DIR} ${name})
+  endif()
 endfunction()
 
 anchor_fuzzer(backup anchor_cli)
@@ -29,3 +35,10 @@ anchor_fuzzer(router anchor_server)
 anchor_fuzzer(snapshot anchor_core)
 anchor_fuzzer(tls_engine anchor_io)
 anchor_fuzzer(write_ahead anchor_io)
+
+file(GLOB names CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/corpus corpus/*)
+foreach(name ${names})
+  if(NOT TARGET fuzz_${name})
+    message(FATAL_ERROR "no fuzz target replays the inputs in fuzz/corpus/${name}")
+  endif()
+endforeach()

@@ -10,20 +10,34 @@ target_link_libraries(anchor_test_paths PRIVATE anchor_warnings)
 # Compiling and linking tests takes longer than running them, so they are not optimised.
 add_library(anchor_test_options INTERFACE)
 target_compile_options(anchor_test_options INTERFACE -O0)
-if(NOT ANCHOR_SANITIZE)
+if(ANCHOR_SANITIZE)
+  target_compile_definitions(anchor_test_options INTERFACE ANCHOR_SANITIZED)
+elseif(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
   target_compile_options(anchor_test_options INTERFACE -g0)
 endif()
-target_link_options(anchor_test_options INTERFACE -fuse-ld=gold)
+if(NOT CMAKE_EXE_LINKER_FLAGS MATCHES -fuse-ld)
+  target_link_options(anchor_test_options INTERFACE -fuse-ld=gold)
+endif()
 target_link_libraries(anchor_test_options INTERFACE anchor_warnings)
+
+add_library(anchor_test_main STATIC main.cc)
+target_link_libraries(anchor_test_main PUBLIC GTest::gtest PRIVATE anchor_test_options)
+
+# A library for LD_PRELOAD. It has no sanitizer: it runs below the sanitizer's own wrappers of the C
+# library, and also in programs without one.
+function(anchor_preloaded_library name)
+  add_library(${name} MODULE ${ARGN})
+  target_compile_options(${name} PRIVATE -fno-sanitize=all)
+  target_link_options(${name} PRIVATE -fno-sanitize=all)
+endfunction()
 
 # `./dev test PATTERN` reads from this file what to build. A line has the name of a test, or the
 # prefix of a program's tests, then the targets, then the program's sources.
-set(needs_file ${PROJECT_BINARY_DIR}/test_needs.tsv)
-file(WRITE ${needs_file} "")
+file(WRITE ${PROJECT_BINARY_DIR}/test_needs.tsv "")
 function(anchor_test_needs name targets)
   list(JOIN targets " " targets)
   list(JOIN ARGN "\t" sources)
-  file(APPEND ${needs_file} "${name}\t${targets}\t${sources}\n")
+  file(APPEND ${PROJECT_BINARY_DIR}/test_needs.tsv "${name}\t${targets}\t${sources}\n")
 endfunction()
 
 # `./dev test` gives ctest two slots for each core. A test takes two, but one of a cluster takes
@@ -33,22 +47,29 @@ if(ANCHOR_SANITIZE)
   set(slots_of_cluster_test 2)
 endif()
 
+# Sets `variable` to the seconds after which a test counts as hung, and fails.
+function(anchor_test_timeout variable seconds)
+  if(ANCHOR_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL Debug)
+    math(EXPR seconds "4 * ${seconds}")
+  endif()
+  set(${variable} ${seconds} PARENT_SCOPE)
+endfunction()
+
 # Registers the tests of a GoogleTest program. Those that match the filter OTHER_PROGRAMS get the
 # label of that name, so that only `./dev test --all` runs them.
 function(anchor_discover_tests target prefix)
   cmake_parse_arguments(PARSE_ARGV 2 arg "" "OTHER_PROGRAMS" "")
-  set(options TEST_PREFIX ${prefix} DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 300)
   set(slots 2)
   if(target STREQUAL tests_cluster)
     set(slots ${slots_of_cluster_test})
   endif()
-  if(arg_OTHER_PROGRAMS)
-    gtest_discover_tests(${target} TEST_FILTER -${arg_OTHER_PROGRAMS} ${options}
-      PROCESSORS ${slots})
+  anchor_test_timeout(timeout 300)
+  set(options TEST_PREFIX ${prefix} DISCOVERY_TIMEOUT 60
+    PROPERTIES TIMEOUT ${timeout} PROCESSORS ${slots})
+  gtest_discover_tests(${target} TEST_FILTER *-${arg_OTHER_PROGRAMS} ${options})
+  if(arg_OTHER_PROGRAMS AND ANCHOR_TEST_OTHER_PROGRAMS)
     gtest_discover_tests(${target} TEST_FILTER ${arg_OTHER_PROGRAMS} ${options}
-      PROCESSORS 2 LABELS other_programs)
-  else()
-    gtest_discover_tests(${target} ${options} PROCESSORS ${slots})
+      LABELS other_programs)
   endif()
   get_target_property(sources ${target} SOURCES)
   list(FILTER sources INCLUDE REGEX "_test\\.cc$")
@@ -57,14 +78,29 @@ function(anchor_discover_tests target prefix)
 endfunction()
 
 # Registers a command as a test that NEEDS these targets. No other test runs beside a SERIAL one.
+# One that WAITS takes the slots of a cluster's test. One for the RELEASE_ONLY is skipped with
+# sanitizers. A command skips by printing "skipped: REASON" and exiting with 77.
 function(anchor_command_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "SERIAL;OTHER_PROGRAMS" "TIMEOUT" "COMMAND;NEEDS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg
+    "SERIAL;WAITS;OTHER_PROGRAMS;RELEASE_ONLY" "TIMEOUT" "COMMAND;NEEDS")
+  if(arg_OTHER_PROGRAMS AND NOT ANCHOR_TEST_OTHER_PROGRAMS)
+    return()
+  endif()
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 600)
   endif()
+  anchor_test_timeout(timeout ${arg_TIMEOUT})
+  set(slots 2)
+  if(arg_WAITS)
+    set(slots ${slots_of_cluster_test})
+  endif()
+  if(arg_RELEASE_ONLY AND ANCHOR_SANITIZE)
+    set(arg_COMMAND sh -c "echo skipped: programs with sanitizers are not shipped && exit 77")
+  endif()
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
-  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT ${arg_TIMEOUT}
-    PROCESSORS 2 RUN_SERIAL ${arg_SERIAL})
+  # The cost starts these long tests first, so that the many short ones fill the other slots.
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT ${timeout}
+    PROCESSORS ${slots} RUN_SERIAL ${arg_SERIAL} COST 100)
   if(arg_OTHER_PROGRAMS)
     set_tests_properties(${name} PROPERTIES LABELS other_programs)
   endif()
@@ -81,7 +117,7 @@ function(anchor_tests name)
   endforeach()
   add_executable(tests_${name} ${sources})
   target_link_libraries(tests_${name}
-    PRIVATE ${arg_LIBRARIES} anchor_test_paths rapidcheck GTest::gtest_main anchor_test_options)
+    PRIVATE ${arg_LIBRARIES} anchor_test_paths rapidcheck anchor_test_main anchor_test_options)
   # Each file has a namespace of its own, so that names do not collide.
   anchor_compile_together(tests_${name})
   anchor_discover_tests(tests_${name} ${name}. OTHER_PROGRAMS "${arg_OTHER_PROGRAMS}")
@@ -106,24 +142,29 @@ anchor_tests(server FOLDERS server LIBRARIES anchor_server anchor_proto_etcd)
 anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)
 # Real processes of the program `anchor`, on the loopback.
 find_package(yaml-cpp REQUIRED)
-anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*:*/Disaster.*
-  LIBRARIES anchor_client_api anchor_cli yaml-cpp)
-file(GLOB harness CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cluster/harness/*.cc)
+file(GLOB harness CONFIGURE_DEPENDS cluster/harness/*.cc)
 list(FILTER harness EXCLUDE REGEX "_preload\\.cc$")
-target_sources(tests_cluster PRIVATE ${harness} chaos/host.cc)
-# Slows down or fails the file operations of a process that preloads it.
-add_library(slow_disk MODULE cluster/harness/slow_disk_preload.cc)
+add_library(anchor_harness STATIC ${harness} chaos/host.cc)
+target_link_libraries(anchor_harness
+  PUBLIC anchor_io anchor_test_paths GTest::gtest yaml-cpp PRIVATE anchor_test_options)
+anchor_compile_together(anchor_harness)
+anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*:*/Disaster.*
+  LIBRARIES anchor_client_api anchor_cli anchor_harness)
+anchor_compile_together(tests_cluster 2)
+foreach(name slow_disk slept_clock stop_after_fork name_server)
+  anchor_preloaded_library(${name} cluster/harness/${name}_preload.cc)
+endforeach()
 target_link_libraries(slow_disk PRIVATE anchor_warnings)
 set_target_properties(slow_disk PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-add_library(slept_clock MODULE cluster/harness/slept_clock_preload.cc)
-add_library(stop_after_fork MODULE cluster/harness/stop_after_fork_preload.cc)
-add_library(name_server MODULE cluster/harness/name_server_preload.cc)
 add_dependencies(tests_cluster anchor anchorctl slow_disk slept_clock stop_after_fork name_server)
 add_subdirectory(chaos)
 add_subdirectory(crash)
 
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 anchor_command_test(mutants.fit COMMAND ${here}/mutants/run.sh --check)
+set(unittest env --chdir=${here}/dev python3 -B -m unittest --verbose)
+anchor_command_test(dev.scripts COMMAND ${unittest} jobs_test results_test steps_test)
+anchor_command_test(dev.clang_tidy OTHER_PROGRAMS COMMAND ${unittest} clang_tidy_test)
 anchor_command_test(docs.links COMMAND ${here}/docs/links.sh)
 anchor_command_test(docs.paper COMMAND ${here}/paper.sh)
 anchor_command_test(docs.simulator NEEDS anchor-sim
@@ -139,8 +180,7 @@ function(anchor_script_test name script)
   anchor_command_test(${name} ${ARGN} NEEDS anchor anchorctl
     COMMAND ${here}/${script} ${PROJECT_BINARY_DIR})
 endfunction()
-# Uses the fixed ports of the manual.
-anchor_script_test(docs.day docs/day.sh SERIAL TIMEOUT 120)
+anchor_script_test(docs.day docs/day_test.sh)
 anchor_script_test(docs.options docs/options.sh)
 anchor_script_test(docs.tutorial docs/tutorial.sh)
 
@@ -148,9 +188,8 @@ anchor_command_test(docs.undo NEEDS anchor anchorctl
   COMMAND ${here}/docs/http_api.sh $<TARGET_FILE:anchor> docs/operate/undo.md
   $<TARGET_FILE:anchorctl>)
 foreach(name backup undo s3_errors faults)
-  anchor_command_test(backup.${name} NEEDS anchor anchorctl
+  anchor_command_test(backup.${name} WAITS NEEDS anchor anchorctl
     COMMAND ${here}/backup/run.sh ${PROJECT_BINARY_DIR} ${name}_test)
-  set_tests_properties(backup.${name} PROPERTIES PROCESSORS ${slots_of_cluster_test})
 endforeach()
 
 anchor_script_test(docs.moving_data docs/moving_data.sh OTHER_PROGRAMS SERIAL TIMEOUT 400)
@@ -164,14 +203,9 @@ anchor_script_test(etcd.go_clients etcd/go_clients.sh OTHER_PROGRAMS)
 anchor_script_test(console.browser console/run.sh OTHER_PROGRAMS SERIAL
   NEEDS slow_disk anchor-sim)
 anchor_script_test(package.installed_files package/installed_files.sh OTHER_PROGRAMS NEEDS all)
-if(NOT ANCHOR_SANITIZE)
-  anchor_script_test(package.lintian package/lintian.sh OTHER_PROGRAMS NEEDS all)
-  anchor_script_test(kubernetes kubernetes/run.sh OTHER_PROGRAMS SERIAL)
-  anchor_script_test(client.example client/run.sh OTHER_PROGRAMS SERIAL NEEDS all)
-  # Builds the simulator once more, with clang.
-  anchor_command_test(compilers.agree OTHER_PROGRAMS SERIAL TIMEOUT 900
-    COMMAND ${PROJECT_SOURCE_DIR}/dev compilers 30)
-endif()
+anchor_script_test(package.lintian package/lintian.sh OTHER_PROGRAMS RELEASE_ONLY NEEDS all)
+anchor_script_test(kubernetes kubernetes/run.sh OTHER_PROGRAMS RELEASE_ONLY SERIAL)
+anchor_script_test(client.example client/run.sh OTHER_PROGRAMS RELEASE_ONLY NEEDS all)
 
 add_subdirectory(tidy)
 add_subdirectory(bench)

@@ -110,7 +110,6 @@ class Faults(BackupCase):
             self.assertEqual(page["kvs"], self.seen[revision])
             server.kill()
 
-    @unittest.skipIf(MINIO, "the target is S3")
     def test_directory(self):
         target = self.path("mount")
         self.path("disk").mkdir()

@@ -1,15 +1,14 @@
-find_package(benchmark REQUIRED)
-
-# These are not part of a normal build. Build one with `ninja bench_tree`, for example.
-foreach(name snapshot tree)
-  add_executable(bench_${name} EXCLUDE_FROM_ALL ${name}_bench.cc)
-  target_link_libraries(bench_${name}
-    PRIVATE anchor_core benchmark::benchmark_main anchor_warnings)
-endforeach()
-# Asks jemalloc how much memory is in use.
-add_executable(bench_history EXCLUDE_FROM_ALL history_bench.cc)
-target_link_libraries(bench_history
-  PRIVATE anchor_core anchor_allocator benchmark::benchmark_main anchor_warnings)
+# These are not part of a normal build. `./dev bench build` builds them.
+find_package(benchmark QUIET)
+if(benchmark_FOUND)
+  foreach(name history snapshot tree)
+    add_executable(bench_${name} EXCLUDE_FROM_ALL ${name}_bench.cc)
+    target_link_libraries(bench_${name}
+      PRIVATE anchor_core benchmark::benchmark_main anchor_warnings)
+  endforeach()
+  # Asks jemalloc how much memory is in use.
+  target_link_libraries(bench_history PRIVATE anchor_allocator)
+endif()
 
 find_package(CLI11 REQUIRED)
 add_executable(bench_watch_load EXCLUDE_FROM_ALL watch_load.cc)

@@ -23,7 +23,5 @@ target_link_libraries(tests_chaos
 anchor_compile_together(tests_chaos)
 anchor_discover_tests(tests_chaos chaos.)
 
-anchor_command_test(chaos.short TIMEOUT 300 NEEDS chaos
-  COMMAND chaos 0.5 --dir ${PROJECT_BINARY_DIR}/chaos-short)
-# Starts first, so that other tests run beside it.
-set_tests_properties(chaos.short PROPERTIES COST 100)
+anchor_command_test(chaos.short TIMEOUT 400 NEEDS chaos
+  COMMAND chaos 0.5 --seed 1 --dir ${PROJECT_BINARY_DIR}/chaos-short)

@@ -60,20 +60,14 @@ TEST(LargeData, LastingRefusalsAreNotHealthy) {
   EXPECT_TRUE(eventually([&] { return verdict_of(cluster[0]).contains("HEALTHY"); }));
 }
 
-// One server in a control group of its own, below that of the test.
+// One server in a control group of its own, below the nearest one that may limit its children.
 class MemoryLimit : public testing::Test {
  protected:
   void SetUp() override {
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#ifdef ANCHOR_SANITIZED
     GTEST_SKIP() << "sanitizers need memory of their own";
 #endif
-    for (const std::string& parent : io::control_groups()) {
-      group_ = parent + "/anchor-test-" + std::to_string(::getpid());
-      std::error_code error;
-      if (!fs::exists(parent + "/memory.limit_in_bytes", error)) continue;
-      if (fs::create_directory(group_, error)) break;
-    }
-    if (!fs::exists(group_)) GTEST_SKIP() << "needs root and the memory controller of cgroup v1";
+    if (!create_group()) GTEST_SKIP() << "needs root and the memory controller of control groups";
     // Temporary directories may be in memory, and would count against the limit.
     struct statfs volume{};
     fs::create_directory(disk_);
@@ -93,12 +87,25 @@ class MemoryLimit : public testing::Test {
     fs::remove(group_, error);
     fs::remove_all(disk_, error);
   }
+  bool create_group() {
+    for (const std::string& parent : io::control_groups()) {
+      const bool version_2 = fs::exists(parent + "/cgroup.subtree_control");
+      limit_file_ = version_2 ? "/memory.max" : "/memory.limit_in_bytes";
+      if (!version_2 && !fs::exists(parent + limit_file_)) continue;
+      group_ = parent + "/anchor-test-" + std::to_string(::getpid());
+      std::error_code error;
+      if (fs::create_directory(group_, error) && fs::exists(group_ + limit_file_)) return true;
+      fs::remove(group_, error);
+    }
+    return false;
+  }
   void start(const char* limit, const std::vector<std::string>& options = {}) {
-    std::ofstream(group_ + "/memory.limit_in_bytes") << limit;
+    std::ofstream(group_ + limit_file_) << limit;
     node_.start(options);
   }
 
   std::string group_;
+  std::string limit_file_;
   std::string disk_ = program_path("large-data-" + std::to_string(::getpid()));
   Cluster cluster_{1};
   Node& node_ = cluster_[0];

@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-readonly last_release=1642853
+readonly last_release=1ac75ca
 
 fail() {
   echo "compat: $1" >&2
@@ -15,15 +15,14 @@ fail() {
 build_commit() (
   directory=$(dirname "$2")
   sources=$directory/sources
-  mkdir -p "$directory"
   # Removes the files of an earlier build that was interrupted.
   rm -rf "$sources"
-  git worktree prune
-  git worktree add --quiet --detach "$sources" "$1"
-  trap 'git worktree remove --force "$sources"' EXIT
+  mkdir -p "$sources"
+  trap 'rm -rf "$sources"' EXIT
+  git archive "$1" | tar --extract --directory "$sources"
   export CCACHE_BASEDIR=$sources
   cmake -S "$sources" -B "$sources/build" -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo >/dev/null
-  ninja -C "$sources/build" anchor
+  ninja -C "$sources/build" -j "$(.dev/jobs.sh)" anchor
   mv "$sources/build/anchor" "$2"
 )
 
@@ -33,7 +32,7 @@ if [[ -f $program ]]; then
   program=$(realpath "$program")
 else
   commit=$(git rev-parse --verify --quiet "$program^{commit}") ||
-    fail "$program is neither a program nor a commit of this repository"
+    fail "$program is neither a program nor a commit of this clone (try git fetch --unshallow)"
   program=$PWD/build/released/$commit/anchor
   [[ -x $program ]] || build_commit "$commit" "$program" >&2
 fi

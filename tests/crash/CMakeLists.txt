@@ -1,7 +1,7 @@
 find_package(CLI11 REQUIRED)
 
 # Records the disk operations and the sent bytes of a server that preloads it.
-add_library(crash_recorder MODULE process_recorder.cc recorder_preload.cc)
+anchor_preloaded_library(crash_recorder process_recorder.cc recorder_preload.cc)
 target_link_libraries(crash_recorder PRIVATE anchor_warnings)
 # Fortified headers define open() themselves.
 target_compile_options(crash_recorder PRIVATE -U_FORTIFY_SOURCE)
@@ -33,4 +33,4 @@ anchor_compile_together(tests_crash)
 anchor_discover_tests(tests_crash crash.)
 
 anchor_command_test(crash.short TIMEOUT 400 NEEDS crash
-  COMMAND crash --power-losses 24 --must-catch "O_DSYNC raft.wal")
+  COMMAND crash --seed 1 --power-losses 24 --must-catch "O_DSYNC raft.wal")

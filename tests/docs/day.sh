@@ -6,9 +6,17 @@
 set -euo pipefail
 export XDG_CONFIG_HOME=/dev/null  # ignores the user's configuration of anchorctl
 
+# In a network namespace of its own, the manual's ports are always free.
+isolated=(unshare --net)
+((EUID == 0)) || isolated+=(--map-root-user)
+if [[ ${2:-} == --isolated ]]; then
+  PATH=$PATH:/usr/sbin ip link set lo up
+elif "${isolated[@]}" true 2>/dev/null; then
+  exec "${isolated[@]}" "$0" "${1:-}" --isolated
+fi
 for port in 900{1..4} 800{1..4}; do
   if (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then
-    echo "day.sh: port $port is in use; stop the other cluster first" >&2
+    echo "skipped: port $port is in use, and no network namespace can be created" >&2
     exit 77
   fi
 done

@@ -12,6 +12,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 if (($$ != 1)); then
   as_root=()
   ((EUID == 0)) || as_root=(--map-root-user)
+  unshare "${as_root[@]}" --net --mount --pid --fork --mount-proc true 2>/dev/null ||
+    { echo "skipped: this test needs root or a user namespace" >&2; exit 77; }
   exec unshare "${as_root[@]}" --net --mount --pid --fork --kill-child --mount-proc "$0" "$@"
 fi
 KUBE_BIN=$(realpath "${KUBE_BIN:?must name the directory with kubeadm, kubectl and kube-apiserver}")

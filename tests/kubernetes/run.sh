@@ -9,18 +9,18 @@ PROGRAMS=$(realpath "${1:?usage: $0 DIRECTORY_WITH_PROGRAMS [PATTERN]}")
 export PROGRAMS PATH=$PATH:/usr/sbin KUBECONFIG=/dev/null
 cd "$(dirname "$0")"
 
-for tool in kubectl:kubernetes-client dnsmasq:dnsmasq-base ip:iproute2 npm:npm; do
+for tool in kubectl:kubernetes-client dnsmasq:dnsmasq-base ip:iproute2 node:nodejs; do
   command -v "${tool%:*}" >/dev/null ||
     { echo "${tool%:*} is missing: install the package ${tool#*:}" >&2; exit 1; }
 done
-[[ node_modules/.package-lock.json -nt package-lock.json ]] ||
-  npm ci --no-fund --no-audit --ignore-scripts
+[[ -d node_modules ]] ||
+  { echo "npm's packages are missing; ./dev kubernetes installs them" >&2; exit 1; }
 
 # All processes, mounts and networks of the test end with these namespaces.
 isolated=(unshare --net --mount --pid --mount-proc --kill-child)
 if ! "${isolated[@]}" true 2>/dev/null; then
   node manifests_test.js
-  echo "skipped the life of pods: it needs root and namespaces" >&2
+  echo "skipped: the life of pods needs root and namespaces" >&2
   exit 77
 fi
 "${isolated[@]}" node manifests_test.js

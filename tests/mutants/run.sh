@@ -81,13 +81,11 @@ copy_sources() {
     mkdir -p "$scratch/source/$(dirname "$file")"
     cp "$root/$file" "$scratch/source/$file"
   done < <(cd "$root" && git ls-files --cached --others --exclude-standard -z \
-    core proto sim io server cli tests fuzz CMakeLists.txt)
+    core proto sim io server cli tests fuzz .dev CMakeLists.txt)
   (cd "$scratch/source" && find . -path "./build*" -prune -o -type f -printf "%P\0") |
     while IFS= read -r -d '' file; do
       [[ -e $root/$file ]] || rm "$scratch/source/$file"
     done
-  # Lets ccache reuse what ./dev has compiled.
-  export CCACHE_BASEDIR=$scratch/source
   cmake -S "$scratch/source" -B "$build" -G Ninja -DANCHOR_CORE_APART=ON "${options[@]}" >/dev/null
 }
 
@@ -101,7 +99,7 @@ if [[ $search == fuzz ]]; then
   options=(-DCMAKE_C_COMPILER=clang-19 -DCMAKE_CXX_COMPILER=clang++-19 -DANCHOR_FUZZ=ON
     -DANCHOR_SANITIZE=fuzzer-no-link)
 fi
-build() { ninja -C "$build" -j "$(nproc)" "$target" >"$scratch/build.log" 2>&1; }
+build() { ninja -C "$build" "$target" >"$scratch/build.log" 2>&1; }
 
 # Each search prints "seeds N," and, for a finding, "violated seed=SEED invariant=ID".
 search_seeds() { "$build/anchor-sim" swarm --budget "${seconds}s" --jobs 1; }

@@ -13,10 +13,10 @@ add_executable(tests_tidy tidy_test.cc)
 target_link_libraries(tests_tidy PRIVATE anchor_tidy GTest::gtest_main anchor_test_options)
 anchor_discover_tests(tests_tidy tidy.selftest.)
 
-# `./dev lint` builds this. It compiles each header alone, which fails if the header does not
+# With these commands, `./dev lint` compiles a header alone, which fails if the header does not
 # include what it uses. Headers that have a source file of the same name are left out: that file
 # must include its header first.
-set(folders core io sim server cli tests)
+set(folders core proto io sim server cli tests fuzz)
 set(libraries anchor_core)
 foreach(library anchor_io anchor_sim_lib anchor_server anchor_proto_etcd anchor_cli anchor_tidy)
   if(TARGET ${library})

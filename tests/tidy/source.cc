@@ -94,7 +94,8 @@ Source::Source(std::string path_from_root, std::string whole_text)
 }
 
 Tree read_tree(const std::filesystem::path& root) {
-  constexpr std::array kFolders{"core", "proto", "sim", "io", "server", "cli", "tests", "fuzz"};
+  constexpr std::array kFolders{"core", "proto", "sim",  "io",  "server",
+                                "cli",  "tests", "fuzz", ".dev"};
   constexpr std::array kFiles{"CMakeLists.txt", "dev", ".ci/run"};
   std::vector<std::filesystem::path> paths;
   for (const char* folder : kFolders) {

@@ -8,6 +8,6 @@ set -euo pipefail
 
 programs=${1:?usage: pictures.sh BUILD-DIRECTORY}
 pictures=$(dirname "$0")
-"$pictures/../../../tests/console/run.sh" --install
+npm ci --prefix "$pictures/../../../tests/console" --ignore-scripts --no-audit --no-fund
 node "$pictures/scenes.mjs" "$programs"
 pngquant --force --strip --nofs --ext .png 96 "$pictures"/*.png

@@ -1,0 +1,52 @@
+# shellcheck shell=bash disable=SC2154  # packages.sh has the lists of packages
+# Building with the presets of CMakePresets.json.
+
+directory_of() {
+  if [[ $1 == release ]]; then echo build; else echo "build-$1"; fi
+}
+
+# configure PRESET: options that were set by hand stay until CMakePresets.json changes.
+configure() {
+  local directory presets tools=()
+  directory=$(directory_of "$1")
+  case $1 in
+    release) ;;
+    dev) tools=(clang-19 mold) ;;
+    tidy) tools=(clang-19 libbenchmark-dev mold) ;;
+    # llvm-19 has the program that puts names into a sanitizer's report.
+    *) tools=(clang-19 libclang-rt-19-dev llvm-19 mold) ;;
+  esac
+  install_missing "${build_packages[@]}" "${tools[@]}"
+  presets=ANCHOR_PRESETS_HASH:INTERNAL=$(sha256sum <CMakePresets.json | cut -c1-16)
+  if grep -qsx "$presets" "$directory/CMakeCache.txt"; then
+    # Runs CMake only if its inputs have changed. The second command shows its errors.
+    ninja -C "$directory" build.ninja &>/dev/null || cmake --preset "$1" >/dev/null
+  else
+    cmake --preset "$1" --fresh --no-warn-unused-cli "-D$presets" >/dev/null
+  fi
+}
+
+# build PRESET TARGET...
+build() {
+  configure "$1"
+  cmake --build --preset "$1" --target "${@:2}"
+}
+
+cmd_build() {
+  case $* in
+    '' | release | dev | asan | tsan) build "${1:-release}" all ;;
+    ci)
+      # Warnings stay errors in build/ afterwards, so that other commands compile nothing again.
+      configure release
+      cmake --preset ci >/dev/null
+      cmake --build --preset ci
+      ;;
+    *) fail_usage "build: the presets are release, ci, dev, asan and tsan" ;;
+  esac
+}
+
+cmd_clean() {
+  no_arguments clean "$@"
+  [[ ! -d build/clean-root ]] || as_root rm -rf build/clean-root
+  rm -rf build build-{asan,clang,dev,fuzz,mutants,tidy,tsan}
+}

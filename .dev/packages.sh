@@ -1,0 +1,106 @@
+# shellcheck shell=bash
+# The packages that commands need, and their installation.
+
+readonly build_packages=(
+  ca-certificates capnproto ccache cmake curl g++ git libcapnp-dev libcli11-dev libcrypt-dev
+  libcurl4-openssl-dev libgtest-dev libjemalloc-dev liblmdb-dev libncurses-dev libnghttp2-dev
+  libprotobuf-dev libprotozero-dev libpugixml-dev librapidcheck-dev libsimdjson-dev libsodium-dev
+  libspdlog-dev libssl-dev libsystemd-dev libtomlplusplus-dev libunistring-dev libuv1-dev
+  libyaml-cpp-dev libzstd-dev make ninja-build nlohmann-json3-dev node-llhttp patch pkg-config
+  prometheus-cpp-dev protobuf-compiler zlib1g-dev
+)
+readonly test_packages=(fish golang-go iproute2 jq openssl python3 tmux zsh zstd)
+readonly etcd_packages=(
+  etcd-client etcd-server golang-etcd-server-dev golang-go jq python3-etcd3gw python3-oslotest
+)
+readonly other_programs=(
+  caddy chromium clang-19 clang-tidy-19 debhelper dnsmasq-base haproxy lintian man-db nginx
+  prometheus systemd
+)
+# Debian enables these services when it installs their packages.
+declare -rA service_of=(
+  [caddy]=caddy [etcd-server]=etcd [haproxy]=haproxy [nginx]=nginx [prometheus]=prometheus
+)
+
+cmd_dependencies() {
+  no_arguments dependencies "$@"
+  echo "${build_packages[@]}" "${test_packages[@]}"
+}
+
+as_root() {
+  if ((EUID == 0)); then
+    "$@"
+  else
+    sudo "$@"
+  fi
+}
+
+install_missing() {
+  local -A installed=()
+  local package status missing=() services=()
+  while read -r package status; do
+    [[ $status != installed ]] || installed[$package]=1
+  done < <(dpkg-query --show --showformat '${Package} ${db:Status-Status}\n' "$@" 2>/dev/null)
+  for package in "$@"; do
+    [[ ! -v installed[$package] ]] || continue
+    missing+=("$package")
+    # A service whose program was installed in another way belongs to the user.
+    if [[ -v service_of[$package] ]] &&
+      ! PATH=$PATH:/usr/sbin command -v "${service_of[$package]}" >/dev/null; then
+      services+=("${service_of[$package]}")
+    fi
+  done
+  ((${#missing[@]} > 0)) || return 0
+
+  if ((EUID != 0)) && ! command -v sudo >/dev/null; then
+    fail "packages are missing; install them as root: apt-get install ${missing[*]}"
+  fi
+  echo "installing ${missing[*]}"
+  as_root .dev/apt_install.sh "${services[*]}" "${missing[@]}"
+}
+
+# Debian's packages of Node.js and kubectl would conflict with those of their makers.
+install_node() {
+  command -v npm >/dev/null || install_missing nodejs npm
+}
+
+install_npm_packages() {
+  local folder
+  install_node
+  for folder in tests/console tests/kubernetes; do
+    [[ $folder/node_modules/.package-lock.json -nt $folder/package-lock.json ]] ||
+      npm ci --prefix "$folder" --ignore-scripts --no-audit --no-fund
+  done
+}
+
+install_other_programs() {
+  install_missing "${test_packages[@]}" "${etcd_packages[@]}" "${other_programs[@]}"
+  command -v kubectl >/dev/null || install_missing kubernetes-client
+  install_npm_packages
+}
+
+# Sets KUBE_BIN to the directory with Kubernetes' programs, unless it is set.
+find_kubernetes() {
+  local prefix=$PWD/build/kubernetes-server
+  [[ -z ${KUBE_BIN:-} ]] || return 0
+  export KUBE_BIN=$prefix/bin
+  [[ ! -x $KUBE_BIN/kube-apiserver || ! -x $KUBE_BIN/kubectl ]] || return 0
+  command -v micromamba >/dev/null ||
+    skip "Kubernetes' programs are missing: set KUBE_BIN to their directory, or install micromamba"
+  micromamba create -y -p "$prefix" --override-channels -c conda-forge \
+    kubernetes-server kubernetes-client
+}
+
+# Sets MINIO to the path of that S3 server, unless it is set.
+find_minio() {
+  local prefix=$PWD/build/minio-server
+  if [[ -n ${MINIO:-} ]]; then
+    [[ -x $MINIO ]] || fail "MINIO is '$MINIO', which is no program"
+    return
+  fi
+  export MINIO=$prefix/bin/minio
+  [[ ! -x $MINIO ]] || return 0
+  command -v micromamba >/dev/null ||
+    skip "the S3 server MinIO is missing: set MINIO to its path, or install micromamba"
+  micromamba create -y -p "$prefix" --override-channels -c conda-forge minio-server
+}

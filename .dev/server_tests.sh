@@ -1,0 +1,94 @@
+# shellcheck shell=bash disable=SC2154  # packages.sh has the lists of packages
+# The longer tests with real servers: under faults, with other programs, and as a package.
+
+cmd_chaos() {
+  build release chaos
+  exec build/chaos "$@"
+}
+
+cmd_crash() {
+  build release crash
+  exec build/crash "$@"
+}
+
+cmd_disks() {
+  local rounds=${1:-200}
+  [[ $# -le 1 && $rounds =~ ^[1-9][0-9]*$ ]] || fail_usage "disks: expected a number of rounds"
+  build release tests_cluster
+  export ANCHOR_DISK_ROUNDS=$rounds
+  exec build/tests_cluster --gtest_filter='DamagedDirectories.*:DiskErrors.*'
+}
+
+cmd_compat() {
+  build release compat
+  exec tests/compat/run.sh "$@"
+}
+
+cmd_package() {
+  [[ $# == 0 || ($1 == --test && $# -le 2) ]] || fail_usage "package: the only option is --test"
+  install_missing debhelper
+  build release anchor_manuals
+  server/deploy/build_deb.sh build
+  (($# > 0)) || return 0
+  install_missing debootstrap iproute2 jq procps systemd-container
+  build release anchor_client
+  local released
+  released=$(tests/compat/released.sh "${@:2}")
+  as_root tests/package/run.sh build "$released"
+  as_root tests/client/run.sh build --clean-root build/clean-root "$released"
+}
+
+cmd_kubernetes() {
+  install_other_programs
+  build release anchor anchorctl
+  exec tests/kubernetes/run.sh build "$@"
+}
+
+cmd_proxies() {
+  no_arguments proxies "$@"
+  install_other_programs
+  build release anchor anchorctl slow_disk
+  exec tests/proxies/run.sh build --long
+}
+
+cmd_etcd() {
+  no_arguments etcd "$@"
+  install_missing "${etcd_packages[@]}"
+  build release anchor anchorctl
+  tests/etcd/etcdctl.sh build --long
+  tests/etcd/gateway.sh build
+  tests/etcd/in_place.sh build
+  tests/etcd/go_clients.sh build --long
+}
+
+cmd_apiserver() {
+  local megabytes=${1:-1000}
+  [[ $# -le 1 && $megabytes =~ ^[1-9][0-9]*$ ]] || fail_usage "apiserver: expected megabytes"
+  find_kubernetes
+  install_missing golang-go openssl
+  build release anchor anchorctl
+  PATH=$KUBE_BIN:$PATH exec tests/etcd/apiserver.sh build "$megabytes"
+}
+
+cmd_kube() {
+  no_arguments kube "$@"
+  find_kubernetes
+  install_missing etcd-client etcd-server iproute2 jq yq
+  build release anchor anchorctl
+  exec tests/etcd/kube.sh build
+}
+
+cmd_s3() {
+  no_arguments s3 "$@"
+  find_minio
+  install_missing python3
+  build release anchor anchorctl
+  exec tests/backup/run.sh build faults_test.Faults.test_real_s3
+}
+
+cmd_openapi() {
+  no_arguments openapi "$@"
+  install_node
+  build release anchor
+  exec tests/docs/openapi.sh
+}

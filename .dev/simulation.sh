@@ -1,0 +1,75 @@
+# shellcheck shell=bash disable=SC2154  # packages.sh has the lists of packages
+# Searches for bugs with the simulator and the fuzzers.
+
+# simulate_profiles FIRST_SEED: gives each profile other seeds, since a seed also selects the
+# cluster's size and options.
+simulate_profiles() {
+  local profile profiles count first=$1
+  [[ $first =~ ^[1-9][0-9]*$ ]] || fail_usage "sim: --profiles needs the first seed"
+  # The profile "skew" breaks promises on purpose.
+  profiles=$(build/anchor-sim profiles | cut -f 1 | grep -vx skew)
+  for profile in $profiles; do
+    count=20
+    [[ $profile != default ]] || count=100
+    echo "profile $profile"
+    build/anchor-sim swarm --profile "$profile" --seeds "$first..$((first + count - 1))" |
+      grep -vE '^(operations|faults|access|etcd):'
+    first=$((first + 1000))
+  done
+}
+
+cmd_sim() {
+  build release anchor-sim
+  case $* in
+    --profiles*) simulate_profiles "${*:2}" ;;
+    '') exec build/anchor-sim swarm --budget 60s ;;
+    *) exec build/anchor-sim swarm "$@" ;;
+  esac
+}
+
+# run_seeds BUILD_DIRECTORY COUNT: prints a hash of the events of each seed from 1 to COUNT.
+run_seeds() {
+  seq "$2" | xargs -P "$(nproc)" -I{} "$1/anchor-sim" run --time 20s --seed {} | sort
+}
+
+cmd_compilers() {
+  local seeds=${1:-100}
+  [[ $# -le 1 && $seeds =~ ^[1-9][0-9]*$ ]] || fail_usage "compilers: expected a number of seeds"
+  build release anchor-sim
+  build asan anchor-sim
+  run_seeds build "$seeds" >build/seeds.txt
+  run_seeds build-asan "$seeds" >build-asan/seeds.txt
+  diff build/seeds.txt build-asan/seeds.txt || fail "the results of g++ and clang differ"
+  echo "$seeds seeds give the same results with g++ and clang"
+}
+
+cmd_fuzz() {
+  local targets=() seconds=60 argument source
+  for argument in "$@"; do
+    if [[ $argument =~ ^[1-9][0-9]*$ ]]; then
+      seconds=$argument
+    elif [[ -f fuzz/${argument}_fuzz.cc ]]; then
+      targets+=("$argument")
+    else
+      fail_usage "unknown fuzz target '$argument'; the targets are fuzz/*_fuzz.cc"
+    fi
+  done
+  if ((${#targets[@]} == 0)); then
+    for source in fuzz/*_fuzz.cc; do
+      targets+=("$(basename "$source" _fuzz.cc)")
+    done
+  fi
+  build fuzz "${targets[@]/#/fuzz_}"
+  local target findings=()
+  for target in "${targets[@]}"; do
+    echo "fuzzing $target for $seconds s"
+    fuzz/run.sh build-fuzz "$target" "$seconds" || findings+=("$target")
+  done
+  ((${#findings[@]} == 0)) || fail "failed: ${findings[*]}; the inputs are in build-fuzz/artifacts/"
+}
+
+cmd_mutants() {
+  install_missing "${build_packages[@]}"
+  [[ " $* " != *' --fuzz '* ]] || install_missing clang-19 libclang-rt-19-dev
+  exec tests/mutants/run.sh "$@"
+}

@@ -1,0 +1,110 @@
+# shellcheck shell=bash disable=SC2154  # packages.sh has the lists of packages
+# ./dev test: selects tests, builds what they need, and runs them with ctest.
+
+# names_in_sources PREFIX FILE...: prints the names of the GoogleTest tests, without parameters.
+names_in_sources() {
+  cat "${@:2}" | tr '\n' ' ' |
+    grep -oE '\b(TEST|TEST_[FP]|RC_GTEST[A-Z_]*|INSTANTIATE_TEST_SUITE_P)\(\s*\w+,\s*\w+' |
+    awk -F '[(, ]+' -v prefix="$1" '
+      $1 ~ /^INSTANTIATE/ { instance[$3] = $2 "/"; next }
+      { suite[NR] = $2; name[NR] = $3 }
+      END { for (i in name) print prefix instance[suite[i]] suite[i] "." name[i] }'
+}
+
+# known_tests DIRECTORY [CTEST_OPTION...]: prints the names of the tests that are built.
+known_tests() {
+  ctest --test-dir "$1" --show-only "${@:2}" 2>/dev/null | sed -nE 's/^ *Test +#[0-9]+: //p'
+}
+
+# tests_matching DIRECTORY PATTERN: prints a line for each matching test or program of tests, with
+# the targets that it needs. Also reads the sources, since nothing may be built yet.
+tests_matching() {
+  local fields names known
+  known=$(known_tests "$1")
+  while IFS=$'\t' read -ra fields; do
+    names=${fields[0]}
+    if ((${#fields[@]} > 2)); then
+      names=$(names_in_sources "${fields[0]}" "${fields[@]:2}")
+      names+=$'\n'$(grep "^${fields[0]}" <<<"$known" || true)
+    fi
+    ! grep -qE -- "$2" <<<"$names" || echo "${fields[*]:0:2}"
+  done <"$1/test_needs.tsv"
+}
+
+# run_ctest PRESET ALLOWED_SKIPS CTEST_OPTION...: an empty ALLOWED_SKIPS allows all.
+run_ctest() {
+  local results reports report status=0
+  results=$PWD/$(directory_of "$1")/test_results.xml
+  reports=${results%/*}/sanitizer_reports
+  rm -rf "$results" "$reports"
+  mkdir "$reports"
+  # A test may miss a report of a server, such as one that it kills anyway. So all go into files.
+  local log="log_path='$reports/report':log_exe_name=1"
+  ASAN_OPTIONS=${ASAN_OPTIONS:-}:$log UBSAN_OPTIONS=${UBSAN_OPTIONS:-}:$log \
+    TSAN_OPTIONS=${TSAN_OPTIONS:-}:$log \
+    env --default-signal=INT,QUIT ctest --preset "$1" -j $((2 * $(nproc))) \
+    --output-junit "$results" --test-output-size-passed 100000000 "${@:3}" &
+  trap 'kill $! 2>/dev/null || true; wait; exit 130' INT TERM HUP
+  wait $! || status=1
+  python3 .dev/test_results.py "$results" ${2:+--allowed "$2"} || status=1
+  for report in "$reports"/*; do
+    grep -qsE 'Sanitizer|runtime error' "$report" || continue
+    echo "FAILED: a sanitizer has written $report"
+    head -n 40 "$report"
+    status=1
+  done
+  return $status
+}
+
+cmd_test() {
+  local preset='' pattern='' allowed_skips='' all=false matching=all targets=(all) directory
+  local selection=(--label-exclude other_programs)
+  while (($# > 0)); do
+    case $1 in
+      --all) all=true selection=() preset=${preset:-release} ;;
+      --release) preset=${preset:-release} ;;
+      --strict) allowed_skips=tests/allowed_skips.txt ;;
+      --sanitize)
+        case ${2:-} in
+          address,undefined) preset=asan ;;
+          thread)
+            preset=tsan
+            export ANCHOR_IO_THREADS=${ANCHOR_IO_THREADS:-2}
+            ;;
+          *) fail_usage "--sanitize must be address,undefined or thread" ;;
+        esac
+        shift
+        ;;
+      -*) fail_usage "test: the options are --all, --release, --sanitize LIST and --strict" ;;
+      *)
+        [[ -z $pattern ]] || fail_usage "test: give one pattern, such as '$pattern|$1'"
+        pattern=$1
+        ;;
+    esac
+    shift
+  done
+  grep -qE -- "$pattern" </dev/null || (($? == 1)) || fail "'$pattern' is not a regular expression"
+  if [[ -n $pattern ]]; then preset=${preset:-dev}; else preset=${preset:-release}; fi
+  directory=$(directory_of "$preset")
+  configure "$preset"
+  if [[ -n $pattern ]]; then
+    matching=$(tests_matching "$directory" "$pattern")
+    [[ -n $matching ]] || fail "no test matches '$pattern'; names look like core.Election.NAME"
+    read -ra targets <<<"$(cut -s -d ' ' -f 2- <<<"$matching" | xargs)"
+    selection+=(--tests-regex "$pattern")
+  fi
+  if [[ $all == true ]]; then
+    install_other_programs
+  elif grep -qvE '^(core|sim|tidy)\.' <<<"$matching"; then
+    install_missing "${test_packages[@]}"
+  else
+    install_missing python3
+  fi
+  ((${#targets[@]} == 0)) || cmake --build --preset "$preset" --target "${targets[@]}"
+  if [[ -z $(known_tests "$directory" "${selection[@]}") ]]; then
+    [[ -n $(known_tests "$directory" --tests-regex "$pattern") ]] ||
+      fail "no test matches '$pattern'"
+    fail "the tests that match '$pattern' need other programs: add --all"
+  fi
+  run_ctest "$preset" "$allowed_skips" "${selection[@]}"
+}
