@@ -76,12 +76,20 @@ void apply_twice(const Bytes& command, kv::Store store) {
   ANCHOR_ASSERT(store.view({}).count() == store.tree().size());
 }
 
+kv::Store at_newest_level(kv::Store store) {
+  store.apply(kv::by(kv::kAdmin, kv::ChangeSettings{{{"feature_level", kv::kFeatureLevel}}}));
+  ANCHOR_ASSERT(store.settings().feature_level == kv::kFeatureLevel);
+  return store;
+}
+
 // Checks that an anonymous client changes nothing, and that users and roles can be restored after
 // any change.
 void apply_with_users(const Bytes& bytes) {
-  static const kv::Store guarded = kv::at_etcd_level(kv::with_users(small_store()));
+  static const kv::Store older = kv::at_etcd_level(kv::with_users(small_store()));
+  static const kv::Store guarded = at_newest_level(older);
   const auto command = kv::decode_command(bytes);
   if (!command) return;
+  apply_twice(bytes, older);
   apply_twice(bytes, guarded);
   apply_twice(kv::encode_command(*command, kv::kAnna), guarded);
   kv::Store store = guarded;
