@@ -3,12 +3,13 @@
 
 step_names=()
 step_process=
-declare -A step_command=()
+declare -A step_command=() step_text=()
 
 # step NAME COMMAND...: adds a step. The command passes with exit code 0. It says that it cannot run
 # here by printing "skipped: REASON" and exiting with 77.
 step() {
   step_names+=("$1")
+  step_text[$1]=${*:2}
   step_command[$1]=$(printf '%q ' "${@:2}")
 }
 
@@ -28,7 +29,7 @@ sources_hash() {
 run_step() {
   local record=$1 began=$SECONDS sources status=0 result=failed note="see $1.log"
   sources=$(sources_hash)
-  echo "=== $2: ${step_command[$2]}"
+  echo "=== $2: ${step_text[$2]}"
   echo "$sources|not run||interrupted" >"$record"
   : >"$record.log"
   # In the background and without a pipe, so that neither a signal nor the step's end has to wait.
