@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "core/codec/format_versions.h"
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
