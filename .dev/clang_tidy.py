@@ -1,7 +1,8 @@
 """Runs clang-tidy on those files of standard input whose content has not passed it yet.
 
 The record has a line for each file that has passed, with a hash of its content, of .clang-tidy and
-of the program's name. Paths are relative to the working directory, the root of the sources.
+of the program's name. A line that ends with "unchecked" stands for content that is older than the
+record; only --all checks it. Paths are relative to the working directory.
 """
 
 import argparse
@@ -126,11 +127,14 @@ def main() -> int:
     lines = {Path(name).resolve(): record_line(name) for name in names}
     recorded = set(options.record.read_text().splitlines())
     passed = {file for file, line in lines.items() if line in recorded}
-    stale = [file for file in lines if options.all or file not in passed]
+    older = {file for file, line in lines.items() if f"{line} unchecked" in recorded}
+    stale = [file for file in lines if options.all or not (file in passed or file in older)]
     print(f"clang-tidy: checking {len(stale)} of {len(lines)} files", flush=True)
 
     def save() -> None:
-        options.record.write_text("".join(f"{lines[file]}\n" for file in lines if file in passed))
+        kept = [f"{lines[file]}\n" for file in passed]
+        kept += [f"{lines[file]} unchecked\n" for file in older - passed]
+        options.record.write_text("".join(sorted(kept)))
 
     unpassed = plan(list(lines), stale, options.build.resolve())
     pool = ThreadPoolExecutor(options.jobs)
@@ -141,6 +145,7 @@ def main() -> int:
             if problem := ended.result():
                 print(problem, flush=True)
                 passed -= job.checks
+                older -= job.checks
             else:
                 unpassed.remove(job)
                 passed |= job.checks.difference(*(other.checks for other in unpassed))
@@ -148,7 +153,7 @@ def main() -> int:
     finally:
         pool.shutdown(cancel_futures=True)
     save()
-    if {lines[file] for file in passed} != recorded:
+    if set(options.record.read_text().splitlines()) != recorded:
         print(f"clang-tidy: commit {options.record}, so that CI need not repeat this")
     return 1 if unpassed else 0
 
