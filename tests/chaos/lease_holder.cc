@@ -57,7 +57,7 @@ void LeaseHolder::live(const std::atomic<bool>& stopping) {
 bool LeaseHolder::grant(Lease& lease) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(lease.ttl).count();
   const Told told = servers_.ask(HttpMethod::kPost, "/lease?ttl=" + std::to_string(seconds) + "s",
-                                 kLeasePatience[servers_.draw(std::size(kPatience))]);
+                                 kLeasePatience[servers_.draw(std::size(kLeasePatience))]);
   if (told.status == 200) {
     ++counts_.granted;
     lease.id = Json::parse(told.answer.body).at("id");
@@ -74,7 +74,7 @@ bool LeaseHolder::grant_with_key(Lease& lease) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(lease.ttl).count();
   const Told told =
       servers_.ask(HttpMethod::kPut, "/kv/" + lease.key + "?ttl=" + std::to_string(seconds) + "s",
-                   kLeasePatience[servers_.draw(std::size(kPatience))], lease.value);
+                   kLeasePatience[servers_.draw(std::size(kLeasePatience))], lease.value);
   if (told.status == 200) {
     ++counts_.granted;
     ++counts_.granted_with_key;
@@ -91,7 +91,7 @@ bool LeaseHolder::grant_with_key(Lease& lease) {
 void LeaseHolder::put(Lease& lease) {
   const Told told =
       servers_.ask(HttpMethod::kPut, "/kv/" + lease.key + "?lease=" + std::to_string(lease.id),
-                   kLeasePatience[servers_.draw(std::size(kPatience))], lease.value);
+                   kLeasePatience[servers_.draw(std::size(kLeasePatience))], lease.value);
   if (told.status == 200) {
     lease.put = true;
   } else if (told.status == 404) {
@@ -111,7 +111,7 @@ void LeaseHolder::look_at(Lease& lease) {
   const bool by_lease = servers_.draw(4) == 0;
   const Told told =
       servers_.ask(HttpMethod::kGet, "/kv/" + lease.key + (by_lease ? "?consistency=lease" : ""),
-                   kLeasePatience[servers_.draw(std::size(kPatience))]);
+                   kLeasePatience[servers_.draw(std::size(kLeasePatience))]);
   if (!told.served()) return;
   const bool alive = told.answered < lease.sure_until;
   if (alive) ++counts_.reads;
@@ -129,7 +129,7 @@ void LeaseHolder::look_at(Lease& lease) {
 // A lease that was reported as gone must not come back.
 void LeaseHolder::keep_alive(Lease& lease) {
   const Told told = servers_.ask(HttpMethod::kPost, path_of_lease(lease.id) + "/keepalive",
-                                 kLeasePatience[servers_.draw(std::size(kPatience))]);
+                                 kLeasePatience[servers_.draw(std::size(kLeasePatience))]);
   if (told.status == 200) {
     ++counts_.kept_alive;
     lease.sure_until = std::max(lease.sure_until, sure_end(told.sent, lease.ttl));
