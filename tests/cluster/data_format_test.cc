@@ -6,7 +6,9 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "io/storage/log_database.h"
 #include "tests/cluster/harness/data_sample.h"
+#include "tests/cluster/harness/file_damage.h"
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/paths.h"
 
@@ -28,6 +30,9 @@ TEST(DataFormat, ServerReadsAllDataOfEveryReleasedFormat) {
     const std::string unpack = "tar --extract --gzip --no-same-owner --file '" +
                                archive.path().string() + "' --directory '" + unpacked + "'";
     ASSERT_EQ(std::system(unpack.c_str()), 0);
+    // A server that looked for another key would notice only in a log with gaps.
+    EXPECT_EQ(contents_of_file(unpacked + "/data/raft.db").contains(io::db::kDiscardedKey),
+              std::stoi(archive.path().filename()) >= 5);
     std::filesystem::rename(unpacked + "/data", node.data_directory());
     std::ifstream file(unpacked + "/sample.json");
     const auto sample = nlohmann::json::parse(file);

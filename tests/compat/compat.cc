@@ -6,6 +6,7 @@
 #include <fstream>
 #include <iostream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/kv/capabilities.h"
@@ -44,6 +45,18 @@ int released_level() {
   while (level > 1 && request_level(alone[0], level).status == 400) --level;
   EXPECT_TRUE(level == 1 || request_level(alone[0], level).status == 200);
   return level;
+}
+
+std::vector<std::string> sample_options() {
+  if (released_level() < 5) return {"--disk-reserve", "0"};
+  return {"--disk-reserve", "0", "--max-txn-ops", "1000"};
+}
+
+// Adds entries that change no key. With --snapshot-bytes 64KiB, the server then cuts its log.
+void fill_log(const Node& node) {
+  const nlohmann::json never_run{{"op", "put"}, {"key", "a"}, {"value", std::string(20'000, 'v')}};
+  const nlohmann::json transaction{{"failure", {never_run}}};
+  for (int i = 0; i < 40; ++i) expect_ok(node.client(), "POST /txn", transaction.dump());
 }
 
 class Compatibility : public testing::Test {
@@ -116,25 +129,35 @@ TEST_F(Compatibility, AllServersOfMixedClusterReturnSameData) {
   }
 }
 
-TEST_F(Compatibility, NewMemberInstallsSnapshotOfOtherVersion) {
-  for (const bool released_sends : {false, true}) {
-    SCOPED_TRACE(released_sends);
+// The follower gets users and the commands of the release's newest level, in the log or in a
+// snapshot.
+TEST_F(Compatibility, NewMemberGetsNewestDataOfOtherVersion) {
+  for (const auto& [released_sends, in_snapshot] :
+       {std::pair(false, false), {false, true}, {true, false}, {true, true}}) {
+    SCOPED_TRACE(testing::Message() << "released: " << released_sends << " cut: " << in_snapshot);
     Cluster cluster(2);
-    cluster[released_sends ? 0 : 1].set_program(released_program());
-    std::vector<std::string> options{"--snapshot-bytes", "64KiB"};
+    Node& sender = cluster[0];
+    Node& receiver = cluster[1];
+    (released_sends ? sender : receiver).set_program(released_program());
+    std::vector<std::string> options = sample_options();
     if (!released_sends) options.insert(options.end(), {"--feature-level", "1"});
-    cluster[0].start(options);
-    ASSERT_TRUE(cluster.wait_until_ready()) << cluster[0].output();
-    const nlohmann::json written = write_data_sample(cluster[0].client());
-    // These writes cause snapshots, after which the log is compacted.
-    for (int i = 0; i < 20; ++i) {
-      ASSERT_EQ(cluster[0].put("/kv/large", std::string(20'000, 'v'))->status, 200);
-    }
-    cluster[1].start({"--peers", cluster[0].peer_address()});
-    ASSERT_TRUE(cluster.wait_until_ready()) << cluster[1].output();
-    EXPECT_TRUE(cluster[1].output().contains("installed the snapshot")) << cluster[1].output();
-    EXPECT_TRUE(cluster.wait_until_equal());
-    expect_lock_is_held(cluster[1].client(), written);
+    if (in_snapshot) options.insert(options.end(), {"--snapshot-bytes", "64KiB"});
+    sender.start(options);
+    ASSERT_TRUE(cluster.wait_until_ready()) << sender.output();
+    const nlohmann::json written = write_newest_sample(sender, released_level());
+    if (in_snapshot) fill_log(sender);
+
+    const nlohmann::json member{{"id", receiver.id()}, {"address", receiver.peer_address()}};
+    expect_ok(sender.client(), "POST /join", member.dump());
+    receiver.access() = sender.access();
+    receiver.start({"--peers", sender.peer_address()});
+    ASSERT_TRUE(cluster.wait_until_ready()) << receiver.output();
+    ASSERT_TRUE(cluster.wait_until_equal());
+    EXPECT_EQ(receiver.output().contains("installed the snapshot"), in_snapshot);
+    const nlohmann::json sent = read_newest_sample(sender, written);
+    const nlohmann::json got = read_newest_sample(receiver, written);
+    EXPECT_EQ(cluster::without_new_fields(got, sent), cluster::without_new_fields(sent, got));
+    expect_lock_is_held(receiver.client(), written);
   }
 }
 
@@ -142,11 +165,14 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
   Cluster cluster(1);
   Node& node = cluster[0];
   node.set_program(released_program());
-  std::vector<std::string> options{"--disk-reserve", "0"};
-  if (released_level() >= 5) options.insert(options.end(), {"--max-txn-ops", "1000"});
-  node.start(options);
+  // A directory whose log was cut has one more record.
+  node.start({"--disk-reserve", "0", "--snapshot-bytes", "64KiB"});
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
-  const nlohmann::json written = write_newest_sample(node);
+  fill_log(node);
+  ASSERT_EQ(node.terminate(), Ended{.exit_code = 0});
+  node.start(sample_options());
+  ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
+  const nlohmann::json written = write_newest_sample(node, released_level());
   const nlohmann::json found = read_newest_sample(node, written);
   // A planned stop would leave no write-ahead file.
   node.kill();

@@ -5,4 +5,4 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 program=$(tests/compat/released.sh "$@")
 # The servers end with the program that started them.
-ANCHOR_RELEASED=$program exec timeout --foreground 600 build/compat
+ANCHOR_RELEASED=$program exec timeout --foreground --verbose 600 build/compat

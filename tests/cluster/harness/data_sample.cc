@@ -163,11 +163,10 @@ json read_data_sample(HttpClient client, const json& written) {
   return found;
 }
 
-json write_newest_sample(Node& node) {
-  if (request_level(node, 2).status == 400) return write_data_sample(node.client());
-  // Older servers refuse some of these.
-  for (const int level : {3, 4}) request_level(node, level);
-  const bool level_5 = request_level(node, 5).status == 200;
+json write_newest_sample(Node& node, int level) {
+  if (level == 1) return write_data_sample(node.client());
+  raise_feature_level(node, level);
+  const bool level_5 = level >= 5;
   answer_to(node.client(), "POST /compact?revision=1");
   node.access().authorization = add_root(node).bearer;
   expect_ok(node.client(), "POST /auth/enable", kInsecurePeers);

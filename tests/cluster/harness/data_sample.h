@@ -16,12 +16,12 @@ nlohmann::json write_data_sample(HttpClient client);
 // write_data_sample().
 nlohmann::json read_data_sample(HttpClient client, const nlohmann::json& written);
 
-// Writes the sample above at the newest feature level that the server knows. From level 2 on,
+// Raises the feature level to `level`, and writes the sample above there. From level 2 on,
 // access control is on, and there are users, roles, and leases and sessions with owners, both in
 // the snapshot and in the log after it. Level 5 adds etcd's users and members. The node's clients
 // then use the authorization that the result has in "root". Requires: the server is the only member
 // of its cluster, and from level 5 on has a --max-txn-ops above 300.
-nlohmann::json write_newest_sample(Node& node);
+nlohmann::json write_newest_sample(Node& node, int level);
 nlohmann::json read_newest_sample(const Node& node, const nlohmann::json& written);
 
 // Returns `now` without the fields that `before` lacks: a later version may report more.

@@ -155,6 +155,46 @@ TEST(FeatureLevels, LevelFiveHasRecordedResultsDigestAndSnapshot) {
   EXPECT_EQ(read_file(file).value().store.digest(), outcome.store.digest());
 }
 
+TEST(FeatureLevels, LevelFiveHasRecordedRefusals) {
+  const auto by_admin = [](const kv::ChangeAccess& change) { return kv::by(kv::kAdmin, change); };
+  const std::vector<kv::Command> commands{
+      by_admin({kv::GrantRole{"anna", "nodes", false}}),
+      by_admin({kv::GrantRole{"nobody", "nodes"}}),
+      by_admin({kv::GrantKeys{"nodes", kv::KeyRange::of_prefix("other")}}),
+      by_admin({kv::AddRole{"nodes"}}),
+      by_admin({kv::ChangeOwnPassword{"has presented a token"}}),
+      kv::by(kv::kAnna, kv::ChangeAccess{kv::EnableForRoot{}}),
+      kv::by(kv::kAnna, kv::LogIn{kv::token_hash('l'), 750, 1600, 99})};
+  kv::Store store = Outcome(5).store;
+  const std::uint64_t digest = store.digest();
+  int number = 0;
+  for (const kv::Command& command : commands) {
+    codec::expect_golden("command", "level_5_refusal_" + std::to_string(++number),
+                         kv::encode_result(store.apply(kv::encode_command(command))));
+    EXPECT_EQ(store.digest(), digest) << number;
+  }
+}
+
+TEST(FeatureLevels, LevelFiveHasRecordedSnapshotWithImportedLease) {
+  kv::Leases leases;
+  leases.grant(10s, false, kv::kUnknownHolder);
+  kv::Store::Restorer restorer(
+      {kv::Revision(1), kv::Revision(1), leases.next_id(), kv::SessionId(1), {.feature_level = 5}});
+  ASSERT_TRUE(restorer.add_lease(leases.table().tree().begin().item()));
+  codec::expect_golden("snapshot", "level_5_imported_lease",
+                       file_of(meta_at(9, 2), restorer.finish().value()));
+}
+
+TEST(FeatureLevels, TimeOfCommandChangesNeitherResultNorDigest) {
+  kv::Store plain = Outcome(5).store;
+  kv::Store timed = plain;
+  for (const kv::Command& command : writes()) {
+    const Bytes bytes = kv::encode_command(kv::by(kv::kAnna, command));
+    EXPECT_EQ(timed.apply(kv::with_time(bytes, 1'800'000'000)), plain.apply(bytes));
+  }
+  EXPECT_EQ(timed.digest(), plain.digest());
+}
+
 TEST(FeatureLevels, LevelFiveHasRecordedCommands) {
   int number = 0;
   for (const kv::Command& command : level_five_commands()) {
