@@ -60,12 +60,9 @@ cmd_fuzz() {
     done
   fi
   build fuzz "${targets[@]/#/fuzz_}"
-  local target findings=()
-  for target in "${targets[@]}"; do
-    echo "fuzzing $target for $seconds s"
-    fuzz/run.sh build-fuzz "$target" "$seconds" || findings+=("$target")
-  done
-  ((${#findings[@]} == 0)) || fail "failed: ${findings[*]}; the inputs are in build-fuzz/artifacts/"
+  printf '%s\n' "${targets[@]}" |
+    xargs -P "$(.dev/jobs.sh)" -I{} fuzz/run.sh build-fuzz {} "$seconds" ||
+    fail "a fuzz target has failed; its input is in build-fuzz/artifacts/"
 }
 
 cmd_mutants() {

@@ -6,12 +6,14 @@
 
 #include "core/kv/lease_query.h"
 #include "core/kv/store.h"
+#include "fuzz/newest_level.h"
 #include "fuzz/round_trip.h"
 #include "tests/core/kv/sample_users.h"
 
 namespace {
 
 using namespace anchor;
+using fuzz::at_newest_level;
 
 // Two keys, one of them changed, and one that was deleted; and two sessions, one of which has
 // written.
@@ -76,12 +78,6 @@ void apply_twice(const Bytes& command, kv::Store store) {
   ANCHOR_ASSERT(store.view({}).count() == store.tree().size());
 }
 
-kv::Store at_newest_level(kv::Store store) {
-  store.apply(kv::by(kv::kAdmin, kv::ChangeSettings{{{"feature_level", kv::kFeatureLevel}}}));
-  ANCHOR_ASSERT(store.settings().feature_level == kv::kFeatureLevel);
-  return store;
-}
-
 // Checks that an anonymous client changes nothing, and that users and roles can be restored after
 // any change.
 void apply_with_users(const Bytes& bytes) {
@@ -106,7 +102,7 @@ void apply_with_users(const Bytes& bytes) {
 // Checks that a session can store its answers, and that a leader can send the others, unless their
 // views are too large for a reply.
 void answer_is_bounded(const Bytes& bytes) {
-  static const kv::Store large = kv::at_etcd_level(large_store());
+  static const kv::Store large = at_newest_level(large_store());
   const auto command = kv::decode_command(bytes);
   if (!command) return;
   kv::Store store = large;
@@ -123,7 +119,7 @@ void evaluate(const Bytes& bytes) {
   const auto* transaction = command ? std::get_if<kv::Transaction>(&command->body) : nullptr;
   if (transaction == nullptr || !kv::only_reads(*transaction)) return;
   ANCHOR_ASSERT(small_store().evaluate(*transaction, {}) ==
-                kv::at_etcd_level(small_store()).apply(*transaction));
+                at_newest_level(small_store()).apply(*transaction));
 }
 
 }  // namespace
@@ -141,6 +137,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   apply_twice(bytes, kv::Store());
   apply_twice(bytes, small_store());
   apply_twice(bytes, kv::at_etcd_level(small_store()));
+  apply_twice(bytes, at_newest_level(small_store()));
   evaluate(bytes);
   apply_with_users(bytes);
   answer_is_bounded(bytes);

@@ -55,6 +55,7 @@ void parse(std::string_view input, Form form) {
   if (pb::TxnRequest request; !decode(input, form, request)) {
     run(request, 1);
     run(request, kv::level_of(kv::Capability::kExtendedCommands));
+    run(request, kv::kFeatureLevel);
   }
   // The size chooses among the other methods.
   const auto method = static_cast<Method>(input.size() % std::to_underlying(Method::kVersion));

@@ -11,6 +11,7 @@
 #include "core/base/assert.h"
 #include "core/replica/replica.h"
 #include "fuzz/decisions.h"
+#include "fuzz/newest_level.h"
 #include "fuzz/peers.h"
 
 namespace anchor::fuzz {
@@ -34,13 +35,15 @@ inline raft::Recovered founded() {
 }
 
 // A third of the inputs begin with access control on, since it takes many steps to get there.
-// Half begin at feature level 4, with more data than the views in a leader's reply may have.
+// Half begin at feature level 4 or at the newest, with more data than the views in a leader's reply
+// may have.
 inline kv::Store first_store(ByteView input) {
   kv::Store store = input.size() % 3 == 0 ? kv::with_users() : kv::Store();
   if (input.size() % 2 == 0) return store;
   const Bytes large = Bytes::copy_of(std::string(70'000, 'v'));
   store.apply(kv::by(kv::kAdmin, kv::Put{"large", large, kv::Always{}}));
-  return kv::at_etcd_level(std::move(store));
+  if (input.size() % 4 == 1) return kv::at_etcd_level(std::move(store));
+  return at_newest_level(std::move(store));
 }
 
 // Small limits, so that the fuzzer reaches them.

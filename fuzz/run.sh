@@ -19,6 +19,14 @@ esac
 (($# > 2)) || exec find "${stored[@]}" -type f -exec "$build/fuzz_$target" "${options[@]}" {} +
 
 mkdir -p "$build"/{corpus,artifacts}/"$target"
+log=$build/$target.log
+echo "$target: fuzzing for $3 s; the output is in $log"
 # libFuzzer adds new inputs to the first directory, and only reads the others.
-exec "$build/fuzz_$target" -max_total_time="$3" -artifact_prefix="$build/artifacts/$target/" \
-  -print_final_stats=1 "${options[@]}" "$build/corpus/$target" "${stored[@]}"
+if "$build/fuzz_$target" -max_total_time="$3" -artifact_prefix="$build/artifacts/$target/" \
+  -print_final_stats=1 "${options[@]}" "$build/corpus/$target" "${stored[@]}" &>"$log"; then
+  echo "$target: $(grep -a '^Done' "$log")"
+else
+  echo "$target: FAILED"
+  tail -n 100 "$log"
+  exit 1
+fi
