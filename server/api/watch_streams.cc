@@ -38,20 +38,22 @@ class WatchStreams::Stream final : private WatchPump::Reader {
   Stream& operator=(const Stream&) = delete;
 
   std::optional<std::string> next() {
-    if (ended_) return std::nullopt;
     std::string part;
+    // A client that is cut off before the first event reconnects with this id, and misses nothing.
+    if (!begun_) append_position(part, position_);
+    if (ended_) return std::exchange(begun_, true) ? std::nullopt : std::optional(part);
     WatchPump::Taken taken = owner_.pump_.take(id_, io::kPartBytes, false);
+    begun_ = true;
     ended_ = !std::holds_alternative<Watches::Events>(taken);
     if (std::holds_alternative<kv::Denied>(taken)) {
       return ": the right to watch these keys has ended\n\n";
     }
     if (const auto* resync = std::get_if<Watches::Resync>(&taken)) {
+      part.clear();
       // A Compact command also forbids reading the state before its revision.
       append_resync(part, {owner_.pump_.store().oldest_readable(), resync->revision});
       return part;
     }
-    // A client that is cut off before the first event reconnects with this id, and misses nothing.
-    if (!std::exchange(begun_, true)) append_position(part, position_);
     auto& [events, revision, more, rest] = std::get<Watches::Events>(taken);
     if (last_) {
       const auto later = [&](const Watches::Event& event) {

@@ -71,6 +71,15 @@ constexpr const char* kFollow = R"(
   source.addEventListener('put', event => fetch('/seen/' + JSON.parse(event.data).value));
 )";
 
+// The page only gets values that are written after its watch has begun. A refusal also opens an
+// EventSource, so the page cannot report this.
+bool watch_begins(const Node& server) {
+  return eventually([&] {
+    const auto metrics = server.get("/metrics");
+    return metrics && metrics->body.contains("\nanchor_watchers 1\n");
+  });
+}
+
 TEST_F(Browser, EventSourceMissesNoEventsWhileServerRestarts) {
   for (const auto& node : cluster_.nodes()) node->start(options());
   ASSERT_TRUE(cluster_.wait_until_ready());
@@ -78,10 +87,11 @@ TEST_F(Browser, EventSourceMissesNoEventsWhileServerRestarts) {
   Node& other = *cluster_.others(server).front();
   show(server, kFollow);
   ASSERT_TRUE(reported("/opened"));
+  ASSERT_TRUE(watch_begins(server));
   ASSERT_TRUE(server.terminate());
   ASSERT_EQ(other.put("/kv/config", "missed")->status, 200);
   server.start(options());
-  EXPECT_TRUE(reported("/seen/missed"));
+  EXPECT_TRUE(reported("/seen/missed")) << server.output();
 }
 
 // EventSource does not reconnect after a 503.
@@ -96,11 +106,7 @@ TEST_F(Browser, EventSourceWaitsUntilServerIsReady) {
   ASSERT_TRUE(reported("/opened"));
   for (Node* other : cluster_.others(first)) other->start(options());
   ASSERT_TRUE(cluster_.wait_until_ready());
-  // The page only gets values that are written after its watch has begun.
-  ASSERT_TRUE(eventually([&] {
-    const auto metrics = first.get("/metrics");
-    return metrics && metrics->body.contains("\nanchor_watchers 1\n");
-  }));
+  ASSERT_TRUE(watch_begins(first));
   ASSERT_EQ(first.put("/kv/config", "1")->status, 200);
   EXPECT_TRUE(reported("/seen/1"));
 }
