@@ -1,8 +1,7 @@
 """Runs clang-tidy on those files of standard input whose content has not passed it yet.
 
 The record has a line for each file that has passed, with a hash of its content, of .clang-tidy and
-of the program's name. A line that ends with "unchecked" stands for content that is older than the
-record; only --all checks it. Paths are relative to the working directory.
+of the program's name. Paths are relative to the working directory.
 """
 
 import argparse
@@ -127,14 +126,11 @@ def main() -> int:
     lines = {Path(name).resolve(): record_line(name) for name in names}
     recorded = set(options.record.read_text().splitlines())
     passed = {file for file, line in lines.items() if line in recorded}
-    older = {file for file, line in lines.items() if f"{line} unchecked" in recorded}
-    stale = [file for file in lines if options.all or not (file in passed or file in older)]
+    stale = [file for file in lines if options.all or file not in passed]
     print(f"clang-tidy: checking {len(stale)} of {len(lines)} files", flush=True)
 
     def save() -> None:
-        kept = [f"{lines[file]}\n" for file in passed]
-        kept += [f"{lines[file]} unchecked\n" for file in older - passed]
-        options.record.write_text("".join(sorted(kept)))
+        options.record.write_text("".join(sorted(f"{lines[file]}\n" for file in passed)))
 
     unpassed = plan(list(lines), stale, options.build.resolve())
     pool = ThreadPoolExecutor(options.jobs)
@@ -145,7 +141,6 @@ def main() -> int:
             if problem := ended.result():
                 print(problem, flush=True)
                 passed -= job.checks
-                older -= job.checks
             else:
                 unpassed.remove(job)
                 passed |= job.checks.difference(*(other.checks for other in unpassed))

@@ -39,15 +39,6 @@ class ClangTidy(ScratchCase):
         self.write(".clang-tidy", CONFIGURATION + "# changed\n")
         self.assertIn("checking 3 of 3", self.lint())
 
-    def test_older_content_stays_marked_until_it_is_checked(self):
-        record = self.root / "record"
-        record.write_text(record.read_text().replace("\n", " unchecked\n"))
-        self.write("b.cc", "int b;\n")
-        self.assertIn("checking 1 of 3", self.lint())
-        self.assertEqual(record.read_text().count("unchecked"), 2)
-        self.lint("--all")
-        self.assertNotIn("unchecked", record.read_text())
-
     def test_finding_fails_every_run(self):
         for name in ["b.cc", "c.h"]:
             self.write(name, FINDING)
