@@ -15,7 +15,8 @@ cmd_disks() {
   local rounds=${1:-200}
   [[ $# -le 1 && $rounds =~ ^[1-9][0-9]*$ ]] || fail_usage "disks: expected a number of rounds"
   build release tests_cluster
-  export ANCHOR_DISK_ROUNDS=$rounds
+  export ANCHOR_DISK_ROUNDS=$rounds SEED=${SEED:-$SRANDOM}
+  echo "SEED=$SEED repeats the choice of damage"
   exec build/tests_cluster --gtest_filter='DamagedDirectories.*:DiskErrors.*'
 }
 

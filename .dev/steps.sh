@@ -1,6 +1,10 @@
 # shellcheck shell=bash
 # Runs the named steps of .ci/run and ./dev check, records their results, and prints them.
 
+# How GoogleTest, Go and Python say that they have skipped a test or run none. Their exit code is 0
+# nevertheless. ./dev test hides these lines, and has its own list of allowed skips.
+readonly incomplete='^(\[  SKIPPED \]|\[  PASSED  \] 0 | *--- SKIP|OK \(skipped|Ran 0 tests)'
+
 step_names=()
 step_process=
 declare -A step_command=() step_text=()
@@ -40,7 +44,9 @@ run_step() {
   wait
   step_process=
   case $status in
-    0) result=passed note= ;;
+    0)
+      note=$(grep -aEm 1 "$incomplete" "$record.log") || result=passed
+      ;;
     77) result='not run' note=$(sed -n 's/^skipped: //p' "$record.log" | tail -n 1) ;;
   esac
   echo "$sources|$result|$((SECONDS - began))|$note" >"$record"
@@ -72,8 +78,17 @@ print_steps() {
 
 has_passed() { [[ $(result_of "$1" "$(sources_hash)") == passed* ]]; }
 
+# Prints this process id and those of its descendants.
+process_tree() {
+  local child
+  echo "$1"
+  grep -lsx "PPid:.$1" /proc/[0-9]*/status | cut -d / -f 3 |
+    while read -r child; do process_tree "$child"; done
+}
+
 interrupt_steps() {
-  [[ -z $step_process ]] || kill "$step_process" 2>/dev/null || true
+  # shellcheck disable=SC2046
+  [[ -z $step_process ]] || kill $(process_tree "$step_process") 2>/dev/null || true
   wait
   print_steps "$1"
   exit 130

@@ -163,7 +163,6 @@ TEST_F(Snapshot, ReportsUnwritablePathBeforeAskingServer) {
 TEST_F(Snapshot, KeepsTheModeAndTheOwnerOfAnExistingFile) {
   write("the one before");
   ASSERT_EQ(::chmod(path().c_str(), 0640), 0);
-  // Only root can change the owner of a file.
   const bool is_root = ::geteuid() == 0;
   const uid_t owner = is_root ? 12345 : ::geteuid();
   const gid_t group = is_root ? 54321 : ::getegid();
@@ -176,6 +175,7 @@ TEST_F(Snapshot, KeepsTheModeAndTheOwnerOfAnExistingFile) {
   EXPECT_EQ(status.st_mode & 07777, 0640U);
   EXPECT_EQ(status.st_uid, owner);
   EXPECT_EQ(status.st_gid, group);
+  if (!is_root) GTEST_SKIP() << "only root can give the file another owner";
 }
 
 TEST_F(Snapshot, FollowsSymbolicLinks) {

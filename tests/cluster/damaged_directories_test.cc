@@ -138,7 +138,7 @@ class DamagedDirectories : public testing::Test {
   }
 
   Cluster cluster_;
-  Random random_{1};
+  Random random_{disk_seed()};
   const std::vector<std::string> options_{"--snapshot-bytes", disk_rounds() > 0 ? "1MiB" : "64KiB"};
 };
 

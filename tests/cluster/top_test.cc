@@ -171,7 +171,8 @@ TEST_F(TerminalAfterTop, IsRestoredAfterSigkill) {
 }
 
 TEST_F(TerminalAfterTop, IsRestoredAfterCrash) {
-  signal("program", SIGSEGV);
+  // A sanitizer would report SIGSEGV as a finding.
+  signal("program", SIGABRT);
 }
 
 TEST_F(TerminalAfterTop, IsRestoredAfterParentIsKilled) {

@@ -22,6 +22,13 @@ compile() {
     "$library"/concurrency/{example_*,election_test.go}; do
     sed 's/^package .*/package etcd/' "$file" >"source/library_${file##*/}"
   done
+  # `go test` skips examples that state no output. These end the process if a request fails. The
+  # test is not in go/, which must compile alone for the linters.
+  {
+    echo 'package etcd; import "testing"; func TestExamplesWithoutOutput(*testing.T) {'
+    printf 'Example%s()\n' KV_{put,do,compact} Lease_grant Maintenance_{status,defragment}
+    echo '}'
+  } >source/library_test.go
   (cd source && GO111MODULE=off GOPATH=/usr/share/gocode \
     go test -c -vet=off -ldflags='-s -w' -o ../go_tests)
 }

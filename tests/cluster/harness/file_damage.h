@@ -32,4 +32,9 @@ inline std::size_t disk_rounds() {
   return rounds == nullptr ? 0 : std::stoul(rounds);
 }
 
+inline std::uint64_t disk_seed() {
+  const char* seed = std::getenv("SEED");
+  return seed == nullptr ? 1 : std::stoull(seed);
+}
+
 }  // namespace anchor::cluster

@@ -41,16 +41,6 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// `go test` skips examples that state no output. These end the process if a request fails.
-func TestExamplesWithoutOutput(t *testing.T) {
-	ExampleKV_put()
-	ExampleKV_do()
-	ExampleKV_compact()
-	ExampleLease_grant()
-	ExampleMaintenance_status()
-	ExampleMaintenance_defragment()
-}
-
 func check(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
