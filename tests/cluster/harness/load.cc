@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
+#include <unordered_map>
 
 namespace anchor::cluster {
 
@@ -45,15 +47,20 @@ std::vector<std::string> Load::collect(std::vector<std::string> Client::* kind) 
 
 void expect_what_was_told(const Node& node, const Load& load) {
   HttpClient client = node.client();
-  for (const std::string& key : load.acknowledged()) {
-    const auto answer = client.get("/kv/" + key);
+  std::unordered_map<std::string, std::string> stored;
+  for (std::string start = "c"; !start.empty();) {
+    const auto answer = client.get("/kv/?prefix=c&start=" + start);
     ASSERT_TRUE(answer) << answer.error().message;
-    ASSERT_EQ(answer->body, key) << "an acknowledged write is missing on " << node.id();
+    ASSERT_EQ(answer->status, 200) << answer->body;
+    const auto page = nlohmann::json::parse(answer->body);
+    for (const auto& item : page.at("kvs")) stored[item.at("key")] = item.at("value");
+    start = page.at("more") == true ? page.at("next") : "";
+  }
+  for (const std::string& key : load.acknowledged()) {
+    ASSERT_EQ(stored[key], key) << "an acknowledged write is missing on " << node.id();
   }
   for (const std::string& key : load.not_applied()) {
-    const auto answer = client.get("/kv/" + key);
-    ASSERT_TRUE(answer) << answer.error().message;
-    ASSERT_EQ(answer->status, 404) << key << ": a refused write was applied on " << node.id();
+    ASSERT_FALSE(stored.contains(key)) << key << ": a refused write was applied on " << node.id();
   }
 }
 
