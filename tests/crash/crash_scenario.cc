@@ -98,8 +98,11 @@ class Scenario {
     if (!kill_after(lagging, commit)) return false;
     // A leader keeps the log for a follower if it saves a snapshot soon after it has heard from
     // that follower, or soon after its election. So a new leader stays idle for an election
-    // timeout.
+    // timeout, and has no snapshot under way.
     clients_.stop();
+    for (const Node* node : cluster_.others(lagging)) {
+      if (!node->request(io::HttpMethod::kPost, "/snapshot", {})) return false;
+    }
     if (!transfer_leadership()) return false;
     std::this_thread::sleep_for(400ms);
     clients_.start();
