@@ -189,6 +189,11 @@ TEST_F(Repair, ScrubMendsEachFileOfRunningServer) {
     return eventually([&] { return scrubbed("passes") >= passes + 2; }) &&
            scrubbed("findings") == findings;
   };
+  // The scrub is clean as soon as it knows of a damaged snapshot, before the new one is written.
+  const auto has_replaced_snapshot = [&] {
+    const std::string log = node.output();
+    return log.find(".snap", log.rfind("has taken a snapshot")) == std::string::npos;
+  };
   const std::vector<std::function<void()>> damages{
       [&] {
         flip_bit(directory + "/raft.wal", 8 * commits_in(directory + "/raft.wal").at(0).offset);
@@ -205,7 +210,7 @@ TEST_F(Repair, ScrubMendsEachFileOfRunningServer) {
     const int findings = scrubbed("findings");
     damage();
     ASSERT_TRUE(eventually([&] { return scrubbed("findings") > findings; })) << node.output();
-    ASSERT_TRUE(eventually(is_clean)) << node.output();
+    ASSERT_TRUE(eventually(is_clean) && eventually(has_replaced_snapshot)) << node.output();
   }
   for (const auto& each : cluster_.nodes()) each->kill();
   const storage::Salvaged found = io::read_data_directory(directory).value();
