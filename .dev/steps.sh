@@ -1,9 +1,10 @@
 # shellcheck shell=bash
 # Runs the named steps of .ci/run and ./dev check, records their results, and prints them.
 
-# How GoogleTest, Go and Python say that they have skipped a test or run none. Their exit code is 0
-# nevertheless. ./dev test hides these lines, and has its own list of allowed skips.
-readonly incomplete='^(\[  SKIPPED \]|\[  PASSED  \] 0 | *--- SKIP|OK \(skipped|Ran 0 tests)'
+# How GoogleTest, Go, Python and scripts say that they have skipped a test or run none, even with
+# exit code 0. ./dev test hides these lines, and has its own list of allowed skips.
+incomplete='^(\[  SKIPPED \]|\[  PASSED  \] 0 | *--- SKIP|testing: warning: no tests'
+incomplete+='|OK \(skipped|Ran 0 tests|skipped: )'
 
 step_names=()
 step_process=

@@ -192,7 +192,8 @@ TEST_F(Repair, ScrubMendsEachFileOfRunningServer) {
   // The scrub is clean as soon as it knows of a damaged snapshot, before the new one is written.
   const auto has_replaced_snapshot = [&] {
     const std::string log = node.output();
-    return log.find(".snap", log.rfind("has taken a snapshot")) == std::string::npos;
+    const std::size_t taken = log.rfind("has taken a snapshot");
+    return taken != std::string::npos && !log.substr(taken).contains(".snap");
   };
   const std::vector<std::function<void()>> damages{
       [&] {

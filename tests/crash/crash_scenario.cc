@@ -101,7 +101,7 @@ class Scenario {
     // timeout, and has no snapshot under way.
     clients_.stop();
     for (const Node* node : cluster_.others(lagging)) {
-      if (!node->request(io::HttpMethod::kPost, "/snapshot", {})) return false;
+      if (!eventually([&] { return takes_snapshot(*node); })) return false;
     }
     if (!transfer_leadership()) return false;
     std::this_thread::sleep_for(400ms);
@@ -161,6 +161,12 @@ class Scenario {
       const auto answer = cluster_.leader().request(method, target, {.body = body});
       return answer && answer->status == 200;
     });
+  }
+
+  // Returns false while another snapshot is under way.
+  static bool takes_snapshot(const Node& node) {
+    const auto answer = node.request(io::HttpMethod::kPost, "/snapshot", {});
+    return answer && answer->status == 200;
   }
 
   bool rejoin(Node& node) const {
