@@ -31,9 +31,22 @@ void check(const io::HttpRequest& request, std::string_view input) {
   }
 }
 
+// Credentials from a request's body have an internal form, which must keep any bytes.
+void check_body_form(std::string_view input) {
+  const UserPassword given{std::string(input.substr(0, input.size() / 2)),
+                           std::string(input.substr(input.size() / 2))};
+  const Result<Credentials> parsed = parse_authorization(authorization_with(given));
+  ANCHOR_ASSERT(parsed.has_value() == (given.password.size() <= kMaxSecretBytes));
+  if (!parsed) return;
+  const auto& [user, password] = std::get<UserPassword>(*parsed);
+  ANCHOR_ASSERT(user == given.user && password == given.password);
+}
+
 void parse(std::string_view input) {
+  check_body_form(input);
+  // No header has a line break, which marks that form. The codec below must ensure this.
   const io::HttpHeader header{"Authorization", input};
-  check({.headers = std::span(&header, 1)}, input);
+  if (input == without_line_breaks(input)) check({.headers = std::span(&header, 1)}, input);
 
   const std::string bytes =
       "GET / HTTP/1.1\r\nHost: a\r\nAuthorization:" + std::string(input) + "\r\n\r\n";
