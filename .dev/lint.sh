@@ -44,7 +44,7 @@ lint_go() {
   folders=$(linted_sources '*.go' | with_files dirname | sort -u)
   for folder in $folders; do
     install_missing go-staticcheck golang-etcd-server-dev
-    for linter in 'go vet' staticcheck; do
+    for linter in 'go vet' go-staticcheck; do
       output=$($linter "./$folder" 2>&1) && continue
       awk -F : 'NR == FNR { exempt[$0]; next }
         /^#/ || ($1 in exempt && !/\(compile\)$/) { next }
