@@ -148,7 +148,7 @@ def main() -> int:
     finally:
         pool.shutdown(cancel_futures=True)
     save()
-    if set(options.record.read_text().splitlines()) != recorded:
+    if {lines[file] for file in passed} != recorded:
         print(f"clang-tidy: commit {options.record}, so that CI need not repeat this")
     return 1 if unpassed else 0
 
