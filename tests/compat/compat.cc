@@ -36,7 +36,7 @@ std::string released_program() {
 }
 
 // Starts a released server, and returns the newest feature level that it knows.
-int released_level() {
+int ask_released_level() {
   const Cluster alone(1);
   alone[0].set_program(released_program());
   alone[0].start();
@@ -44,6 +44,11 @@ int released_level() {
   int level = kNewestLevel;
   while (level > 1 && request_level(alone[0], level).status == 400) --level;
   EXPECT_TRUE(level == 1 || request_level(alone[0], level).status == 200);
+  return level;
+}
+
+int released_level() {
+  static const int level = ask_released_level();
   return level;
 }
 
@@ -126,6 +131,28 @@ TEST_F(Compatibility, AllServersOfMixedClusterReturnSameData) {
     }
     EXPECT_TRUE(cluster.wait_until_equal());
     expect_lock_is_held(cluster[2].client(), written);
+  }
+}
+
+TEST_F(Compatibility, ServerJoinsByItselfAndInstallsFirstLevelSnapshotOfOtherVersion) {
+  for (const bool released_sends : {false, true}) {
+    SCOPED_TRACE(released_sends);
+    Cluster cluster(2);
+    cluster[released_sends ? 0 : 1].set_program(released_program());
+    std::vector<std::string> options{"--snapshot-bytes", "64KiB"};
+    // The first release lacks this option.
+    if (!released_sends || released_level() > 1) {
+      options.insert(options.end(), {"--feature-level", "1"});
+    }
+    cluster[0].start(options);
+    ASSERT_TRUE(cluster.wait_until_ready()) << cluster[0].output();
+    const nlohmann::json written = write_data_sample(cluster[0].client());
+    fill_log(cluster[0]);
+    cluster[1].start({"--peers", cluster[0].peer_address()});
+    ASSERT_TRUE(cluster.wait_until_ready()) << cluster[1].output();
+    EXPECT_TRUE(cluster[1].logs("installed the snapshot")) << cluster[1].output();
+    EXPECT_TRUE(cluster.wait_until_equal());
+    expect_lock_is_held(cluster[1].client(), written);
   }
 }
 
