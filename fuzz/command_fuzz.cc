@@ -101,11 +101,9 @@ void apply_with_users(const Bytes& bytes) {
 
 // Checks that a session can store its answers, and that a leader can send the others, unless their
 // views are too large for a reply.
-void answer_is_bounded(const Bytes& bytes) {
-  static const kv::Store large = at_newest_level(large_store());
+void answer_is_bounded(const Bytes& bytes, kv::Store store) {
   const auto command = kv::decode_command(bytes);
   if (!command) return;
-  kv::Store store = large;
   const kv::CommandResult result = store.apply(*command);
   const auto* transaction = std::get_if<kv::Transaction>(&command->body);
   const bool storable = transaction == nullptr || kv::fits_session(*transaction);
@@ -118,8 +116,11 @@ void evaluate(const Bytes& bytes) {
   const auto command = kv::decode_command(bytes);
   const auto* transaction = command ? std::get_if<kv::Transaction>(&command->body) : nullptr;
   if (transaction == nullptr || !kv::only_reads(*transaction)) return;
-  ANCHOR_ASSERT(small_store().evaluate(*transaction, {}) ==
-                at_newest_level(small_store()).apply(*transaction));
+  const kv::CommandResult result = small_store().evaluate(*transaction, {});
+  ANCHOR_ASSERT(result == at_newest_level(small_store()).apply(*transaction));
+  const bool valid_at_etcd_level = kv::fault_in(*transaction, /*extended=*/true).empty();
+  ANCHOR_ASSERT(!valid_at_etcd_level ||
+                result == kv::at_etcd_level(small_store()).apply(*transaction));
 }
 
 }  // namespace
@@ -140,6 +141,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   apply_twice(bytes, at_newest_level(small_store()));
   evaluate(bytes);
   apply_with_users(bytes);
-  answer_is_bounded(bytes);
+  static const kv::Store large = kv::at_etcd_level(large_store());
+  answer_is_bounded(bytes, large);
+  answer_is_bounded(bytes, at_newest_level(large));
   return 0;
 }

@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
+#include <variant>
 #include <vector>
 
 #include "core/base/crc32c.h"
@@ -79,9 +81,12 @@ std::vector<kv::Command> level_four_commands() {
           kv::by(kDora, kv::LogIn{kv::token_hash('o'), 700, 990})};
 }
 
+kv::Command by_admin(const kv::ChangeAccess& change) {
+  return kv::by(kv::kAdmin, change);
+}
+
 // Requires: level_four_commands() were applied before.
 std::vector<kv::Command> level_five_commands() {
-  const auto by_admin = [](const kv::ChangeAccess& change) { return kv::by(kv::kAdmin, change); };
   kv::Transaction long_list;
   long_list.success.assign(kv::kExtendedOperations,
                            kv::DeleteOperation{kv::KeyRange::of_key("a1")});
@@ -156,10 +161,9 @@ TEST(FeatureLevels, LevelFiveHasRecordedResultsDigestAndSnapshot) {
 }
 
 TEST(FeatureLevels, LevelFiveHasRecordedRefusals) {
-  const auto by_admin = [](const kv::ChangeAccess& change) { return kv::by(kv::kAdmin, change); };
   const std::vector<kv::Command> commands{
       by_admin({kv::GrantRole{"anna", "nodes", false}}),
-      by_admin({kv::GrantRole{"nobody", "nodes"}}),
+      by_admin({kv::GrantRole{"unknown", "nodes"}}),
       by_admin({kv::GrantKeys{"nodes", kv::KeyRange::of_prefix("other")}}),
       by_admin({kv::AddRole{"nodes"}}),
       by_admin({kv::ChangeOwnPassword{"has presented a token"}}),
@@ -172,6 +176,18 @@ TEST(FeatureLevels, LevelFiveHasRecordedRefusals) {
     codec::expect_golden("command", "level_5_refusal_" + std::to_string(++number),
                          kv::encode_result(store.apply(kv::encode_command(command))));
     EXPECT_EQ(store.digest(), digest) << number;
+  }
+}
+
+TEST(FeatureLevels, EachLevelHasRecordedLimitOfOperations) {
+  for (const auto& [level, limit] : {std::pair(3U, 128U), {4U, 256U}, {5U, 4096U}}) {
+    kv::Store store = Outcome(level).store;
+    for (const unsigned length : {limit, limit + 1}) {
+      kv::Transaction transaction;
+      transaction.success.assign(length, kv::GetOperation{kv::KeyRange::of_key("absent")});
+      const auto result = store.apply(kv::encode_command(kv::by(kv::kAdmin, transaction)));
+      EXPECT_EQ(std::holds_alternative<kv::TransactionDone>(result), length == limit) << length;
+    }
   }
 }
 
