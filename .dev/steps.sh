@@ -7,7 +7,6 @@ incomplete='^(\[  SKIPPED \]|\[  PASSED  \] 0 | *--- SKIP|testing: warning: no t
 incomplete+='|OK \(skipped|Ran 0 tests|skipped: )'
 
 step_names=()
-step_process=
 declare -A step_command=() step_text=()
 
 # step NAME COMMAND...: adds a step. The command passes with exit code 0. It says that it cannot run
@@ -39,11 +38,10 @@ run_step() {
   : >"$record.log"
   # In the background and without a pipe, so that neither a signal nor the step's end has to wait.
   env --default-signal=INT,QUIT bash -c "${step_command[$2]}" </dev/null &>>"$record.log" &
-  step_process=$!
+  local step_process=$!
   tail --lines +1 --follow --sleep-interval 0.1 --pid "$step_process" "$record.log" &
   wait "$step_process" || status=$?
   wait
-  step_process=
   case $status in
     0)
       note=$(grep -aEm 1 "$incomplete" "$record.log") || result=passed
@@ -88,8 +86,11 @@ process_tree() {
 }
 
 interrupt_steps() {
-  # shellcheck disable=SC2046
-  [[ -z $step_process ]] || kill $(process_tree "$step_process") 2>/dev/null || true
+  local job
+  for job in $(jobs -pr); do
+    # shellcheck disable=SC2046
+    kill $(process_tree "$job") 2>/dev/null || true
+  done
   wait
   print_steps "$1"
   exit 130

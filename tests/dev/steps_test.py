@@ -22,15 +22,23 @@ class Steps(ScratchCase):
         self.assertRegex(said, r"second +not run .* no root")
 
     def test_skipped_test_fails_step(self):
-        for line in ["[  SKIPPED ] A.B", "[  PASSED  ] 0 tests.", "--- SKIP: A", "OK (skipped=1)"]:
+        for line in [
+            "[  SKIPPED ] A.B",
+            "[  PASSED  ] 0 tests.",
+            "--- SKIP: A",
+            "testing: warning: no tests to run",
+            "OK (skipped=1)",
+            "Ran 0 tests in 0.000s",
+            "skipped: no root",
+        ]:
             self.assertRegex(self.steps(f"echo '{line}'", code=1), r"second +failed")
 
     def test_interruption_ends_children_of_step(self):
-        self.steps("flock lock sh -c 'sleep 0.5; kill $RUNNER; exec sleep 100'; true", code=130)
+        self.steps("flock lock sh -c 'kill $RUNNER; exec sleep 100'; true", code=130)
         self.call("flock", "--wait", "60", "lock", "true")
 
     def test_run_continues_at_interrupted_step(self):
-        said = self.steps("sleep 0.5; kill $RUNNER; exec sleep 1000", code=130)
+        said = self.steps("kill $RUNNER; exec sleep 1000", code=130)
         self.assertRegex(said, r"second +not run +interrupted\nthird +not run")
         said = self.steps("true")
         self.assertNotIn("=== first", said)
