@@ -328,7 +328,7 @@ Result<io::OpenedLogStore> store_founder(const io::DataDirectory& directory, con
       raft::Entry{.index = raft::Index(2),
                   .term = raft::Term(1),
                   .payload = raft::Command{kv::encode_command(raise, Caller::server())}}};
-  // Released servers, which know only level 1, write only the first.
+  // Servers that know only level 1 write only the first.
   auto opened = io::LogStore::create(directory, initial,
                                      std::span(entries).first(proposal.feature_level > 1 ? 2 : 1),
                                      {proposal.feature_level, raft::Index()});

@@ -163,7 +163,7 @@ TEST(ClusterHealth, NamesBothMissingMajoritiesDuringVoterChange) {
             "n1  not ready\nn2  not ready\nn3  not ready\n");
 }
 
-// Released servers do not report the old and the new voters.
+// Older servers do not report the old and the new voters.
 TEST(ClusterHealth, CountsAllVotersIfServersDoNotReportTwoSets) {
   EXPECT_TRUE(health_of_survivor(Json::object())
                   .out.starts_with("NO QUORUM: n2 and n3 do not answer; 1 of 3 voters answers, "

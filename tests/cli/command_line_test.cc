@@ -86,7 +86,7 @@ TEST(CommandLine, DistinguishesEmptyValueFromMissingValue) {
   EXPECT_TRUE(complaint({"put", "a", "--endpoints=", "b"}).starts_with("anchorctl: --endpoints"));
 }
 
-// Released servers accept only durations with one unit.
+// Older servers accept only durations with one unit.
 TEST(CommandLine, SendsDurationsInOneUnit) {
   EXPECT_EQ(asked({"put", "a", "1", "--ttl", "1h30m"}), "PUT /kv/a?ttl=90m [1]");
   EXPECT_EQ(asked({"lease", "grant", "1.5s"}), "POST /lease?ttl=1500ms");
