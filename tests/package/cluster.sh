@@ -174,6 +174,7 @@ restart_with_all_features() {
   run "$1" "systemctl stop anchor; mv /var/lib/anchor /srv/; cd /etc/anchor
     sed -E '/^peers/!s/db1/db$1/; s/^#tls/tls/; s|/var/lib|/srv|; \$a io-threads = 2' \
       /usr/share/anchor/anchor.toml >anchor.toml
+    echo 'snapshot-bytes = \"8MiB\"' >>anchor.toml
     chgrp anchor *; chmod 640 *; systemctl start anchor"
 }
 
@@ -184,7 +185,7 @@ check_restrictions() {
   eventually on 1 sh -c "$ctl cluster health"
   run 1 "$ctl put secure yes; $ctl snapshot save /srv/backup; $ctl user add root --role root"
   # Enough data for each server to save a snapshot.
-  run 1 "for i in \$(seq 80); do head -c 1000000 /dev/urandom | $ctl put large; done"
+  run 1 "for i in \$(seq 20); do head -c 1000000 /dev/urandom | $ctl put large; done"
   for n in 1 2 3; do
     prints '*CapEff:?0000000000000000*Seccomp:?2*' \
       on $n cat "/proc/$(property $n MainPID)/status"
