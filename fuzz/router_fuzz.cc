@@ -49,7 +49,16 @@ constexpr const char* kTargets[] = {"/kv/",
                                     "/cluster?events_after=",
                                     "/console/",
                                     "/auth/users/a/tokens",
-                                    "/auth/roles/"};
+                                    "/auth/roles/",
+                                    "/auth/password",
+                                    "/auth/token",
+                                    "/backup/log?from=",
+                                    "/compact?revision=",
+                                    "/events?from=",
+                                    "/metrics",
+                                    "/v3/",
+                                    "/v3/kv/put",
+                                    "/version"};
 constexpr const char* kHeaders[] = {"Anchor-Session", "Anchor-Sequence", "If-Match",
                                     "If-None-Match",  "X-Consistency",   "Accept",
                                     "Content-Type"};
@@ -69,12 +78,13 @@ std::string visible(std::string text) {
   return text;
 }
 
-void check_refusal(const io::HttpResponse& response, std::string_view target) {
-  ANCHOR_ASSERT(response.status >= 400 && response.status < 500);
+void check_refusal(const io::HttpResponse& response, const io::HttpRequest& request) {
+  ANCHOR_ASSERT((response.status >= 400 && response.status < 500) ||
+                (response.status == 501 && etcd_method_of(request)));
   const auto* text = std::get_if<std::string>(&response.body);
   ANCHOR_ASSERT(text != nullptr && !text->empty());
   ANCHOR_ASSERT(response.header_lines.contains("Content-Type: "));
-  const std::string_view path = target.substr(0, target.find('?'));
+  const std::string_view path = request.target.substr(0, request.target.find('?'));
   const bool administers =
       path == "/join" || path == "/remove" || path == "/promote" || path == "/transfer";
   ANCHOR_ASSERT(text->starts_with(R"({"success":false)") == administers);
@@ -149,10 +159,11 @@ void route(fuzz::Decisions decisions) {
   }
   std::string body;
   while (decisions.any_left()) body.push_back(static_cast<char>(decisions.below(256)));
-  const ParsedRequest parsed = parse_request(
-      {.method = method, .target = target, .headers = headers, .body = Bytes::copy_of(body)});
+  const io::HttpRequest sent{
+      .method = method, .target = target, .headers = headers, .body = Bytes::copy_of(body)};
+  const ParsedRequest parsed = parse_request(sent);
   if (const auto* refused = std::get_if<io::HttpResponse>(&parsed)) {
-    check_refusal(*refused, target);
+    check_refusal(*refused, sent);
   } else if (const auto* request = std::get_if<ReplicaRequest>(&parsed)) {
     check_accepted(*request, target);
   } else if (const auto* watch = std::get_if<WatchRequest>(&parsed)) {
