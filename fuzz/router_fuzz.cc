@@ -79,8 +79,9 @@ std::string visible(std::string text) {
 }
 
 void check_refusal(const io::HttpResponse& response, const io::HttpRequest& request) {
-  ANCHOR_ASSERT((response.status >= 400 && response.status < 500) ||
-                (response.status == 501 && etcd_method_of(request)));
+  ANCHOR_ASSERT(
+      (response.status >= 400 && response.status < 500) ||
+      (response.status == 501 && etcd_method_of(request) == etcd::Method::kUnimplemented));
   const auto* text = std::get_if<std::string>(&response.body);
   ANCHOR_ASSERT(text != nullptr && !text->empty());
   ANCHOR_ASSERT(response.header_lines.contains("Content-Type: "));
