@@ -7,10 +7,9 @@
 #include <iostream>
 #include <string_view>
 
-#include "cli/command_line.h"
-#include "cli/input.h"
-#include "cli/output.h"
-#include "cli/secret_input.h"
+#include "cli/command/input.h"
+#include "cli/command/output.h"
+#include "cli/verbs/command_line.h"
 #include "io/storage/file.h"
 
 namespace {

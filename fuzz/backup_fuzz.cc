@@ -3,12 +3,12 @@
 
 #include "cli/backup/object_names.h"
 #include "cli/backup/retention.h"
-#include "cli/backup/s3_settings.h"
 #include "cli/backup/segment.h"
 #include "cli/backup/typed_time.h"
+#include "cli/object_store/s3_settings.h"
 #include "cli/undo/key_history.h"
 #include "core/base/assert.h"
-#include "core/kv/command.h"
+#include "core/kv/commands/command.h"
 
 namespace anchor::cli::backup {
 namespace {

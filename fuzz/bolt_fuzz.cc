@@ -2,14 +2,14 @@
 // A bucket must yield ascending keys, and no more bytes than the file has. Keys that were accepted
 // for a new cluster must form a sound store.
 
-#include "cli/data/bolt.h"
+#include "cli/formats/bolt.h"
 
 #include <sstream>
 
-#include "cli/data/etcd_database.h"
-#include "cli/data/go_directories.h"
-#include "cli/data/hashicorp_log.h"
-#include "cli/data/text_formats.h"
+#include "cli/formats/etcd_database.h"
+#include "cli/formats/go_directories.h"
+#include "cli/formats/hashicorp_log.h"
+#include "cli/formats/text_formats.h"
 #include "core/base/assert.h"
 
 namespace anchor::cli {

@@ -2,18 +2,16 @@
 // leader returns them, and queries about leases with their answers, which are not in the log. Apply
 // is total: any bytes get an answer, and the store stays sound.
 
-#include "core/kv/command.h"
+#include "core/kv/commands/command.h"
 
-#include "core/kv/lease_query.h"
-#include "core/kv/store.h"
-#include "fuzz/newest_level.h"
+#include "core/kv/commands/lease_query.h"
+#include "core/kv/store/store.h"
 #include "fuzz/round_trip.h"
 #include "tests/core/kv/sample_users.h"
 
 namespace {
 
 using namespace anchor;
-using fuzz::at_newest_level;
 
 // Two keys, one of them changed, and one that was deleted; and two sessions, one of which has
 // written.
@@ -82,7 +80,7 @@ void apply_twice(const Bytes& command, kv::Store store) {
 // any change.
 void apply_with_users(const Bytes& bytes) {
   static const kv::Store older = kv::at_etcd_level(kv::with_users(small_store()));
-  static const kv::Store guarded = at_newest_level(older);
+  static const kv::Store guarded = kv::at_level(kv::kFeatureLevel, older);
   const auto command = kv::decode_command(bytes);
   if (!command) return;
   apply_twice(bytes, older);
@@ -117,8 +115,9 @@ void evaluate(const Bytes& bytes) {
   const auto* transaction = command ? std::get_if<kv::Transaction>(&command->body) : nullptr;
   if (transaction == nullptr || !kv::only_reads(*transaction)) return;
   const kv::CommandResult result = small_store().evaluate(*transaction, {});
-  ANCHOR_ASSERT(result == at_newest_level(small_store()).apply(*transaction));
-  const bool valid_at_etcd_level = kv::fault_in(*transaction, /*extended=*/true).empty();
+  ANCHOR_ASSERT(result == kv::at_level(kv::kFeatureLevel, small_store()).apply(*transaction));
+  const bool valid_at_etcd_level =
+      kv::fault_in(*transaction, kv::level_of(kv::Capability::kExtendedCommands)).empty();
   ANCHOR_ASSERT(!valid_at_etcd_level ||
                 result == kv::at_etcd_level(small_store()).apply(*transaction));
 }
@@ -138,11 +137,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   apply_twice(bytes, kv::Store());
   apply_twice(bytes, small_store());
   apply_twice(bytes, kv::at_etcd_level(small_store()));
-  apply_twice(bytes, at_newest_level(small_store()));
+  apply_twice(bytes, kv::at_level(kv::kFeatureLevel, small_store()));
   evaluate(bytes);
   apply_with_users(bytes);
   static const kv::Store large = kv::at_etcd_level(large_store());
   answer_is_bounded(bytes, large);
-  answer_is_bounded(bytes, at_newest_level(large));
+  static const kv::Store newest = kv::at_level(kv::kFeatureLevel, large);
+  answer_is_bounded(bytes, newest);
   return 0;
 }

@@ -3,10 +3,11 @@
 // response must be a valid message, and the same in both forms.
 
 #include "core/base/assert.h"
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "server/access/credentials.h"
-#include "server/etcd/etcd_probes.h"
-#include "server/etcd/etcd_transactions.h"
+#include "server/etcd/handlers/etcd_probes.h"
+#include "server/etcd/messages/etcd_transactions.h"
+#include "server/etcd/service/etcd_methods.h"
 
 namespace anchor::etcd {
 namespace {

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/kv/command.h"
-#include "core/kv/lease_query.h"
+#include "core/kv/commands/command.h"
+#include "core/kv/commands/lease_query.h"
 #include "core/raft/raft.h"
 #include "fuzz/decisions.h"
 #include "tests/core/kv/sample_users.h"

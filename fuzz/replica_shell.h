@@ -11,8 +11,8 @@
 #include "core/base/assert.h"
 #include "core/replica/replica.h"
 #include "fuzz/decisions.h"
-#include "fuzz/newest_level.h"
 #include "fuzz/peers.h"
+#include "tests/core/kv/sample_users.h"
 
 namespace anchor::fuzz {
 
@@ -43,7 +43,7 @@ inline kv::Store first_store(ByteView input) {
   const Bytes large = Bytes::copy_of(std::string(70'000, 'v'));
   store.apply(kv::by(kv::kAdmin, kv::Put{"large", large, kv::Always{}}));
   if (input.size() % 4 == 1) return kv::at_etcd_level(std::move(store));
-  return at_newest_level(std::move(store));
+  return kv::at_level(kv::kFeatureLevel, std::move(store));
 }
 
 // Small limits, so that the fuzzer reaches them.

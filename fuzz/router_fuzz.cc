@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "core/kv/command.h"
-#include "core/kv/lease_query.h"
-#include "core/kv/limits.h"
+#include "core/kv/commands/command.h"
+#include "core/kv/commands/lease_query.h"
+#include "core/kv/types/limits.h"
 #include "core/replica/locks.h"
 #include "fuzz/decisions.h"
 #include "fuzz/round_trip.h"
@@ -140,7 +140,8 @@ void check_accepted(const ReplicaRequest& request, std::string_view target) {
   } else if (const auto* erase = std::get_if<kv::Delete>(&command.body)) {
     check_key(erase->key, target);
   } else if (const auto* transaction = std::get_if<kv::Transaction>(&command.body)) {
-    ANCHOR_ASSERT(kv::fault_in(*transaction, true).empty());
+    ANCHOR_ASSERT(
+        kv::fault_in(*transaction, kv::level_of(kv::Capability::kExtendedCommands)).empty());
   }
   ANCHOR_ASSERT(!kv::only_leaders_propose(command.body));
 }

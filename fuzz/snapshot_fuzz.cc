@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "fuzz/round_trip.h"
 
 namespace anchor::fuzz {

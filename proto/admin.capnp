@@ -1,5 +1,5 @@
 @0xd6b8f0a3c25e7194;
-# Requests to the leader that change the cluster, and its answers; see core/raft/admin.h.
+# Requests to the leader that change the cluster, and its answers; see core/raft/types/admin.h.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("anchor::proto");

@@ -302,7 +302,7 @@ struct OperationResult {
   }
 }
 
-# --- Access control; see core/base/caller.h and core/kv/access.h ---
+# --- Access control; see core/base/caller.h and core/kv/users/access.h ---
 
 struct Caller {
   user @0 :UInt64;

@@ -1,5 +1,5 @@
 @0xe67d8d470372a07f;
-# Messages between servers. core/raft/message.h describes their fields.
+# Messages between servers. core/raft/types/message.h describes their fields.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("anchor::proto");
@@ -37,7 +37,7 @@ struct Message {
       commitIndex @15 :UInt64;
       round @16 :UInt64;
       entries @17 :List(Record.Entry);
-      # See Dating in core/raft/message.h. The echo is by the receiver's clock, the age by the
+      # See Dating in core/raft/types/message.h. The echo is by the receiver's clock, the age by the
       # sender's. If the echo is zero, all three are absent.
       datingBoot @52 :UInt64;
       datingEchoUs @53 :UInt64;

@@ -13,8 +13,8 @@ struct Hello {
   boot @4 :UInt64;
   # The address for connections from other servers, "host:port".
   address @5 :Text;
-  # The state at the start of the process (ServerStart in core/raft/member_records.h). Zero if the
-  # server's version does not send it.
+  # The state at the start of the process (ServerStart in core/raft/types/message.h). Zero if
+  # the server's version does not send it.
   startNumber @6 :UInt64;
   startTerm @7 :UInt64;
   startIndex @8 :UInt64;

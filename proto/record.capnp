@@ -63,7 +63,7 @@ struct Membership {
   configuration @1 :Configuration;
 }
 
-# The term and index that a member is known to have reached (core/raft/member_records.h).
+# The term and index that a member is known to have reached (core/raft/upkeep/member_records.h).
 struct MemberRecord {
   id @0 :Text;
   incarnation @1 :UInt64;

@@ -9,7 +9,7 @@ pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 add_subdirectory(console)
 
 # A batch of its own, so that only these files read protobuf's headers.
-file(GLOB sources CONFIGURE_DEPENDS etcd/*.cc)
+file(GLOB sources CONFIGURE_DEPENDS etcd/*/*.cc)
 add_library(anchor_etcd OBJECT ${sources})
 target_link_libraries(anchor_etcd
   PUBLIC anchor_proto_etcd PRIVATE anchor_io PkgConfig::PROMETHEUS anchor_warnings)
@@ -17,7 +17,7 @@ anchor_compile_together(anchor_etcd)
 
 # A library with everything except main(), which the program and its tests link.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
-list(FILTER sources EXCLUDE REGEX "/main\\.cc$|/server/etcd/[^/]*$")
+list(FILTER sources EXCLUDE REGEX "/main\\.cc$|/server/etcd/[^/]*/[^/]*$")
 add_library(anchor_server STATIC ${sources})
 target_link_libraries(anchor_server
   PUBLIC anchor_io nlohmann_json::nlohmann_json PkgConfig::PROMETHEUS

@@ -277,11 +277,16 @@ void Server::become_founder(FoundCluster beginning) {
   phase.founder->start();
 }
 
+// A certificate for a host does not prove an id. And an etcd never adds itself, so its users do
+// not expect that of a wrong --initial-cluster.
+bool Server::is_placed_by_operator() const {
+  return certificates_.names_only_host() || !options_.advertise_peer_urls.empty();
+}
+
 void Server::become_joiner(JoinCluster beginning) {
   log_.info("asking to join the cluster of --peers");
-  // An etcd never adds itself, so its users do not expect that of a wrong --initial-cluster.
   std::get<raft::AddServer>(beginning.options.request.request).only_if_added =
-      certificates_.names_only_host() || !options_.advertise_peer_urls.empty();
+      is_placed_by_operator();
   const auto rejected = [this](const std::string& why) {
     exit_with(log_, kExitIdentity,
               why + ": run 'anchorctl member remove " + id_ + "', then start this server again");
@@ -350,8 +355,8 @@ Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
   if (const auto warning = lone_server_warning(options_, member.raft().configuration())) {
     log_.warn(*warning);
   }
-  phase.addresses = std::make_unique<AddressChange>(
-      loop_.get(), options_, certificates_.names_only_host(), member, admission_, transport_, log_);
+  phase.addresses = std::make_unique<AddressChange>(loop_.get(), options_, is_placed_by_operator(),
+                                                    member, admission_, transport_, log_);
   return phase;
 }
 

@@ -80,6 +80,8 @@ class Server {
 
   // --- Phases ---
   void become_founder(FoundCluster beginning);
+  // Returns whether only an operator may add this server to a cluster, or change its address.
+  bool is_placed_by_operator() const;
   void become_joiner(JoinCluster beginning);
   void become_repairer(RepairMember beginning);
   AsMember& become_member(io::OpenedLogStore opened);

@@ -97,13 +97,19 @@ Result<Replay> Replay::begin(std::shared_ptr<const Archive> archive, raft::Clust
                              const Span& span, const SnapshotObject& snapshot) {
   auto loaded = read_snapshot_with<storage::SnapshotReader>(*archive, cluster_id, snapshot);
   if (!loaded) return std::unexpected(loaded.error());
-  Replay replay(std::move(archive), *std::move(loaded));
-  replay.origin_ = snapshot;
-  replay.segments_ = span.segments;
-  replay.time_ = {0, snapshot.time_ms};
-  if (replay.store_.settings().has(kv::Capability::kLoggedTime))
-    replay.undated_until_ms_ = snapshot.time_ms / 1000 * 1000 + 1000;
-  return replay;
+  return Replay(std::move(archive), *std::move(loaded), span, snapshot);
+}
+
+Replay::Replay(std::shared_ptr<const Archive> archive, storage::Snapshot loaded, const Span& span,
+               SnapshotObject origin)
+    : archive_(std::move(archive)),
+      meta_(std::move(loaded.meta)),
+      store_(std::move(loaded.store)),
+      origin_(std::move(origin)),
+      time_{0, origin_.time_ms},
+      segments_(span.segments) {
+  if (store_.settings().has(kv::Capability::kLoggedTime))
+    undated_until_ms_ = origin_.time_ms / 1000 * 1000 + 1000;
 }
 
 Result<const DatedEntry*> Replay::next_entry() {

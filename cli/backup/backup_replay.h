@@ -9,7 +9,7 @@
 
 #include "cli/backup/catalog.h"
 #include "cli/backup/segment.h"
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "core/storage/snapshot_codec.h"
 
 namespace anchor::cli::backup {
@@ -72,10 +72,8 @@ class Replay {
   bool has_wrong_data() const { return has_wrong_data_; }
 
  private:
-  Replay(std::shared_ptr<const Archive> archive, storage::Snapshot snapshot)
-      : archive_(std::move(archive)),
-        meta_(std::move(snapshot.meta)),
-        store_(std::move(snapshot.store)) {}
+  Replay(std::shared_ptr<const Archive> archive, storage::Snapshot loaded, const Span& span,
+         SnapshotObject origin);
 
   // Returns null at the end of the span.
   Result<const DatedEntry*> next_entry();

@@ -7,7 +7,7 @@
 
 #include "cli/backup/typed_time.h"
 #include "core/base/text.h"
-#include "core/raft/successor.h"
+#include "core/raft/types/successor.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -110,7 +110,7 @@ Result<void> SourceFlags::check_without_backup(const std::vector<Point>& points)
 
 bool names_backup(const std::string& url) {
   std::error_code missing;
-  if (url.contains("://") || url.starts_with("s3:")) return true;
+  if (url.contains("://") || has_s3_scheme(url)) return true;
   for (std::filesystem::directory_iterator at(url, missing), end; !missing && at != end;
        at.increment(missing)) {
     if (parse_cluster_id(at->path().filename().string())) return true;

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/arguments.h"
 #include "cli/backup/backup_replay.h"
-#include "cli/output.h"
+#include "cli/command/arguments.h"
+#include "cli/command/output.h"
 
 namespace anchor::cli::backup {
 

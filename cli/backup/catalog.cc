@@ -191,6 +191,7 @@ Result<Catalog> read_catalog(ObjectStore& store, raft::ClusterId cluster_id) {
 
 Result<Catalog> read_recent_catalog(ObjectStore& store, raft::ClusterId cluster_id) {
   const std::string folder = cluster_folder(cluster_id);
+  // The catalog cannot reuse this listing: it must list the snapshots after the log.
   const auto snapshots = list_objects<SnapshotObject>(store, folder + kSnapshotFolder);
   if (!snapshots) return std::unexpected(snapshots.error());
   const std::uint64_t index = snapshots->empty() ? 0 : snapshots->back().index;

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cli/data/text_input.h"
+#include "cli/files/text_input.h"
 #include "core/base/text.h"
 #include "io/storage/file.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "cli/backup/object_store.h"
+#include "cli/object_store/object_store.h"
 
 // Snapshots and segments are stored as one frame of zstd with its checksum. With a key, that is
 // encrypted with libsodium's secret stream, which also binds it to the object's name.

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/backup/object_store.h"
-#include "core/raft/raft_types.h"
+#include "cli/object_store/object_store.h"
+#include "core/raft/types/raft_types.h"
 
 // The objects of a backup. Their names hold all that is needed to choose among them, so a listing
 // describes a backup (docs/reference/data-format.md). Times are Unix times by the agent's clock.

@@ -7,7 +7,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
-#include "core/raft/raft_types.h"
+#include "core/raft/types/raft_types.h"
 
 // The content of a segment is a sequence of batches, each with the records of one answer to
 // GET /backup/log.

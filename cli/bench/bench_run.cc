@@ -13,7 +13,7 @@
 
 #include "cli/bench/bench_connection.h"
 #include "cli/bench/bench_workload.h"
-#include "cli/connection_options.h"
+#include "cli/command/connection_options.h"
 #include "cli/http/host_names.h"
 #include "cli/http/verdict.h"
 #include "core/base/assert.h"

@@ -8,8 +8,8 @@
 
 #include "cli/bench/bench_workload.h"
 #include "cli/bench/latency_histogram.h"
-#include "cli/context.h"
-#include "cli/output.h"
+#include "cli/command/context.h"
+#include "cli/command/output.h"
 
 namespace anchor::cli {
 

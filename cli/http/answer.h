@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
-#include "cli/failure.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
+#include "cli/process/failure.h"
 #include "io/text/json_fields.h"
 
 namespace anchor::cli {

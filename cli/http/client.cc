@@ -43,7 +43,7 @@ bool was_decided(const Reply& reply) {
 // this machine was suspended, or belong to another user.
 bool refuses_session(const Failure& failure) {
   return failure.server_code == "session_expired" || failure.server_code == "session_order" ||
-         (failure.code == ExitCode::kDenied && failure.cause.contains("does not own"));
+         failure.not_owner;
 }
 
 }  // namespace
@@ -59,6 +59,7 @@ struct Client::Tries {
   std::optional<Failure> unknown{};
   std::optional<Duration> pause{};
   bool awaits_lookup = false;
+  bool unresolved = false;
 
   Duration left() const {
     return std::max(std::chrono::duration_cast<Duration>(deadline - Clock::now()), Duration(1));
@@ -111,7 +112,7 @@ Reply Client::send_until(HttpRequestOut request, Clock::time_point deadline) {
   while (true) {
     tries.unreached.clear();
     tries.pause.reset();
-    tries.awaits_lookup = false;
+    tries.awaits_lookup = tries.unresolved = false;
     if (auto settled = try_all(request, tries)) return std::move(*settled);
     const Duration pause = tries.pause.value_or(kPauseBetweenRounds);
     if (tries.unknown) {
@@ -119,7 +120,7 @@ Reply Client::send_until(HttpRequestOut request, Clock::time_point deadline) {
       if (pause > tries.left()) return std::unexpected(std::move(*tries.unknown));
     } else if (!tries.refused) {
       if (tries.awaits_lookup && pause < tries.left()) continue;
-      return std::unexpected(unreachable(tries.unreached, tries.tls_hint));
+      return std::unexpected(unreachable(tries.unreached, tries.tls_hint, tries.unresolved));
     } else if (!tries.pause || pause + least_for(request, options_.timeout) > tries.left()) {
       return std::unexpected(std::move(*tries.refused));
     }
@@ -149,6 +150,7 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
     }
     auto answer = exchange(sender_, endpoint, attempt, timeouts);
     tries.awaits_lookup |= !answer && answer.error().awaits_lookup;
+    tries.unresolved |= !answer && answer.error().unresolved;
     Verdict verdict = judge(endpoint, request, std::move(answer));
     if (auto* reply = std::get_if<HttpReplyIn>(&verdict)) {
       move_to_front(endpoint);

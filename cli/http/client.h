@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "cli/failure.h"
 #include "cli/http/http_exchange.h"
 #include "cli/http/kept_sessions.h"
 #include "cli/http/verdict.h"
+#include "cli/process/failure.h"
 
 namespace anchor::cli {
 

@@ -307,7 +307,7 @@ std::optional<NoReply> handshake_problem(CURLcode result, const std::string& det
 
 // Returns the failure for a name that has no addresses. Requires: it has none.
 NoReply unresolved(const std::string& host, const std::optional<Result<io::IpAddresses>>& found) {
-  return {.cause = host_names().trouble(host), .awaits_lookup = !found};
+  return {.cause = host_names().trouble(host), .awaits_lookup = !found, .unresolved = true};
 }
 
 // Returns the timeouts that are left of those that began at this time.
@@ -384,7 +384,8 @@ std::expected<HttpReplyIn, NoReply> HttpTransfer::finish(CURLcode result) {
     const std::string dns = host_name && sends == 0 ? host_names().trouble(*host_name) : "";
     return std::unexpected(NoReply{
         .cause = system_cause(*this, result).value_or(cause) + (dns.empty() ? "" : "; " + dns),
-        .maybe_sent = maybe_sent(curl)});
+        .maybe_sent = maybe_sent(curl),
+        .unresolved = !dns.empty()});
   }
   reply.status = status_of(curl);
   reply.resent = sends > 1;

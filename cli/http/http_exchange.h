@@ -93,6 +93,7 @@ struct NoReply {
   std::string tls_hint{};
   // The name server has not answered yet. The lookup goes on, so a later attempt may succeed.
   bool awaits_lookup = false;
+  bool unresolved = false;  // the last lookup of the server's name has found no address
 };
 
 // Returns the problem if this is the reply of a TLS port to a plain request.

@@ -17,6 +17,7 @@ constexpr Duration kLongestPause = 1s;
 struct ServerError {
   std::string message{};
   std::string code{};
+  std::string kind{};
   std::string outcome{};
   std::string leader{};
   std::optional<Duration> retry_after{};
@@ -41,6 +42,7 @@ ServerError parse_error(const HttpReplyIn& reply) {
   }
   take_text(json, "error", error.message);
   take_text(json, "code", error.code);
+  take_text(json, "kind", error.kind);
   take_text(json, "outcome", error.outcome);
   const auto leader = json.find("leader");
   if (leader != json.end() && leader->is_object()) {
@@ -211,6 +213,9 @@ std::optional<Failure> denial_in(const std::string& endpoint, const HttpReplyIn&
   if (error.code == "unauthenticated") {
     denial.hint = "give valid credentials with ANCHOR_TOKEN, --user, or --tls-cert and --tls-key";
   } else if (error.code == "forbidden") {
+    // Released servers send no kind.
+    denial.not_owner =
+        error.kind.empty() ? error.message.contains("does not own") : error.kind == "not_owner";
     denial.hint =
         "'anchorctl auth status' shows your user and roles; root can change them with 'anchorctl "
         "user set' and 'anchorctl role set'";
@@ -228,9 +233,9 @@ std::string status_problem(const HttpReplyIn& reply) {
                                                    : error.message;
 }
 
-Failure unreachable(const std::string& cause, const std::string& tls_hint) {
+Failure unreachable(const std::string& cause, const std::string& tls_hint, bool unresolved) {
   if (!tls_hint.empty()) return {ExitCode::kUnreachable, cause, tls_hint};
-  if (cause.contains("(DNS)"))
+  if (unresolved)
     return {ExitCode::kUnreachable, cause, "check the name, and this machine's name servers"};
   return {ExitCode::kUnreachable, cause,
           "is a node running there? Set its HTTP address with --endpoints or ANCHOR_ENDPOINTS"};
@@ -244,7 +249,8 @@ Verdict judge(const std::string& endpoint, const HttpRequestOut& request,
       return TryOn{.failure = unknown_outcome(request, cause), .maybe_applied = true};
     }
     const std::string& tls_hint = answer.error().tls_hint;
-    return TryOn{.failure = unreachable(cause, tls_hint), .tls_hint = tls_hint};
+    return TryOn{.failure = unreachable(cause, tls_hint, answer.error().unresolved),
+                 .tls_hint = tls_hint};
   }
   if (answer->status / 100 == 2) return std::move(*answer);
   // A denial settles no earlier attempt, because the right may have been revoked since then.

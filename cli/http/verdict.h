@@ -5,8 +5,8 @@
 #include <string>
 #include <variant>
 
-#include "cli/failure.h"
 #include "cli/http/http_exchange.h"
+#include "cli/process/failure.h"
 
 namespace anchor::cli {
 
@@ -42,8 +42,9 @@ Verdict judge(const std::string& endpoint, const HttpRequestOut& request,
 // Returns the reply or, if the request is not sent again, the failure to report.
 std::expected<HttpReplyIn, Failure> reply_or_failure(Verdict verdict);
 
-// Returns the failure for when no node was reached.
-Failure unreachable(const std::string& cause, const std::string& tls_hint = "");
+// Returns the failure for when no node was reached. The parameters are as in NoReply.
+Failure unreachable(const std::string& cause, const std::string& tls_hint = "",
+                    bool unresolved = false);
 
 // Returns the failure if the reply refuses the credentials, or reports a missing right.
 std::optional<Failure> denial_in(const std::string& endpoint, const HttpReplyIn& reply);

@@ -14,17 +14,19 @@ find_package(Threads REQUIRED)
 add_library(anchor_client_api OBJECT
   conversions.cc create.cc keys.cc leases.cc locks.cc transactions.cc watches.cc)
 
-# The sources shared with anchorctl. They may use no other libraries than those above.
-file(GLOB http CONFIGURE_DEPENDS ${root}/cli/http/*.cc)
-add_library(anchor_client STATIC $<TARGET_OBJECTS:anchor_client_api> ${http}
-  ${root}/cli/process/boot_clock.cc
-  ${root}/core/base/assert.cc
-  ${root}/core/base/text.cc
-  ${root}/io/net/host_port.cc
-  ${root}/io/net/name_cache.cc
-  ${root}/io/http/http_message.cc
-  ${root}/io/http/percent_encoding.cc
-  ${root}/io/text/json_fields.cc)
+# Each folder declares a target with what it shares. The targets carry sources and not objects, so
+# that the library is one position-independent archive, and the programs keep their own options.
+function(anchor_client_part target)
+  list(TRANSFORM ARGN PREPEND ${CMAKE_CURRENT_LIST_DIR}/)
+  add_library(${target} INTERFACE)
+  target_sources(${target} INTERFACE ${ARGN})
+  target_link_libraries(anchor_client PRIVATE $<BUILD_INTERFACE:${target}>)
+endfunction()
+
+add_library(anchor_client STATIC $<TARGET_OBJECTS:anchor_client_api>)
+foreach(folder cli/http cli/process core io)
+  include(${root}/${folder}/client_part.cmake)
+endforeach()
 add_library(anchor::client ALIAS anchor_client)
 
 foreach(target anchor_client_api anchor_client)

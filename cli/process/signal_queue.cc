@@ -9,10 +9,10 @@
 
 namespace anchor::cli {
 
-sigset_t ending_signals() {
+sigset_t signal_set(std::span<const int> numbers) {
   sigset_t signals;
   sigemptyset(&signals);
-  for (const int number : kEndingSignals) sigaddset(&signals, number);
+  for (const int number : numbers) sigaddset(&signals, number);
   return signals;
 }
 
@@ -35,9 +35,10 @@ bool ends_by_default(int signal) {
   return std::ranges::find(kOthers, signal) == kOthers.end();
 }
 
-SignalQueue::SignalQueue(sigset_t signals) : signals_(signals), descriptor_(-1) {
+SignalQueue::SignalQueue(sigset_t signals, bool loses_none)
+    : signals_(signals), descriptor_(-1), loses_none_(loses_none) {
   for (int number = 1; number <= SIGRTMAX; ++number) {
-    if (is_ignored(number)) sigdelset(&signals_, number);
+    if (!loses_none && is_ignored(number)) sigdelset(&signals_, number);
   }
   pthread_sigmask(SIG_BLOCK, &signals_, &before_);
   descriptor_ = Descriptor(::signalfd(-1, &signals_, SFD_CLOEXEC));
@@ -47,7 +48,7 @@ SignalQueue::SignalQueue(sigset_t signals) : signals_(signals), descriptor_(-1) 
 SignalQueue::~SignalQueue() {
   // Drop signals that are still queued: they were meant for work that has ended.
   constexpr timespec kNow{};
-  while (::sigtimedwait(&signals_, nullptr, &kNow) > 0) {
+  while (!loses_none_ && ::sigtimedwait(&signals_, nullptr, &kNow) > 0) {
   }
   pthread_sigmask(SIG_SETMASK, &before_, nullptr);
 }
@@ -59,11 +60,15 @@ signalfd_siginfo SignalQueue::next() const {
   return info;
 }
 
-std::optional<int> SignalQueue::ending_signal() const {
+std::optional<int> SignalQueue::try_next() const {
   pollfd event{.fd = descriptor(), .events = POLLIN, .revents = 0};
-  while (::poll(&event, 1, 0) > 0) {
-    const int number = static_cast<int>(next().ssi_signo);
-    if (ends_by_default(number)) return number;
+  if (::poll(&event, 1, 0) <= 0) return std::nullopt;
+  return static_cast<int>(next().ssi_signo);
+}
+
+std::optional<int> SignalQueue::ending_signal() const {
+  while (auto number = try_next()) {
+    if (ends_by_default(*number)) return number;
   }
   return std::nullopt;
 }

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "cli/output.h"
+#include "cli/command/output.h"
 #include "cli/top/panels.h"
 #include "core/base/text.h"
 #include "io/monitor/diagnosis.h"

@@ -1,6 +1,6 @@
 #include <array>
 
-#include "cli/output.h"
+#include "cli/command/output.h"
 #include "cli/top/page.h"
 #include "cli/top/panels.h"
 #include "core/base/text.h"

@@ -7,9 +7,9 @@
 #include <span>
 #include <string>
 
-#include "cli/context.h"
+#include "cli/command/context.h"
+#include "cli/command/output.h"
 #include "cli/http/http_exchange.h"
-#include "cli/output.h"
 #include "cli/top/top_model.h"
 
 namespace anchor::cli::top {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/output.h"
+#include "cli/command/output.h"
 #include "cli/top/layout.h"
 #include "cli/top/page.h"
 #include "cli/top/panels.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cli/output.h"
+#include "cli/command/output.h"
 #include "cli/top/panels.h"
 #include "cli/top/poller.h"
 #include "cli/top/render.h"

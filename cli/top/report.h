@@ -2,8 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cli/context.h"
-#include "cli/exit_code.h"
+#include "cli/command/context.h"
+#include "cli/process/failure.h"
 #include "cli/top/top_model.h"
 
 namespace anchor::cli::top {

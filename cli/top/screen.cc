@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <sys/prctl.h>
-#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include <array>
@@ -14,12 +13,12 @@
 #include <utility>
 #include <vector>
 
-#include "cli/connection_options.h"
+#include "cli/command/connection_options.h"
 #include "cli/process/child_process.h"
+#include "cli/process/signal_queue.h"
 #include "cli/top/keys.h"
 #include "cli/top/poller.h"
 #include "cli/top/render.h"
-#include "core/base/assert.h"
 #include "io/storage/file.h"
 
 namespace anchor::cli::top {
@@ -87,50 +86,8 @@ int Child::exit_code() {
   return code;
 }
 
-// While this object exists, signals that end or stop the program or report terminal changes are
-// queued to be read, instead of interrupting it. The death of the parent process is reported as
-// SIGHUP.
-class Signals {
- public:
-  Signals();
-  ~Signals();
-  Signals(const Signals&) = delete;
-  Signals& operator=(const Signals&) = delete;
-
-  // Readable when a signal is queued.
-  int descriptor() const { return descriptor_; }
-  // Returns the next queued signal; nullopt if there is none.
-  std::optional<int> read() const;
-
- private:
-  sigset_t before_{};
-  int descriptor_ = -1;
-};
-
-Signals::Signals() {
-  sigset_t taken;
-  sigemptyset(&taken);
-  for (const int signal : {SIGHUP, SIGINT, SIGTERM, SIGQUIT, SIGTSTP, SIGCONT, SIGWINCH}) {
-    sigaddset(&taken, signal);
-  }
-  ::pthread_sigmask(SIG_BLOCK, &taken, &before_);
-  descriptor_ = ::signalfd(-1, &taken, SFD_NONBLOCK | SFD_CLOEXEC);
-  ANCHOR_ASSERT(descriptor_ >= 0);
-  ::prctl(PR_SET_PDEATHSIG, SIGHUP);
-}
-
-Signals::~Signals() {
-  ::prctl(PR_SET_PDEATHSIG, 0);
-  ::close(descriptor_);
-  ::pthread_sigmask(SIG_SETMASK, &before_, nullptr);
-}
-
-std::optional<int> Signals::read() const {
-  signalfd_siginfo signal{};
-  if (::read(descriptor_, &signal, sizeof(signal)) != sizeof(signal)) return std::nullopt;
-  return static_cast<int>(signal.ssi_signo);
-}
-
+// The signals that end or stop the program, or report changes of the terminal.
+constexpr std::array kScreenSignals{SIGHUP, SIGINT, SIGTERM, SIGQUIT, SIGTSTP, SIGCONT, SIGWINCH};
 // Redraw at least this often, so that the clock continues even with a long interval.
 constexpr Duration kLongestPause = 1s;
 // Replies of one round are drawn together, unless one of them takes longer than this.
@@ -142,7 +99,11 @@ class Screen {
       : model_(model),
         terminal_(terminal),
         variables_(child_variables(options)),
-        poller_(options, model) {}
+        poller_(options, model) {
+    // The death of the parent process ends the program as a hangup does.
+    ::prctl(PR_SET_PDEATHSIG, SIGHUP);
+  }
+  ~Screen() { ::prctl(PR_SET_PDEATHSIG, 0); }
 
   std::expected<ExitCode, Failure> run() {
     while (!ended_) {
@@ -179,7 +140,7 @@ class Screen {
   }
 
   void take_signals() {
-    while (const auto signal = signals_.read()) {
+    while (const auto signal = signals_.try_next()) {
       changed_ = true;
       switch (*signal) {
         case SIGWINCH:
@@ -261,7 +222,7 @@ class Screen {
   Model& model_;
   Terminal& terminal_;
   const Variables variables_;  // for commands
-  Signals signals_;
+  const SignalQueue signals_{signal_set(kScreenSignals), /*loses_none=*/true};
   Poller poller_;
   std::optional<Child> child_{};
   std::optional<ExitCode> ended_{};

@@ -2,9 +2,9 @@
 
 #include <expected>
 
-#include "cli/context.h"
-#include "cli/exit_code.h"
-#include "cli/output.h"
+#include "cli/command/context.h"
+#include "cli/command/output.h"
+#include "cli/process/failure.h"
 #include "cli/top/terminal.h"
 #include "cli/top/top_model.h"
 

@@ -6,10 +6,10 @@
 #include <optional>
 #include <string>
 
+#include "cli/command/output.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
-#include "cli/output.h"
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 
 // The keys at one revision, from a cluster or from a store, and how two such sets differ.
 namespace anchor::cli::undo {

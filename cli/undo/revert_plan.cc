@@ -1,6 +1,5 @@
 #include "cli/undo/revert_plan.h"
 
-#include <sstream>
 #include <utility>
 
 #include "cli/http/key_calls.h"
@@ -18,10 +17,7 @@ constexpr std::size_t kBatchBytes = (2 << 20) - 1024;
 bool is_lock(const std::optional<Version>& version) {
   if (!version || version->lease == 0) return false;
   const std::int64_t id = kv::etcd_id_of(kv::LeaseId(version->lease));
-  const auto bits = static_cast<std::uint64_t>(id);
-  std::ostringstream ending;
-  ending << (id < 0 ? "/-" : "/") << std::hex << (id < 0 ? -bits : bits);
-  return Locks::name_of(version->key) || version->key.ends_with(ending.view());
+  return Locks::name_of(version->key) || version->key.ends_with(kv::key_in_queue("", id));
 }
 
 Failure changed_meanwhile() {

@@ -25,10 +25,10 @@ class RevertPlan {
   };
 
   // `client` must outlive this object. `deletes`: newer keys are deleted.
-  RevertPlan(Client& client, bool deletes) : client_(client), deletes_(deletes) {}
+  // `skips_leased`: the past is that of an unrelated cluster, whose lease ids mean other leases.
+  RevertPlan(Client& client, bool deletes, bool skips_leased)
+      : client_(client), deletes_(deletes), skips_leased_(skips_leased) {}
 
-  // Call first if the past is that of an unrelated cluster, whose lease ids mean other leases.
-  void skip_leased_keys() { skips_leased_ = true; }
   // Adds the write from the present (`before`) to the past (`after`), unless the key is skipped.
   std::expected<Skip, Failure> add(const Difference& difference);
   std::size_t size() const { return size_; }
@@ -53,7 +53,7 @@ class RevertPlan {
 
   Client& client_;
   const bool deletes_;
-  bool skips_leased_ = false;
+  const bool skips_leased_;
   std::map<std::uint64_t, Skip> leases_{{0, Skip::kNone}};
   std::vector<Batch> batches_;
   std::size_t size_ = 0;

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/command/output.h"
 #include "cli/http/answer.h"
-#include "cli/output.h"
 
 // What the verbs auth, user and role share.
 namespace anchor::cli {

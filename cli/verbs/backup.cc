@@ -2,15 +2,15 @@
 #include <future>
 #include <utility>
 
-#include "cli/backup/agent/agent.h"
-#include "cli/backup/agent/agent_metrics.h"
+#include "cli/agent/agent.h"
+#include "cli/agent/agent_metrics.h"
 #include "cli/backup/backup_source.h"
 #include "cli/backup/backup_verification.h"
 #include "cli/backup/typed_time.h"
-#include "cli/data/new_cluster.h"
-#include "cli/data/new_directory.h"
+#include "cli/files/new_directory.h"
 #include "cli/http/answer.h"
 #include "cli/process/signal_queue.h"
+#include "cli/snapshot/new_cluster.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "io/monitor/format.h"

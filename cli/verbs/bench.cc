@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "cli/bench/bench_run.h"
-#include "cli/output.h"
+#include "cli/command/output.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 

@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
-#include "cli/command_line.h"
-#include "cli/connection_options.h"
+#include "cli/command/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
+#include "cli/verbs/command_line.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"

@@ -19,7 +19,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/connection_options.h"
+#include "cli/command/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/endpoint.h"
 #include "cli/process/child_process.h"

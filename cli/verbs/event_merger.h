@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "cli/output.h"
+#include "cli/command/output.h"
 #include "core/base/time.h"
 
 namespace anchor::cli {

@@ -1,22 +1,56 @@
 #include <filesystem>
 #include <map>
 #include <set>
+#include <string>
+#include <utility>
 
 #include "cli/backup/backup_source.h"
-#include "cli/data/backup_file.h"
-#include "cli/data/etcd_export.h"
-#include "cli/data/key_files.h"
-#include "cli/data/new_directory.h"
-#include "cli/data/sink.h"
-#include "cli/data/text_formats.h"
+#include "cli/files/new_directory.h"
+#include "cli/files/sink.h"
+#include "cli/formats/key_files.h"
+#include "cli/formats/text_formats.h"
+#include "cli/snapshot/backup_download.h"
+#include "cli/snapshot/backup_file.h"
 #include "cli/verbs/key_list.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
+#include "io/etcd/etcd_rights.h"
+#include "io/etcd/etcd_snapshot.h"
 #include "io/storage/file.h"
 #include "io/storage/offline_directory.h"
 
 namespace anchor::cli {
 namespace {
+
+// Downloads a backup into memory.
+std::expected<storage::Snapshot, Failure> download_state(const Context& context) {
+  storage::SnapshotReader reader;
+  Sink sink([&reader](std::string_view bytes) { return reader.take(as_bytes(bytes)); });
+  const auto downloaded = download_backup(sink, context);
+  if (!downloaded) return std::unexpected(downloaded.error());
+  auto state = reader.finish();
+  if (!state) return std::unexpected(Failure{ExitCode::kFailed, state.error().message});
+  return *std::move(state);
+}
+
+// Writes the state as a snapshot of etcd, and warns of users that cannot log in there.
+std::expected<void, Failure> export_for_etcd(storage::Snapshot state, Sink& sink,
+                                             const Context& context) {
+  const std::string warning = io::etcd_password_warning(state.store.access());
+  io::EtcdSnapshotWriter writer(state.meta, std::move(state.store));
+  const std::uint64_t all_bytes = writer.remaining_bytes();
+  ProgressBar bar(context);
+  Result<void> written;
+  for (std::string piece = writer.next(); written && !piece.empty(); piece = writer.next()) {
+    written = sink.append(piece);
+    bar.draw_bytes("export", all_bytes - writer.remaining_bytes(), all_bytes);
+  }
+  bar.erase();
+  if (written) written = sink.finish();
+  if (!written) return std::unexpected(unwritable(written.error()));
+  if (!warning.empty()) print_warning(warning, context);
+  return {};
+}
 
 using Exported = std::expected<void, Failure>;
 // Receives each key in ascending order, and the number of all keys.

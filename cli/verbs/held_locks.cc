@@ -3,8 +3,8 @@
 #include <map>
 #include <utility>
 
+#include "cli/command/input.h"
 #include "cli/http/answer.h"
-#include "cli/input.h"
 #include "cli/verbs/key_list.h"
 #include "core/replica/locks.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/context.h"
+#include "cli/command/context.h"
 #include "cli/http/client.h"
 
 namespace anchor::cli {

@@ -3,11 +3,11 @@
 #include <optional>
 #include <sstream>
 
-#include "cli/data/import_sources.h"
-#include "cli/data/new_cluster.h"
-#include "cli/data/new_directory.h"
-#include "cli/data/upload.h"
+#include "cli/files/new_directory.h"
+#include "cli/formats/import_sources.h"
 #include "cli/http/answer.h"
+#include "cli/snapshot/new_cluster.h"
+#include "cli/verbs/upload.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "io/etcd/etcd_rights.h"
@@ -74,7 +74,7 @@ class ImportVerb final : public Verb {
         .words("paths", "FILE|DIR|-", "the sources, which are only read; -: standard input",
                sources_.paths)
         .required();
-    arguments.choice("--format", "jsonl|csv|dir|consul|anchor-go|hashicorp|etcd|etcd-json",
+    arguments.choice("--format", kImportFormats,
                      "the sources' format (default: recognised from the content)", sources_.format);
     arguments.text("--strip", "PREFIX", "import only the keys with this prefix, and remove it",
                    renaming_.strip);

@@ -5,12 +5,12 @@
 #include <optional>
 #include <string>
 
-#include "cli/arguments.h"
+#include "cli/command/arguments.h"
+#include "cli/command/output.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
 #include "cli/http/key_calls.h"
-#include "cli/output.h"
 
 namespace anchor::cli {
 

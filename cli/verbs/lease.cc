@@ -2,7 +2,7 @@
 #include <string>
 #include <utility>
 
-#include "cli/connection_options.h"
+#include "cli/command/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
@@ -10,7 +10,7 @@
 #include "cli/http/lease_keeper.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
-#include "core/kv/limits.h"
+#include "core/kv/types/limits.h"
 
 namespace anchor::cli {
 namespace {

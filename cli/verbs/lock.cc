@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <string>
 
-#include "cli/connection_options.h"
+#include "cli/command/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
@@ -22,7 +22,7 @@
 #include "cli/verbs/verbs.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "core/kv/limits.h"
+#include "core/kv/types/limits.h"
 #include "io/http/json_bytes.h"
 
 namespace anchor::cli {

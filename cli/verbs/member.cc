@@ -3,10 +3,10 @@
 #include <utility>
 #include <vector>
 
+#include "cli/command/input.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/endpoint.h"
-#include "cli/input.h"
 #include "cli/verbs/cluster_view.h"
 #include "cli/verbs/verbs.h"
 #include "io/monitor/answers.h"

@@ -4,13 +4,13 @@
 #include <set>
 #include <tuple>
 
-#include "cli/data/new_cluster.h"
-#include "cli/data/new_directory.h"
+#include "cli/command/input.h"
+#include "cli/files/new_directory.h"
 #include "cli/http/answer.h"
 #include "cli/http/endpoint.h"
-#include "cli/input.h"
+#include "cli/snapshot/new_cluster.h"
 #include "cli/verbs/verbs.h"
-#include "core/raft/successor.h"
+#include "core/raft/types/successor.h"
 #include "io/storage/file.h"
 #include "io/storage/offline_directory.h"
 

@@ -2,11 +2,11 @@
 #include <utility>
 
 #include "cli/backup/backup_source.h"
-#include "cli/input.h"
+#include "cli/command/input.h"
 #include "cli/undo/revert_plan.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
-#include "core/raft/successor.h"
+#include "core/raft/types/successor.h"
 
 namespace anchor::cli {
 namespace {
@@ -34,6 +34,11 @@ SkipText skip_text(Skip skip) {
   }
   return {"newer", "newer keys, which only --delete deletes"};
 }
+
+struct PastKeys {
+  undo::KeysAt keys;
+  bool of_unrelated_cluster = false;
+};
 
 class RevertVerb final : public Verb {
  public:
@@ -63,10 +68,9 @@ class RevertVerb final : public Verb {
 
  private:
   undo::Selection selection() const { return {prefix_, !exact_}; }
-  std::expected<undo::KeysAt, Failure> past_keys(undo::RevertPlan& plan,
-                                                 const Context& context) const;
-  // Fills the plan, and shows it. In JSON, that is the whole standard output.
-  std::expected<void, Failure> show(undo::RevertPlan& plan, const Context& context) const;
+  std::expected<PastKeys, Failure> past_keys(const Context& context) const;
+  // Makes the plan, and shows it. In JSON, that is the whole standard output.
+  std::expected<undo::RevertPlan, Failure> show_plan(const Context& context) const;
   std::expected<void, Failure> confirm(const undo::RevertPlan& plan, const Context& context) const;
 
   std::string prefix_;
@@ -78,9 +82,12 @@ class RevertVerb final : public Verb {
   backup::SourceFlags source_;
 };
 
-std::expected<undo::KeysAt, Failure> RevertVerb::past_keys(undo::RevertPlan& plan,
-                                                           const Context& context) const {
-  if (!source_.url) return undo::keys_in_cluster(context.client, selection(), to_.revision);
+std::expected<PastKeys, Failure> RevertVerb::past_keys(const Context& context) const {
+  if (!source_.url) {
+    auto keys = undo::keys_in_cluster(context.client, selection(), to_.revision);
+    if (!keys) return std::unexpected(keys.error());
+    return PastKeys{*std::move(keys)};
+  }
   auto source = backup::Source::open(source_, context);
   if (!source) return std::unexpected(source.error());
   const auto members = ask_json(context.client, {.target = "/members"});
@@ -97,20 +104,21 @@ std::expected<undo::KeysAt, Failure> RevertVerb::past_keys(undo::RevertPlan& pla
                 "to write these values anyway, as after a restore, add --cluster " +
                     hex16(replay->cluster_id().value())});
   }
-  if (running != replay->cluster_id() && !(running && is_successor(*running, replay->cluster_id())))
-    plan.skip_leased_keys();
+  const bool related =
+      running == replay->cluster_id() || (running && is_successor(*running, replay->cluster_id()));
   print_note("the values are those of " + backup::describe_state(*replay), context);
-  return undo::keys_in_store(replay->store(), selection());
+  return PastKeys{undo::keys_in_store(replay->store(), selection()), !related};
 }
 
-std::expected<void, Failure> RevertVerb::show(undo::RevertPlan& plan,
-                                              const Context& context) const {
-  const auto past = past_keys(plan, context);
+std::expected<undo::RevertPlan, Failure> RevertVerb::show_plan(const Context& context) const {
+  const auto past = past_keys(context);
   if (!past) return std::unexpected(past.error());
   const auto present = undo::keys_in_cluster(context.client, selection(), std::nullopt);
   if (!present) return std::unexpected(present.error());
+  undo::RevertPlan plan(context.client, deletes_, past->of_unrelated_cluster);
   undo::JsonListPrinter list(
-      context, {{"from_revision", present->revision}, {"to_revision", past->revision}}, "changes");
+      context, {{"from_revision", present->revision}, {"to_revision", past->keys.revision}},
+      "changes");
   std::map<Skip, std::pair<std::uint64_t, std::string>> skipped;  // the count, and the first key
   const auto take = [&](const undo::Difference& difference) -> std::expected<void, Failure> {
     const auto skip = plan.add(difference);
@@ -125,7 +133,8 @@ std::expected<void, Failure> RevertVerb::show(undo::RevertPlan& plan,
     }
     return {};
   };
-  if (auto compared = undo::for_each_difference(*present, *past, take); !compared) return compared;
+  if (auto compared = undo::for_each_difference(*present, past->keys, take); !compared)
+    return std::unexpected(compared.error());
   list.finish();
   // Nothing is written that the user could not see.
   if (!context.console.out.flush()) return std::unexpected(output_failed());
@@ -134,7 +143,7 @@ std::expected<void, Failure> RevertVerb::show(undo::RevertPlan& plan,
                    (keys.first > 1 ? ", such as " : ", ") + in_quotes(keys.second),
                context);
   }
-  return {};
+  return plan;
 }
 
 std::expected<void, Failure> RevertVerb::confirm(const undo::RevertPlan& plan,
@@ -152,8 +161,9 @@ std::expected<void, Failure> RevertVerb::confirm(const undo::RevertPlan& plan,
 }
 
 ExitCode RevertVerb::run(const Context& context) const {
-  undo::RevertPlan plan(context.client, deletes_);
-  if (const auto shown = show(plan, context); !shown) return report(shown.error(), context);
+  auto shown = show_plan(context);
+  if (!shown) return report(shown.error(), context);
+  undo::RevertPlan& plan = *shown;
   if (plan.size() == 0) {
     print_note("there is nothing to write for " + std::string(exact_ ? "the key " : "the prefix ") +
                    in_quotes(prefix_),

@@ -4,17 +4,17 @@
 #include <variant>
 #include <vector>
 
-#include "cli/context.h"
-#include "cli/data/backup_download.h"
-#include "cli/data/backup_file.h"
-#include "cli/data/new_cluster.h"
-#include "cli/data/new_directory.h"
-#include "cli/data/sink.h"
+#include "cli/command/context.h"
+#include "cli/command/output.h"
+#include "cli/files/new_directory.h"
+#include "cli/files/sink.h"
 #include "cli/http/answer.h"
-#include "cli/output.h"
+#include "cli/snapshot/backup_download.h"
+#include "cli/snapshot/backup_file.h"
+#include "cli/snapshot/new_cluster.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "core/storage/snapshot_codec.h"
 
 namespace anchor::cli {

@@ -1,9 +1,9 @@
 #include <string>
 
+#include "cli/command/input.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/key_calls.h"
-#include "cli/input.h"
 #include "cli/verbs/verbs.h"
 
 namespace anchor::cli {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/secret_input.h"
+#include "cli/command/input.h"
 #include "cli/verbs/access_calls.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"

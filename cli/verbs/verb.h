@@ -3,10 +3,10 @@
 #include <memory>
 #include <vector>
 
-#include "cli/arguments.h"
-#include "cli/context.h"
-#include "cli/exit_code.h"
-#include "cli/output.h"
+#include "cli/command/arguments.h"
+#include "cli/command/context.h"
+#include "cli/command/output.h"
+#include "cli/process/failure.h"
 
 namespace anchor::cli {
 

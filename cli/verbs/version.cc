@@ -2,7 +2,7 @@
 #include <llhttp.h>
 #include <uv.h>
 
-#include "cli/output.h"
+#include "cli/command/output.h"
 #include "cli/verbs/verbs.h"
 
 namespace anchor::cli {

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "cli/connection_options.h"
+#include "cli/command/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/resuming_watch.h"

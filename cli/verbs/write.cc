@@ -7,18 +7,18 @@
 #include <string_view>
 #include <utility>
 
-#include "cli/arguments.h"
-#include "cli/context.h"
+#include "cli/command/arguments.h"
+#include "cli/command/context.h"
+#include "cli/command/input.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
 #include "cli/http/key_calls.h"
-#include "cli/input.h"
 #include "cli/verbs/held_locks.h"
 #include "cli/verbs/key_list.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
-#include "core/kv/limits.h"
+#include "core/kv/types/limits.h"
 #include "io/http/json_bytes.h"
 
 namespace anchor::cli {

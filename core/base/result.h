@@ -1,14 +1,27 @@
 #pragma once
 
+#include <cstdint>
 #include <expected>
 #include <string>
 
 namespace anchor {
 
-// An error in the environment, described for the operator: the cause and, if known, what to do.
-// Code that reacts to one kind of error uses a separate type for it.
+// An error in the environment. The message tells the operator the cause and, if known, what to do.
+// Code matches the kind, never the message.
 struct Error {
+  enum class Kind : std::uint8_t {
+    kOther,
+    kSystem,      // a system call or LMDB has failed; the stored data may be intact
+    kUnreadable,  // the same, while reading the contents of a file
+    kDamaged,     // a member's stored state is damaged or incomplete
+    kTornCommit,  // the last commit is incomplete, from damage or only from a crash
+  };
   std::string message;
+  Kind kind = Kind::kOther;
+
+  bool is_damage() const { return kind == Kind::kDamaged || kind == Kind::kTornCommit; }
+  // Returns an error of the same kind, whose message begins with `context`.
+  Error prefixed(const std::string& context) const { return {context + message, kind}; }
 
   friend bool operator==(const Error&, const Error&) = default;
 };
@@ -16,8 +29,8 @@ struct Error {
 template <typename T>
 using Result = std::expected<T, Error>;
 
-inline std::unexpected<Error> failure(std::string message) {
-  return std::unexpected(Error{std::move(message)});
+inline std::unexpected<Error> failure(std::string message, Error::Kind kind = Error::Kind::kOther) {
+  return std::unexpected(Error{std::move(message), kind});
 }
 
 }  // namespace anchor

@@ -3,7 +3,7 @@
 #include <cstddef>
 
 #include "core/base/result.h"
-#include "core/raft/admin.h"
+#include "core/raft/types/admin.h"
 #include "proto/admin.capnp.h"
 
 namespace anchor::codec {

@@ -4,9 +4,9 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
-#include "core/raft/configuration.h"
-#include "core/raft/member_records.h"
-#include "core/raft/raft_types.h"
+#include "core/raft/types/configuration.h"
+#include "core/raft/types/raft_types.h"
+#include "core/raft/upkeep/member_records.h"
 #include "proto/record.capnp.h"
 
 namespace anchor::codec {

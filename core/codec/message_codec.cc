@@ -3,7 +3,7 @@
 #include "core/codec/admin_codec.h"
 #include "core/codec/entry_codec.h"
 #include "core/codec/frame.h"
-#include "core/kv/access_codec.h"
+#include "core/kv/users/access_codec.h"
 #include "proto/message.capnp.h"
 
 namespace anchor::codec {

@@ -2,7 +2,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
-#include "core/raft/message.h"
+#include "core/raft/types/message.h"
 
 namespace anchor::codec {
 

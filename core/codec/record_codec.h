@@ -4,10 +4,10 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
-#include "core/kv/capabilities.h"
-#include "core/raft/configuration.h"
-#include "core/raft/raft_types.h"
-#include "core/raft/step.h"
+#include "core/kv/types/capabilities.h"
+#include "core/raft/types/configuration.h"
+#include "core/raft/types/raft_types.h"
+#include "core/raft/types/step.h"
 
 namespace anchor::codec {
 

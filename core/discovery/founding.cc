@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "core/raft/successor.h"
+#include "core/raft/types/successor.h"
 
 namespace anchor {
 namespace {

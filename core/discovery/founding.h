@@ -10,8 +10,8 @@
 
 #include "core/base/random.h"
 #include "core/base/time.h"
-#include "core/raft/configuration.h"
-#include "core/raft/raft_types.h"
+#include "core/raft/types/configuration.h"
+#include "core/raft/types/raft_types.h"
 
 namespace anchor {
 

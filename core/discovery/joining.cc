@@ -5,8 +5,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "core/raft/configuration.h"
-#include "core/raft/successor.h"
+#include "core/raft/types/configuration.h"
+#include "core/raft/types/successor.h"
 
 namespace anchor {
 namespace {

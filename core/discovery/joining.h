@@ -10,8 +10,8 @@
 #include "core/base/random.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "core/raft/admin.h"
-#include "core/raft/raft_types.h"
+#include "core/raft/types/admin.h"
+#include "core/raft/types/raft_types.h"
 
 namespace anchor {
 

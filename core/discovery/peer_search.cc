@@ -1,6 +1,6 @@
 #include "core/discovery/peer_search.h"
 
-#include "core/raft/successor.h"
+#include "core/raft/types/successor.h"
 
 namespace anchor {
 

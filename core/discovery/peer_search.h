@@ -7,7 +7,7 @@
 #include "core/base/random.h"
 #include "core/base/time.h"
 #include "core/discovery/founding.h"
-#include "core/raft/raft_types.h"
+#include "core/raft/types/raft_types.h"
 
 namespace anchor {
 

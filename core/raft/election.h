@@ -1,30 +1,46 @@
 #pragma once
 
+#include <optional>
+#include <string>
 #include "core/raft/state.h"
 
 namespace anchor::raft {
 
-// Elections (dissertation 3.4, 4.2.3, 9.6): the decisions behind the role changes in raft.cc.
+// Elections and the changes of role (dissertation 3.4, 4.2.3, 9.6). A function that takes `role`
+// may replace it, which invalidates references into it.
 
-// Returns whether a leader other than `candidate` may be alive: this server leads, or has heard
-// from another leader within the minimum election timeout. It then ignores the candidate, so that a
-// server that was cut off or removed does not disturb the others (dissertation 4.2.3). Leases
-// depend on this (lease.h).
-bool leader_alive(const State& state, const Role& role, const Peer& candidate);
+// Grants or refuses a vote or pre-vote.
+void handle_request_vote(State& state, Role& role, const Message& message,
+                         const RequestVote& request);
+// Enters `term` if it is higher than the current one. A leader reports `reason` to the operator.
+void become_follower(State& state, Role& role, Term term, std::optional<Peer> leader,
+                     const std::string& reason);
 
-// Returns whether to grant `request` from `candidate`. For a vote, this server must already be in
-// the campaign's term. Does not check leader_alive.
-bool would_grant(const State& state, const Peer& candidate, const RequestVote& request);
+// Asks the voters whether they would elect this server, and starts an election if a quorum would.
+void start_pre_vote(State& state, Role& role, const std::string& reason);
+// Enters the next term, and asks for votes. `transfer`: the leader has asked for this election.
+void start_election(State& state, Role& role, bool transfer, const std::string& reason);
+// Counts a candidate's vote for itself. Call when a write has become durable.
+void count_own_vote(State& state, Role& role);
+// Counts another server's vote or pre-vote. With a quorum of votes, the candidate becomes leader.
+void handle_vote_reply(State& state, Role& role, const Message& message, const VoteReply& reply);
 
-// Returns whether a quorum has granted its vote or pre-vote.
-bool elected(const Configuration& configuration, const Candidate& candidate);
+// --- Stalled and damaged disks ------------------------------------------------------------------
 
 // Returns whether this follower postpones its campaign because its disk is stalled, so that it
 // could not persist its own vote. After eight election timeouts without a leader, it campaigns
 // anyway.
 bool disk_delays_campaign(const State& state, const Follower& follower);
 
-// Asks all other voters for their vote or pre-vote.
-void request_votes(State& state, const Candidate& candidate);
+// A server that has given up a damaged log (core/repair/repair.h) may lack entries that it had
+// acknowledged. If it voted, a candidate without them could win. So while
+// HardState::log_end_unknown is set, the server neither votes nor campaigns. It follows the leader
+// as usual, until its log is durable up to a commit index that covers all that it has ever helped
+// to commit.
+
+// Takes that index from the request, if the request has one.
+void learn_log_end(const State& state, Follower& follower, const AppendEntries& request);
+// Clears HardState::log_end_unknown if the log has reached that index.
+void reach_log_end(State& state, const Follower& follower);
 
 }  // namespace anchor::raft

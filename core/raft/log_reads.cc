@@ -36,7 +36,7 @@ std::vector<Entry> next_entries(State& state, Progress& progress) {
   // While the entries were read, a rejection or an acknowledgement may have moved `next`.
   if (!read.empty() && read.front().index == progress.next) return read;
   const bool answers = progress.heard_within(state.options.election_timeout, state.now);
-  if (progress.reading || !answers || progress.next <= state.unreadable) return {};
+  if (progress.reading || !answers || progress.next <= state.mending.unreadable()) return {};
   if (read_must_wait(state, progress)) return {};
   const Index last =
       std::min(log.last_fitting(progress.next, state.options.append_bytes), log.released_index());
@@ -55,9 +55,9 @@ void entries_read(State& state, Role& role, const LogRead& read, std::vector<Ent
   entries.erase(foreign, entries.end());
   // The disk may have removed entries that were compacted after the request.
   const Index missing = read.first + entries.size();
-  if (missing <= read.last && missing > std::max(state.log.base().index, state.unreadable)) {
-    state.unreadable = missing;
-    state.compaction_due = true;
+  if (missing <= read.last &&
+      missing > std::max(state.log.base().index, state.mending.unreadable())) {
+    state.mending.give_up_entry(missing, state.snapshots);
     state.output.events.push_back(LogDamaged{state.term(), missing});
   }
   auto* leader = std::get_if<Leader>(&role);

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/raft/member_records.h"
-#include "core/raft/quorum.h"
 #include "core/raft/replication.h"
+#include "core/raft/types/configuration.h"
+#include "core/raft/upkeep/member_records.h"
 
 namespace anchor::raft {
 namespace {
@@ -241,7 +241,7 @@ struct Change {
   // other's address until this change is made.
   bool may_change_address(const Peer& member, std::uint64_t start_number) const {
     if (member == state.self) return start_number == state.start.number;
-    const ServerStart* connected = connected_process(state, member);
+    const ServerStart* connected = state.member_records.connected(member);
     return connected == nullptr || connected->number == start_number ||
            !follower_answers(state, leader, *connected);
   }
@@ -296,15 +296,23 @@ void follow_configuration(State& state, Leader& leader) {
     return !configuration.has(follower.second.peer);
   });
   // The log may have been kept for a removed follower.
-  if (gone > 0) state.compaction_due = true;
+  if (gone > 0) state.snapshots.request_compaction();
   for (const Member& member : configuration.members) {
     if (member.id == state.self.id) continue;
-    leader.followers.try_emplace(member.id, Progress{.peer = member.peer(),
-                                                     .next = state.log.last().index.next(),
-                                                     .last_heard = state.now,
-                                                     .short_of_disk = state.short_of_disk,
-                                                     .short_of_memory = state.short_of_memory});
+    leader.followers.try_emplace(member.id,
+                                 Progress{.peer = member.peer(),
+                                          .next = state.log.last().index.next(),
+                                          .last_heard = state.now,
+                                          .short_of_disk = state.shortage.of_disk(),
+                                          .short_of_memory = state.shortage.of_memory()});
   }
+}
+
+bool follower_answers(const State& state, const Leader& leader, const ServerStart& process) {
+  const Progress* progress = leader.follower(process.peer.id);
+  return progress != nullptr && progress->peer == process.peer &&
+         (progress->boot == process.boot || progress->boot == Boot()) &&
+         progress->heard_within(state.options.election_timeout, state.now);
 }
 
 }  // namespace anchor::raft

@@ -3,8 +3,8 @@
 #include <expected>
 #include <optional>
 
-#include "core/raft/admin.h"
 #include "core/raft/state.h"
+#include "core/raft/types/admin.h"
 
 namespace anchor::raft {
 
@@ -31,5 +31,9 @@ bool configuration_committed(const State& state);
 // Makes `leader.followers` match the configuration: one Progress for each member except this
 // server. Call after the leader has appended a configuration.
 void follow_configuration(State& state, Leader& leader);
+
+// Returns whether the leader has heard the process within an election timeout. A new leader treats
+// every member as heard during its first election timeout.
+bool follower_answers(const State& state, const Leader& leader, const ServerStart& process);
 
 }  // namespace anchor::raft

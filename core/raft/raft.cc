@@ -5,12 +5,12 @@
 
 #include "core/base/assert.h"
 #include "core/raft/election.h"
-#include "core/raft/log_end.h"
+#include "core/raft/leader_lease.h"
 #include "core/raft/membership.h"
-#include "core/raft/quorum.h"
+#include "core/raft/reads.h"
 #include "core/raft/replication.h"
-#include "core/raft/shortage.h"
 #include "core/raft/transfer.h"
+#include "core/raft/types/configuration.h"
 
 namespace anchor::raft {
 namespace {
@@ -60,7 +60,7 @@ bool Raft::answer_outsider(const Message& message) {
 }
 
 void Raft::receive(const Message& message) {
-  if (state_.replaced) return;
+  if (state_.trust.replaced()) return;
   if (message.to != state_.self || message.from.id == state_.self.id) return;
   if (const auto* notice = std::get_if<NotMember>(&message.body)) {
     const bool later = notice->configuration_index.value() > state_.self.incarnation.value();
@@ -75,15 +75,15 @@ void Raft::receive(const Message& message) {
   // This comes before the term rule: a candidate must not depose a leader that is alive
   // (dissertation 4.2.3), and a pre-vote changes no server's state (9.6).
   if (const auto* request = std::get_if<RequestVote>(&message.body)) {
-    return on_request_vote(message, *request);
+    return handle_request_vote(state_, role_, message, *request);
   }
   if (message.term > state_.term()) {
-    become_follower(message.term, std::nullopt,
+    become_follower(state_, role_, message.term, std::nullopt,
                     "heard of term " + std::to_string(message.term.value()) + " from " +
                         message.from.id.name());
   }
   if (const auto* reply = std::get_if<VoteReply>(&message.body)) {
-    return on_vote_reply(message, *reply);
+    return handle_vote_reply(state_, role_, message, *reply);
   }
   if (message.term < state_.term()) return on_stale(message);
   if (const auto* request = std::get_if<AppendEntries>(&message.body)) {
@@ -103,57 +103,12 @@ void Raft::receive(const Message& message) {
   if (auto* leader = std::get_if<Leader>(&role_)) on_follower_message(message, *leader);
 }
 
-void Raft::on_request_vote(const Message& message, const RequestVote& request) {
-  const auto answer = [&](bool granted) {
-    state_.send(message.from, VoteReply{.campaign_term = request.campaign_term,
-                                        .pre_vote = request.pre_vote,
-                                        .granted = granted,
-                                        .log_end_unknown = state_.hard_state.log_end_unknown});
-  };
-  if (!request.transfer && leader_alive(state_, role_, message.from)) {
-    // A pre-vote is answered, so that a sender whose term is behind learns ours.
-    if (request.pre_vote) answer(false);
-    return;
-  }
-  if (request.pre_vote) return answer(would_grant(state_, message.from, request));
-
-  if (message.term > state_.term()) {
-    become_follower(message.term, std::nullopt, message.from.id.name() + " campaigns");
-  }
-  const bool granted = would_grant(state_, message.from, request);
-  if (granted) {
-    state_.vote_for(message.from);
-    if (!std::holds_alternative<Follower>(role_)) {
-      become_follower(state_.term(), std::nullopt, "votes for " + message.from.id.name());
-    }
-    std::get<Follower>(role_).election_deadline = state_.random_election_deadline();
-  }
-  answer(granted);
-}
-
-void Raft::on_vote_reply(const Message& message, const VoteReply& reply) {
-  auto* candidate = std::get_if<Candidate>(&role_);
-  if (candidate == nullptr || candidate->pre_vote != reply.pre_vote) return;
-  const Term campaign = candidate->pre_vote ? state_.term().next() : state_.term();
-  // A pre-vote is granted in the voter's own term, which may be lower than ours.
-  if (reply.campaign_term != campaign) return;
-  if (!reply.pre_vote && message.term != state_.term()) return;
-  const Member* voter = state_.configuration().find(message.from.id);
-  if (voter == nullptr || voter->peer() != message.from) return;
-  state_.vote_answers[message.from.id] = {state_.now, reply.granted};
-  if (reply.log_end_unknown) peer_is_damaged(message.from.id);
-  // Before its own vote is durable, this server has not asked for votes.
-  if (!reply.granted || !candidate->election_deadline) return;
-  candidate->granted.insert(message.from.id);
-  count_votes();
-}
-
 // Returns null if the message is not from this term's leader. Follows the sender if none is known.
 Follower* Raft::follower_of(const Message& message) {
   if (std::holds_alternative<Leader>(role_)) return nullptr;
   auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr || !follower->leader) {
-    become_follower(state_.term(), message.from, "");
+    become_follower(state_, role_, state_.term(), message.from, "");
     follower = std::get_if<Follower>(&role_);
     follower->leader_boot = message.from_boot;
   }
@@ -180,20 +135,14 @@ void Raft::on_timeout_now(const Message& message) {
   const auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr || follower->leader != message.from || !state_.is_voter()) return;
   if (state_.hard_state.log_end_unknown) return;
-  start_election(true, message.from.id.name() + " transfers leadership");
+  start_election(state_, role_, true, message.from.id.name() + " transfers leadership");
 }
 
 // A removed server may not get the entry that removes it: leaders replicate to members only.
 void Raft::be_removed(Index configuration_index) {
   if (is_leader() || std::exchange(state_.removed, true)) return;
   state_.output.events.push_back(Removed{state_.term(), configuration_index});
-  become_follower(state_.term(), std::nullopt, "");
-}
-
-void Raft::cluster_replaced() {
-  if (!yields_to_successor()) return;
-  state_.replaced = true;
-  become_follower(state_.term(), std::nullopt, "");
+  become_follower(state_, role_, state_.term(), std::nullopt, "");
 }
 
 void Raft::on_stale(const Message& message) {
@@ -234,19 +183,9 @@ void Raft::on_follower_message(const Message& message, Leader& leader) {
 }
 
 void Raft::persisted(WriteId id) {
-  ANCHOR_ASSERT(id < state_.next_write);
-  state_.durable_write = std::max(state_.durable_write, id);
-  while (!state_.writes_under_way.empty() && state_.writes_under_way.front().first <= id) {
-    state_.writes_under_way.pop_front();
-  }
+  state_.writes.persisted(id);
   state_.log.persisted(id);
-  auto* candidate = std::get_if<Candidate>(&role_);
-  if (candidate == nullptr || candidate->pre_vote || candidate->election_deadline) return;
-  if (!state_.hard_state_durable()) return;
-  // When its own vote is durable, the vote counts, the timer starts and the requests are sent.
-  candidate->granted.insert(state_.self.id);
-  candidate->election_deadline = state_.random_election_deadline();
-  count_votes();
+  count_own_vote(state_, role_);
 }
 
 void Raft::peer_unreachable(const ServerId& peer) {
@@ -286,61 +225,6 @@ void Raft::request_read_index(std::uint64_t context, bool lease) {
   }
 }
 
-// --- Roles ---------------------------------------------------------------------------------------
-
-void Raft::become_follower(Term term, std::optional<Peer> leader, const std::string& reason) {
-  if (std::holds_alternative<Leader>(role_)) {
-    state_.output.events.push_back(LostLeadership{state_.term(), reason});
-    state_.compaction_due = true;  // the log is no longer kept for followers
-  }
-  if (term > state_.term()) state_.enter_term(term);
-  if (leader) state_.output.events.push_back(FollowsLeader{term, leader->id});
-  const Duration patience = state_.random_election_timeout();
-  role_ = Follower{.leader = std::move(leader),
-                   .heard = state_.now,
-                   .reached = state_.now,
-                   .election_deadline = state_.election_deadline(patience),
-                   .patience = patience,
-                   .verified = state_.commit_index};
-}
-
-void Raft::start_pre_vote(const std::string& reason) {
-  state_.output.events.push_back(CampaignStarted{state_.term().next(), true, reason});
-  role_ = Candidate{.pre_vote = true,
-                    .granted = {state_.self.id},
-                    .election_deadline = state_.random_election_deadline()};
-  request_votes(state_, std::get<Candidate>(role_));
-  count_votes();
-}
-
-void Raft::start_election(bool transfer, const std::string& reason) {
-  state_.enter_term(state_.term().next());
-  state_.vote_for(state_.self);
-  state_.output.events.push_back(CampaignStarted{state_.term(), false, reason});
-  role_ = Candidate{.pre_vote = false, .transfer = transfer, .election_deadline = std::nullopt};
-  request_votes(state_, std::get<Candidate>(role_));
-}
-
-void Raft::count_votes() {
-  const auto& candidate = std::get<Candidate>(role_);
-  if (!elected(state_.configuration(), candidate)) return;
-  if (candidate.pre_vote) {
-    start_election(false, "won the pre-vote");
-  } else {
-    become_leader(std::vector<ServerId>(candidate.granted.begin(), candidate.granted.end()));
-  }
-}
-
-void Raft::become_leader(std::vector<ServerId> votes) {
-  state_.output.events.push_back(BecameLeader{state_.term(), std::move(votes)});
-  Leader leader{.heartbeat_due = state_.now};
-  follow_configuration(state_, leader);
-  notice_shortages(state_, leader);
-  leader.uncommitted_bytes = state_.log.bytes_between(state_.commit_index, state_.log.last().index);
-  leader.first_index = append_as_leader(state_, leader, NoOp{}).index;
-  role_ = std::move(leader);
-}
-
 std::optional<Freshness> Raft::freshness() const {
   if (const auto* leader = std::get_if<Leader>(&role_)) return raft::freshness(state_, *leader);
   const auto* follower = std::get_if<Follower>(&role_);
@@ -364,13 +248,14 @@ void Raft::expire_deadlines() {
     follower->leader.reset();
     follower->election_deadline = state_.random_election_deadline();
     if (state_.removed || disk_delays_campaign(state_, *follower)) return;
-    if (state_.may_campaign()) return start_pre_vote(silence);
+    if (state_.may_campaign()) return start_pre_vote(state_, role_, silence);
     for (const Member& member : state_.configuration().members) {
       if (member.id != state_.self.id) state_.send(member.peer(), MembershipQuery{});
     }
   } else if (auto* candidate = std::get_if<Candidate>(&role_)) {
     if (!candidate->election_deadline || state_.now < *candidate->election_deadline) return;
-    start_pre_vote(candidate->pre_vote ? "too few votes in the last pre-vote" : "too few votes");
+    start_pre_vote(state_, role_,
+                   candidate->pre_vote ? "too few votes in the last pre-vote" : "too few votes");
   } else {
     expire_leader(std::get<Leader>(role_));
   }
@@ -379,7 +264,7 @@ void Raft::expire_deadlines() {
 void Raft::expire_leader(Leader& leader) {
   const Duration silence = state_.now - quorum_heard(state_, leader);
   if (silence >= state_.options.election_timeout) {
-    return become_follower(state_.term(), std::nullopt,
+    return become_follower(state_, role_, state_.term(), std::nullopt,
                            "no quorum heard for " + milliseconds(silence));
   }
   if (state_.now < leader.heartbeat_due) return;
@@ -404,48 +289,44 @@ void Raft::advance() {
 
 void Raft::advance_leader(Leader& leader) {
   advance_commit_index(state_, leader);
-  notice_shortages(state_, leader);
+  leader.notice_shortages(state_);
   advance_membership(state_, leader);
   // After its own removal is committed, the leader transfers leadership (dissertation 4.2.2).
   const bool leaves = configuration_committed(state_) && !state_.is_member();
   if (leaves && !leader.transfer) {
     if (!begin_transfer(state_, leader, std::nullopt, "no longer a member of the cluster")) {
-      return become_follower(state_.term(), std::nullopt, "no longer a member of the cluster");
+      return become_follower(state_, role_, state_.term(), std::nullopt,
+                             "no longer a member of the cluster");
     }
   } else {
     hand_over_if_unfit(state_, leader);
   }
   advance_transfer(state_, leader);
   if (leaves && (!leader.transfer || leader.transfer->asked)) {
-    become_follower(state_.term(), std::nullopt, "no longer a member of the cluster");
+    become_follower(state_, role_, state_.term(), std::nullopt,
+                    "no longer a member of the cluster");
   }
 }
 
 Output Raft::finish_step() {
-  if (auto* leader = std::get_if<Leader>(&role_)) replicate(state_, *leader);
-  state_.compaction_due |= state_.shrink_due;
+  if (auto* leader = std::get_if<Leader>(&role_)) {
+    state_.trust.led_by(state_.self);
+    record_members(*leader);
+    replicate(state_, *leader);
+  }
+  if (state_.shortage.shrink_due()) state_.snapshots.request_compaction();
   compact(state_, role_);
-  PersistBatch batch{.id = state_.next_write};
-  bool anything = add_mending(state_, role_, batch);
-  // Followers for which the log was kept no longer hold back its compaction.
-  if (batch.rewrites_log) compact(state_, role_);
-  anything |= state_.log.take_unwritten(batch);
-  anything |= std::exchange(state_.write_requested, false);
-  if (std::exchange(state_.hard_state_changed, false)) {
-    batch.hard_state = state_.hard_state;
-    anything = true;
-  }
-  if (std::exchange(state_.contradicted_changed, false)) {
-    batch.contradicted = true;
-    anything = true;
-  }
-  if (std::exchange(state_.shrink_due, false) || (state_.short_of_disk && batch.compact_to)) {
-    batch.shrink = true;
-    anything = true;
-  }
-  if (state_.add_commit_index(batch, take_unwritten_records(state_, batch) || anything)) {
-    state_.writes_under_way.emplace_back(state_.next_write, state_.now);
-    ++state_.next_write;
+
+  PersistBatch batch{.id = state_.writes.next()};
+  // The log comes first: the others depend on whether the batch rewrites or compacts it.
+  rewrite_damaged_log(batch);
+  bool anything = state_.log.take_unwritten(batch);
+  anything |= state_.mending.take_unwritten(batch);
+  anything |= state_.shortage.take_unwritten(batch);
+  anything |= state_.trust.take_unwritten(batch);
+  anything |= state_.member_records.take_unwritten(batch);
+  if (anything) state_.writes.request();
+  if (state_.writes.finish(batch, state_.hard_state, state_.commit_index, state_.now)) {
     state_.output.persist = std::move(batch);
   }
   return std::exchange(state_.output, {});
@@ -453,13 +334,49 @@ Output Raft::finish_step() {
 
 std::optional<Instant> Raft::deadline() const {
   const auto due = [&](std::optional<Instant> role) {
-    const auto& store = state_.commit_index_due;
+    const auto store = state_.writes.commit_index_due();
     return store ? std::min(role.value_or(*store), *store) : role;
   };
   if (const auto* follower = std::get_if<Follower>(&role_)) return due(follower->election_deadline);
   const auto* candidate = std::get_if<Candidate>(&role_);
   return due(candidate != nullptr ? candidate->election_deadline
                                   : leader_deadline(state_, std::get<Leader>(role_)));
+}
+
+// --- Upkeep -------------------------------------------------------------------------------------
+
+void Raft::cluster_replaced() {
+  if (!yields_to_successor()) return;
+  state_.trust.mark_replaced();
+  become_follower(state_, role_, state_.term(), std::nullopt, "");
+}
+
+// A contradicted server's disk may hold the only copy of acknowledged writes, so it is not mended.
+void Raft::mend(const DiskDamage& damage, Index applied) {
+  if (!state_.trust.contradicted())
+    state_.mending.begin(damage, applied, state_.log, state_.snapshots);
+}
+
+void Raft::rewrite_damaged_log(PersistBatch& batch) {
+  if (state_.trust.contradicted() || !state_.mending.can_rewrite(state_.log, state_.snapshots))
+    return;
+  cut_log(state_, role_, state_.log.released_index());
+  state_.mending.rewrite(state_.log, state_.snapshots, batch);
+  // Followers for which the log was kept no longer hold back its compaction.
+  compact(state_, role_);
+}
+
+void Raft::record_members(Leader& leader) {
+  const bool alone = configuration().members.size() == 1;
+  if (state_.start.number == 0 || alone || state_.now < leader.member_records_due) return;
+  // Each update costs one more write on every member.
+  leader.member_records_due = state_.now + 1s;
+  const MemberRecord own{.peer = state_.self,
+                         .boot = state_.boot,
+                         .start_number = state_.start.number,
+                         .term = term(),
+                         .index = std::min(state_.log.durable_index(), state_.commit_index)};
+  state_.member_records.record(configuration(), own, leader.followers, state_.commit_index);
 }
 
 }  // namespace anchor::raft

@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/raft/admin.h"
 #include "core/raft/log_reads.h"
-#include "core/raft/mending.h"
 #include "core/raft/snapshot.h"
 #include "core/raft/state.h"
+#include "core/raft/types/admin.h"
+#include "core/raft/upkeep/mending.h"
 
 namespace anchor::raft {
 
@@ -53,34 +53,6 @@ class Raft {
   void persisted(WriteId id);
   // Call when the connection to the peer was lost: messages in flight may not have arrived.
   void peer_unreachable(const ServerId& peer);
-  // Returns why this server must refuse messages from that process; nullopt if it may accept them.
-  std::optional<StartRefusal> refuses(const ServerStart& start) const {
-    return refuse_start(state_, role_, start);
-  }
-  // Returns whether this process must stop if the member `refuser` refuses it as outdated. It must
-  // stop if it has never known a leader, or if `refuser` is its current or most recent leader.
-  // Otherwise it keeps running, because it is or was part of a working majority.
-  bool must_stop(const Peer& refuser) const {
-    const auto known = leader();
-    const std::optional<Peer> led = known ? known->peer : state_.last_leader;
-    return !led || led == refuser;
-  }
-  // Call when a member refuses this process as outdated. A leader then transfers its leadership:
-  // contradicting histories are found only under a leader whose messages every member accepts.
-  void refused_as_outdated() {
-    auto* leading = std::get_if<Leader>(&role_);
-    if (leading != nullptr) leading->refused_as_outdated = !state_.transferred_after_refusal;
-  }
-  // Returns whether cluster_replaced() would take effect. Returns false after this process has
-  // known a leader, so that restoring a backup cannot stop a working cluster.
-  bool yields_to_successor() const { return !leader() && !state_.last_leader; }
-  // Call when a restored or recovered cluster has replaced this one. This process then ignores all
-  // messages, does not campaign and serves no clients.
-  void cluster_replaced();
-  // Call when a connection from that process was accepted.
-  void connected(const ServerStart& start) { process_connected(state_, is_leader(), start); }
-  // Call when that connection has ended. Has no effect if another process has connected meanwhile.
-  void disconnected(const ServerStart& start) { process_disconnected(state_, is_leader(), start); }
 
   // Appends a command to the log of this leader and returns its position. The command is committed
   // once an entry with this index and this term is committed.
@@ -100,55 +72,6 @@ class Raft {
 
   // Call when a snapshot of this server's own state is durable.
   void snapshot_saved(const SnapshotFile& file) { raft::snapshot_saved(state_, role_, file); }
-  // Records that the state machine's state at `index` differs from the majority's. The state
-  // machine can then continue only from another server's snapshot.
-  void distrust_state(Index index) { state_.distrust_state(index); }
-  // Records that the state machine has freed its state, and needs a snapshot at `lowest` or later.
-  void state_dropped(Index lowest) {
-    state_.dropped = lowest;
-    state_.output.events.push_back(StateDropped{term()});
-  }
-  // Records whether the digest comparison found no majority. While set, no snapshots are sent.
-  void set_no_majority(bool none) { state_.no_majority = none; }
-  // Sets whether this server's disk is nearly full.
-  void set_short_of_disk(bool now) { state_.short_of_disk = state_.shrink_due = now; }
-  // Returns whether this server leads and no quorum of voters has free disk space. Writes that need
-  // space are then refused.
-  bool quorum_short_of_disk() const {
-    const auto* leader = std::get_if<Leader>(&role_);
-    return leader != nullptr && leader->short_of_disk;
-  }
-  // The same for memory.
-  void set_short_of_memory(bool now) { state_.short_of_memory = now; }
-  bool quorum_short_of_memory() const {
-    const auto* leader = std::get_if<Leader>(&role_);
-    return leader != nullptr && leader->short_of_memory;
-  }
-  // Sets State::extra_log_bytes and State::keeps_one_snapshot.
-  void set_extra_log_bytes(std::uint64_t bytes) { state_.extra_log_bytes = bytes; }
-  void keep_one_snapshot(bool one) {
-    state_.compaction_due |= one && !state_.keeps_one_snapshot;
-    state_.keeps_one_snapshot = one;
-  }
-  // Frees the memory of old entries up to `applied`, which the state machine no longer needs.
-  void release_entries(Index applied) {
-    if (!state_.rewrite_due) state_.log.release(applied, state_.options.tail_bytes);
-  }
-  // Call when a file of this server is found damaged.
-  void mend(const DiskDamage& damage, Index applied) { begin_mending(state_, damage, applied); }
-  // Call when a member says that its data is damaged. This only explains why there is no leader.
-  void peer_is_damaged(const ServerId& peer) { state_.damage_heard[peer] = state_.now; }
-  // Takes the result of a read in Output::log_reads.
-  void entries_read(const LogRead& read, std::vector<Entry> entries) {
-    raft::entries_read(state_, role_, read, std::move(entries));
-  }
-  // Writes the commit index at the end of this step, even if nothing else is written. Call when the
-  // process is about to stop.
-  void store_commit_index() { state_.commit_index_due = state_.now; }
-  // Makes this step write a batch, so that the layer above can add to it.
-  void request_write() { state_.write_requested = true; }
-  // Returns whether a new snapshot is needed, and clears the request.
-  bool take_snapshot_wanted() { return std::exchange(state_.snapshot_wanted, false); }
   // Call when the first `received_bytes` of the leader's snapshot are written.
   void snapshot_written(const SnapshotFile& file, std::uint64_t received_bytes) {
     raft::snapshot_written(state_, role_, file, received_bytes);
@@ -187,25 +110,97 @@ class Raft {
   // Returns the leader of this term, which may be this server; nullopt if it is not known.
   std::optional<KnownLeader> leader() const;
 
+  // --- Upkeep: what the paper leaves out --------------------------------------------------------
+
+  // Inputs for the classes in upkeep/, which describe them.
+  void set_short_of_disk(bool now) { state_.shortage.set_disk(now); }
+  void set_short_of_memory(bool now) { state_.shortage.set_memory(now); }
+  void set_no_majority(bool none) { state_.trust.set_no_majority(none); }
+  void set_extra_log_bytes(std::uint64_t bytes) { state_.snapshots.set_extra_log_bytes(bytes); }
+  void keep_one_snapshot(bool one) { state_.snapshots.keep_one(one); }
+  bool take_snapshot_wanted() { return state_.snapshots.take_request(); }
+
+  // Returns whether this server leads and no quorum of voters has free disk space. Writes that need
+  // space are then refused.
+  bool quorum_short_of_disk() const {
+    const auto* leader = std::get_if<Leader>(&role_);
+    return leader != nullptr && leader->shortage.of_disk();
+  }
+  // The same for memory.
+  bool quorum_short_of_memory() const {
+    const auto* leader = std::get_if<Leader>(&role_);
+    return leader != nullptr && leader->shortage.of_memory();
+  }
+
+  // Frees the memory of old entries up to `applied`, which the state machine no longer needs.
+  void release_entries(Index applied) {
+    if (!state_.mending.rewrite_due()) state_.log.release(applied, state_.options.tail_bytes);
+  }
+  // Call when a file of this server is found damaged.
+  void mend(const DiskDamage& damage, Index applied);
+  // Call when a member says that its data is damaged. This only explains why there is no leader.
+  void peer_is_damaged(const ServerId& peer) { state_.vote_answers.note_damage(peer, state_.now); }
+  // Takes the result of a read in Output::log_reads.
+  void entries_read(const LogRead& read, std::vector<Entry> entries) {
+    raft::entries_read(state_, role_, read, std::move(entries));
+  }
+  // Writes the commit index at the end of this step, even if nothing else is written. Call when the
+  // process is about to stop.
+  void store_commit_index() { state_.writes.store_commit_index_at(state_.now); }
+  // Makes this step write a batch, so that the layer above can add to it.
+  void request_write() { state_.writes.request(); }
+
+  // Records that the state machine's state at `index` differs from the majority's. The state
+  // machine can then continue only from another server's snapshot.
+  void distrust_state(Index index) { state_.distrust_state(index); }
+  // Records that the state machine has freed its state, and needs a snapshot at `lowest` or later.
+  void state_dropped(Index lowest) {
+    state_.trust.mark_dropped(lowest);
+    state_.output.events.push_back(StateDropped{term()});
+  }
+  // Returns whether this process must stop if the member `refuser` refuses it as outdated. It must
+  // stop if it has never known a leader, or if `refuser` is its current or most recent leader.
+  // Otherwise it keeps running, because it is or was part of a working majority.
+  bool must_stop(const Peer& refuser) const {
+    const auto known = leader();
+    const std::optional<Peer> led = known ? known->peer : state_.trust.last_leader();
+    return !led || led == refuser;
+  }
+  // Call when a member refuses this process as outdated. A leader then transfers its leadership:
+  // contradicting histories are found only under a leader whose messages every member accepts.
+  void refused_as_outdated() {
+    auto* leading = std::get_if<Leader>(&role_);
+    if (leading != nullptr) leading->refused_as_outdated = !state_.trust.yielded();
+  }
+  // Returns whether cluster_replaced() would take effect.
+  bool yields_to_successor() const { return !leader() && !state_.trust.last_leader(); }
+  // Call when a restored or recovered cluster has replaced this one. This process then ignores all
+  // messages, does not campaign and serves no clients.
+  void cluster_replaced();
+  // Call when a connection from that process was accepted, and when it has ended.
+  void connected(const ServerStart& start) {
+    state_.member_records.process_connected(start, leads(start.peer));
+  }
+  void disconnected(const ServerStart& start) {
+    state_.member_records.process_disconnected(start, leads(start.peer));
+  }
+
  private:
-  void on_request_vote(const Message& message, const RequestVote& request);
-  void on_vote_reply(const Message& message, const VoteReply& reply);
   Follower* follower_of(const Message& message);
   void on_read_index_reply(const Message& message, const ReadIndexReply& reply);
   void on_timeout_now(const Message& message);
   void on_stale(const Message& message);
   void on_follower_message(const Message& message, Leader& leader);
 
-  void become_follower(Term term, std::optional<Peer> leader, const std::string& reason);
-  void start_pre_vote(const std::string& reason);
-  void start_election(bool transfer, const std::string& reason);
-  void become_leader(std::vector<ServerId> votes);
-  void count_votes();
   void expire_deadlines();
   void expire_leader(Leader& leader);
   void advance_leader(Leader& leader);
   bool answer_outsider(const Message& message);
   void be_removed(Index configuration_index);
+
+  bool leads(const Peer& peer) const { return is_leader() && configuration().has(peer); }
+  void record_members(Leader& leader);
+  void rewrite_damaged_log(PersistBatch& batch);
 
   State state_;
   Role role_;

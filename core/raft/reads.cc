@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/raft/lease.h"
-#include "core/raft/quorum.h"
+#include "core/raft/leader_lease.h"
 #include "core/raft/state.h"
+#include "core/raft/types/configuration.h"
 
 namespace anchor::raft {
 namespace {

@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/raft/log_end.h"
+#include "core/raft/election.h"
+#include "core/raft/leader_lease.h"
 #include "core/raft/log_reads.h"
-#include "core/raft/quorum.h"
+#include "core/raft/reads.h"
 #include "core/raft/snapshot.h"
+#include "core/raft/types/configuration.h"
 
 namespace anchor::raft {
 namespace {
@@ -31,8 +33,8 @@ void accept(State& state, const Follower& follower, Index match, Round round, Wr
                             .promise = promise,
                             .sent = state.now,
                             .snapshot_wanted = wanted,
-                            .short_of_disk = state.short_of_disk,
-                            .short_of_memory = state.short_of_memory},
+                            .short_of_disk = state.shortage.of_disk(),
+                            .short_of_memory = state.shortage.of_memory()},
              after);
 }
 
@@ -60,6 +62,8 @@ void append_new(State& state, const std::vector<Entry>& entries) {
 
 }  // namespace
 
+// --- The follower -------------------------------------------------------------------------------
+
 bool contradicts(const State& state, const Follower& follower, LogPosition position) {
   const Index settled =
       std::max({follower.verified, state.commit_index, state.log.founding_index()});
@@ -69,9 +73,8 @@ bool contradicts(const State& state, const Follower& follower, LogPosition posit
 
 bool refuse_contradiction(State& state, const Follower& follower, LogPosition position) {
   if (!contradicts(state, follower, position)) return false;
-  if (state.contradicted || position.index > state.commit_index) return true;
-  state.contradicted = true;
-  state.contradicted_changed = true;
+  if (state.trust.contradicted() || position.index > state.commit_index) return true;
+  state.trust.mark_contradicted();
   state.output.events.push_back(HistoriesContradict{
       .term = state.term(),
       .leader = follower.leader->id,
@@ -81,9 +84,9 @@ bool refuse_contradiction(State& state, const Follower& follower, LogPosition po
 }
 
 void handle_append_entries(State& state, Follower& follower, const AppendEntries& request) {
-  state.last_leader = follower.leader;
+  state.trust.led_by(*follower.leader);
   // Nothing more is appended: this log may be the only copy of acknowledged writes.
-  if (state.contradicted || refuse_contradiction(state, follower, request.previous)) return;
+  if (state.trust.contradicted() || refuse_contradiction(state, follower, request.previous)) return;
   for (const Entry& entry : request.entries) {
     if (refuse_contradiction(state, follower, {entry.index, entry.term})) return;
   }
@@ -104,21 +107,20 @@ void handle_append_entries(State& state, Follower& follower, const AppendEntries
   learn_commit_index(state, follower, std::min(request.commit_index, follower.verified));
 
   // Until the logs agree, the leader's records may belong to a contradicting history.
-  if (!request.member_records.empty()) learn_member_records(state, request.member_records);
+  if (!request.member_records.empty())
+    state.member_records.learn(state.configuration(), request.member_records);
 
   if (prompt) {
     accept(state, follower, durable_match(state, follower), request.round);
   }
   if (!request.entries.empty()) {
-    const WriteId write = state.log.write_of(last_new, state.next_write);
-    if (prompt && write <= state.durable_write) return;  // already acknowledged above
+    const WriteId write = state.log.write_of(last_new, state.writes.next());
+    if (prompt && write <= state.writes.durable()) return;  // already acknowledged above
     accept(state, follower, last_new, request.round, write);
   }
 }
 
-void learn_commit_index(State& state, const Follower& follower, Index leader_commit) {
-  state.commit(std::min(leader_commit, follower.verified));
-}
+// --- The leader ---------------------------------------------------------------------------------
 
 LogPosition append_as_leader(State& state, Leader& leader, decltype(Entry::payload) payload) {
   Entry entry{
@@ -154,21 +156,6 @@ void handle_append_rejected(const State& state, Progress& progress, const Append
   progress.probe_from(state.log.possible_agreement(reply.hint).index.next());
 }
 
-void advance_commit_index(State& state, Leader& leader) {
-  const Index replicated = quorum_value(state.configuration(), [&](const ServerId& id) {
-    // The leader's own entries count only once they are durable.
-    if (id == state.self.id) return state.log.durable_index();
-    return leader.followers.at(id).match;
-  });
-  // Only entries of the leader's own term commit by counting (dissertation 3.6.2).
-  if (replicated <= state.commit_index || state.log.term_at(replicated) != state.term()) return;
-  leader.uncommitted_bytes -= state.log.bytes_between(state.commit_index, replicated);
-  state.commit(replicated);
-  if (!leader.commit_notice_due) {
-    leader.commit_notice_due = state.now + state.options.heartbeat_interval / 10;
-  }
-}
-
 namespace {
 
 std::optional<FreshnessStamp> stamp(const State& state, const Leader& leader,
@@ -184,8 +171,8 @@ void send_append(State& state, Leader& leader, Progress& progress, std::vector<E
   progress.commit_told = state.commit_index;
   progress.round_asked = leader.round;
   std::vector<MemberRecord> records;
-  if (progress.member_records_told < state.member_records_revision) {
-    progress.member_records_told = state.member_records_revision;
+  if (progress.member_records_told < state.member_records.revision()) {
+    progress.member_records_told = state.member_records.revision();
     records = state.member_records.all();
   }
   if (!entries.empty()) progress.next = progress.next + entries.size();
@@ -244,7 +231,6 @@ bool send_entries(State& state, Leader& leader, Progress& progress) {
 }  // namespace
 
 void replicate(State& state, Leader& leader) {
-  record_members(state, leader);
   const bool notice = leader.commit_notice_due && *leader.commit_notice_due <= state.now;
   if (notice) leader.commit_notice_due.reset();
   for (auto& [id, progress] : leader.followers) {
@@ -271,6 +257,27 @@ Instant leader_deadline(const State& state, const Leader& leader) {
   if (leader.transfer) due = std::min(due, leader.transfer->deadline);
   if (const auto chunk = snapshot_deadline(state, leader)) due = std::min(due, *chunk);
   return due;
+}
+
+// --- Commitment ---------------------------------------------------------------------------------
+
+void advance_commit_index(State& state, Leader& leader) {
+  const Index replicated = quorum_value(state.configuration(), [&](const ServerId& id) {
+    // The leader's own entries count only once they are durable.
+    if (id == state.self.id) return state.log.durable_index();
+    return leader.followers.at(id).match;
+  });
+  // Only entries of the leader's own term commit by counting (dissertation 3.6.2).
+  if (replicated <= state.commit_index || state.log.term_at(replicated) != state.term()) return;
+  leader.uncommitted_bytes -= state.log.bytes_between(state.commit_index, replicated);
+  state.commit(replicated);
+  if (!leader.commit_notice_due) {
+    leader.commit_notice_due = state.now + state.options.heartbeat_interval / 10;
+  }
+}
+
+void learn_commit_index(State& state, const Follower& follower, Index leader_commit) {
+  state.commit(std::min(leader_commit, follower.verified));
 }
 
 }  // namespace anchor::raft

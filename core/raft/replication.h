@@ -4,7 +4,7 @@
 
 namespace anchor::raft {
 
-// Log replication (dissertation 3.5, 3.6, 10.2).
+// Log replication and commitment (dissertation 3.5, 3.6, 10.2).
 
 // --- The follower -------------------------------------------------------------------------------
 
@@ -21,10 +21,6 @@ bool contradicts(const State& state, const Follower& follower, LogPosition posit
 // a committed entry, this server stops serving (HistoriesContradict).
 bool refuse_contradiction(State& state, const Follower& follower, LogPosition position);
 
-// Commits up to the leader's commit index, as far as the log is known to match the leader's.
-// Requires: the leader sent it in this term.
-void learn_commit_index(State& state, const Follower& follower, Index leader_commit);
-
 // --- The leader ---------------------------------------------------------------------------------
 
 // Appends an entry of the leader's term.
@@ -34,9 +30,6 @@ LogPosition append_as_leader(State& state, Leader& leader, decltype(Entry::paylo
 void handle_append_accepted(State& state, Progress& progress, const AppendAccepted& reply);
 void handle_append_rejected(const State& state, Progress& progress, const AppendRejected& reply);
 
-// Commits the entries that a quorum has, if the last of them is of this term (dissertation 3.6.2).
-void advance_commit_index(State& state, Leader& leader);
-
 // Sends each follower the entries that it lacks, within its window. A follower that gets no entries
 // gets a heartbeat if a new round has begun or a commit index update is due.
 void replicate(State& state, Leader& leader);
@@ -45,5 +38,15 @@ void replicate(State& state, Leader& leader);
 Instant quorum_heard(const State& state, const Leader& leader);
 // Returns when the leader must act next if no message arrives.
 Instant leader_deadline(const State& state, const Leader& leader);
+
+// --- Commitment ---------------------------------------------------------------------------------
+
+// Commits the entries that a quorum has, if the last of them is of this term (dissertation 3.6.2).
+// An older entry on a quorum is not safe: a server whose log ends in a later term could still win
+// an election without it. No such server can win once a quorum has an entry of this term.
+void advance_commit_index(State& state, Leader& leader);
+// Commits up to the leader's commit index, as far as the log is known to match the leader's.
+// Requires: the leader sent it in this term.
+void learn_commit_index(State& state, const Follower& follower, Index leader_commit);
 
 }  // namespace anchor::raft

@@ -79,23 +79,13 @@ void send_chunk(State& state, Leader& leader, Progress& progress, SendSnapshot& 
   leader.chunk_due = std::max(leader.chunk_due, state.now) + state.options.time_to_send(bytes);
 }
 
-void add_snapshot(State& state, const SnapshotFile& file) {
-  std::erase_if(state.snapshots,
-                [&](const SnapshotFile& other) { return other.position == file.position; });
-  const auto at =
-      std::ranges::upper_bound(state.snapshots, file.position.index, {},
-                               [](const SnapshotFile& each) { return each.position.index; });
-  state.snapshots.insert(at, file);
-  state.damaged_snapshots.erase(file.position.index);
-  state.compaction_due = true;
-}
-
 // Returns the compaction point: up to Options::trailing_bytes before the newest snapshot's index,
 // but not before an unreadable entry that the snapshot covers.
 Index compaction_point(const State& state) {
   const Index snapshot = state.snapshot_index();
   const Index point = state.log.reach_back(snapshot, state.options.trailing_bytes);
-  return state.unreadable <= snapshot ? std::max(point, state.unreadable) : point;
+  return state.mending.unreadable() <= snapshot ? std::max(point, state.mending.unreadable())
+                                                : point;
 }
 
 bool is_sent(const Role& role, const SnapshotFile& file) {
@@ -113,13 +103,14 @@ void keep_log(const State& state, Progress& progress) {
   const Index base = state.log.base().index;
   const bool ample =
       state.log.bytes_between(std::max(progress.match, base), state.log.last().index) <=
-      state.options.log_bytes / 4 + state.options.deferred_bytes + state.extra_log_bytes / 2;
+      state.options.log_bytes / 4 + state.options.deferred_bytes +
+          state.snapshots.extra_log_bytes() / 2;
   if (auto& kept = progress.kept_log) {
     if (!ample && !kept->sent_snapshot) return kept.reset();
     kept->after = std::max(kept->after, progress.match);
     return;
   }
-  const bool lacks = progress.match < state.snapshots.back().position.index;
+  const bool lacks = progress.match < state.snapshots.newest().position.index;
   const bool answers = progress.heard_within(state.options.election_timeout, state.now);
   // Until the follower has answered a new leader, `next` is the end of the leader's own log.
   if (!ample || !lacks || !answers || progress.next.previous() < base) return;
@@ -129,7 +120,7 @@ void keep_log(const State& state, Progress& progress) {
 // Stops retaining entries for the follower, and aborts its snapshot transfer.
 void release_log(State& state, Progress& progress) {
   progress.kept_log.reset();
-  state.compaction_due = true;
+  state.snapshots.request_compaction();
   if (std::holds_alternative<SendSnapshot>(progress.state)) progress.probe_from(progress.next);
 }
 
@@ -138,8 +129,8 @@ void acknowledge_committed(State& state, const Peer& leader) {
   state.send(leader,
              AppendAccepted{.match_index = std::min(state.commit_index, state.log.durable_index()),
                             .round = {},
-                            .short_of_disk = state.short_of_disk,
-                            .short_of_memory = state.short_of_memory});
+                            .short_of_disk = state.shortage.of_disk(),
+                            .short_of_memory = state.shortage.of_memory()});
 }
 
 // Returns whether this server needs a snapshot at `position`.
@@ -150,7 +141,7 @@ bool is_snapshot_needed(const State& state, Index position) {
 
 // Requests a new snapshot in place of one that seems to be damaged on this server's disk.
 void distrust(State& state, const SnapshotFile& file) {
-  state.snapshot_wanted = true;
+  state.snapshots.request_new();
   state.output.events.push_back(SnapshotDistrusted{state.term(), file.position});
 }
 
@@ -161,18 +152,18 @@ void distrust(State& state, const SnapshotFile& file) {
 bool wants_snapshot(State& state, const Progress& progress) {
   const Index wanted = progress.snapshot_wanted;
   if (wanted == Index() || wanted > state.commit_index) return false;
-  if (!state.snapshots.empty() && state.snapshots.back().position.index >= wanted) return true;
-  state.snapshot_wanted = true;
+  if (state.snapshot_index() >= wanted) return true;
+  state.snapshots.request_new();
   return false;
 }
 
 void begin_snapshot(State& state, Progress& progress) {
   ANCHOR_ASSERT(!state.snapshots.empty());
   ANCHOR_ASSERT(progress.next <= state.log.base().index || progress.snapshot_wanted > Index());
-  const SnapshotFile& file = state.snapshots.back();
+  const SnapshotFile& file = state.snapshots.newest();
   progress.state = SendSnapshot{.file = file, .resent = state.now};
   progress.kept_log = KeptLog{.after = file.position.index, .sent_snapshot = true};
-  state.compaction_due = true;
+  state.snapshots.request_compaction();
   progress.progressed = state.now;
   state.output.events.push_back(SnapshotSent{state.term(), file.position, progress.peer.id, false});
 }
@@ -194,7 +185,7 @@ void end_snapshot(State& state, Progress& progress) {
   const auto& sending = std::get<SendSnapshot>(progress.state);
   state.output.events.push_back(
       SnapshotSent{state.term(), sending.file.position, progress.peer.id, true});
-  state.compaction_due = true;  // the file is no longer kept for this follower
+  state.snapshots.request_compaction();  // the file is no longer kept for this follower
   progress.kept_log->after = progress.match;
   // Entries that were sent before the snapshot may be lost.
   progress.next = progress.match.next();
@@ -208,15 +199,15 @@ void release_acknowledged_log(State& state, Progress& progress) {
   const Member* member = state.configuration().find(progress.peer.id);
   const bool joins =
       member != nullptr && member->awaits_promotion && progress.match < state.log.released_index();
-  if (!joins && progress.match >= state.snapshots.back().position.index) {
+  if (!joins && progress.match >= state.snapshots.newest().position.index) {
     kept.reset();
-    state.compaction_due = true;
+    state.snapshots.request_compaction();
   } else if (log_is_nearly_scarce(state)) {
     // Writes are about to be delayed, and the next snapshot may not come soon. So compact whenever
     // the follower has acknowledged another eighth of the log.
     const std::uint64_t entries = state.log.last().index - state.log.base().index;
     const bool much = progress.match > kept->after && 8 * (progress.match - kept->after) >= entries;
-    state.compaction_due = state.compaction_due || much;
+    if (much) state.snapshots.request_compaction();
   }
 }
 
@@ -278,7 +269,7 @@ bool admit_write(State& state, Leader& leader, std::uint64_t bytes) {
       if (progress.kept_log) event.kept_for.push_back(id);
     }
     state.output.events.push_back(std::move(event));
-    state.compaction_due = true;  // retain entries only for followers sent a snapshot
+    state.snapshots.request_compaction();  // retain entries only for followers sent a snapshot
   }
   if (room != LogRoom::kScarce) return room == LogRoom::kAmple;
   // Limit the write rate to the remaining space divided by kRoomLasts. Allow a burst of kBurst's
@@ -305,35 +296,36 @@ std::optional<Instant> writes_wait(const State& state, const Role& role) {
 
 void handle_install_snapshot(State& state, const Follower& follower,
                              const InstallSnapshot& request) {
-  if (state.contradicted || refuse_contradiction(state, follower, request.file.position)) return;
+  if (state.trust.contradicted() || refuse_contradiction(state, follower, request.file.position))
+    return;
   if (!is_snapshot_needed(state, request.file.position.index)) {
     // The snapshot has nothing new for this server, and may be older than its state.
     return acknowledge_committed(state, *follower.leader);
   }
-  state.receiving = request.file;
+  state.snapshots.receive(request.file);
   state.output.snapshot_parts.push_back(request);
 }
 
 void snapshot_written(State& state, const Role& role, const SnapshotFile& file,
                       std::uint64_t received_bytes) {
   const auto* follower = std::get_if<Follower>(&role);
-  if (state.receiving != file || follower == nullptr || !follower->leader) return;
+  if (state.snapshots.receiving() != file || follower == nullptr || !follower->leader) return;
   state.send(*follower->leader,
              SnapshotAccepted{.position = file.position, .received_bytes = received_bytes});
 }
 
 bool install_snapshot(State& state, Role& role, const SnapshotFile& file,
                       Log::Configured configuration) {
-  if (state.receiving == file) state.receiving.reset();
+  state.snapshots.received(file);
   const LogPosition position = file.position;
   // A leader has all committed entries, though it may not know yet that they are committed.
   if (!is_snapshot_needed(state, position.index) || std::holds_alternative<Leader>(role))
     return false;
-  if (state.contradicted) return false;
+  if (state.trust.contradicted()) return false;
   auto* follower = std::get_if<Follower>(&role);
   // A candidate follows no leader, but the snapshot must not contradict its committed entries.
   if (contradicts(state, follower == nullptr ? Follower() : *follower, position)) return false;
-  add_snapshot(state, file);
+  state.snapshots.add(file);
   if (!state.log.contains(position)) {
     state.log.restart_after(position, std::move(configuration));
   }
@@ -361,9 +353,11 @@ void snapshot_saved(State& state, Role& role, const SnapshotFile& file) {
       if (sending != nullptr && sending->refused >= 2) progress.probe_from(progress.next);
     }
   }
-  add_snapshot(state, file);
+  state.snapshots.add(file);
+  state.snapshots.take_request();  // this snapshot fulfils it
   // A save that began before the damage was found may be too old to mend it.
-  state.snapshot_wanted = state.rewrite_due && state.snapshot_index() < state.log.released_index();
+  if (state.mending.rewrite_due() && !state.mending.can_rewrite(state.log, state.snapshots))
+    state.snapshots.request_new();
   state.output.events.push_back(SnapshotTaken{state.term(), file});
 }
 
@@ -390,34 +384,22 @@ void cut_log(State& state, Role& role, Index to) {
 }
 
 void compact(State& state, Role& role) {
-  if (!state.compaction_due) return;
-  const bool replaceable = state.unreadable <= state.snapshot_index();
-  state.snapshot_wanted |= !replaceable;
+  if (!state.snapshots.compaction_due()) return;
+  const bool replaceable = state.mending.unreadable() <= state.snapshot_index();
+  if (!replaceable) state.snapshots.request_new();
   if (auto* leader = std::get_if<Leader>(&role); leader != nullptr && !state.snapshots.empty()) {
     for (auto& [id, progress] : leader->followers) {
       keep_log(state, progress);
-      const bool useless = progress.kept_log && progress.kept_log->after < state.unreadable;
+      const bool useless =
+          progress.kept_log && progress.kept_log->after < state.mending.unreadable();
       if (useless && replaceable) release_log(state, progress);
     }
   }
-  state.compaction_due = false;
+  state.snapshots.begin_compaction();
   if (state.snapshots.empty()) return;
   cut_log(state, role, compactable(state, role));
-
-  // Keeps the two newest snapshots, or one if the disk's space is needed, and those that are being
-  // sent.
-  const std::size_t wanted = state.short_of_disk || state.keeps_one_snapshot ? 1 : 2;
-  const std::size_t old = state.snapshots.size() - std::min(state.snapshots.size(), wanted);
-  const Index oldest_kept = state.snapshots[old].position.index;
-  const Index newest = state.snapshot_index();
-  std::erase_if(state.snapshots, [&](const SnapshotFile& each) {
-    const Index index = each.position.index;
-    const bool replaced = index < newest && state.damaged_snapshots.contains(index);
-    return (index < oldest_kept || replaced) && !is_sent(role, each);
-  });
-  std::vector<LogPosition> kept;
-  for (const SnapshotFile& each : state.snapshots) kept.push_back(each.position);
-  state.output.snapshots_kept = std::move(kept);
+  state.output.snapshots_kept = state.snapshots.remove_old(
+      state.shortage.of_disk(), [&](const SnapshotFile& file) { return is_sent(role, file); });
 }
 
 }  // namespace anchor::raft

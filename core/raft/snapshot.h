@@ -60,7 +60,7 @@ void snapshot_saved(State& state, Role& role, const SnapshotFile& file);
 Index compactable(const State& state, const Role& role);
 // Removes the entries up to `to`, even if followers need them. Requires: a snapshot covers them.
 void cut_log(State& state, Role& role, Index to);
-// Removes entries and snapshots that are not needed, if `compaction_due` is set.
+// Removes entries and snapshots that are not needed, if a compaction was requested.
 void compact(State& state, Role& role);
 
 }  // namespace anchor::raft

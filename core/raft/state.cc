@@ -6,12 +6,6 @@
 #include "core/base/assert.h"
 
 namespace anchor::raft {
-namespace {
-
-// How long a commit index waits for a batch that is written anyway.
-constexpr Duration kCommitIndexDelay = 1s;
-
-}  // namespace
 
 State::State(Options given, std::uint64_t seed, Recovered recovered)
     : options(given),
@@ -28,12 +22,10 @@ State::State(Options given, std::uint64_t seed, Recovered recovered)
       hard_state(std::move(recovered.hard_state)),
       log(recovered.take_outline(), std::move(recovered.entries)),
       snapshots(std::move(recovered.snapshots)),
-      // The process may have stopped before it cut the log.
-      compaction_due(!snapshots.empty()),
-      no_majority(recovered.no_majority),
-      member_records(std::move(recovered.member_records)),
-      contradicted(recovered.contradicted) {
-  commit_index = stored_commit_index = std::max(snapshot_index(), recovered.commit_index);
+      commit_index(std::max(snapshots.last_index(), recovered.commit_index)),
+      writes(commit_index),
+      trust(recovered),
+      member_records(std::move(recovered.member_records)) {
   ANCHOR_ASSERT(options.heartbeat_interval * 3 < options.election_timeout);
   ANCHOR_ASSERT(options.max_clock_drift_ppm < 1'000'000);
   ANCHOR_ASSERT(log.last().term <= hard_state.term);
@@ -45,11 +37,11 @@ State::State(Options given, std::uint64_t seed, Recovered recovered)
 void State::distrust_state(Index index) {
   if (index <= hard_state.distrusted) return;
   hard_state.distrusted = index;
-  mark_hard_state_changed();
+  writes.hard_state_changed();
 }
 
 bool State::may_campaign() const {
-  return !removed && !contradicted && !replaced && !hard_state.log_end_unknown &&
+  return !removed && !trust.contradicted() && !trust.replaced() && !hard_state.log_end_unknown &&
          std::ranges::any_of(log.configurations_from(commit_index), [&](const auto& each) {
            const SharedConfiguration& possible = each.configuration;
            return possible != nullptr && possible->has(self) && possible->is_voter(self.id);
@@ -76,26 +68,21 @@ void State::enter_term(Term entered) {
   ANCHOR_ASSERT(entered > term());
   hard_state.term = entered;
   hard_state.vote.reset();
-  mark_hard_state_changed();
+  writes.hard_state_changed();
 }
 
 void State::vote_for(const Peer& candidate) {
   if (hard_state.vote == candidate) return;
   ANCHOR_ASSERT(!hard_state.vote);
   hard_state.vote = candidate;
-  mark_hard_state_changed();
-}
-
-void State::mark_hard_state_changed() {
-  hard_state_write = next_write;
-  hard_state_changed = true;
+  writes.hard_state_changed();
 }
 
 void State::send(const Peer& to, MessageBody body, WriteId after) {
   Message message{
       .from = self, .from_boot = boot, .to = to, .term = term(), .body = std::move(body)};
-  after = std::max(after, hard_state_write);
-  if (after <= durable_write) {
+  after = std::max(after, writes.hard_state_write());
+  if (after <= writes.durable()) {
     output.messages.push_back(std::move(message));
   } else {
     output.messages_after_persist.push_back({after, std::move(message)});
@@ -106,19 +93,6 @@ void State::commit(Index index) {
   if (index <= commit_index) return;
   ANCHOR_ASSERT(index <= log.last().index);
   commit_index = index;
-}
-
-bool State::add_commit_index(PersistBatch& batch, bool is_written) {
-  if (commit_index <= stored_commit_index) {
-    commit_index_due.reset();
-    return is_written;
-  }
-  if (!commit_index_due) commit_index_due = now + kCommitIndexDelay;
-  if (!is_written && now < *commit_index_due) return false;
-  commit_index_due.reset();
-  stored_commit_index = commit_index;
-  batch.commit_index = commit_index;
-  return true;
 }
 
 Duration State::random_election_timeout() {

@@ -3,27 +3,37 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <optional>
 #include <set>
-#include <utility>
 #include <variant>
 #include <vector>
 
 #include "core/base/random.h"
 #include "core/base/time.h"
-#include "core/raft/configuration.h"
-#include "core/raft/lease.h"
-#include "core/raft/log.h"
-#include "core/raft/member_records.h"
-#include "core/raft/message.h"
-#include "core/raft/progress.h"
-#include "core/raft/raft_options.h"
-#include "core/raft/raft_types.h"
-#include "core/raft/reads.h"
-#include "core/raft/step.h"
+#include "core/raft/types/configuration.h"
+#include "core/raft/types/log.h"
+#include "core/raft/types/message.h"
+#include "core/raft/types/progress.h"
+#include "core/raft/types/raft_options.h"
+#include "core/raft/types/raft_types.h"
+#include "core/raft/types/read_requests.h"
+#include "core/raft/types/step.h"
+#include "core/raft/upkeep/disk_writes.h"
+#include "core/raft/upkeep/member_records.h"
+#include "core/raft/upkeep/mending.h"
+#include "core/raft/upkeep/shortage.h"
+#include "core/raft/upkeep/snapshot_files.h"
+#include "core/raft/upkeep/trust.h"
+#include "core/raft/upkeep/vote_answers.h"
 
 namespace anchor::raft {
+
+// No candidate except `leader` gets a vote or pre-vote before `until`.
+struct Promise {
+  // Nullopt after a restart, because the leader's identity is not stored.
+  std::optional<Peer> leader{};
+  Instant until{};
+};
 
 // The state of a server in every role (dissertation figure 3.1), and the current step's output.
 struct State {
@@ -39,119 +49,33 @@ struct State {
   // The time of this step.
   Instant now;
 
+  // The current term and the vote.
   HardState hard_state;
   Log log;
+  // Invariant: the newest one is not before the log's base.
+  SnapshotFiles snapshots;
   // Invariant: never falls; never above log.last().index.
   Index commit_index;
-  // The commit index that is on disk, or in a batch that was handed to the disk. Invariant: never
-  // above commit_index.
-  Index stored_commit_index;
-  // When to write a higher commit index even if nothing else is written.
-  std::optional<Instant> commit_index_due;
-
-  // The id of the next batch. This step uses it if there is anything to write.
-  WriteId next_write{1};
-  WriteId durable_write;
-  // Batches that are not durable yet, by ascending id, and when each was handed to the disk.
-  std::deque<std::pair<WriteId, Instant>> writes_under_way;
-  // The batch that holds `hard_state`; zero if that was durable at the start.
-  WriteId hard_state_write;
-  bool hard_state_changed = false;
-  bool write_requested = false;  // Raft::request_write()
-
-  // The snapshots on disk, the newest last. Invariant: if the log's base is not zero, at least one
-  // snapshot is not before it.
-  std::vector<SnapshotFile> snapshots;
-  // The log may be cut and old snapshots removed: there is a new snapshot, or a follower no longer
-  // needs a snapshot or the log that was kept for it.
-  bool compaction_due = false;
-  // A new snapshot is needed: the newest one seems damaged, or is too old for a follower.
-  bool snapshot_wanted = false;
-  // Added to Options::log_bytes, and half of it to the size within which the leader retains entries
-  // for followers. It grows with the state, since larger snapshots are saved more seldom.
-  std::uint64_t extra_log_bytes = 0;
-  // Only the newest snapshot is kept, to make room for one that is being saved.
-  bool keeps_one_snapshot = false;
-  // The last entry that could not be read from the disk. The log is cut after it as soon as a
-  // snapshot covers it.
-  Index unreadable{};
-  // The indexes of the snapshots whose files are damaged. Each is removed once a newer one exists.
-  std::set<Index> damaged_snapshots{};
-  // Other files are damaged, and a batch must replace them (mending.h).
-  bool renewal_due = false;
-  bool rewrite_due = false;
-  // The state machine has freed its state, and continues only from a snapshot at this index or
-  // later. Unlike HardState::distrusted, a restart ends this. Zero if it never happened.
-  Index dropped{};
-  // No majority of the members has the same state, so the correct state is unknown.
-  bool no_majority = false;
-  // This server's disk, or its memory, is nearly full.
-  bool short_of_disk = false;
-  bool short_of_memory = false;
-  // The disk has become nearly full in this step.
-  bool shrink_due = false;
-  // The snapshot that the leader is sending to this server.
-  std::optional<SnapshotFile> receiving;
-
-  // The highest boot, term and committed index that each member is known to have reached.
-  MemberRecords member_records;
-  // Counts changes of the records while this server leads, to send each change to a follower once.
-  std::uint64_t member_records_revision = 1;
-  bool member_records_changed = false;
-  // For each connected member, the process whose connection was accepted last.
-  std::map<Peer, ServerStart> connected{};
-
+  // Which batches for the disk are durable.
+  DiskWrites writes;
   // The newest promise to a leader. After a restart, it lasts for HardState::longest_promise.
   Promise promise{};
-
   // A committed configuration has removed this server permanently, so it does not campaign.
   bool removed = false;
-  // A leader's log contradicts entries that are committed here (HistoriesContradict). This is
-  // stored, because the contradiction cannot be found again once the leader has compacted its log.
-  bool contradicted = false;
-  bool contradicted_changed = false;
-  // A restored or recovered cluster has replaced this one (Raft::cluster_replaced).
-  bool replaced = false;
-  // The last leader known to this process, possibly itself; nullopt if there has been none.
-  std::optional<Peer> last_leader{};
-  // This process has handed leadership over because a member refuses it as outdated. Once is
-  // enough: if the next leader is refused too, it would only hand leadership back.
-  bool transferred_after_refusal = false;
 
-  // The latest answer of each server to a request for its vote or pre-vote (no_leader.h).
-  struct VoteAnswer {
-    Instant at;
-    bool granted = false;
-  };
-  std::map<ServerId, VoteAnswer> vote_answers;
-  // When each server last said that it cannot vote because its data is damaged.
-  std::map<ServerId, Instant> damage_heard{};
+  // For faults that the paper excludes. Without such faults, these decide nothing.
+  Mending mending;
+  Shortage shortage;
+  Trust trust;
+  MemberRecords member_records;
+  VoteAnswers vote_answers;
 
   Output output;
   std::vector<ConfirmedRead> confirmed_reads;
 
   Term term() const { return hard_state.term; }
   const Configuration& configuration() const { return *log.configuration(); }
-  // Returns whether the applied state is known to be wrong, or was dropped, and must be replaced by
-  // another server's snapshot. This server still votes and replicates, because its log is right.
-  bool needs_snapshot() const { return needed_snapshot_index() > snapshot_index(); }
-  // Returns the lowest index of such a snapshot.
-  Index needed_snapshot_index() const { return std::max(hard_state.distrusted, dropped); }
-  bool state_is_dropped() const { return dropped > snapshot_index(); }
-  // Returns the size of the log at which a leader refuses writes.
-  std::uint64_t log_limit() const { return options.log_bytes + extra_log_bytes; }
-  // Returns the last entry that the newest snapshot covers; zero without a snapshot.
-  Index snapshot_index() const {
-    return snapshots.empty() ? Index() : snapshots.back().position.index;
-  }
-  // Returns whether the applied state is believed to be correct, and is not being rebuilt. Only
-  // then may snapshots be sent.
-  bool trusts_state() const {
-    return !no_majority && !contradicted && !replaced && !needs_snapshot() &&
-           !hard_state.log_end_unknown;
-  }
-  // Records that the state is wrong at `index`. Requires: `index` is after the newest snapshot.
-  void distrust_state(Index index);
+  Index snapshot_index() const { return snapshots.last_index(); }
 
   // Both functions use the newest configuration in the log, committed or not.
   bool is_member() const { return configuration().has(self); }
@@ -174,17 +98,11 @@ struct State {
   void enter_term(Term term);
   // Requires: this server has not voted for another candidate in this term.
   void vote_for(const Peer& candidate);
-  // Call after each change of `hard_state`, to have it written.
-  void mark_hard_state_changed();
-  bool hard_state_durable() const { return hard_state_write <= durable_write; }
 
   // Sends the message as soon as the hard state and the batch `after` are durable.
   void send(const Peer& to, MessageBody body, WriteId after = {});
   // Commits up to `index`. Has no effect if that is committed already.
   void commit(Index index);
-  // Adds an unsaved commit index to `batch` if the batch will be written anyway (`is_written`), or
-  // if `commit_index_due` has passed. Returns whether the batch is to be written.
-  bool add_commit_index(PersistBatch& batch, bool is_written);
 
   // Returns a random time from [T, 2T) (dissertation 3.4).
   Duration random_election_timeout();
@@ -192,6 +110,24 @@ struct State {
   // whichever is later. The promise also forbids this server to vote for itself.
   Instant election_deadline(Duration patience) const;
   Instant random_election_deadline() { return election_deadline(random_election_timeout()); }
+
+  // Returns whether the applied state is known to be wrong, or was dropped, and must be replaced by
+  // another server's snapshot. This server still votes and replicates, because its log is right.
+  bool needs_snapshot() const { return needed_snapshot_index() > snapshot_index(); }
+  // Returns the lowest index of such a snapshot.
+  Index needed_snapshot_index() const { return std::max(hard_state.distrusted, trust.dropped()); }
+  bool state_is_dropped() const { return trust.dropped() > snapshot_index(); }
+  // Returns whether the applied state is believed to be correct, and is not being rebuilt. Only
+  // then may snapshots be sent.
+  bool trusts_state() const {
+    return !trust.no_majority() && !trust.contradicted() && !trust.replaced() &&
+           !needs_snapshot() && !hard_state.log_end_unknown;
+  }
+  // Records that the state is wrong at `index`. Requires: `index` is after the newest snapshot.
+  void distrust_state(Index index);
+  // Returns the size of the log at which a leader refuses writes.
+  std::uint64_t log_limit() const { return options.log_bytes + snapshots.extra_log_bytes(); }
+  bool disk_stalls() const { return writes.busy_since(now - options.election_timeout); }
 };
 
 // Follows a leader, or waits for one.
@@ -247,8 +183,14 @@ struct Leader {
     return found == followers.end() ? nullptr : &found->second;
   }
 
-  // All members of the configuration except this server.
-  std::map<ServerId, Progress> followers{};
+  // Call when the followers, or what they have reported, may have changed.
+  void notice_shortages(State& state) {
+    shortage.update({state.configuration(), state.shortage, followers,
+                     state.now - state.options.election_timeout},
+                    state.term(), state.output.events);
+  }
+
+  Followers followers{};
   Instant heartbeat_due{};
   // When to send the commit index in a heartbeat, unless another AppendEntries carries it first.
   std::optional<Instant> commit_notice_due{};
@@ -260,13 +202,12 @@ struct Leader {
   // The leader has asked another server to campaign. Voters may elect that one before their
   // promises to this leader end, so the lease is void.
   bool lease_given_up = false;
-  // The voters with free disk space, or with free memory, are not a quorum.
-  bool short_of_disk = false;
-  bool short_of_memory = false;
   // Invariant: the sum over the entries above the commit index.
   std::uint64_t uncommitted_bytes = 0;
   Reads reads{};
   std::optional<Transfer> transfer{};
+
+  QuorumShortage shortage{};
   // `log_room` is the space that the log had at the last proposal. While space is scarce, the next
   // client write waits until `write_due`.
   LogRoom log_room{};

@@ -32,15 +32,10 @@ const Progress* best_prepared(const State& state, const Leader& leader) {
   return best;
 }
 
-bool disk_stalls(const State& state) {
-  return !state.writes_under_way.empty() &&
-         state.now - state.writes_under_way.front().second >= state.options.election_timeout;
-}
-
 // Returns why another member should lead; nullopt if this leader is fit to.
 std::optional<std::string> unfit(const State& state, const Leader& leader) {
   if (state.needs_snapshot()) return "this server's data differs from the majority's";
-  if (disk_stalls(state)) return "this server's disk is stalled";
+  if (state.disk_stalls()) return "this server's disk is stalled";
   if (leader.refused_as_outdated) return "a member refuses this server's process as outdated";
   return std::nullopt;
 }
@@ -97,7 +92,7 @@ void advance_transfer(State& state, Leader& leader) {
   // the new term is durable. So they wait for the commit first. The commit may need the stalled
   // disk, so that wait ends while there is still time for the transfer.
   const bool has_time = state.now + state.options.election_timeout / 2 < transfer.deadline;
-  const bool waits = !state.is_member() || (disk_stalls(state) && has_time);
+  const bool waits = !state.is_member() || (state.disk_stalls() && has_time);
   if (waits && state.commit_index < state.log.last().index) return;
   transfer.asked = true;
   leader.lease_given_up = true;
@@ -117,7 +112,7 @@ void hand_over_if_unfit(State& state, Leader& leader) {
   leader.next_transfer_attempt = state.now + 4 * state.options.election_timeout;
   // Fails if no other voter is prepared.
   if (!begin_transfer(state, leader, std::nullopt, *reason)) return;
-  state.transferred_after_refusal |= std::exchange(leader.refused_as_outdated, false);
+  if (std::exchange(leader.refused_as_outdated, false)) state.trust.mark_yielded();
 }
 
 }  // namespace anchor::raft

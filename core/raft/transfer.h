@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "core/raft/admin.h"
 #include "core/raft/state.h"
+#include "core/raft/types/admin.h"
 
 namespace anchor::raft {
 

@@ -79,7 +79,8 @@ Holdings holdings_of(const raft::Raft& raft, const Question& question) {
   // Under a leader, a member that may give up its log needs no new snapshot.
   holdings.saves_snapshot =
       state.trusts_state() && (raft.is_leader() ? question.keeps_log : !raft.leader());
-  if (state.contradicted || state.replaced) holdings.refusal = "its log may not be the cluster's";
+  if (state.trust.contradicted() || state.trust.replaced())
+    holdings.refusal = "its log may not be the cluster's";
   if (state.removal_index(peer)) {
     holdings.refusal =
         peer.id.name() + " was removed from the cluster: empty the directory to let it join again";
@@ -89,9 +90,9 @@ Holdings holdings_of(const raft::Raft& raft, const Question& question) {
     if (first <= std::min(hole->last, state.log.last().index))
       holdings.in_memory = state.log.from(first, kAnswerBytes);
   }
-  const bool intact = !state.damaged_snapshots.contains(state.snapshot_index());
+  const bool intact = !state.snapshots.is_damaged(state.snapshot_index());
   if (!state.snapshots.empty() && intact && state.trusts_state())
-    holdings.snapshot = state.snapshots.back();
+    holdings.snapshot = state.snapshots.newest();
   const auto* leader = std::get_if<raft::Leader>(&raft.role());
   if (const raft::Progress* progress = leader != nullptr ? leader->follower(peer.id) : nullptr) {
     holdings.acknowledged.push_back(

@@ -18,7 +18,7 @@ struct Mended {
   Mends mends;
 };
 // The member must move its log aside, and start with this state, its snapshots and an empty log. A
-// leader then sends the rest (core/raft/log_end.h).
+// leader then sends the rest (core/raft/election.h).
 struct Shortened {
   codec::StableState state;
   std::string reason;

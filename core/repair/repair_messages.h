@@ -11,7 +11,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
-#include "core/raft/raft_types.h"
+#include "core/raft/types/raft_types.h"
 
 namespace anchor::repair {
 

@@ -8,16 +8,16 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/kv/command.h"
-#include "core/kv/lease_query.h"
-#include "core/kv/leases.h"
+#include "core/kv/commands/command.h"
+#include "core/kv/commands/lease_query.h"
+#include "core/kv/tables/leases.h"
 #include "core/replica/client_reads.h"
 #include "core/replica/deadlines.h"
 #include "core/replica/proposals.h"
 #include "core/replica/replica_state.h"
 
 // Clients' leases on the leader: when they expire, how they are renewed, and queries about them.
-// They have nothing to do with the leader's own lease (core/raft/lease.h).
+// They have nothing to do with the leader's own lease (core/raft/leader_lease.h).
 namespace anchor {
 
 // Tracks when leases expire, on the leader.

@@ -10,7 +10,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/id_table.h"
-#include "core/raft/message.h"
+#include "core/raft/types/message.h"
 #include "core/replica/locks.h"
 #include "core/replica/replica_io.h"
 #include "core/replica/replica_state.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/raft/quorum.h"
+#include "core/raft/types/configuration.h"
 
 namespace anchor {
 namespace {

@@ -5,9 +5,9 @@
 #include <optional>
 
 #include "core/base/time.h"
-#include "core/kv/command.h"
-#include "core/raft/configuration.h"
-#include "core/raft/raft_types.h"
+#include "core/kv/commands/command.h"
+#include "core/raft/types/configuration.h"
+#include "core/raft/types/raft_types.h"
 #include "core/replica/replica_state.h"
 
 namespace anchor {

@@ -12,7 +12,7 @@ std::optional<kv::ChangeRefused> refuse_feature_level(const ReplicaState& replic
   std::string others;
   for (const raft::Member& member : state.configuration().members) {
     // Only a running process counts: a stopped server may return with another version.
-    const raft::ServerStart* process = raft::connected_process(state, member.peer());
+    const raft::ServerStart* process = state.member_records.connected(member.peer());
     if (member.peer() == state.self || (process != nullptr && process->feature_level >= level))
       continue;
     others += (others.empty() ? "" : ", ") + member.id.name() +
@@ -47,7 +47,7 @@ void FeatureNotes::add_to(raft::PersistBatch& batch, const raft::State& state) {
   if (!kv::level_has(note_.level, kv::Capability::kShortenedLog)) return;
   const raft::SharedConfiguration& members = state.log.configuration();
   if (std::exchange(members_, members) != members || raised) batch.members = members;
-  if (raised && state.contradicted) batch.contradicted = true;
+  if (raised && state.trust.contradicted()) batch.contradicted = true;
 }
 
 }  // namespace anchor

@@ -90,7 +90,7 @@ bool LeaderContact::leader_answers(const ReplicaState& replica) const {
 bool LeaderContact::takes_requests(const ReplicaState& replica) const {
   return replica.leader && term_ > refused_term_ && !replica.raft.transferring() &&
          !leader_unreachable(replica) &&
-         (replica.raft.is_leader() || replica.raft.state().hard_state_durable());
+         (replica.raft.is_leader() || replica.raft.state().writes.hard_state_durable());
 }
 
 bool LeaderContact::leader_unreachable(const ReplicaState& replica) const {

@@ -8,8 +8,8 @@
 #include <optional>
 
 #include "core/base/time.h"
-#include "core/raft/message.h"
 #include "core/raft/raft.h"
+#include "core/raft/types/message.h"
 #include "core/replica/client_requests.h"
 #include "core/replica/replica_io.h"
 #include "core/replica/replica_state.h"

@@ -4,7 +4,7 @@
 #include <variant>
 
 #include "core/base/time.h"
-#include "core/kv/kv_types.h"
+#include "core/kv/types/kv_types.h"
 
 // Requests for named locks, each held by one client in the whole cluster at a time
 // (core/replica/locks.h).

@@ -11,7 +11,7 @@
 
 #include "core/base/random.h"
 #include "core/base/time.h"
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "core/replica/deadlines.h"
 #include "core/replica/lock_request.h"
 #include "core/replica/replica_io.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/kv/command.h"
+#include "core/kv/commands/command.h"
 
 namespace anchor {
 

@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "core/raft/invariants.h"
+#include "core/raft/inspect/invariants.h"
 #include "core/raft/transfer.h"
 
 namespace anchor {
@@ -39,7 +39,7 @@ Replica::Replica(Options options, raft::Recovered recovered, kv::Store store)
       sessions_(state_.options.raft.max_clock_drift_ppm),
       digests_(state_.options.digest_interval, 10 * state_.options.raft.election_timeout),
       snapshots_(state_) {
-  if (state_.raft.state().no_majority) report_no_majority(state_);
+  if (state_.raft.state().trust.no_majority()) report_no_majority(state_);
 }
 
 Output Replica::step(Instant now, std::span<const Input> inputs) {
@@ -140,7 +140,8 @@ void Replica::take(const PeerMessage& input) {
     const bool served = serves();
     raft.receive(message);
     const auto* part = std::get_if<raft::InstallSnapshot>(&message.body);
-    if (part != nullptr && raft.state().receiving == part->file) make_room_for(part->file);
+    if (part != nullptr && raft.state().snapshots.receiving() == part->file)
+      make_room_for(part->file);
     update_trust(served);
   }
 }

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "core/raft/raft.h"
 #include "core/replica/administration.h"
 #include "core/replica/client_leases.h"

@@ -10,12 +10,12 @@
 
 #include "core/base/strong.h"
 #include "core/base/time.h"
-#include "core/kv/command.h"
-#include "core/kv/lease_query.h"
-#include "core/kv/store.h"
-#include "core/raft/mending.h"
+#include "core/kv/commands/command.h"
+#include "core/kv/commands/lease_query.h"
+#include "core/kv/store/store.h"
 #include "core/raft/raft.h"
-#include "core/raft/step.h"
+#include "core/raft/types/step.h"
+#include "core/raft/upkeep/mending.h"
 #include "core/replica/lock_request.h"
 
 // The inputs and the output of a replica's step.
@@ -95,7 +95,7 @@ struct PeerDisconnected {
 };
 
 // A member refuses this process: the member's records show that this server once had newer data
-// than it started with (core/raft/member_records.h).
+// than it started with (core/raft/upkeep/member_records.h).
 struct RefusedAsOutdated {};
 
 // A restored or recovered cluster has replaced this one (raft::Raft::cluster_replaced).

@@ -10,11 +10,11 @@
 
 #include "core/base/random.h"
 #include "core/base/time.h"
-#include "core/kv/command.h"
-#include "core/kv/store.h"
-#include "core/kv/store_disposal.h"
+#include "core/kv/commands/command.h"
+#include "core/kv/store/store.h"
+#include "core/kv/store/store_jobs.h"
 #include "core/raft/raft.h"
-#include "core/raft/raft_options.h"
+#include "core/raft/types/raft_options.h"
 #include "core/replica/log_dates.h"
 #include "core/replica/replica_io.h"
 
@@ -56,7 +56,7 @@ struct ReplicaOptions {
   // Initial values of the replicated settings. This server proposes them if it is a founder of
   // the cluster and becomes leader before any command was written.
   std::vector<kv::SettingValue> first_settings{};
-  // Checks the invariants after every step (core/raft/invariants.h).
+  // Checks the invariants after every step (core/raft/inspect/invariants.h).
   bool check_invariants = false;
 };
 
@@ -106,7 +106,7 @@ struct ReplicaState {
   MemoryRoom memory_room = MemoryRoom::kAmple;
   // Whether the entry after that one is being applied in slices (SlicedCommands).
   bool applies_slices = false;
-  kv::Store::Disposal unused_stores;
+  kv::StoreDisposal unused_stores;
   // The leader as of the last LeaderContact::update().
   std::optional<raft::KnownLeader> leader;
   // The context of the newest request for a read index.

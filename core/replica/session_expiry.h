@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "core/base/time.h"
-#include "core/kv/command.h"
-#include "core/kv/sessions.h"
+#include "core/kv/commands/command.h"
+#include "core/kv/tables/sessions.h"
 #include "core/replica/deadlines.h"
 #include "core/replica/replica_state.h"
 

@@ -10,7 +10,7 @@ std::optional<kv::CommandResult> SlicedCommands::apply(ReplicaState& replica,
       work_.spend(needed);
       return replica.store.apply(command);
     }
-    job_ = std::make_unique<kv::Store::ApplyJob>(replica.store, command);
+    job_ = std::make_unique<kv::ApplyJob>(replica.store, command);
     replica.applies_slices = true;
   }
   std::optional<kv::CommandResult> result = job_->advance(work_);

@@ -3,7 +3,7 @@
 #include <memory>
 #include <optional>
 
-#include "core/kv/store_jobs.h"
+#include "core/kv/store/store_jobs.h"
 #include "core/replica/replica_state.h"
 
 namespace anchor {
@@ -27,7 +27,7 @@ class SlicedCommands {
 
  private:
   kv::Work work_{0};
-  std::unique_ptr<kv::Store::ApplyJob> job_;
+  std::unique_ptr<kv::ApplyJob> job_;
 };
 
 }  // namespace anchor

@@ -41,7 +41,7 @@ std::optional<kv::CommandResult> SlicedReads::run_slice(const ReplicaState& repl
       return store.evaluate(*transaction, request.caller);
     }
     if (auto refusal = store.refuse_to_evaluate(*transaction, request.caller)) return refusal;
-    job_ = std::make_unique<kv::Store::EvaluateJob>(store, transaction);
+    job_ = std::make_unique<kv::EvaluateJob>(store, transaction);
   }
   std::optional<kv::CommandResult> result = job_->advance(work);
   if (!result) return std::nullopt;

@@ -3,7 +3,7 @@
 #include <deque>
 #include <memory>
 
-#include "core/kv/store_jobs.h"
+#include "core/kv/store/store_jobs.h"
 #include "core/replica/client_requests.h"
 #include "core/replica/replica_state.h"
 
@@ -34,7 +34,7 @@ class SlicedReads {
 
   kv::Work work_{0};  // for transactions that do not wait
   std::deque<RequestId> waiting_;
-  std::unique_ptr<kv::Store::EvaluateJob> job_;  // of the first request
+  std::unique_ptr<kv::EvaluateJob> job_;  // of the first request
 };
 
 }  // namespace anchor

@@ -51,7 +51,7 @@ SnapshotSchedule::SnapshotSchedule(const ReplicaState& replica)
       newest_bytes_(replica.store.snapshot_bytes()),
       largest_bytes_(bytes_since_snapshot_) {
   // The recovered state is newer than the snapshot.
-  const auto& files = replica.raft.state().snapshots;
+  const auto& files = replica.raft.state().snapshots.all();
   if (entries_since_snapshot_ > 0) newest_bytes_ = files.empty() ? 0 : files.back().size_bytes;
 }
 
@@ -141,7 +141,7 @@ std::uint64_t SnapshotSchedule::deferred_bytes(const ReplicaState& replica) cons
 // cut, or the newest snapshot is much larger than the state is now.
 bool SnapshotSchedule::frees_space(const ReplicaState& replica) const {
   const raft::State& state = replica.raft.state();
-  if (!state.short_of_disk) return false;
+  if (!state.shortage.of_disk()) return false;
   if (bytes_since_snapshot_ > state.options.trailing_bytes) return true;
   return !state.snapshots.empty() && replica.applied_index > state.snapshot_index() &&
          replica.store.snapshot_bytes() < newest_bytes_ / 8 * 7;

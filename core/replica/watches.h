@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/strong.h"
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 
 namespace anchor {
 

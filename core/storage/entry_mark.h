@@ -4,7 +4,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/base/text.h"
-#include "core/raft/raft_types.h"
+#include "core/raft/types/raft_types.h"
 
 namespace anchor::storage {
 

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <deque>
 
-#include "core/kv/store.h"
-#include "core/raft/step.h"
+#include "core/kv/store/store.h"
+#include "core/raft/types/step.h"
 
 namespace anchor::storage {
 

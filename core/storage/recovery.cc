@@ -196,8 +196,8 @@ constexpr std::string_view kRefusalAdvice =
 
 // An entry that the member has lost may have been acknowledged, and after losing a vote it may vote
 // twice.
-std::unexpected<Error> refusal(const std::string& what) {
-  return failure(what + std::string(kRefusalAdvice));
+std::unexpected<Error> refusal(const std::string& what, Error::Kind kind) {
+  return failure(what + std::string(kRefusalAdvice), kind);
 }
 
 std::string cause_of(const Error& error) {

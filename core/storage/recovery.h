@@ -8,8 +8,8 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/codec/record_codec.h"
-#include "core/kv/store.h"
-#include "core/raft/step.h"
+#include "core/kv/store/store.h"
+#include "core/raft/types/step.h"
 #include "core/storage/log_replay.h"
 #include "core/storage/snapshot_directory.h"
 #include "core/storage/snapshot_files.h"
@@ -84,12 +84,9 @@ Bytes encode_commit_index(raft::ClusterId cluster_id, raft::Index index);
 Result<raft::Index> decode_commit_index(raft::ClusterId cluster_id, const Bytes& record);
 
 // Returns an error that says `what` happened to this member's state and what the operator can do.
-std::unexpected<Error> refusal(const std::string& what);
+std::unexpected<Error> refusal(const std::string& what, Error::Kind kind = Error::Kind::kDamaged);
 // Returns the error's message without the advice that refusal() adds.
 std::string cause_of(const Error& error);
-inline bool is_refusal(const Error& error) {
-  return cause_of(error) != error.message;
-}
 
 // Returns the state that both copies must hold before the member sends anything in its new boot.
 codec::StableState stable_state_of(const raft::Recovered& recovered);

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "core/kv/store.h"
-#include "core/raft/log_outline.h"
+#include "core/kv/store/store.h"
+#include "core/raft/types/log_outline.h"
 #include "core/storage/recovery.h"
 
 namespace anchor::storage {

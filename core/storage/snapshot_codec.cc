@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/hash.h"
 #include "core/base/random.h"
-#include "core/kv/item_codec.h"
+#include "core/kv/types/item_codec.h"
 
 namespace anchor::storage {
 namespace {

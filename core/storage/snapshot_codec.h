@@ -7,9 +7,9 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/codec/frame_gatherer.h"
-#include "core/kv/store.h"
-#include "core/kv/tree.h"
-#include "core/raft/raft_types.h"
+#include "core/kv/keys/tree.h"
+#include "core/kv/store/store.h"
+#include "core/raft/types/raft_types.h"
 #include "core/storage/snapshot_frame.h"
 
 namespace anchor::storage {

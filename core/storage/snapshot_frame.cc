@@ -7,8 +7,8 @@
 #include "core/codec/entry_codec.h"
 #include "core/codec/format_versions.h"
 #include "core/codec/frame.h"
-#include "core/kv/item_codec.h"
-#include "core/raft/configuration.h"
+#include "core/kv/types/item_codec.h"
+#include "core/raft/types/configuration.h"
 #include "proto/snapshot.capnp.h"
 
 namespace anchor::storage {

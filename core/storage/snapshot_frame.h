@@ -7,10 +7,10 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
-#include "core/kv/item.h"
-#include "core/kv/kv_types.h"
-#include "core/kv/store.h"
-#include "core/raft/raft_types.h"
+#include "core/kv/store/store.h"
+#include "core/kv/types/item.h"
+#include "core/kv/types/kv_types.h"
+#include "core/raft/types/raft_types.h"
 
 namespace anchor::storage {
 

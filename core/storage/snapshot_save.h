@@ -5,7 +5,7 @@
 #include <string>
 
 #include "core/base/result.h"
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "core/storage/snapshot_codec.h"
 #include "core/storage/snapshot_files.h"
 

@@ -2636,6 +2636,9 @@ components:
         - too_many_attempts
         - unauthenticated
         - unknown_outcome
+    ErrorKind:
+      description: The cause of `forbidden`, either `lacks_right` or `not_owner`.
+      type: string
     Outcome:
       description: >-
         Whether the request may still take effect. `not_applied` means certainly not, `unknown`
@@ -2651,6 +2654,7 @@ components:
         outcome: {$ref: '#/components/schemas/Outcome'}
         leader: {$ref: '#/components/schemas/Leader'}
         retry_after_ms: {$ref: '#/components/schemas/Number'}
+        kind: {$ref: '#/components/schemas/ErrorKind'}
     AdminError:
       type: object
       required: [success, leader_hint, error, code, outcome, leader]
@@ -2662,6 +2666,7 @@ components:
         outcome: {$ref: '#/components/schemas/Outcome'}
         leader: {$ref: '#/components/schemas/Leader'}
         retry_after_ms: {$ref: '#/components/schemas/Number'}
+        kind: {$ref: '#/components/schemas/ErrorKind'}
     AdminDone:
       type: object
       required: [success, leader_hint, error, leader]

@@ -8,11 +8,6 @@
 namespace anchor::io {
 namespace {
 
-// A page's header and each of its elements have this size.
-constexpr std::size_t kBoltHeadBytes = 16;
-
-enum class BoltPage : std::uint8_t { kBranch = 1, kLeaf = 2, kMeta = 4, kFreeList = 0x10 };
-
 void append_little_endian(std::string& file, std::uint64_t number, std::size_t size) {
   for (; size > 0; --size, number >>= 8) file.push_back(static_cast<char>(number));
 }
@@ -20,7 +15,7 @@ void append_little_endian(std::string& file, std::uint64_t number, std::size_t s
 void append_page_head(std::string& file, std::uint64_t page, BoltPage kind, std::size_t count = 0,
                       std::uint64_t page_count = 1) {
   append_little_endian(file, page, 8);
-  append_little_endian(file, std::to_underlying(kind), 2);
+  append_little_endian(file, kind, 2);
   append_little_endian(file, count, 2);
   append_little_endian(file, page_count - 1, 4);
 }
@@ -72,11 +67,11 @@ std::uint64_t BoltWriter::place_tree(std::size_t bucket) {
 void BoltWriter::place_level(Node like, std::size_t end,
                              const std::function<std::size_t(std::size_t)>& size_bytes) {
   do {
-    std::size_t bytes = kBoltHeadBytes;
+    std::size_t bytes = kBoltHeaderBytes;
     like.page_count = 1;
     for (like.count = 0; like.first + like.count < end; ++like.count) {
       const std::size_t next = like.first + like.count;
-      bytes += kBoltHeadBytes + size_bytes(next);
+      bytes += kBoltElementBytes + size_bytes(next);
       if (like.count >= 2 && bytes > like.page_count * kPageBytes && next + 1 < end) break;
       like.page_count = (bytes + kPageBytes - 1) / kPageBytes;
     }
@@ -103,24 +98,24 @@ void BoltWriter::append_head(std::string& file) const {
   for (const std::uint64_t page : {0, 1}) {
     std::string meta;
     // The magic number, the version, the size of pages, and flags.
-    for (const std::size_t number : {0xED0CDAEDUL, 2UL, kPageBytes, 0UL})
+    for (const std::size_t number : {kBoltMagic, 2UL, kPageBytes, 0UL})
       append_little_endian(meta, number, 4);
     meta += bucket_reference(nodes_.back().page);
     // The last is the transaction's id, whose parity bbolt takes for the page.
     for (const std::uint64_t number : {kFreeListPage, page_count_, page})
       append_little_endian(meta, number, 8);
-    append_page_head(file, page, BoltPage::kMeta);
+    append_page_head(file, page, kBoltMeta);
     append_little_endian(file += meta, bolt_checksum(meta), 8);
     file.resize(begin + (page + 1) * kPageBytes);
   }
-  append_page_head(file, kFreeListPage, BoltPage::kFreeList);
+  append_page_head(file, kFreeListPage, kBoltFreeList);
   file.resize(begin + (kFreeListPage + 1) * kPageBytes);
 }
 
 void BoltWriter::append_node(const Node& node, std::string& file) const {
   const std::size_t end = file.size() + node.page_count * kPageBytes;
   const bool has_buckets = node.bucket + 1 == buckets_.size();
-  append_page_head(file, node.page, node.is_leaf ? BoltPage::kLeaf : BoltPage::kBranch, node.count,
+  append_page_head(file, node.page, node.is_leaf ? kBoltLeaf : kBoltBranch, node.count,
                    node.page_count);
   std::string content;
   for (std::size_t i = 0; i < node.count; ++i) {
@@ -129,7 +124,7 @@ void BoltWriter::append_node(const Node& node, std::string& file) const {
         node.is_leaf ? buckets_[node.bucket].record(at) : Record{first_key(nodes_[at]), {}};
     if (node.is_leaf) append_little_endian(file, has_buckets ? 1 : 0, 4);
     // The distance from this element to its key.
-    append_little_endian(file, (node.count - i) * kBoltHeadBytes + content.size(), 4);
+    append_little_endian(file, (node.count - i) * kBoltElementBytes + content.size(), 4);
     append_little_endian(file, record.key.size(), 4);
     if (node.is_leaf) append_little_endian(file, record.value.size(), 4);
     if (!node.is_leaf) append_little_endian(file, nodes_[at].page, 8);

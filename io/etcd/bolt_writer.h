@@ -10,6 +10,19 @@
 
 namespace anchor::io {
 
+// In a database of bbolt, all numbers are little-endian. The sizes in bytes are:
+//   page header     id 8, flags 2, element count 2, number of overflow pages 4
+//   branch element  position 4, key size 4, child page 8
+//   leaf element    flags 4, position 4, key size 4, value size 4
+//   bucket          root page 8, sequence 8; if the root is zero, a leaf page follows
+//   meta            magic 4, version 4, page size 4, flags 4, root bucket 16, free list 8,
+//                   page count 8, transaction 8, checksum 8
+// An element's position counts from the element itself.
+inline constexpr std::size_t kBoltHeaderBytes = 16;
+inline constexpr std::size_t kBoltElementBytes = 16;
+inline constexpr std::uint64_t kBoltMagic = 0xed0cdaed;
+enum BoltPage : std::uint8_t { kBoltBranch = 1, kBoltLeaf = 2, kBoltMeta = 4, kBoltFreeList = 16 };
+
 // Returns the checksum of the fields of a meta page: FNV-1a with 64 bits.
 std::uint64_t bolt_checksum(std::string_view fields);
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/kv/access.h"
+#include "core/kv/users/access.h"
 
 namespace anchor::io {
 

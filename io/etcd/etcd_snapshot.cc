@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "core/kv/numbered_table.h"
+#include "core/kv/tables/numbered_table.h"
 #include "io/etcd/bolt_writer.h"
 #include "io/etcd/etcd_rights.h"
 #include "io/tls/secrets.h"
@@ -33,15 +33,14 @@ std::string revision_key(kv::Revision revision, std::uint64_t place = 0) {
 
 // Returns etcd's message KeyValue, up to the bytes of the value, which is the last field.
 std::string key_value_head(const kv::Item& item) {
-  enum Field : std::uint8_t { kKey = 1, kCreated, kModified, kVersion, kValue, kLease };
   std::string message;
   protozero::pbf_writer to(message);
-  to.add_bytes(kKey, item.key().data(), item.key().size());
-  to.add_uint64(kCreated, item.create_revision().value());
-  to.add_uint64(kModified, item.mod_revision().value());
-  to.add_uint64(kVersion, item.version());
-  if (item.lease() != kv::LeaseId()) to.add_int64(kLease, kv::etcd_id_of(item.lease()));
-  message.push_back(kValue << 3 | static_cast<int>(protozero::pbf_wire_type::length_delimited));
+  to.add_bytes(kEtcdKey, item.key().data(), item.key().size());
+  to.add_uint64(kEtcdCreated, item.create_revision().value());
+  to.add_uint64(kEtcdModified, item.mod_revision().value());
+  to.add_uint64(kEtcdKeyVersion, item.version());
+  if (item.lease() != kv::LeaseId()) to.add_int64(kEtcdLease, kv::etcd_id_of(item.lease()));
+  message.push_back(kEtcdValue << 3 | static_cast<int>(protozero::pbf_wire_type::length_delimited));
   protozero::write_varint(std::back_inserter(message), item.value().size());
   return message;
 }
@@ -54,7 +53,7 @@ std::optional<BoltRecord> last_tombstone(const kv::Store& store, std::size_t pla
   const kv::Change& change = history[history.size() - 1];
   if (change.after) return std::nullopt;
   BoltRecord record{revision_key(change.revision, place) + "t", {}};
-  protozero::pbf_writer(record.value).add_bytes(1, change.key().data(), change.key().size());
+  protozero::pbf_writer(record.value).add_bytes(kEtcdKey, change.key().data(), change.key().size());
   return record;
 }
 
@@ -85,8 +84,8 @@ void add_lease_buckets(const kv::Leases& leases, std::vector<BoltBucket>& bucket
     const kv::Lease lease = *kv::Leases::lease_of(*at.item());
     const std::int64_t id = kv::etcd_id_of(lease.id);
     protozero::pbf_writer to(for_etcd.emplace_back(big_endian(id)).value);
-    to.add_int64(1, id);
-    to.add_int64(2, std::chrono::ceil<std::chrono::seconds>(lease.ttl).count());
+    to.add_int64(kEtcdLeaseId, id);
+    to.add_int64(kEtcdTtlSeconds, std::chrono::ceil<std::chrono::seconds>(lease.ttl).count());
     for_anchor.emplace_back(std::string(at.item()->key()),
                             big_endian(lease.owner.value()).append(as_text(at.item()->value())));
   }
@@ -96,30 +95,29 @@ void add_lease_buckets(const kv::Leases& leases, std::vector<BoltBucket>& bucket
 
 // A user without a bcrypt hash gets an empty one. No password matches it, and root can replace it.
 BoltRecord user_record(const kv::Access& access, const kv::User& user) {
-  enum Field : std::uint8_t { kName = 1, kPassword, kRoles };
   BoltRecord record{user.name, {}};
   protozero::pbf_writer to(record.value);
-  to.add_bytes(kName, user.name);
+  to.add_bytes(kEtcdUserName, user.name);
   if (user.password && is_bcrypt_hash(user.password->hash))
-    to.add_bytes(kPassword, user.password->hash);
+    to.add_bytes(kEtcdPassword, user.password->hash);
   // etcd searches this list, so it must be sorted.
   std::vector<std::string> roles = user.roles;
   const auto root = std::ranges::lower_bound(roles, kv::kRootRole);
   if (access.grants(user, kv::Right::kRoot) && (root == roles.end() || *root != kv::kRootRole))
     roles.emplace(root, kv::kRootRole);
-  for (const std::string& role : roles) to.add_string(kRoles, role);
+  for (const std::string& role : roles) to.add_string(kEtcdRoles, role);
   return record;
 }
 
 BoltRecord role_record(const kv::Role& role) {
   BoltRecord record{role.name, {}};
   protozero::pbf_writer to(record.value);
-  to.add_bytes(1, role.name);
+  to.add_bytes(kEtcdRoleName, role.name);
   for (const EtcdPermission& permission : etcd_permissions_of(role)) {
-    protozero::pbf_writer inner(to, 2);
-    inner.add_enum(1, permission.type);
-    inner.add_bytes(2, permission.key);
-    if (!permission.range_end.empty()) inner.add_bytes(3, permission.range_end);
+    protozero::pbf_writer inner(to, kEtcdPermissions);
+    inner.add_enum(kEtcdType, permission.type);
+    inner.add_bytes(kEtcdFirstKey, permission.key);
+    if (!permission.range_end.empty()) inner.add_bytes(kEtcdRangeEnd, permission.range_end);
   }
   return record;
 }

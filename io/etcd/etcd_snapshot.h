@@ -5,10 +5,24 @@
 #include <string>
 #include <string_view>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "core/storage/snapshot_codec.h"
 
 namespace anchor::io {
+
+// Field numbers of etcd's messages KeyValue, Lease, User, Role and Permission.
+enum EtcdKeyField {
+  kEtcdKey = 1,
+  kEtcdCreated,
+  kEtcdModified,
+  kEtcdKeyVersion,
+  kEtcdValue,
+  kEtcdLease
+};
+enum EtcdLeaseField { kEtcdLeaseId = 1, kEtcdTtlSeconds };
+enum EtcdUserField { kEtcdUserName = 1, kEtcdPassword, kEtcdRoles, kEtcdOptions };
+enum EtcdRoleField { kEtcdRoleName = 1, kEtcdPermissions };
+enum EtcdPermissionField { kEtcdType = 1, kEtcdFirstKey, kEtcdRangeEnd };
 
 // The buckets with what etcd has no place for (docs/reference/data-format.md). etcd ignores them.
 inline constexpr std::string_view kAnchorBucket = "anchor";

@@ -11,7 +11,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/time.h"
-#include "core/kv/item.h"
+#include "core/kv/types/item.h"
 
 namespace anchor::io {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
-#include "core/kv/item.h"
+#include "core/kv/types/item.h"
 #include "io/http/append_text.h"
 #include "io/http/http_message.h"
 

@@ -213,6 +213,11 @@ std::string failed_checks(std::string_view lines) {
   return failed.empty() ? "not ready" : failed;
 }
 
+NotReady kind_of_not_ready(std::string_view failed) {
+  if (failed.contains("member removed")) return NotReady::kRemoved;
+  return failed.contains(kReasonCatchingUp) ? NotReady::kCatchingUp : NotReady::kOther;
+}
+
 bool says_removed(std::string_view lines) {
   return lines.contains("[-]member removed");
 }

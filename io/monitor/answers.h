@@ -152,4 +152,11 @@ std::string failed_checks(std::string_view lines);
 // Returns whether the reply of /readyz says that the server was removed from the cluster.
 bool says_removed(std::string_view lines);
 
+// /readyz is plain text, and released programs search it for "[-]member removed" and for this
+// reason. Neither text may change.
+inline constexpr const char* kReasonCatchingUp = "catching up";
+enum class NotReady : std::uint8_t { kOther, kRemoved, kCatchingUp };
+// Classifies a result of failed_checks().
+NotReady kind_of_not_ready(std::string_view failed);
+
 }  // namespace anchor::monitor

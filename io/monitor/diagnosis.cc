@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "core/raft/successor.h"
+#include "core/raft/types/successor.h"
 #include "io/monitor/format.h"
 
 namespace anchor::monitor {
@@ -471,7 +471,8 @@ class Examination {
                                 " entries behind");
     } else if (!node.not_ready.empty() && takes_part(cluster_, node.id)) {
       std::string text = node.id + " is not ready: " + node.not_ready;
-      if (node.not_ready.contains("catching up")) return add_catching_up(tone, std::move(text));
+      if (kind_of_not_ready(node.not_ready) == NotReady::kCatchingUp)
+        return add_catching_up(tone, std::move(text));
       add(tone, std::move(text), "see what 'anchorctl events' says about " + node.id);
     }
   }

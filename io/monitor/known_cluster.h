@@ -59,7 +59,7 @@ struct Node {
   bool answers() const { return status.has_value() && problem.empty(); }
   bool is_empty() const { return answers() && !status->has_cluster; }
   // Returns whether the node was a member and reports that it was removed.
-  bool removed() const { return answers() && not_ready.contains("member removed"); }
+  bool removed() const { return answers() && kind_of_not_ready(not_ready) == NotReady::kRemoved; }
   std::optional<double> operations_per_second() const;
   const std::string& name() const { return id.empty() ? endpoint : id; }
 };

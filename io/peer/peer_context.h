@@ -12,7 +12,8 @@
 #include "core/base/random.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "core/raft/message.h"
+#include "core/raft/types/message.h"
+#include "core/raft/upkeep/member_records.h"
 #include "core/repair/repair_messages.h"
 #include "io/loop/uv_support.h"
 #include "io/net/name_cache.h"
@@ -53,7 +54,7 @@ struct PeerHello {
   raft::Peer peer;
   raft::Boot boot;
   std::string address;  // where others reach the server, as it says
-  // How the server started (core/raft/member_records.h); zero if an older version sent this.
+  // How the server started (core/raft/upkeep/member_records.h); zero if an older version sent this.
   std::uint64_t start_number = 0;
   raft::Term start_term;
   raft::Index start_index;
@@ -79,9 +80,9 @@ struct PeerRefusal {
   // The committed configuration of this index excludes the sender. Messages from the sender are
   // never accepted again, so it need not come back.
   std::optional<raft::Index> removed_at{};
-  // The sender may not act as this member (core/raft/member_records.h).
+  // The sender may not act as this member (core/raft/upkeep/member_records.h).
   std::optional<raft::StartRefusal::Kind> start{};
-  // This cluster has replaced the sender's (core/raft/successor.h).
+  // This cluster has replaced the sender's (core/raft/types/successor.h).
   bool replaced = false;
 };
 

@@ -10,7 +10,7 @@
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
 #include "core/codec/message_codec.h"
-#include "core/kv/capabilities.h"
+#include "core/kv/types/capabilities.h"
 #include "core/wire/flat_message.h"
 #include "io/peer/peer_wire.h"
 

@@ -14,7 +14,7 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "core/raft/message.h"
+#include "core/raft/types/message.h"
 #include "io/loop/uv_support.h"
 #include "io/monitor/duration_histogram.h"
 #include "io/net/tcp_listener.h"

@@ -3,6 +3,7 @@
 #include <capnp/rpc-twoparty.h>
 #include <capnp/rpc.h>
 
+#include "core/raft/upkeep/member_records.h"
 #include "io/peer/kj_stream.h"
 #include "io/peer/peer_context.h"
 #include "proto/peer.capnp.h"

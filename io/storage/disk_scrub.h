@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/raft/mending.h"
+#include "core/raft/upkeep/mending.h"
 #include "core/storage/snapshot_directory.h"
 #include "io/storage/disk_snapshot_files.h"
 #include "io/storage/lmdb_check.h"

@@ -13,7 +13,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
-#include "core/raft/raft_types.h"
+#include "core/raft/types/raft_types.h"
 #include "core/storage/snapshot_files.h"
 #include "io/storage/file.h"
 #include "io/storage/removed_file.h"

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "core/raft/step.h"
+#include "core/raft/types/step.h"
 #include "io/monitor/duration_histogram.h"
 #include "io/monitor/recent_durations.h"
 

@@ -14,8 +14,8 @@
 
 namespace anchor::io {
 
-Error system_error(const std::string& what, int error_number) {
-  return {what + ": " + std::generic_category().message(error_number)};
+Error system_error(const std::string& what, int error_number, Error::Kind kind) {
+  return {what + ": " + std::generic_category().message(error_number), kind};
 }
 
 Result<std::optional<File>> File::open_if_exists(const std::string& path, int flags) {
@@ -71,7 +71,7 @@ Result<std::size_t> File::read_at(std::uint64_t offset, std::span<std::byte> tar
     if (size > 0) {
       done += static_cast<std::size_t>(size);
     } else if (errno != EINTR) {
-      return std::unexpected(system_error("cannot read " + path_, errno));
+      return std::unexpected(system_error("cannot read " + path_, errno, Error::Kind::kUnreadable));
     }
   }
   return done;

@@ -16,7 +16,8 @@
 namespace anchor::io {
 
 // Returns the error "what: reason", with the system's text for `error_number` (an errno).
-Error system_error(const std::string& what, int error_number);
+Error system_error(const std::string& what, int error_number,
+                   Error::Kind kind = Error::Kind::kSystem);
 
 // Modes of new files, which only their owner may read, and of new directories.
 inline constexpr mode_t kOwnerOnly = 0600;

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "core/kv/settings.h"
+#include "core/kv/types/settings.h"
 
 namespace anchor::io {
 

@@ -20,14 +20,15 @@ namespace {
 
 constexpr unsigned kLargestBucketCount = 16;
 
-std::unexpected<Error> lmdb_failure(std::string_view what, int code) {
+std::unexpected<Error> lmdb_failure(std::string_view what, int code,
+                                    Error::Kind kind = Error::Kind::kSystem) {
   std::string message = std::string(what) + ": " + mdb_strerror(code);
   if (code == MDB_MAP_FULL) {
     message +=
         " (the file has outgrown its reserved address space; restart the server, which then "
         "reserves more)";
   }
-  return failure(message);
+  return failure(message, kind);
 }
 
 // Returns a hint if the disk is full: LMDB reports a write that was cut short only as an
@@ -97,7 +98,7 @@ Result<std::optional<LmdbItem>> LmdbCursor::move(MDB_cursor_op operation, ByteVi
   MDB_val found_value{};
   const int code = mdb_cursor_get(cursor_.get(), &found_key, &found_value, operation);
   if (code == MDB_NOTFOUND) return std::nullopt;
-  if (code != 0) return lmdb_failure("cannot read with a cursor", code);
+  if (code != 0) return lmdb_failure("cannot read with a cursor", code, Error::Kind::kUnreadable);
   return LmdbItem{to_view(found_key), to_view(found_value)};
 }
 
@@ -259,7 +260,7 @@ Result<void> Lmdb::run(unsigned flags, const std::function<Result<void>(MDB_txn*
   }
   if (const Result<void> done = body(transaction); !done) {
     mdb_txn_abort(transaction);
-    return failure(path_ + ": " + done.error().message);
+    return std::unexpected(done.error().prefixed(path_ + ": "));
   }
   // A read transaction is committed too: the handles of buckets that were opened in it stay open.
   if (const int code = mdb_txn_commit(transaction)) {

@@ -34,7 +34,7 @@ inline constexpr std::string_view kFormatVersionKey = "formatVersion";
 inline constexpr std::string_view kStateKey = "state";
 // Only for a member that joined: the members that it was told of.
 inline constexpr std::string_view kMembershipKey = "membership";
-// The member records (core/raft/member_records.h).
+// The member records (core/raft/upkeep/member_records.h).
 inline constexpr std::string_view kMemberRecordsKey = "memberRecords";
 inline constexpr std::string_view kCommitIndexKey = "commitIndex";
 // Exists, with an empty value, after a leader's log has contradicted this one.

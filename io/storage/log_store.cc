@@ -142,7 +142,7 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory,
   const auto replayed = db::read_write_ahead(directory.path(), *database, *stored);
   if (!replayed) return std::unexpected(replayed.error());
   if (opening.doubts_torn_commit && repair::doubts_last_commit(*stored))
-    return storage::refusal(kTornCommit);
+    return storage::refusal("the last commit in raft.wal is incomplete", Error::Kind::kTornCommit);
   stored->expected_id = opening.expected_id;
   const raft::Index discarded = stored->discarded_index;
   if (opening.mends) repair::add_mends(*stored, *opening.mends);

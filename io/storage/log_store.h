@@ -10,9 +10,9 @@
 
 #include "core/base/result.h"
 #include "core/codec/record_codec.h"
-#include "core/kv/store.h"
-#include "core/raft/configuration.h"
-#include "core/raft/step.h"
+#include "core/kv/store/store.h"
+#include "core/raft/types/configuration.h"
+#include "core/raft/types/step.h"
 #include "core/repair/damage.h"
 #include "core/storage/recovery.h"
 #include "io/storage/data_directory.h"
@@ -44,8 +44,6 @@ class LogStore {
   // The newest entries, of this size, must stay in memory: read_entries() does not look into the
   // write-ahead file.
   static constexpr std::uint64_t kTailBytes = 2 * wal::kLargestFileBytes;
-
-  static constexpr const char* kTornCommit = "the last commit in raft.wal is incomplete";
 
   // Opens a member's state and counts this start, durably. Returns nullopt if the directory holds
   // no member's state. If the state is damaged or cannot be read, returns an error and leaves the

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/kv/settings.h"
+#include "core/kv/types/settings.h"
 #include "core/storage/recovery.h"
 #include "io/storage/log_database.h"
 

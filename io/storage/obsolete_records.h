@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "core/base/result.h"
-#include "core/raft/raft_types.h"
+#include "core/raft/types/raft_types.h"
 #include "io/storage/lmdb.h"
 
 namespace anchor::io {

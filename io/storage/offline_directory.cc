@@ -13,6 +13,11 @@
 namespace anchor::io {
 namespace {
 
+// The position of a written directory's snapshot. Released versions use it too, so it is frozen.
+// A configuration at index 1 would mark a bootstrap. A server that is alone after a bootstrap may
+// exit when a member of another cluster calls it (Server::refuse_stranger).
+constexpr raft::LogPosition kCopyStart{raft::Index(2), raft::Term(1)};
+
 template <typename... Failures>
 std::unexpected<Error> as_error(const std::variant<Failures...>& failed) {
   return failure(std::visit([](const auto& each) { return each.message; }, failed));
@@ -101,19 +106,16 @@ Result<storage::Salvaged> read_data_directory(const std::string& directory) {
 
 Result<void> write_data_directory(const std::string& directory, raft::ClusterId cluster_id,
                                   const raft::Member& member, kv::Store store) {
-  // A configuration at index 1 would mark a bootstrap. A server that is alone after a bootstrap may
-  // exit when a member of another cluster calls it (Server::refuse_stranger).
-  constexpr raft::LogPosition kStart{raft::Index(2), raft::Term(1)};
   const auto locked = DataDirectory::open(directory);
   if (!locked) return as_error(locked.error());
   const raft::PersistBatch note{
       .id = {},
       .features = raft::FeatureNote{store.settings().feature_level,
-                                    store.access().enabled() ? kStart.index : raft::Index()}};
+                                    store.access().enabled() ? kCopyStart.index : raft::Index()}};
   Result<void> saved = save_snapshot(directory,
                                      {.cluster_id = cluster_id,
-                                      .position = kStart,
-                                      .configuration_index = kStart.index,
+                                      .position = kCopyStart,
+                                      .configuration_index = kCopyStart.index,
                                       .configuration = std::make_shared<const raft::Configuration>(
                                           raft::founding_configuration({member}))},
                                      std::move(store));
@@ -123,12 +125,19 @@ Result<void> write_data_directory(const std::string& directory, raft::ClusterId 
                                        {.cluster_id = cluster_id,
                                         .self = member.peer(),
                                         .boot = {},
-                                        .hard_state = {.term = kStart.term, .vote = {}}},
+                                        .hard_state = {.term = kCopyStart.term, .vote = {}}},
                                        {});
   if (!opened) return std::unexpected(opened.error());
   if (opened->damaged_snapshots.empty()) return opened->store->commit(std::span(&note, 1));
   return failure("the written snapshot cannot be read back: " +
                  opened->damaged_snapshots.front().reason);
+}
+
+// Other snapshots need a leader to commit their entries, and each leader has a later term.
+bool is_unused_copy(const raft::Recovered& recovered) {
+  return recovered.hard_state.term == kCopyStart.term && !recovered.snapshots.empty() &&
+         recovered.base.index == kCopyStart.index && recovered.last_index() == kCopyStart.index &&
+         recovered.base_configuration->members.size() == 1;
 }
 
 }  // namespace anchor::io

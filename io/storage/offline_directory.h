@@ -3,7 +3,7 @@
 #include <string>
 
 #include "core/base/result.h"
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "core/storage/salvage.h"
 
 namespace anchor::io {
@@ -19,5 +19,7 @@ Result<storage::Salvaged> read_data_directory(const std::string& directory);
 // Fills an empty directory for the only member of a new cluster, whose state is `store`.
 Result<void> write_data_directory(const std::string& directory, raft::ClusterId cluster_id,
                                   const raft::Member& member, kv::Store store);
+// Returns whether write_data_directory() has written this state, and no server has led with it.
+bool is_unused_copy(const raft::Recovered& recovered);
 
 }  // namespace anchor::io

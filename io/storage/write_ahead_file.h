@@ -9,7 +9,7 @@
 #include <string>
 
 #include "core/base/result.h"
-#include "core/raft/step.h"
+#include "core/raft/types/step.h"
 #include "io/storage/background_job.h"
 #include "io/storage/file.h"
 #include "io/storage/write_ahead_format.h"

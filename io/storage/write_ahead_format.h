@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
-#include "core/raft/step.h"
+#include "core/raft/types/step.h"
 
 namespace anchor::io::wal {
 

@@ -7,7 +7,7 @@
 
 #include "core/base/caller.h"
 #include "core/base/result.h"
-#include "core/kv/access.h"
+#include "core/kv/users/access.h"
 #include "server/requests/api_errors.h"
 
 namespace anchor::server {

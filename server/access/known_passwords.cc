@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/kv/numbered_table.h"
+#include "core/kv/tables/numbered_table.h"
 #include "io/tls/secrets.h"
 
 namespace anchor::server {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/kv/access.h"
+#include "core/kv/users/access.h"
 
 namespace anchor::server {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/kv/access.h"
+#include "core/kv/users/access.h"
 #include "io/loop/work_lane.h"
 #include "server/access/credentials.h"
 #include "server/access/guess_limit.h"

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "core/kv/access.h"
+#include "core/kv/users/access.h"
 #include "server/api/replica_request.h"
 #include "server/requests/request_parts.h"
 

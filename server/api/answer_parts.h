@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/kv/item.h"
-#include "core/kv/kv_types.h"
-#include "core/raft/raft_types.h"
+#include "core/kv/types/item.h"
+#include "core/kv/types/kv_types.h"
+#include "core/raft/types/raft_types.h"
 #include "io/http/http_message.h"
 
 namespace anchor::server {

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/kv/kv_types.h"
-#include "core/kv/transaction.h"
+#include "core/kv/commands/transaction.h"
+#include "core/kv/types/kv_types.h"
 #include "io/http/http_message.h"
 #include "server/requests/api_errors.h"
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "core/kv/limits.h"
-#include "core/kv/range_view.h"
+#include "core/kv/keys/range_view.h"
+#include "core/kv/types/limits.h"
 #include "io/http/json_bytes.h"
 #include "server/api/answer_parts.h"
 

@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "core/kv/key_range.h"
+#include "core/kv/types/key_range.h"
 #include "server/api/replica_request.h"
 #include "server/requests/api_errors.h"
 #include "server/requests/request_parts.h"

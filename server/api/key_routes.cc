@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "core/kv/limits.h"
+#include "core/kv/types/limits.h"
 #include "io/http/append_text.h"
 #include "io/http/json_bytes.h"
 #include "io/http/percent_encoding.h"

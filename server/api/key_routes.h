@@ -2,7 +2,7 @@
 
 #include <expected>
 
-#include "core/kv/command.h"
+#include "core/kv/commands/command.h"
 #include "core/replica/replica_io.h"
 #include "io/http/http_message.h"
 #include "server/api/replica_request.h"

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "core/kv/leases.h"
-#include "core/kv/limits.h"
+#include "core/kv/tables/leases.h"
+#include "core/kv/types/limits.h"
 #include "io/http/json_bytes.h"
 #include "server/api/answer_parts.h"
 #include "server/options/written_text.h"

@@ -6,7 +6,7 @@
 
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "core/kv/command.h"
+#include "core/kv/commands/command.h"
 #include "core/replica/replica_io.h"
 #include "io/http/http_message.h"
 #include "server/api/replica_request.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/raft/admin.h"
+#include "core/raft/types/admin.h"
 #include "core/replica/replica_io.h"
 #include "io/http/http_message.h"
 #include "server/node/node_status.h"

@@ -3,7 +3,7 @@
 #include <expected>
 #include <optional>
 
-#include "core/kv/command.h"
+#include "core/kv/commands/command.h"
 #include "io/http/http_message.h"
 #include "server/api/replica_request.h"
 #include "server/requests/api_errors.h"

@@ -3,8 +3,8 @@
 #include <expected>
 #include <variant>
 
-#include "core/kv/command.h"
-#include "core/kv/settings.h"
+#include "core/kv/commands/command.h"
+#include "core/kv/types/settings.h"
 #include "io/http/http_message.h"
 #include "server/api/replica_request.h"
 #include "server/requests/api_errors.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/text.h"
-#include "core/kv/limits.h"
+#include "core/kv/types/limits.h"
 #include "server/api/answer_parts.h"
 #include "server/api/json_body.h"
 #include "server/api/session_routes.h"

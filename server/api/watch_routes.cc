@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "core/kv/limits.h"
+#include "core/kv/types/limits.h"
 #include "io/http/append_text.h"
 #include "io/http/json_bytes.h"
 #include "server/api/answer_parts.h"

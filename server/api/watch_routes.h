@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "core/replica/watches.h"
 #include "io/http/http_message.h"
 #include "server/requests/api_errors.h"

@@ -2,13 +2,13 @@
 
 #include <uv.h>
 
-#include <array>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/base/text.h"
-#include "server/etcd/etcd_member_id.h"
+#include "server/etcd/messages/etcd_errors.h"
+#include "server/etcd/messages/etcd_member_id.h"
 #include "server/options/version.h"
 
 namespace anchor::server {
@@ -109,11 +109,7 @@ void collect_etcd_series(const Node* node, Metrics& metrics) {
 
 void collect_grpc_series(const io::GrpcCounts& counts, const RequestTimes& times,
                          Metrics& metrics) {
-  static constexpr std::array<const char*, io::GrpcCounts::kCodeCount> kCodes{
-      "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
-      "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
-      "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
-      "DataLoss", "Unauthenticated"};
+  static_assert(etcd::kCodeNames.size() == io::GrpcCounts::kCodeCount);
   metrics.set_prefix("etcd_network_client_grpc_");
   metrics.counter("received_bytes_total", "bytes of gRPC messages from clients")
       .add(counts.received_bytes);
@@ -125,11 +121,11 @@ void collect_grpc_series(const io::GrpcCounts& counts, const RequestTimes& times
   const auto handled = metrics.counter("handled_total", "gRPC calls that have ended, by status");
   for (const auto& [kind, labels] : methods) {
     // The dashboard subtracts these from the calls that have begun, and so needs one of each.
-    for (std::size_t code = 0; code < kCodes.size(); ++code) {
+    for (std::size_t code = 0; code < etcd::kCodeNames.size(); ++code) {
       const std::uint64_t count = counts.kinds[kind].ended[code];
       if (count == 0 && code != 0) continue;
       Metrics::Labels all = labels;
-      all.emplace(all.begin(), "grpc_code", kCodes[code]);
+      all.emplace(all.begin(), "grpc_code", etcd::kCodeNames[code]);
       handled.add(count, all);
     }
   }

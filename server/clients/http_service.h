@@ -15,7 +15,7 @@
 #include "server/clients/cluster_monitor.h"
 #include "server/clients/replica_calls.h"
 #include "server/clients/slow_request_log.h"
-#include "server/etcd/etcd_service.h"
+#include "server/etcd/service/etcd_service.h"
 #include "server/node/node.h"
 #include "server/process/server_log.h"
 #include "server/routes/routes.h"

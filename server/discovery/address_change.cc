@@ -10,12 +10,12 @@
 namespace anchor::server {
 
 // Looks for members at --peers. If all members have moved, none knows the others' addresses.
-AddressChange::AddressChange(uv_loop_t* loop, const Options& options, bool names_only_host,
+AddressChange::AddressChange(uv_loop_t* loop, const Options& options, bool keeps_address,
                              Node& node, PeerAdmission& admission, io::PeerTransport& transport,
                              Log& log)
     : loop_(loop),
       options_(options),
-      keeps_address_(names_only_host || !options.advertise_peer_urls.empty()),
+      keeps_address_(keeps_address),
       node_(node),
       admission_(admission),
       transport_(transport),

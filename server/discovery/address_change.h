@@ -16,8 +16,8 @@ namespace anchor::server {
 class AddressChange {
  public:
   // All references must outlive this object, which must outlive the transport's connections.
-  // `names_only_host`: this server's certificate does not let it move itself.
-  AddressChange(uv_loop_t* loop, const Options& options, bool names_only_host, Node& node,
+  // `keeps_address`: this server may not move itself.
+  AddressChange(uv_loop_t* loop, const Options& options, bool keeps_address, Node& node,
                 PeerAdmission& admission, io::PeerTransport& transport, Log& log);
 
   // Registers this member's address if the other members may not know it. They cannot ask for it,

@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "server/options/options.h"
 
 namespace anchor::server {

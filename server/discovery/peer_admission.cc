@@ -5,7 +5,7 @@
 
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
-#include "core/raft/peer_checks.h"
+#include "core/raft/inspect/peer_checks.h"
 #include "io/net/server_name.h"
 #include "io/net/url.h"
 #include "server/discovery/lone_server.h"

@@ -19,8 +19,8 @@
 namespace anchor::server {
 
 // Receives what other servers send. Lets in the members of this server's cluster
-// (core/raft/peer_checks.h), and passes their messages to the node. Tells the operator about
-// refusals in both directions, and ends a process that must not act as its member.
+// (core/raft/inspect/peer_checks.h), and passes their messages to the node. Tells the operator
+// about refusals in both directions, and ends a process that must not act as its member.
 class PeerAdmission final : public io::PeerTransportHandler {
  public:
   struct Handlers {

@@ -6,8 +6,9 @@
 
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
-#include "core/kv/command.h"
-#include "core/raft/configuration.h"
+#include "core/kv/commands/command.h"
+#include "core/raft/types/configuration.h"
+#include "io/storage/offline_directory.h"
 #include "server/discovery/etcd_directory.h"
 #include "server/process/log_events.h"
 #include "server/process/system.h"
@@ -138,14 +139,7 @@ std::string id_of(const Options& options, const Beginning& beginning) {
   return std::get<raft::AddServer>(join->options.request.request).id.name();
 }
 
-// Returns whether a restore or an import has written the directory, and no server has led with it.
-bool is_unused_copy(const raft::Recovered& recovered) {
-  return recovered.hard_state.term == raft::Term(1) && !recovered.snapshots.empty() &&
-         recovered.last_index() == recovered.base.index && recovered.base.index == raft::Index(2) &&
-         recovered.base_configuration->members.size() == 1;
-}
-
-// The first start creates the cluster of such a directory, so it decides what identifies members.
+// The first start creates the cluster of an unused copy, so it decides what identifies members.
 Result<void> store_accepts_hosts(io::OpenedLogStore& opened) {
   raft::Recovered& recovered = opened.recovered;
   raft::Configuration configuration = *recovered.base_configuration;
@@ -167,7 +161,7 @@ std::expected<StartUp, Exit> with_certificates(const Options& options, io::DataD
                                                  : kv::kFeatureLevel;
   const bool may_accept = kv::level_has(level, kv::Capability::kEtcdMembers);
   std::optional<bool> stored;
-  if (resume != nullptr && !is_unused_copy(resume->opened.recovered))
+  if (resume != nullptr && !io::is_unused_copy(resume->opened.recovered))
     stored = accepts_hosts(resume->opened.recovered);
   if (const auto* damaged = std::get_if<RepairMember>(&beginning)) {
     const raft::SharedConfiguration& members =
@@ -219,8 +213,13 @@ std::expected<StartUp, Exit> begin_repair(const Options& options, io::DataDirect
   auto damaged = io::DamagedDirectory::open(directory.path(), raft::ServerId(options.id));
   const std::string cause = storage::cause_of(error);
   if (!damaged) {
-    const std::string& why = damaged.error().message;
-    return std::unexpected(cannot_open({why.contains(cause) ? why : cause + "; " + why}));
+    Error why = damaged.error();
+    if (!why.message.contains(cause)) why = why.prefixed(cause + "; ");
+    // The more specific of two failures decides the advice.
+    const bool first_decides =
+        why.kind == Error::Kind::kOther || error.kind == Error::Kind::kUnreadable;
+    if (first_decides && !error.is_damage() && !why.is_damage()) why.kind = error.kind;
+    return std::unexpected(cannot_open(why));
   }
   const repair::Repair& repair = (*damaged)->repair();
   const std::string id = repair.damage().state.self.id.name();
@@ -233,19 +232,18 @@ std::expected<StartUp, Exit> begin_repair(const Options& options, io::DataDirect
   if (const auto* no = std::get_if<repair::Refused>(&*outcome))
     return std::unexpected(refused(kExitStorage, refusal_of_repair(cause, *no)));
   // Without damage the disk has failed, and nothing is tried again in this process.
-  if (!storage::is_refusal(error)) return std::unexpected(cannot_open(error));
+  if (!error.is_damage()) return std::unexpected(cannot_open(error));
   auto opened = (*damaged)->finish(directory);
   if (!opened) return std::unexpected(cannot_open(opened.error()));
-  if (cause != io::LogStore::kTornCommit) opened->mended = cause;
+  if (error.kind != Error::Kind::kTornCommit) opened->mended = cause;
   return resume_member(options, std::move(directory), *std::move(opened));
 }
 
 }  // namespace
 
 std::string with_advice(const Error& error) {
-  const std::string& text = error.message;
-  if (storage::is_refusal(error) || !text.contains("cannot ")) return text;
-  return text + (text.contains("cannot read ") ? kUnreadableAdvice : kRestartAdvice);
+  if (error.kind == Error::Kind::kUnreadable) return error.message + kUnreadableAdvice;
+  return error.message + (error.kind == Error::Kind::kSystem ? kRestartAdvice : "");
 }
 
 std::string refusal_of_repair(const std::string& cause, const repair::Refused& refused) {

@@ -169,7 +169,7 @@ void Node::carry_out(Output output, Instant now) {
   peers_.carry_out(output);
   for (raft::LogRead& read : output.log_reads) log_reader_.read(std::move(read));
   // Until a snapshot is saved, the log grows and the values that are overwritten stay in memory.
-  snapshots_.hurry(memory_.room() != MemoryRoom::kAmple || raft().state().short_of_disk ||
+  snapshots_.hurry(memory_.room() != MemoryRoom::kAmple || raft().state().shortage.of_disk() ||
                    raft::log_is_nearly_scarce(raft().state()));
   snapshots_.carry_out(output);
   for (const raft::Event& event : output.events) follow(event);

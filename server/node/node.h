@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/raft/no_leader.h"
+#include "core/raft/inspect/no_leader.h"
 #include "core/replica/replica.h"
 #include "io/loop/loop_handles.h"
 #include "io/peer/peer_transport.h"

@@ -5,9 +5,9 @@
 #include <string_view>
 
 #include "core/base/time.h"
-#include "core/raft/no_leader.h"
+#include "core/raft/inspect/no_leader.h"
 #include "core/raft/raft.h"
-#include "core/raft/step.h"
+#include "core/raft/types/step.h"
 #include "core/replica/replica_io.h"
 #include "io/storage/disk_reserve.h"
 #include "server/process/log_events.h"

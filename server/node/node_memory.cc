@@ -7,7 +7,7 @@ namespace anchor::server {
 
 MemoryRoom NodeMemory::update() {
   const kv::Store& store = replica_.store();
-  const auto& receiving = replica_.raft().state().receiving;
+  const auto& receiving = replica_.raft().state().snapshots.receiving();
   watch_.expect(std::max(store.snapshot_bytes(), receiving ? receiving->size_bytes : 0),
                 store.settings().quota_bytes, store.tree().size());
   return std::exchange(room_, watch_.room());

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/raft/peer_checks.h"
+#include "core/raft/inspect/peer_checks.h"
 #include "server/process/system.h"
 
 namespace anchor::server {

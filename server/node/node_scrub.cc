@@ -28,7 +28,7 @@ void NodeScrub::begin_pass() {
   io::DiskScrub::Plan plan{
       state.cluster_id, state.log.base().index.next(), state.log.last().index, {}};
   expected_bytes_ = state.log.bytes() + 1;
-  for (const raft::SnapshotFile& file : state.snapshots) {
+  for (const raft::SnapshotFile& file : state.snapshots.all()) {
     plan.snapshots.push_back(file.position);
     expected_bytes_ += file.size_bytes;
   }
@@ -60,14 +60,14 @@ bool NodeScrub::is_current(const raft::DiskDamage& damage) const {
   const raft::State& state = raft_.state();
   if (damage.part == raft::DiskDamage::Part::kSmallFiles) return true;
   if (damage.part == raft::DiskDamage::Part::kSnapshot) {
-    return !state.damaged_snapshots.contains(damage.index) &&
-           std::ranges::any_of(state.snapshots, [&](const raft::SnapshotFile& file) {
+    return !state.snapshots.is_damaged(damage.index) &&
+           std::ranges::any_of(state.snapshots.all(), [&](const raft::SnapshotFile& file) {
              return file.position.index == damage.index;
            });
   }
-  if (state.rewrite_due) return false;
+  if (state.mending.rewrite_due()) return false;
   return damage.part == raft::DiskDamage::Part::kDatabase ||
-         damage.index > std::max(state.log.base().index, state.unreadable);
+         damage.index > std::max(state.log.base().index, state.mending.unreadable());
 }
 
 void NodeScrub::close(std::function<void()> closed) {

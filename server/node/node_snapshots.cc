@@ -27,7 +27,7 @@ NodeSnapshots::NodeSnapshots(uv_loop_t* loop, const io::SnapshotFiles& files,
 }
 
 void NodeSnapshots::carry_out(Output& output) {
-  worker_.need_space(replica_.raft().state().short_of_disk);
+  worker_.need_space(replica_.raft().state().shortage.of_disk());
   if (output.snapshot_save) {
     if (has_room()) {
       postponed_.reset();

@@ -140,7 +140,7 @@ NodeStatus status_of(const Node& node) {
       .digest = node.store().digest(),
       .state_trusted =
           node.replica().serves() || state.state_is_dropped() || state.hard_state.log_end_unknown,
-      .history_contradicts = state.contradicted,
+      .history_contradicts = state.trust.contradicted(),
       .short_of_disk = node.disk_room().short_of_disk,
       .short_of_memory = node.memory().room() == MemoryRoom::kShort,
       .write_trouble = node.requests().write_trouble().lasting(boottime_now()),
@@ -215,17 +215,17 @@ std::vector<HealthCheck> health_of(const Node& node) {
   // The data must include everything that was committed until a short time ago, on any server.
   const auto age = node.replica().data_age();
   if (!age || *age > std::max<Duration>(10 * node.raft().state().options.election_timeout, 3s)) {
-    checks[1].failure =
-        node.removed() || node.raft().state().contradicted || node.raft().state().replaced
-            ? "no longer receives entries"
-            : "catching up with the leader";
+    checks[1].failure = node.removed() || node.raft().state().trust.contradicted() ||
+                                node.raft().state().trust.replaced()
+                            ? "no longer receives entries"
+                            : std::string(monitor::kReasonCatchingUp) + " with the leader";
   }
-  if (node.raft().state().contradicted) {
+  if (node.raft().state().trust.contradicted()) {
     checks[4].failure = "a leader's log contradicts writes that this server has committed. " +
                         std::string(raft::kContradictionAdvice);
   } else if (node.raft().state().state_is_dropped()) {
-    checks[4].failure = "catching up with the leader's snapshot";
-  } else if (!node.replica().serves() && !node.raft().state().replaced && !is_repairing) {
+    checks[4].failure = std::string(monitor::kReasonCatchingUp) + " with the leader's snapshot";
+  } else if (!node.replica().serves() && !node.raft().state().trust.replaced() && !is_repairing) {
     checks[4].failure =
         "this server's data differs from the majority's, or no majority has the same data";
   }

@@ -4,8 +4,8 @@
 #include <cstdint>
 
 #include "core/base/time.h"
-#include "core/kv/limits.h"
-#include "core/kv/transaction.h"
+#include "core/kv/commands/transaction.h"
+#include "core/kv/types/limits.h"
 
 namespace anchor::server {
 

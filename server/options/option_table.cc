@@ -197,7 +197,7 @@ Result<void> set_disk_reserve(Options& options, std::string_view text) {
   return {};
 }
 
-// --- Replicated settings (core/kv/settings.h), within their bounds ------------------------------
+// --- Replicated settings (core/kv/types/settings.h), within their bounds ------------------------
 
 const kv::Setting& setting(std::string_view name) {
   return *std::ranges::find(kv::kSettings, name, &kv::Setting::name);

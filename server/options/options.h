@@ -10,7 +10,7 @@
 
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "core/kv/settings.h"
+#include "core/kv/types/settings.h"
 #include "io/net/url.h"
 #include "server/options/etcd_limits.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "core/kv/limits.h"
+#include "core/kv/types/limits.h"
 
 namespace anchor::server {
 namespace {
@@ -113,6 +113,7 @@ nlohmann::ordered_json error_json(const ApiError& error, const std::optional<Lea
   json["outcome"] = error.outcome_unknown ? "unknown" : "not_applied";
   json["leader"] = leader_json(leader);
   if (error.retry_after_ms) json["retry_after_ms"] = *error.retry_after_ms;
+  if (!error.kind.empty()) json["kind"] = error.kind;
   return json;
 }
 
@@ -450,13 +451,15 @@ ApiError access_denied(const kv::Denied& denied) {
   if (denied.right == kv::Right::kUser)
     return unauthenticated("the request has no credentials, or they were revoked");
   std::string message = "the user " + in_quotes(denied.user);
+  // Released clients search for "does not own".
   message += denied.right == kv::Right::kOwner
                  ? " does not own this lease or session, or may not read the session's last "
                    "answer. Only root may end those from before access control"
                  : " lacks the right " + std::string(right_name(denied.right));
   if (denied.right == kv::Right::kRead || denied.right == kv::Right::kWrite)
     message += " on " + describe_keys(denied.keys);
-  return {.status = 403, .code = "forbidden", .message = std::move(message)};
+  const char* const kind = denied.right == kv::Right::kOwner ? "not_owner" : "lacks_right";
+  return {.status = 403, .code = "forbidden", .message = std::move(message), .kind = kind};
 }
 
 ApiError credentials_unconfirmed(const std::string& why) {

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/kv/kv_types.h"
-#include "core/raft/admin.h"
+#include "core/kv/types/kv_types.h"
+#include "core/raft/types/admin.h"
 #include "core/replica/replica_io.h"
 #include "io/http/http_message.h"
 #include "io/http/json_bytes.h"
@@ -37,6 +37,7 @@ struct ApiError {
   std::optional<std::uint64_t> retry_after_ms{};
   // The connection lacks a certificate, so no credentials in a request would help.
   bool needs_certificate = false;
+  std::string_view kind{};  // static text that tells the causes of one code apart; may be empty
 };
 
 // Return the JSON of an error, and of the leader in it: null if the leader is unknown.

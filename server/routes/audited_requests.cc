@@ -64,7 +64,8 @@ std::optional<std::string> administrative_details(const ParsedRequest& request) 
 Audited subject_of(const ParsedRequest& request) {
   const auto* access = std::get_if<AccessRequest>(&request);
   const auto* call = std::get_if<etcd::Request>(&request);
-  if (call != nullptr && etcd::changes_access(call->method)) return Audited::kAccess;
+  if (call != nullptr && etcd::row_of(call->method).audit == etcd::Audit::kAuditsAccess)
+    return Audited::kAccess;
   if (access == nullptr) return Audited::kCluster;
   return access->command.is_of_own_credential() ? Audited::kOwnCredential : Audited::kAccess;
 }

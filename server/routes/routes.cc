@@ -13,7 +13,7 @@
 #include "server/api/lock_routes.h"
 #include "server/api/session_routes.h"
 #include "server/api/transaction_routes.h"
-#include "server/etcd/etcd_probes.h"
+#include "server/etcd/handlers/etcd_probes.h"
 #include "server/options/written_text.h"
 #include "server/requests/request_parts.h"
 
@@ -145,86 +145,11 @@ constexpr Route kServer{"*", kAll, kNothing, nullptr};
 
 using Rpc = etcd::Method;
 
-// A method of etcd's API.
-struct EtcdRoute {
-  std::string_view path;
-  std::string_view gateway_path;
-  Needs needs;
-  Rpc method;
-};
-
-// All of them, and the right that each needs. The last row stands for all other methods.
-constexpr auto kEtcdRoutes = std::to_array<EtcdRoute>({
-    {"/etcdserverpb.KV/Put", "/v3/kv/put", kKeys, Rpc::kPut},
-    {"/etcdserverpb.KV/Range", "/v3/kv/range", kKeys, Rpc::kRange},
-    {"/etcdserverpb.KV/RangeStream", "", kKeys, Rpc::kRangeStream},
-    {"/etcdserverpb.KV/Txn", "/v3/kv/txn", kKeys, Rpc::kTxn},
-    {"/etcdserverpb.KV/DeleteRange", "/v3/kv/deleterange", kKeys, Rpc::kDeleteRange},
-    {"/etcdserverpb.KV/Compact", "/v3/kv/compaction", kOperate, Rpc::kCompact},
-    {"/etcdserverpb.Watch/Watch", "/v3/watch", kKeys, Rpc::kWatch},
-    {"/etcdserverpb.Lease/LeaseGrant", "/v3/lease/grant", kUser, Rpc::kLeaseGrant},
-    {"/etcdserverpb.Lease/LeaseKeepAlive", "/v3/lease/keepalive", kOwner, Rpc::kLeaseKeepAlive},
-    {"/etcdserverpb.Lease/LeaseRevoke", "/v3/lease/revoke", kOwner, Rpc::kLeaseRevoke},
-    {"/etcdserverpb.Lease/LeaseTimeToLive", "/v3/lease/timetolive", kOwner, Rpc::kLeaseTimeToLive},
-    {"/etcdserverpb.Lease/LeaseLeases", "/v3/lease/leases", kUser, Rpc::kLeaseLeases},
-    // Patroni asks for the members before it logs in.
-    {"/etcdserverpb.Cluster/MemberList", "/v3/cluster/member/list", kAnyone, Rpc::kMemberList},
-    {"/etcdserverpb.Cluster/MemberAdd", "/v3/cluster/member/add", kOperate, Rpc::kMemberAdd},
-    {"/etcdserverpb.Cluster/MemberRemove", "/v3/cluster/member/remove", kOperate,
-     Rpc::kMemberRemove},
-    {"/etcdserverpb.Cluster/MemberUpdate", "/v3/cluster/member/update", kOperate,
-     Rpc::kMemberUpdate},
-    {"/etcdserverpb.Cluster/MemberPromote", "/v3/cluster/member/promote", kOperate,
-     Rpc::kMemberPromote},
-    {"/etcdserverpb.Maintenance/MoveLeader", "/v3/maintenance/transfer-leadership", kOperate,
-     Rpc::kMoveLeader},
-    {"/etcdserverpb.Maintenance/HashKV", "/v3/maintenance/hashkv", kOperate, Rpc::kHashKv},
-    {"/etcdserverpb.Maintenance/Snapshot", "/v3/maintenance/snapshot", kBackup, Rpc::kSnapshot},
-    {"/etcdserverpb.Maintenance/Status", "/v3/maintenance/status", kUser, Rpc::kStatus},
-    {"/etcdserverpb.Maintenance/Alarm", "/v3/maintenance/alarm", kUser, Rpc::kAlarm},
-    {"/etcdserverpb.Maintenance/Defragment", "/v3/maintenance/defragment", kOperate,
-     Rpc::kDefragment},
-    {"/etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate", kUser, Rpc::kAuthenticate},
-    {"/etcdserverpb.Auth/AuthStatus", "/v3/auth/status", kUser, Rpc::kAuthStatus},
-    {"/etcdserverpb.Auth/AuthEnable", "/v3/auth/enable", kRoot, Rpc::kAuthEnable},
-    {"/etcdserverpb.Auth/AuthDisable", "/v3/auth/disable", kRoot, Rpc::kAuthDisable},
-    {"/etcdserverpb.Auth/UserAdd", "/v3/auth/user/add", kRoot, Rpc::kUserAdd},
-    {"/etcdserverpb.Auth/UserList", "/v3/auth/user/list", kRoot, Rpc::kUserList},
-    {"/etcdserverpb.Auth/UserDelete", "/v3/auth/user/delete", kRoot, Rpc::kUserDelete},
-    {"/etcdserverpb.Auth/UserChangePassword", "/v3/auth/user/changepw", kRoot,
-     Rpc::kUserChangePassword},
-    {"/etcdserverpb.Auth/UserGrantRole", "/v3/auth/user/grant", kRoot, Rpc::kUserGrantRole},
-    {"/etcdserverpb.Auth/UserRevokeRole", "/v3/auth/user/revoke", kRoot, Rpc::kUserRevokeRole},
-    {"/etcdserverpb.Auth/RoleAdd", "/v3/auth/role/add", kRoot, Rpc::kRoleAdd},
-    {"/etcdserverpb.Auth/RoleList", "/v3/auth/role/list", kRoot, Rpc::kRoleList},
-    {"/etcdserverpb.Auth/RoleDelete", "/v3/auth/role/delete", kRoot, Rpc::kRoleDelete},
-    {"/etcdserverpb.Auth/RoleGrantPermission", "/v3/auth/role/grant", kRoot,
-     Rpc::kRoleGrantPermission},
-    {"/etcdserverpb.Auth/RoleRevokePermission", "/v3/auth/role/revoke", kRoot,
-     Rpc::kRoleRevokePermission},
-    // Without the right root, only the caller's own.
-    {"/etcdserverpb.Auth/UserGet", "/v3/auth/user/get", kUser, Rpc::kUserGet},
-    {"/etcdserverpb.Auth/RoleGet", "/v3/auth/role/get", kUser, Rpc::kRoleGet},
-    {"/v3lockpb.Lock/Lock", "/v3/lock/lock", kKeys, Rpc::kLock},
-    {"/v3lockpb.Lock/Unlock", "/v3/lock/unlock", kKeys, Rpc::kUnlock},
-    {"/v3electionpb.Election/Campaign", "/v3/election/campaign", kKeys, Rpc::kCampaign},
-    {"/v3electionpb.Election/Proclaim", "/v3/election/proclaim", kKeys, Rpc::kProclaim},
-    {"/v3electionpb.Election/Leader", "/v3/election/leader", kKeys, Rpc::kLeader},
-    {"/v3electionpb.Election/Observe", "/v3/election/observe", kKeys, Rpc::kObserve},
-    {"/v3electionpb.Election/Resign", "/v3/election/resign", kKeys, Rpc::kResign},
-    {"/grpc.health.v1.Health/Check", "", kAnyone, Rpc::kHealthCheck},
-    {"/grpc.health.v1.Health/Watch", "", kAnyone, Rpc::kHealthWatch},
-    {"/version", "", kNothing, Rpc::kVersion},
-    {"/health (etcd)", "", kNothing, Rpc::kProbe},
-    // These two are only for --listen-metrics-urls.
-    {"/metrics (etcd)", "", kNothing, Rpc::kMetrics},
-    {"other (metrics)", "", kNothing, Rpc::kNotFound},
-    {"other (etcd)", "", kNothing, Rpc::kUnimplemented},
-});
-// Their kinds follow those of the routes above and of unknown targets.
+// The kinds of etcd's methods follow those of the routes above and of unknown targets.
 constexpr std::size_t kFirstEtcdKind = (kRoutes.size() + 1) * kMethods.size();
 
-// Returns the path as the table has it; nullopt if it is not a path of the gateway.
+// Returns the path as the table of etcd's methods has it; nullopt if it is not a path of the
+// gateway.
 std::optional<std::string> gateway_path_of(std::string_view path) {
   for (const std::string_view version : {"/v3/", "/v3beta/", "/v3alpha/"}) {
     if (!path.starts_with(version)) continue;
@@ -236,29 +161,6 @@ std::optional<std::string> gateway_path_of(std::string_view path) {
     return "/v3/" + std::string(path);
   }
   return std::nullopt;
-}
-
-// Returns null if the request is for anchor's own API.
-const EtcdRoute* etcd_route_of(const io::HttpRequest& request) {
-  if (request.kind) {
-    return *request.kind < kFirstEtcdKind ? nullptr : &kEtcdRoutes[*request.kind - kFirstEtcdKind];
-  }
-  if (request.target.starts_with("/kv/") && request.port == io::HttpPort::kUsual && !request.grpc)
-    return nullptr;
-  const auto find = [](const auto& wanted, auto field) {
-    return std::ranges::find(kEtcdRoutes.begin(), &kEtcdRoutes.back(), wanted, field);
-  };
-  const std::string_view path = request.target.substr(0, request.target.find('?'));
-  if (!request.grpc && etcd::is_probe(request)) return find(Rpc::kProbe, &EtcdRoute::method);
-  if (request.port == io::HttpPort::kMetrics) {
-    const bool scrapes = path == "/metrics" && !request.grpc;
-    return find(scrapes ? Rpc::kMetrics : Rpc::kNotFound, &EtcdRoute::method);
-  }
-  // A gRPC path may contain a space, like the names of the rows that have no path.
-  if (path.contains(' ')) return &kEtcdRoutes.back();
-  if (request.grpc || path == "/version") return find(path, &EtcdRoute::path);
-  const auto gateway_path = gateway_path_of(path);
-  return gateway_path ? find(*gateway_path, &EtcdRoute::gateway_path) : nullptr;
 }
 
 bool fits(const Route& route, std::string_view path) {
@@ -355,8 +257,26 @@ Parsed parse(const Route& route, const io::HttpRequest& request) {
 }  // namespace
 
 std::optional<etcd::Method> etcd_method_of(const io::HttpRequest& request) {
-  const EtcdRoute* route = etcd_route_of(request);
-  return route == nullptr ? std::nullopt : std::optional(route->method);
+  if (request.kind) {
+    if (*request.kind < kFirstEtcdKind) return std::nullopt;
+    return etcd_method_of_kind(*request.kind);
+  }
+  if (request.target.starts_with("/kv/") && request.port == io::HttpPort::kUsual && !request.grpc)
+    return std::nullopt;
+  const auto find = [rows = etcd::method_rows()](std::string_view wanted, auto field) {
+    const auto row = std::ranges::find(rows, wanted, field);
+    return row == rows.end() ? Rpc::kUnimplemented : row->method;
+  };
+  const std::string_view path = request.target.substr(0, request.target.find('?'));
+  if (!request.grpc && etcd::is_probe(request)) return Rpc::kProbe;
+  if (request.port == io::HttpPort::kMetrics)
+    return path == "/metrics" && !request.grpc ? Rpc::kMetrics : Rpc::kNotFound;
+  // A gRPC path may contain a space, like the names of the rows that have no path.
+  if (path.contains(' ')) return Rpc::kUnimplemented;
+  if (request.grpc || path == "/version") return find(path, &etcd::MethodRow::path);
+  const auto gateway_path = gateway_path_of(path);
+  if (!gateway_path) return std::nullopt;
+  return find(*gateway_path, &etcd::MethodRow::gateway_path);
 }
 
 ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& origins) {
@@ -378,7 +298,7 @@ ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& or
 Needs needs_of(const io::HttpRequest& request) {
   // No route has such a method, and browsers send their preflights without credentials.
   if (request.method == HttpMethod::kOther) return Needs::kNothing;
-  if (const EtcdRoute* route = etcd_route_of(request)) return route->needs;
+  if (const auto method = etcd_method_of(request)) return etcd::row_of(*method).needs;
   const Route* route = route_of(request);
   return route == nullptr ? Needs::kUser : route->needs;
 }
@@ -410,9 +330,7 @@ io::HttpOverlap overlap_of(const io::HttpRequest& request) {
 
 // The kind combines the positions of the route and of the method.
 std::size_t kind_of(const io::HttpRequest& request) {
-  if (const EtcdRoute* route = etcd_route_of(request)) {
-    return kFirstEtcdKind + (route - kEtcdRoutes.data());
-  }
+  if (const auto rpc = etcd_method_of(request)) return kFirstEtcdKind + std::to_underlying(*rpc);
   const Route* route = route_of(request);
   const bool other = route == nullptr || route == &kServer;
   const std::size_t place = other ? kRoutes.size() : route - kRoutes.data();
@@ -420,7 +338,7 @@ std::size_t kind_of(const io::HttpRequest& request) {
 }
 
 etcd::Method etcd_method_of_kind(std::size_t kind) {
-  return kEtcdRoutes[kind - kFirstEtcdKind].method;
+  return static_cast<Rpc>(kind - kFirstEtcdKind);
 }
 
 std::vector<RequestKind> request_kinds() {
@@ -440,11 +358,11 @@ std::vector<RequestKind> request_kinds() {
                        .needs = route.needs});
     }
   }
-  for (const EtcdRoute& route : kEtcdRoutes) {
+  for (const etcd::MethodRow& route : etcd::method_rows()) {
     const Rpc method = route.method;
     kinds.push_back(
         {.route = route.path,
-         .method = etcd::is_plain_get(method) ? "GET" : "POST",
+         .method = route.flow == etcd::Flow::kPlainGet ? "GET" : "POST",
          .reads_keys = method == Rpc::kRange,
          .writes_keys = method == Rpc::kPut || method == Rpc::kDeleteRange || method == Rpc::kTxn,
          .allowed = method != Rpc::kUnimplemented && method != Rpc::kNotFound,

@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/raft/admin.h"
+#include "core/raft/types/admin.h"
 #include "io/http/http_message.h"
 #include "server/access/admission.h"
 #include "server/api/access_routes.h"
@@ -18,7 +18,7 @@
 #include "server/api/snapshot_routes.h"
 #include "server/api/status_routes.h"
 #include "server/api/watch_routes.h"
-#include "server/etcd/etcd_request.h"
+#include "server/etcd/service/etcd_methods.h"
 #include "server/requests/web_origins.h"
 
 namespace anchor::server {

@@ -10,7 +10,7 @@
 
 #include "core/base/caller.h"
 #include "core/base/time.h"
-#include "core/kv/access.h"
+#include "core/kv/users/access.h"
 #include "server/process/server_log.h"
 
 namespace anchor::server {

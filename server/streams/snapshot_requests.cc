@@ -55,7 +55,7 @@ void SnapshotRequests::take(Client client) {
 void SnapshotRequests::turn() {
   if (waiting_.empty()) return;
   if (!node_.replica().serves()) return refuse_all(state_distrusted());
-  const std::vector<raft::SnapshotFile>& files = node_.raft().state().snapshots;
+  const std::vector<raft::SnapshotFile>& files = node_.raft().state().snapshots.all();
   if (!files.empty()) {
     const raft::LogPosition newest = files.back().position;
     const auto served = std::ranges::partition(

@@ -6,7 +6,7 @@
 #include <unordered_map>
 #include <variant>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "core/replica/watches.h"
 
 namespace anchor::server {

@@ -4,8 +4,8 @@
 #include <set>
 #include <string>
 
-#include "core/raft/quorum.h"
 #include "core/raft/snapshot.h"
+#include "core/raft/types/configuration.h"
 #include "sim/actors/operator.h"
 #include "sim/actors/users.h"
 #include "sim/actors/watchers.h"
@@ -169,7 +169,7 @@ Duration RecoveryCheck::sending_time() const {
   std::uint64_t largest = 0;
   for (const Node& node : driver_.world().nodes()) {
     if (!core_.has(node.number) || !node.up()) continue;
-    for (const raft::SnapshotFile& file : node.replica->raft().state().snapshots)
+    for (const raft::SnapshotFile& file : node.replica->raft().state().snapshots.all())
       largest = std::max(largest, file.size_bytes);
   }
   const std::uint64_t at_once =

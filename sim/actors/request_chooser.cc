@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "core/kv/numbered_table.h"
+#include "core/kv/tables/numbered_table.h"
 
 namespace anchor::sim {
 

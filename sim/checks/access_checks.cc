@@ -257,7 +257,7 @@ bool AccessChecks::allows(const Request& request, raft::Index index) const {
     if (range != nullptr) return rights.allows(caller, kv::Right::kRead, *range);
     if (const auto* transaction = std::get_if<ReadTransaction>(&read->of)) {
       // An invalid transaction is refused before its keys are looked at.
-      const bool valid = kv::fault_in(**transaction, true, true).empty();
+      const bool valid = kv::fault_in(**transaction, kv::kFeatureLevel).empty();
       kv::Command reading(valid ? **transaction : kv::Transaction());
       reading.caller = caller;
       return rights.allows(reading);

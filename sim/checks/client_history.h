@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/kv/command.h"
+#include "core/kv/commands/command.h"
 #include "core/replica/replica.h"
 #include "sim/checks/cluster_checker.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <variant>
 
-#include "core/raft/lease.h"
+#include "core/raft/leader_lease.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {

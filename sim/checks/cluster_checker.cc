@@ -4,7 +4,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/random.h"
-#include "core/raft/quorum.h"
+#include "core/raft/types/configuration.h"
 #include "core/replica/locks.h"
 #include "sim/world/violation.h"
 

@@ -4,9 +4,9 @@
 #include <map>
 #include <optional>
 
-#include "core/kv/command.h"
-#include "core/kv/lease_query.h"
-#include "core/kv/store.h"
+#include "core/kv/commands/command.h"
+#include "core/kv/commands/lease_query.h"
+#include "core/kv/store/store.h"
 #include "sim/model/model.h"
 
 namespace anchor::sim {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "core/replica/lock_request.h"
 #include "sim/model/model.h"
 

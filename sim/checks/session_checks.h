@@ -4,7 +4,7 @@
 #include <map>
 #include <optional>
 
-#include "core/kv/command.h"
+#include "core/kv/commands/command.h"
 
 namespace anchor::sim {
 

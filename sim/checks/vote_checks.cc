@@ -4,6 +4,7 @@
 #include <string>
 #include <variant>
 
+#include "core/raft/leader_lease.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {

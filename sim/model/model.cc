@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/kv/history.h"
+#include "core/kv/keys/history.h"
 
 namespace anchor::sim {
 

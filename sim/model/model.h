@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/kv/command.h"
-#include "core/kv/leases.h"
-#include "core/raft/raft_types.h"
+#include "core/kv/commands/command.h"
+#include "core/kv/tables/leases.h"
+#include "core/raft/types/raft_types.h"
 #include "sim/model/rights.h"
 
 namespace anchor::sim {
@@ -133,7 +133,6 @@ class Model {
   };
 
   bool has_etcd_level() const { return settings_.feature_level >= 4; }
-  bool has_long_lists() const { return settings_.feature_level >= 5; }
   static kv::ItemRef as_item(const std::string& key, const KeyValue& state);
   raft::Index now() const { return raft::Index(states_.size() - 1); }
   std::optional<KeyValue> find(const std::string& key) const { return find(key, now()); }

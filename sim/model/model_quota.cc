@@ -83,8 +83,7 @@ Model::Growth Model::growth_in_session(const kv::CommandBody& body) const {
     growth.before = growth.after = returned_of(erase->key);
   }
   const auto* transaction = std::get_if<kv::Transaction>(&body);
-  if (transaction == nullptr ||
-      !kv::fault_in(*transaction, has_etcd_level(), has_long_lists()).empty()) {
+  if (transaction == nullptr || !kv::fault_in(*transaction, settings_.feature_level).empty()) {
     return growth;
   }
   const Path path = path_of(*transaction, now());

@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "core/kv/command.h"
+#include "core/kv/commands/command.h"
 
 namespace anchor::sim {
 

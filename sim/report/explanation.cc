@@ -73,13 +73,8 @@ std::string drift_text(const Journal& journal) {
 Texts faults_in(const Journal& journal) {
   std::multimap<Instant, std::string> faults;
   for (const Journal::Note& note : journal.notes) {
-    const auto is = [&](std::string_view verb) { return note.text.starts_with(verb); };
-    if (!note.node && (is("drop ") || is("delay ") || is("repeat ") || is("reset ") ||
-                       is("damage ") || is("configure ")))
-      faults.emplace(note.at, note.text);
-    const bool first_start = note.at == Instant() && note.text == "starts, boot 1";
-    if (note.node && !note.text.contains("in term ") && !first_start)
-      faults.emplace(note.at, id_of(*note.node).name() + " " + note.text);
+    if (note.is_fault)
+      faults.emplace(note.at, (note.node ? id_of(*note.node).name() + " " : "") + note.text);
   }
   for (const Journal::Links& links : journal.links)
     faults.emplace(links.at, links.cut.empty() ? "the network is whole again" : links.cut);
@@ -102,9 +97,7 @@ Texts faults_in(const Journal& journal) {
 // With `unserved`, returns only requests that were refused or have no known outcome.
 Texts calls_in(const Journal& journal, bool unserved) {
   Texts lines;
-  const auto wanted = [&](const Journal::Call& call) {
-    return !unserved || call.answer.starts_with("refused") || call.answer.starts_with("unknown");
-  };
+  const auto wanted = [&](const Journal::Call& call) { return !unserved || call.unserved; };
   for (const Journal::Call& call : journal.calls | std::views::filter(wanted))
     lines.push_back(padded(when(call.at), 9) + id_of(call.node).name() + ": " + call.text + " -> " +
                     (call.answered ? call.answer : "no answer yet"));

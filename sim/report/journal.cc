@@ -137,7 +137,12 @@ void Chronicler::follow(const Node& node) {
 
 void Chronicler::performing(const Action& action, RequestId /*first*/) {
   if (std::holds_alternative<Request>(action) || std::holds_alternative<Connect>(action)) return;
-  journal_.notes.push_back({world_->now(), std::nullopt, join_words(write_step({action}).words)});
+  // Other faults are noted when they take effect.
+  const bool is_fault =
+      std::holds_alternative<Intercept>(action) || std::holds_alternative<Reset>(action) ||
+      std::holds_alternative<Damage>(action) || std::holds_alternative<Configure>(action);
+  journal_.notes.push_back(
+      {world_->now(), std::nullopt, join_words(write_step({action}).words), is_fault});
 }
 
 void Chronicler::noted(const Node& node, std::string_view what) {
@@ -146,7 +151,10 @@ void Chronicler::noted(const Node& node, std::string_view what) {
   follow(node);
 }
 
-void Chronicler::booted(const Node& node, const codec::StableState& /*stored*/) {
+void Chronicler::booted(const Node& node, const codec::StableState& stored) {
+  // The last note is that of this start.
+  if (world_->now() == Instant() && stored.boot == raft::Boot() && !node.is_copy)
+    journal_.notes.back().is_fault = false;
   begin(node, "started");
   journal_.activity.inputs.clear();
   follow(node);
@@ -169,9 +177,11 @@ void Chronicler::stepping(const Node& node, const std::vector<Input>& inputs) {
 void Chronicler::stepped(const Node& node, const std::vector<Input>& /*inputs*/,
                          const Output& output) {
   const Instant now = world_->now();
-  for (const raft::Event& event : output.events)
+  for (const raft::Event& event : output.events) {
     noted(node,
           "in term " + std::to_string(raft::term_of(event).value()) + ": " + raft::describe(event));
+    journal_.notes.back().is_fault = false;
+  }
   follow(node);
   if (output.persist) {
     for (const raft::Entry& entry : output.persist->entries) {
@@ -224,6 +234,10 @@ void Chronicler::answered(const Node& node, RequestId id, const Outcome* outcome
   Journal::Call& call = journal_.calls[calls_.extract(id).mapped()];
   call.answered = world_->now();
   call.answer = answer_text(outcome);
+  const auto* admin = std::get_if<AdminDone>(outcome);
+  call.unserved = outcome == nullptr || std::holds_alternative<NotApplied>(*outcome) ||
+                  std::holds_alternative<OutcomeUnknown>(*outcome) ||
+                  (admin != nullptr && std::holds_alternative<raft::AdminRefused>(admin->answer));
   begin(node, "answered '" + call.text + "' of " + seconds_word(call.at, 3) + " with '" +
                   call.answer + "'");
 }

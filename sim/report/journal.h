@@ -59,6 +59,7 @@ struct Journal {
     Instant at;
     std::optional<std::size_t> node;  // nullopt for an action
     std::string text;
+    bool is_fault = true;  // listed among the run's faults
   };
   struct Call {
     Instant at;
@@ -66,6 +67,7 @@ struct Journal {
     std::string text;
     std::optional<Instant> answered{};
     std::string answer{};
+    bool unserved = false;  // refused, or with an unknown outcome
   };
   struct Links {
     Instant at;

@@ -3,7 +3,7 @@
 #include <array>
 #include <variant>
 
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "sim/trace/grammar.h"
 #include "sim/world/message_kind.h"
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <variant>
 
-#include "core/kv/numbered_table.h"
+#include "core/kv/tables/numbered_table.h"
 
 namespace anchor::sim {
 namespace {

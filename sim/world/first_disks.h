@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "sim/world/disk.h"
 #include "sim/world/setup.h"
 

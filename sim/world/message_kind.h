@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "core/raft/message.h"
+#include "core/raft/types/message.h"
 
 namespace anchor::sim {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/codec/message_codec.h"
-#include "core/raft/peer_checks.h"
+#include "core/raft/inspect/peer_checks.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {

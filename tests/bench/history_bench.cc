@@ -10,7 +10,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/random.h"
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "core/storage/snapshot_codec.h"
 
 namespace anchor::storage {

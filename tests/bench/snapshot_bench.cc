@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "core/storage/snapshot_codec.h"
 
 namespace anchor::storage {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/random.h"
-#include "core/kv/tree.h"
+#include "core/kv/keys/tree.h"
 
 namespace anchor::kv {
 namespace {

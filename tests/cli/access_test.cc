@@ -4,8 +4,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cli/connection_options.h"
-#include "cli/secret_input.h"
+#include "cli/command/connection_options.h"
+#include "cli/command/input.h"
+#include "cli/http/verdict.h"
 #include "io/tls/certificates.h"
 #include "tests/cli/fake_node.h"
 #include "tests/cli/run_cli.h"
@@ -140,6 +141,16 @@ TEST(Denial, EndsEachVerbWithCode8AfterOneRequest) {
       EXPECT_EQ(node.requests().size(), 1U) << words[0];
     }
   }
+}
+
+TEST(Denial, MatchesTextOnlyIfServerSendsNoKind) {
+  const auto not_owner = [](const std::string& fields) {
+    const HttpReplyIn reply{.status = 403, .body = R"({"code":"forbidden",)" + fields + "}"};
+    return denial_in("n1", reply).value().not_owner;
+  };
+  EXPECT_TRUE(not_owner(R"("kind":"not_owner")"));
+  EXPECT_TRUE(not_owner(R"("error":"the user 'a' does not own this lease or session")"));
+  EXPECT_FALSE(not_owner(R"("kind":"lacks_right","error":"on the key 'does not own'")"));
 }
 
 TEST(Denial, DoesNotSettleAnEarlierAttempt) {

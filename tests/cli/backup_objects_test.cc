@@ -6,9 +6,9 @@
 
 #include "cli/backup/backup_source.h"
 #include "cli/backup/backup_verification.h"
-#include "cli/backup/directory_store.h"
 #include "cli/backup/retention.h"
-#include "cli/backup/s3_settings.h"
+#include "cli/object_store/directory_store.h"
+#include "cli/object_store/s3_settings.h"
 #include "core/base/random.h"
 #include "core/codec/record_codec.h"
 #include "tests/cli/run_cli.h"

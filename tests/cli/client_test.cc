@@ -7,7 +7,7 @@
 #include <array>
 #include <thread>
 
-#include "cli/connection_options.h"
+#include "cli/command/connection_options.h"
 #include "cli/process/child_process.h"
 #include "tests/cli/fake_node.h"
 #include "tests/cli/run_cli.h"

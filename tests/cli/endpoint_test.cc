@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cli/default_endpoints.h"
+#include "cli/command/connection_options.h"
 #include "io/net/host_port.h"
 #include "io/net/reserved_port.h"
 #include "tests/cli/fake_node.h"

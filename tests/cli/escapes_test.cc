@@ -1,4 +1,4 @@
-#include "cli/escapes.h"
+#include "cli/command/escapes.h"
 
 #include <gtest/gtest.h>
 

@@ -6,10 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/data/etcd_access.h"
-#include "cli/data/etcd_database.h"
+#include "cli/formats/etcd_database.h"
 #include "core/base/random.h"
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "io/etcd/bolt_writer.h"
 #include "io/etcd/etcd_rights.h"
 #include "io/etcd/etcd_snapshot.h"

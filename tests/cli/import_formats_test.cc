@@ -9,10 +9,10 @@
 #include <map>
 #include <sstream>
 
-#include "cli/data/import_sources.h"
-#include "cli/data/key_files.h"
-#include "cli/data/text_formats.h"
-#include "cli/data/unpacked_input.h"
+#include "cli/files/unpacked_input.h"
+#include "cli/formats/import_sources.h"
+#include "cli/formats/key_files.h"
+#include "cli/formats/text_formats.h"
 #include "core/base/random.h"
 #include "io/tls/secrets.h"
 #include "tests/cli/packing.h"

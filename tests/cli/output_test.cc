@@ -1,10 +1,10 @@
-#include "cli/output.h"
+#include "cli/command/output.h"
 
 #include <gtest/gtest.h>
 
 #include <sstream>
 
-#include "cli/connection_options.h"
+#include "cli/command/connection_options.h"
 #include "cli/http/client.h"
 #include "core/base/text.h"
 #include "tests/cli/run_cli.h"

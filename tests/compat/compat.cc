@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/kv/capabilities.h"
+#include "core/kv/types/capabilities.h"
 #include "tests/cluster/harness/data_sample.h"
 #include "tests/cluster/harness/steady_clients.h"
 #include "tests/cluster/harness/test_cluster.h"

@@ -6,7 +6,7 @@
 
 #include "core/base/result.h"
 #include "core/discovery/founding.h"
-#include "core/raft/message.h"
+#include "core/raft/types/message.h"
 #include "tests/crash/recording.h"
 
 namespace anchor::crash {

@@ -68,9 +68,10 @@ TEST_F(LmdbTest, RollsBackFailedTransaction) {
   ASSERT_TRUE(put(lmdb, "logs", "a", "1"));
   const auto updated = lmdb.update([](const LmdbTransaction& transaction) -> Result<void> {
     EXPECT_TRUE(transaction.bucket("logs").put(as_bytes("a"), as_bytes("2")));
-    return failure("second thoughts");
+    return failure("second thoughts", Error::Kind::kDamaged);
   });
   ASSERT_FALSE(updated);
+  EXPECT_TRUE(updated.error().is_damage());
   EXPECT_NE(updated.error().message.find("second thoughts"), std::string::npos);
   EXPECT_EQ(items_of(lmdb, "logs"), (Items{{"a", "1"}}));
 }

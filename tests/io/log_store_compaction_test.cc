@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "core/storage/snapshot_save.h"
 #include "io/storage/log_store.h"
 #include "tests/io/small_disk.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "core/storage/snapshot_directory.h"
 #include "tests/io/temporary_directory.h"
 

@@ -114,6 +114,13 @@ TEST(AccessRoutes, RefusalNamesUserRightAndKeyOnOneLine) {
             "forbidden: the user 'anna' lacks the right read on the key 'a%0a'\n");
 }
 
+TEST(AccessRoutes, DenialHasKindAndTextThatReleasedClientsRead) {
+  const ApiError foreign = access_denied({.right = kv::Right::kOwner, .user = "anna"});
+  EXPECT_TRUE(foreign.message.contains("does not own"));
+  EXPECT_EQ(error_json(foreign, {}).at("kind"), "not_owner");
+  EXPECT_EQ(access_denied({.right = kv::Right::kRead, .user = "anna"}).kind, "lacks_right");
+}
+
 TEST(AccessRoutes, LeaseListSkipsAnyNumberOfOtherUsersLeases) {
   LeasesRead read;
   read.owner = UserId(2);

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "tests/server/routes_fixture.h"
 
 // Requests with If-Match and If-None-Match, applied to a store.

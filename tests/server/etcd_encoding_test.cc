@@ -1,11 +1,11 @@
-#include "server/etcd/etcd_encoding.h"
+#include "server/etcd/messages/etcd_encoding.h"
 
 #include <google/protobuf/util/json_util.h>
 #include <gtest/gtest.h>
 
-#include "core/kv/store.h"
-#include "server/etcd/etcd_ranges.h"
-#include "server/routes/routes.h"
+#include "core/kv/store/store.h"
+#include "server/etcd/messages/etcd_ranges.h"
+#include "server/routes/audited_requests.h"
 
 // What real clients cannot show. tests/etcd compares the whole API with etcd's.
 namespace anchor::etcd::encoding_test {
@@ -176,6 +176,25 @@ TEST(EtcdRoutes, RefuseLargeRequestThatNeedsNoCredentials) {
                              .target = "/v3/cluster/member/list",
                              .body = Bytes::copy_of(std::string(10'000, ' '))});
   EXPECT_EQ(std::get<io::HttpResponse>(parsed).status, 400);
+}
+
+TEST(EtcdRoutes, ExactlyAdministrativeMethodsAreAudited) {
+  std::string of_cluster;
+  std::string of_access;
+  for (const MethodRow& row : method_rows()) {
+    const server::ParsedRequest parsed =
+        server::parse_request({.method = io::HttpMethod::kPost, .target = row.path, .grpc = true});
+    const auto details = server::administrative_details(parsed);
+    if (!details) continue;
+    (server::subject_of(parsed) == server::Audited::kAccess ? of_access : of_cluster)
+        .append(row.path.substr(row.path.rfind('/') + 1))
+        .append(details->empty() ? " " : "+ ");  // with its fields
+  }
+  EXPECT_EQ(of_cluster,
+            "Compact MemberAdd+ MemberRemove+ MemberUpdate+ MemberPromote+ MoveLeader+ Snapshot ");
+  EXPECT_EQ(of_access,
+            "AuthEnable AuthDisable UserAdd+ UserDelete+ UserChangePassword+ UserGrantRole+ "
+            "UserRevokeRole+ RoleAdd+ RoleDelete+ RoleGrantPermission+ RoleRevokePermission+ ");
 }
 
 TEST(EtcdRoutes, GrpcDoesNotReachAnchorsOwnRoutes) {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "server/etcd/auto_compaction.h"
+#include "server/etcd/service/auto_compaction.h"
 #include "server/options/options.h"
 #include "tests/io/temporary_directory.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <variant>
 
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "tests/server/start_up_fixture.h"
 
 namespace anchor::server::joining_start_test {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "tests/server/routes_fixture.h"
 
 // Lists and deletes of key ranges.

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "tests/server/routes_fixture.h"
 
 // Leases, and keys with leases.

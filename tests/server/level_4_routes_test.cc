@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "tests/server/routes_fixture.h"
 
 // The writes of keys that need feature level 4.

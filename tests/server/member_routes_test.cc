@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "tests/server/routes_fixture.h"
 
 namespace anchor::server::member_routes_test {

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "tests/server/routes_fixture.h"
 
 // Settings.

@@ -5,6 +5,7 @@
 #include <string>
 #include <variant>
 
+#include "io/storage/offline_directory.h"
 #include "tests/server/start_up_fixture.h"
 
 namespace anchor::server::start_up_test {
@@ -154,6 +155,28 @@ TEST_F(StartUpTest, LostLogIsStorageErrorInsteadOfNewCluster) {
   become_member();
   std::filesystem::remove(path_of("raft.db"));
   EXPECT_TRUE(refusal().starts_with("10 anchor: ")) << refusal();
+}
+
+TEST_F(StartUpTest, AdviceDependsOnKindOfErrorAndNotOnItsText) {
+  options_.dir = temporary_.path_of("cannot read this");
+  std::filesystem::create_directories(path_of("LOCK"));
+  EXPECT_TRUE(refusal().contains(kRestartAdvice)) << refusal();
+  std::filesystem::rename(path_of("LOCK"), path_of("hardstate"));
+  std::ofstream(path_of("hardstate/entry")).put('x');  // an empty directory may have the size 0
+  EXPECT_TRUE(refusal().contains(kUnreadableAdvice)) << refusal();
+}
+
+TEST_F(StartUpTest, RestoredDirectoryIsUnusedCopyUntilAnElection) {
+  const raft::Member member{
+      .id = raft::ServerId("n1"), .incarnation = {}, .address = "a:1", .http_address = "a:2"};
+  ASSERT_TRUE(io::write_data_directory(options_.dir, kProposal.cluster_id, member, kv::Store()));
+  auto begun = start_up(options_);
+  raft::Recovered& recovered = std::get<ResumeMember>(begun.value().beginning).opened.recovered;
+  // Released versions have written this position.
+  EXPECT_EQ(recovered.base, (raft::LogPosition{raft::Index(2), raft::Term(1)}));
+  EXPECT_TRUE(io::is_unused_copy(recovered));
+  recovered.hard_state.term = raft::Term(2);
+  EXPECT_FALSE(io::is_unused_copy(recovered));
 }
 
 TEST_F(StartUpTest, MissingMemberListIsRefused) {

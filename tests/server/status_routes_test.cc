@@ -55,6 +55,11 @@ TEST(HealthText, ListsEveryFailure) {
   EXPECT_EQ(body_of(failing), "[-]leader none\n[+]log excluded\n[-]disk slow\n");
 }
 
+TEST(HealthText, KeepsReasonThatReleasedProgramsRead) {
+  EXPECT_STREQ(monitor::kReasonCatchingUp, "catching up");
+  EXPECT_EQ(monitor::kind_of_not_ready(kLogBeingReplaced), monitor::NotReady::kCatchingUp);
+}
+
 TEST(HealthText, ListsProblemsOfReadyServer) {
   const auto serving = render_health({{"leader"}, {"storage", "1.2 GiB left", true}}, {});
   EXPECT_EQ(serving.status, 200);

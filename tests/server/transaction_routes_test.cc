@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "tests/server/routes_fixture.h"
 
 // Transactions.

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "server/api/watch_routes.h"
 #include "tests/server/routes_fixture.h"
 

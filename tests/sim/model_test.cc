@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "tests/core/kv/commands.h"
 #include "tests/core/kv/sample_users.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "core/replica/replica.h"
 #include "sim/checks/cluster_checker.h"
 #include "sim/world/simulated_node.h"

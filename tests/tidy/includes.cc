@@ -43,9 +43,23 @@ const std::vector<Part> kParts{
     {"cli", core_and({"proto", "io"})},
 };
 
-// The folders of sim, io and server, each with the others of the same part that it may include.
-// Each names only earlier ones, so there is no cycle. The files in server/ itself may include all.
+// The folders of the larger parts, each with the others of the same part that it may include. Each
+// names only earlier ones, so there is no cycle.
+const Folders kLayered{"core/raft", "core/kv", "sim", "io", "cli", "server"};
 const std::vector<Part> kLayers{
+    {"core/raft/types", {}},
+    {"core/raft/upkeep", {"core/raft/types"}},
+    {"core/raft", {"core/raft/types", "core/raft/upkeep"}},
+    {"core/raft/inspect", {"core/raft", "core/raft/types", "core/raft/upkeep"}},
+
+    {"core/kv/types", {}},
+    {"core/kv/keys", {"core/kv/types"}},
+    {"core/kv/tables", {"core/kv/keys", "core/kv/types"}},
+    {"core/kv/users", {"core/kv/keys", "core/kv/tables", "core/kv/types"}},
+    {"core/kv/commands", {"core/kv/keys", "core/kv/types", "core/kv/users"}},
+    {"core/kv/store",
+     {"core/kv/commands", "core/kv/keys", "core/kv/tables", "core/kv/types", "core/kv/users"}},
+
     {"sim/model", {}},
     {"sim/world", {}},
     {"sim/checks", {"sim/model", "sim/world"}},
@@ -67,6 +81,24 @@ const std::vector<Part> kLayers{
     {"io/grpc", {"io/http", "io/loop"}},
     {"io/serving", {"io/grpc", "io/http", "io/loop", "io/net", "io/tls"}},
 
+    {"cli/process", {}},
+    {"cli/http", {"cli/process"}},
+    {"cli/library/include/anchor", {}},
+    {"cli/library", {"cli/http", "cli/library/include/anchor"}},
+    {"cli/command", {"cli/http", "cli/process"}},
+    {"cli/files", {"cli/command", "cli/process"}},
+    {"cli/formats", {"cli/files", "cli/process"}},
+    {"cli/snapshot", {"cli/command", "cli/files", "cli/formats", "cli/http"}},
+    {"cli/object_store", {"cli/command", "cli/files"}},
+    {"cli/backup", {"cli/command", "cli/files", "cli/object_store"}},
+    {"cli/agent", {"cli/backup", "cli/command", "cli/http", "cli/process", "cli/snapshot"}},
+    {"cli/undo", {"cli/backup", "cli/command", "cli/http"}},
+    {"cli/bench", {"cli/command", "cli/http"}},
+    {"cli/top", {"cli/command", "cli/http", "cli/process"}},
+    {"cli/verbs",
+     {"cli/agent", "cli/backup", "cli/bench", "cli/command", "cli/files", "cli/formats", "cli/http",
+      "cli/process", "cli/snapshot", "cli/top", "cli/undo"}},
+
     {"server/console", {}},
     {"server/options", {}},
     {"server/process", {"server/options"}},
@@ -78,18 +110,25 @@ const std::vector<Part> kLayers{
     {"server/api",
      {"server/access", "server/console", "server/node", "server/options", "server/process",
       "server/requests", "server/streams"}},
-    {"server/etcd",
-     {"server/access", "server/node", "server/options", "server/process", "server/requests",
-      "server/streams"}},
-    {"server/routes",
-     {"server/access", "server/api", "server/etcd", "server/options", "server/process",
+    {"server/etcd/messages", {"server/options", "server/requests"}},
+    {"server/etcd/calls",
+     {"server/etcd/messages", "server/node", "server/options", "server/process",
       "server/requests"}},
+    {"server/etcd/handlers",
+     {"server/access", "server/etcd/calls", "server/etcd/messages", "server/node", "server/options",
+      "server/process", "server/streams"}},
+    {"server/etcd/service",
+     {"server/access", "server/etcd/handlers", "server/etcd/messages", "server/node",
+      "server/options", "server/requests", "server/streams"}},
+    {"server/routes",
+     {"server/access", "server/api", "server/etcd/handlers", "server/etcd/service",
+      "server/options", "server/process", "server/requests"}},
     {"server/clients",
-     {"server/access", "server/api", "server/etcd", "server/node", "server/options",
-      "server/process", "server/requests", "server/routes", "server/streams"}},
+     {"server/access", "server/api", "server/etcd/messages", "server/etcd/service", "server/node",
+      "server/options", "server/process", "server/requests", "server/routes", "server/streams"}},
 };
-// The only files that lie directly in one of those parts.
-const std::vector<std::string_view> kWiring{"server/main.cc", "server/server.cc",
+// The only files outside of those folders. They may include all of them.
+const std::vector<std::string_view> kWiring{"cli/main.cc", "server/main.cc", "server/server.cc",
                                             "server/server.h"};
 // The protocols of clients, which the folders below server/requests do not know.
 const Folders kClientProtocols{"io/grpc", "io/http", "io/serving"};
@@ -135,9 +174,9 @@ bool contains(const Folders& folders, std::string_view folder) {
   return std::ranges::find(folders, folder) != folders.end();
 }
 
-// Returns null if the path is in none of the parts.
-const Part* find_part(const std::vector<Part>& parts, std::string_view path) {
-  for (const Part& part : parts) {
+// Returns null for tests and fuzz, which may include anything.
+const Part* part_of(std::string_view path) {
+  for (const Part& part : kParts) {
     if (path.starts_with(part.folder) && path.substr(part.folder.size()).starts_with('/')) {
       return &part;
     }
@@ -145,19 +184,20 @@ const Part* find_part(const std::vector<Part>& parts, std::string_view path) {
   return nullptr;
 }
 
-// Returns null for tests and fuzz, which may include anything.
-const Part* part_of(std::string_view path) {
-  return find_part(kParts, path);
+// Returns null unless the file lies directly in a folder of kLayers.
+const Part* layer_of(std::string_view path) {
+  const auto found = std::ranges::find(kLayers, path.substr(0, path.rfind('/')), &Part::folder);
+  return found == kLayers.end() ? nullptr : &*found;
 }
 
-// Returns why the file may not include this header of io or server, or "" if it may.
+// Returns why the file may not include a header of another layer, or "" if it may.
 std::string layer_objection(std::string_view path, std::string_view header) {
-  const Part* layer = find_part(kLayers, path);
+  const Part* layer = layer_of(path);
   if (layer == nullptr) return {};
   const std::string_view included_path = header.substr(1, header.size() - 2);
   const std::string refusal = std::string(layer->folder) + " may not depend on ";
   if (contains(kWiring, included_path)) return refusal + std::string(included_path);
-  const Part* included = find_part(kLayers, included_path);
+  const Part* included = layer_of(included_path);
   if (included == nullptr || included == layer) return {};
   // The order is checked too, so that no entry of the table can close a cycle.
   const bool allowed = part_of(path) == part_of(included_path)
@@ -241,10 +281,10 @@ void check_header_names(const Tree& tree, Findings& findings) {
 Findings check_layers(const Tree& tree) {
   Findings findings;
   for (const Source& source : tree) {
-    const bool layered = source.path.starts_with("io/") || source.path.starts_with("server/") ||
-                         source.path.starts_with("sim/");
+    const Part* part = part_of(source.path);
+    const bool layered = part != nullptr && contains(kLayered, part->folder);
     if (!layered || !source.is_cpp() || contains(kWiring, source.path)) continue;
-    if (find_part(kLayers, source.path) != nullptr) continue;
+    if (layer_of(source.path) != nullptr) continue;
     findings.push_back({source.path, 0, "is in no folder of kLayers in tests/tidy/includes.cc"});
   }
   return findings;

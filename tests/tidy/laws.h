@@ -40,7 +40,7 @@ Findings check_purity(const Tree& tree, Exceptions& exceptions);
 // includes its own header first, and that no two headers share a name.
 Findings check_includes(const Tree& tree, Exceptions& exceptions);
 
-// Checks that each source file of io and server is in a folder whose includes are checked.
+// Checks that each source file of the larger parts is in a folder whose includes are checked.
 Findings check_layers(const Tree& tree);
 
 // Returns the header that this line includes, with its marks: `<vector>` or

@@ -117,9 +117,9 @@ TEST(Includes, RefusesDependenciesInWrongDirection) {
   const auto includes_of = [](const std::string& path, const std::string& header) {
     return includes(path, "#include \"" + header + "\"\n");
   };
-  EXPECT_EQ(includes_of("core/raft/a.cc", "core/kv/tree.h"),
+  EXPECT_EQ(includes_of("core/raft/a.cc", "core/kv/keys/tree.h"),
             Lines{"core/raft/a.cc:1: core/raft may not depend on core/kv"});
-  EXPECT_EQ(includes_of("core/base/a.h", "core/raft/log.h").size(), 1U);
+  EXPECT_EQ(includes_of("core/base/a.h", "core/raft/types/log.h").size(), 1U);
   EXPECT_EQ(includes_of("core/replica/replica.h", "core/codec/record_codec.h").size(), 1U);
   EXPECT_EQ(includes_of("core/codec/a.cc", "proto/peer.capnp.h").size(), 1U);
   EXPECT_EQ(includes_of("sim/a.cc", "io/http/http_codec.h").size(), 1U);
@@ -127,18 +127,21 @@ TEST(Includes, RefusesDependenciesInWrongDirection) {
   EXPECT_EQ(includes_of("server/a.cc", "cli/http/client.h").size(), 1U);
 }
 
-TEST(Includes, RefusesDependenciesAgainstLayersOfServerAndIo) {
+TEST(Includes, RefusesDependenciesAgainstLayers) {
   const auto includes_of = [](const std::string& path, const std::string& header) {
     return includes(path, "#include \"" + header + "\"\n");
   };
-  EXPECT_EQ(includes_of("server/api/a.cc", "server/etcd/b.h"),
-            Lines{"server/api/a.cc:1: server/api may not depend on server/etcd"});
-  EXPECT_EQ(includes_of("server/etcd/a.cc", "server/api/b.h").size(), 1U);
+  EXPECT_EQ(includes_of("server/api/a.cc", "server/etcd/service/b.h"),
+            Lines{"server/api/a.cc:1: server/api may not depend on server/etcd/service"});
+  EXPECT_EQ(includes_of("server/etcd/service/a.cc", "server/api/b.h").size(), 1U);
   EXPECT_EQ(includes_of("server/node/a.cc", "server/requests/b.h").size(), 1U);
   EXPECT_EQ(includes_of("server/node/a.cc", "io/http/b.h").size(), 1U);
   EXPECT_EQ(includes_of("server/clients/a.cc", "server/server.h").size(), 1U);
+  EXPECT_EQ(includes_of("core/raft/upkeep/a.cc", "core/raft/b.h").size(), 1U);
+  EXPECT_EQ(includes_of("core/kv/keys/a.cc", "core/kv/store/b.h").size(), 1U);
+  EXPECT_EQ(includes_of("cli/http/a.cc", "cli/verbs/b.h").size(), 1U);
   EXPECT_EQ(includes_of("io/http/a.cc", "io/grpc/b.h").size(), 1U);
-  EXPECT_EQ(includes_of("server/routes/a.cc", "server/etcd/b.h"), Lines{});
+  EXPECT_EQ(includes_of("server/routes/a.cc", "server/etcd/service/b.h"), Lines{});
   EXPECT_EQ(includes_of("server/node/a.cc", "io/storage/b.h"), Lines{});
 }
 
@@ -147,11 +150,13 @@ TEST(Layers, RefusesLooseFilesAndUnknownFolders) {
                   Source("io/other/c.h", "")};
   const std::string why = ":0: is in no folder of kLayers in tests/tidy/includes.cc";
   EXPECT_EQ(said(check_layers(tree)), (Lines{"server/a.cc" + why, "io/other/c.h" + why}));
+  for (const std::string path : {"cli/a.h", "cli/top/b/a.h", "core/kv/a.h", "server/etcd/a.h"})
+    EXPECT_EQ(said(check_layers({Source(path, "")})), Lines{path + why});
 }
 
 TEST(Includes, AllowsDependenciesOfArchitecture) {
   EXPECT_EQ(includes("core/codec/a.cc",
-                     "#include \"core/raft/log.h\"\n#include \"proto/record.capnp.h\"\n"),
+                     "#include \"core/raft/types/log.h\"\n#include \"proto/record.capnp.h\"\n"),
             Lines{});
   EXPECT_EQ(
       includes("server/a.cc",

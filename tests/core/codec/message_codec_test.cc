@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "fuzz/round_trip.h"
 #include "tests/core/codec/damaged_bytes.h"
 #include "tests/core/codec/golden.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "tests/core/codec/damaged_bytes.h"
 #include "tests/core/codec/golden.h"
 #include "tests/core/replica/generators.h"

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 #include "tests/core/codec/damaged_bytes.h"
 #include "tests/core/codec/golden.h"
 

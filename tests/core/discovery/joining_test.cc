@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "core/raft/configuration.h"
-#include "core/raft/successor.h"
+#include "core/raft/types/configuration.h"
+#include "core/raft/types/successor.h"
 
 namespace anchor::joining_test {
 namespace {

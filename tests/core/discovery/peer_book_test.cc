@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 
 namespace anchor::peer_book_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "core/kv/access.h"
+#include "core/kv/users/access.h"
 
 #include <gtest/gtest.h>
 

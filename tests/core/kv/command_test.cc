@@ -1,4 +1,4 @@
-#include "core/kv/command.h"
+#include "core/kv/commands/command.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

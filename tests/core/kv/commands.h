@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/kv/command.h"
+#include "core/kv/commands/command.h"
 
 // Draws commands that affect each other: they use few keys and few sessions, and limits that are
 // soon reached. Call these functions within a property. They draw nothing but numbers, since each

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "tests/core/kv/commands.h"
 #include "tests/core/kv/sample_users.h"
 #include "tests/core/storage/snapshots.h"
@@ -506,14 +506,14 @@ TEST(ExtendedTransaction, LimitsScansAndPastViews) {
   Transaction scans{std::vector(8, of_range({}, CompareOperator::kEqual, 1)),
                     std::vector<Operation>(8, past_range),
                     {past_key, ViewOperation{}}};
-  EXPECT_EQ(fault_in(scans, true), "");
+  EXPECT_EQ(fault_in(scans, 4), "");
   scans.failure.emplace_back(all_of({past_range}));
-  EXPECT_NE(fault_in(scans, true), "");
+  EXPECT_NE(fault_in(scans, 4), "");
 
   Transaction past = all_of(std::vector<Operation>(kTransactionPastViews, past_key));
-  EXPECT_EQ(fault_in(past, true), "");
+  EXPECT_EQ(fault_in(past, 4), "");
   past.failure.emplace_back(past_key);
-  EXPECT_NE(fault_in(past, true), "");
+  EXPECT_NE(fault_in(past, 4), "");
 }
 
 }  // namespace

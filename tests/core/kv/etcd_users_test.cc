@@ -55,6 +55,17 @@ TEST_F(EtcdUsers, GrantsChangeOneRangeAndKeepOtherRights) {
   EXPECT_TRUE(gives<Denied>(ChangeAccess{GrantRole{"anna", "root"}}, kAnna));
 }
 
+TEST_F(EtcdUsers, ForwardedRefusalTellsMissingUserFromMissingRole) {
+  raise();
+  const auto forwarded = [&](const ChangeAccess& change) {
+    return std::get<ChangeRefused>(*decode_result(encode_result(store_.apply(by(kAdmin, change)))));
+  };
+  const ChangeRefused of_user = forwarded({GrantRole{"nobody", "root"}});
+  EXPECT_TRUE(of_user.is_of_missing_user());
+  EXPECT_TRUE(of_user.message.starts_with("there is no user"));  // as other versions expect
+  EXPECT_FALSE(forwarded({GrantRole{"anna", "user"}}).is_of_missing_user());
+}
+
 TEST_F(EtcdUsers, EnablingNeedsRootWithCredential) {
   raise();
   ASSERT_TRUE(gives<AccessChanged>(ChangeAccess{SwitchAccess{false}}));

@@ -1,4 +1,4 @@
-#include "core/kv/leases.h"
+#include "core/kv/tables/leases.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

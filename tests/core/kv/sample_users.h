@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 
 // Users and roles for tests.
 namespace anchor::kv {
@@ -28,11 +28,14 @@ inline Command raise_level() {
   return ChangeSettings{{{"feature_level", level_of(Capability::kAccessControl)}}};
 }
 
-inline Store at_etcd_level(Store store = {}) {
-  store.apply(
-      by(kAdmin, ChangeSettings{{{"feature_level", level_of(Capability::kExtendedCommands)}}}));
-  ANCHOR_ASSERT(store.settings().feature_level == level_of(Capability::kExtendedCommands));
+inline Store at_level(std::uint64_t level, Store store) {
+  store.apply(by(kAdmin, ChangeSettings{{{"feature_level", level}}}));
+  ANCHOR_ASSERT(store.settings().feature_level == level);
   return store;
+}
+
+inline Store at_etcd_level(Store store = {}) {
+  return at_level(level_of(Capability::kExtendedCommands), std::move(store));
 }
 
 // Returns the commands that switch access control on. The user admin has the right root. The users

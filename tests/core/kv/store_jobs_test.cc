@@ -1,4 +1,4 @@
-#include "core/kv/store_jobs.h"
+#include "core/kv/store/store_jobs.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "core/kv/store_disposal.h"
 #include "tests/core/kv/commands.h"
 
 namespace anchor::kv::store_jobs_test {
@@ -53,7 +52,7 @@ RC_GTEST_PROP(StoreJobs, SlicedCommandsEqualUnslicedOnes, ()) {
       for (Store* store : {&whole, &sliced}) put_keys(*store, prefix, 5, lease);
     }
     const std::uint64_t digest = sliced.digest();
-    Store::ApplyJob job(sliced, command);
+    ApplyJob job(sliced, command);
     RC_ASSERT(run(job, slice).first == whole.apply(command));
     RC_ASSERT(sliced.recomputed_digest() == digest);
     sliced = job.take_store();
@@ -75,7 +74,7 @@ RC_GTEST_PROP(StoreJobs, SlicedReadsEqualUnslicedOnes, ()) {
   for (int i = 0; i < 30; ++i) {
     const auto transaction = std::make_shared<const Transaction>(draw_transaction(true));
     if (!only_reads(*transaction) || store.refuse_to_evaluate(*transaction, {})) continue;
-    Store::EvaluateJob job(store, transaction);
+    EvaluateJob job(store, transaction);
     RC_ASSERT(run(job, 1 + draw_below(3)).first == store.evaluate(*transaction, {}));
   }
 }
@@ -90,7 +89,7 @@ TEST(StoreJobs, NumberOfSlicesFollowsFromEstimatedWork) {
         Command(ExpireLeases{1, {LeaseId(1)}}), Command(erase), Command(erase, write),
         Command(scan()), Command(Transaction{{}, {scan(), erase}, {}})}) {
     const std::uint64_t estimate = store.work_of(command.body) / kSlice;
-    Store::ApplyJob job(store, command);
+    ApplyJob job(store, command);
     const std::uint64_t slices = run(job, kSlice).second;
     EXPECT_GE(estimate, 6U);
     EXPECT_GE(slices, estimate * 8 / 10);
@@ -104,7 +103,7 @@ TEST(StoreJobs, ReadsOfThePastAreSliced) {
   const auto transaction =
       std::make_shared<const Transaction>(Transaction{{}, {view, view, view}, {}});
   EXPECT_GT(store.work_of(*transaction), 1000U);
-  Store::EvaluateJob job(store, transaction);
+  EvaluateJob job(store, transaction);
   EXPECT_EQ(run(job, 100).second, 3U);
 }
 
@@ -121,7 +120,7 @@ TEST(StoreDisposal, FreesStoreInStepsAndLeavesCopiesAlone) {
   Store store = large_store();
   const Store copy = store;
   put_keys(store, "b", 5000, LeaseId(1));
-  Store::Disposal disposal;
+  StoreDisposal disposal;
   disposal.add(std::move(store));
   int steps = 0;
   for (; !disposal.empty(); ++steps) disposal.release(8);

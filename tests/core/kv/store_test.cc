@@ -1,4 +1,4 @@
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

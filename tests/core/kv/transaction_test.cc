@@ -1,4 +1,4 @@
-#include "core/kv/transaction.h"
+#include "core/kv/commands/transaction.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "tests/core/kv/commands.h"
 #include "tests/core/storage/snapshots.h"
 
@@ -199,15 +199,15 @@ RC_GTEST_PROP(TransactionInSession, StoreStaysWithinQuotaAndAllowanceForSmallAns
 
 TEST(TransactionFault, NamesInvalidElement) {
   const auto put = [](std::string key) { return PutOperation{.key = std::move(key), .value = {}}; };
-  EXPECT_EQ(fault_in(transaction({}, {}, {Compare{.key = "a"}, Compare{.key = ""}})),
+  EXPECT_EQ(fault_in(transaction({}, {}, {Compare{.key = "a"}, Compare{.key = ""}}), 1),
             "compare[1]: a key must have 1 to 4096 bytes");
-  EXPECT_EQ(fault_in(transaction({put("a"), put("")})),
+  EXPECT_EQ(fault_in(transaction({put("a"), put("")}), 1),
             "success[1]: a key must have 1 to 4096 bytes");
-  EXPECT_EQ(fault_in(transaction({}, {put("b"), put("a"), get_all(), put("b")})),
+  EXPECT_EQ(fault_in(transaction({}, {put("b"), put("a"), get_all(), put("b")}), 1),
             "failure[3]: a key is written twice, since failure[0] writes it");
-  EXPECT_EQ(fault_in(transaction({put("b"), delete_all(false)})),
+  EXPECT_EQ(fault_in(transaction({put("b"), delete_all(false)}), 1),
             "success[1]: a key is written twice, since success[0] writes it");
-  EXPECT_EQ(fault_in(transaction({put("b")}, {put("b")})), "");
+  EXPECT_EQ(fault_in(transaction({put("b")}, {put("b")}), 1), "");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "core/kv/tree.h"
+#include "core/kv/keys/tree.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

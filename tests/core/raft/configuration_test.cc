@@ -1,4 +1,4 @@
-#include "core/raft/configuration.h"
+#include "core/raft/types/configuration.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/raft/quorum.h"
+#include "core/raft/types/configuration.h"
 #include "tests/core/raft/members.h"
 #include "tests/core/raft/raft_generators.h"
 

@@ -1,4 +1,4 @@
-#include "core/raft/lease.h"
+#include "core/raft/leader_lease.h"
 
 #include <gtest/gtest.h>
 

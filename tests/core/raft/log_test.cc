@@ -1,4 +1,4 @@
-#include "core/raft/log.h"
+#include "core/raft/types/log.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

@@ -1,4 +1,4 @@
-#include "core/raft/member_records.h"
+#include "core/raft/upkeep/member_records.h"
 
 #include <gtest/gtest.h>
 
@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/raft/inspect/peer_checks.h"
 #include "tests/core/raft/raft_cluster.h"
 
 namespace anchor::raft::member_records_test {
@@ -108,7 +109,7 @@ class MemberRecordsInCluster : public testing::Test {
     return Raft({}, 1, std::move(disk)).state().start;
   }
   bool refused(int by, const ServerStart& start) {
-    const auto refusal = cluster_[by].raft().refuses(start);
+    const auto refusal = refuse_start(cluster_[by].raft(), start);
     return refusal && refusal->kind == StartRefusal::Kind::kOutdated;
   }
 
@@ -186,20 +187,20 @@ TEST_F(MemberRecordsInCluster, RecordsSurviveRestarts) {
 // The copy has the same log as the original and a later boot, so it is not outdated.
 TEST_F(MemberRecordsInCluster, DuplicateProcessIsRefusedWhileOriginalAnswers) {
   const ServerStart clone = start_from(cluster_[3].disk(), 90);
-  const auto refusal = cluster_[1].raft().refuses(clone);
+  const auto refusal = refuse_start(cluster_[1].raft(), clone);
   ASSERT_TRUE(refusal);
   EXPECT_EQ(refusal->kind, StartRefusal::Kind::kDuplicate);
-  EXPECT_FALSE(cluster_[1].raft().refuses(cluster_[3].raft().state().start));
+  EXPECT_FALSE(refuse_start(cluster_[1].raft(), cluster_[3].raft().state().start));
 }
 
 TEST_F(MemberRecordsInCluster, FollowersRefuseDuplicateOfLeaderWhileItAnswers) {
   const ServerStart clone = start_from(cluster_[1].disk(), 90);
-  const auto refusal = cluster_[2].raft().refuses(clone);
+  const auto refusal = refuse_start(cluster_[2].raft(), clone);
   ASSERT_TRUE(refusal);
   EXPECT_EQ(refusal->kind, StartRefusal::Kind::kDuplicate);
-  EXPECT_FALSE(cluster_[2].raft().refuses(cluster_[1].raft().state().start));
+  EXPECT_FALSE(refuse_start(cluster_[2].raft(), cluster_[1].raft().state().start));
   cluster_[2].wait(Options{}.election_timeout);
-  EXPECT_FALSE(cluster_[2].raft().refuses(clone));
+  EXPECT_FALSE(refuse_start(cluster_[2].raft(), clone));
 }
 
 // A member that refuses the leader would never hear that another leader has a later term.
@@ -224,7 +225,7 @@ TEST_F(MemberRecordsInCluster, FollowerStopsOnlyIfItsLeaderRefusesIt) {
 TEST_F(MemberRecordsInCluster, NewProcessIsAcceptedAfterOldOneDisconnects) {
   const ServerStart next = start_from(cluster_[3].disk(), 90);
   cluster_[1].step([&](Raft& raft) { raft.disconnected(cluster_[3].raft().state().start); });
-  EXPECT_FALSE(cluster_[1].raft().refuses(next));
+  EXPECT_FALSE(refuse_start(cluster_[1].raft(), next));
 }
 
 TEST_F(MemberRecordsInCluster, OnlyConnectedProcessCanChangeAddress) {
@@ -271,7 +272,7 @@ TEST(ContradictingHistory, StopsServerFromServingAndCampaigning) {
                             .member_records = {record}});
   ASSERT_EQ(server.commit_index(), 3U);
   ASSERT_TRUE(server.raft().state().trusts_state());
-  EXPECT_TRUE(server.raft().refuses(behind));
+  EXPECT_TRUE(refuse_start(server.raft(), behind));
 
   server.hear(3, Term(2),
               AppendEntries{.previous = position(1, 1),
@@ -301,7 +302,7 @@ TEST(ContradictingHistory, StopsServerFromServingAndCampaigning) {
   EXPECT_FALSE(vote(Term(3)));
   // Its member records belong to a history that the majority does not have, so it does not refuse
   // other servers because of them.
-  EXPECT_FALSE(server.raft().refuses(behind));
+  EXPECT_FALSE(refuse_start(server.raft(), behind));
 }
 
 TEST(ContradictingHistory, LeadersRecordsAreIgnoredUntilLogsAgree) {

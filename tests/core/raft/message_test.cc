@@ -1,4 +1,4 @@
-#include "core/raft/message.h"
+#include "core/raft/types/message.h"
 
 #include <gtest/gtest.h>
 

@@ -4,8 +4,8 @@
 #include <variant>
 #include <vector>
 
-#include "core/raft/configuration.h"
-#include "core/raft/message.h"
+#include "core/raft/types/configuration.h"
+#include "core/raft/types/message.h"
 
 // Describes each message in one line, for the transcripts of scenarios. A log position is written
 // as index@term.

@@ -1,4 +1,4 @@
-#include "core/raft/no_leader.h"
+#include "core/raft/inspect/no_leader.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "core/raft/peer_checks.h"
+#include "core/raft/inspect/peer_checks.h"
 
 #include <gtest/gtest.h>
 
-#include "core/raft/successor.h"
+#include "core/raft/types/successor.h"
 #include "tests/core/raft/members.h"
 
 namespace anchor::raft::peer_checks_test {

@@ -1,4 +1,4 @@
-#include "core/raft/progress.h"
+#include "core/raft/types/progress.h"
 
 #include <gtest/gtest.h>
 

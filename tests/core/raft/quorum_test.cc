@@ -1,4 +1,4 @@
-#include "core/raft/quorum.h"
+#include "core/raft/types/configuration.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

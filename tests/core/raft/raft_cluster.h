@@ -15,7 +15,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/time.h"
-#include "core/raft/invariants.h"
+#include "core/raft/inspect/invariants.h"
 #include "core/raft/raft.h"
 
 // Helpers to test Raft step by step, without threads, a network or a real clock.

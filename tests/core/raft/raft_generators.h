@@ -11,9 +11,9 @@
 #include <variant>
 #include <vector>
 
-#include "core/raft/admin.h"
-#include "core/raft/configuration.h"
-#include "core/raft/message.h"
+#include "core/raft/types/admin.h"
+#include "core/raft/types/configuration.h"
+#include "core/raft/types/message.h"
 #include "tests/core/base/base_generators.h"
 
 // Generates arbitrary values of Raft's types for rapidcheck. They are well-formed, so that codecs

@@ -1,4 +1,4 @@
-#include "core/raft/successor.h"
+#include "core/raft/types/successor.h"
 
 #include <gtest/gtest.h>
 

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/kv/lease_query.h"
-#include "core/kv/store.h"
+#include "core/kv/commands/lease_query.h"
+#include "core/kv/store/store.h"
 #include "core/replica/replica.h"
 #include "tests/core/kv/sample_users.h"
 #include "tests/core/replica/replicas.h"

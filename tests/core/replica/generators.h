@@ -10,8 +10,8 @@
 
 #include "core/codec/record_codec.h"
 #include "core/discovery/founding.h"
-#include "core/kv/command.h"
-#include "core/kv/lease_query.h"
+#include "core/kv/commands/command.h"
+#include "core/kv/commands/lease_query.h"
 #include "tests/core/raft/raft_generators.h"
 
 // Arbitrary values of the core's types, for rapidcheck. They are well-formed, so that codecs accept

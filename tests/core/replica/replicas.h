@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "core/kv/command.h"
-#include "core/raft/configuration.h"
+#include "core/kv/commands/command.h"
+#include "core/raft/types/configuration.h"
 #include "core/replica/replica.h"
 
 // Replicas that a test controls completely: it delivers each message, completes each disk write and

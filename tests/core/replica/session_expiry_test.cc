@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/kv/store.h"
+#include "core/kv/store/store.h"
 #include "tests/core/replica/replicas.h"
 
 namespace anchor::session_expiry_test {

@@ -8,8 +8,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
-#include "core/kv/store.h"
-#include "core/raft/configuration.h"
+#include "core/kv/store/store.h"
+#include "core/raft/types/configuration.h"
 #include "core/storage/snapshot_codec.h"
 #include "core/storage/snapshot_save.h"
 

@@ -1,0 +1,39 @@
+#include "cli/agent/agent_state.h"
+
+#include "cli/backup/typed_time.h"
+#include "cli/command/escapes.h"
+
+namespace anchor::cli::backup {
+
+void AgentLog::note(const std::string& text) {
+  const std::lock_guard lock(mutex_);
+  if (!context_.options.quiet) write("info", text);
+}
+
+void AgentLog::warn(const std::string& text) {
+  const std::lock_guard lock(mutex_);
+  write("warning", text);
+}
+
+void AgentLog::failed(const std::string& task, const std::string& cause) {
+  constexpr std::uint64_t kSilenceMs = 60'000;
+  ++meters_.failures;
+  const std::lock_guard lock(mutex_);
+  std::uint64_t& logged_ms = failure_logged_ms_[task];
+  if (unix_now_ms() - logged_ms < kSilenceMs) return;
+  logged_ms = unix_now_ms();
+  write("warning", task + " has failed, and is tried again: " + cause);
+}
+
+void AgentLog::succeeded(const std::string& task) {
+  const std::lock_guard lock(mutex_);
+  if (failure_logged_ms_.erase(task) > 0) write("info", task + " works again");
+}
+
+void AgentLog::write(const char* level, const std::string& text) {
+  context_.console.error << local_time_text(unix_now_ms()) + " " + level + ": " + printable(text) +
+                                "\n"
+                         << std::flush;
+}
+
+}  // namespace anchor::cli::backup

@@ -1,0 +1,203 @@
+#include "cli/agent/backup_progress.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cli/backup/backup_replay.h"
+#include "cli/backup/typed_time.h"
+#include "core/storage/entry_mark.h"
+
+namespace anchor::cli::backup {
+namespace {
+
+// These two limit the agent's memory. A server's answer adds about 4 MiB to a segment.
+constexpr std::uint64_t kFullSegmentBytes = 12 << 20;
+constexpr std::uint64_t kWaitingBytes = 48 << 20;
+
+// A snapshot is due after this much log, and not before the log is several times as large as the
+// last snapshot. That bounds both the time of a restore and the space that snapshots add.
+constexpr std::uint64_t kLogBytesLeast = 256 << 20;
+constexpr std::uint64_t kLogPerSnapshot = 4;
+
+// A time in the future is from a clock that has been corrected since.
+std::uint64_t later_of(std::uint64_t known_ms, std::uint64_t new_ms) {
+  return known_ms > unix_now_ms() + kClocksDifferMs ? new_ms : std::max(known_ms, new_ms);
+}
+
+}  // namespace
+
+Progress::Progress(AgentState& agent, const Catalog& catalog) : agent_(agent) {
+  stored_index_ = catalog.expired_index;
+  run_first_ = stored_index_ + 1;
+  if (!catalog.snapshots.empty()) snapshot_ = catalog.snapshots.back();
+  for (const SegmentObject& segment : catalog.segments) {
+    if (segment.first > stored_index_ + 1) run_first_ = segment.first;
+    if (segment.last > stored_index_) read_ = segment.reached;
+    stored_index_ = std::max(stored_index_, segment.last);
+    if (snapshot_ && segment.last > snapshot_->index) bytes_since_snapshot_ += segment.size_bytes;
+  }
+  const auto last = std::ranges::find(catalog.segments, stored_index_, &SegmentObject::last);
+  if (last != catalog.segments.end()) {
+    if (const auto entries = read_segment(agent.archive, catalog.cluster_id, *last)) {
+      last_mark_ = storage::mark_of(entries->back().entry);
+    } else {
+      agent.log.warn(entries.error().message + "; storing a new snapshot");
+      run_first_ = stored_index_ + 1;
+    }
+  }
+  gap_from_ = stored_index_ == 0 ? 1 : 0;
+  if (stored_index_ > 0) {
+    next_index_ = stored_index_ + 1;
+  } else if (snapshot_) {
+    next_index_ = run_first_ = snapshot_->index + 1;
+  }
+  if (const std::vector<Span> spans = catalog.spans(); !spans.empty()) {
+    if (spans.back().last_index + 1 == next_index_) read_ = spans.back().end;
+    agent_.meters.complete_ms = spans.back().end.time_ms;
+    agent_.meters.snapshot_ms = catalog.snapshots.back().time_ms;
+  } else {
+    agent_.meters.complete_ms = agent_.meters.snapshot_ms = 0;
+  }
+}
+
+std::uint64_t Progress::next_index() const {
+  const std::lock_guard lock(mutex_);
+  return next_index_;
+}
+
+bool Progress::is_continued_by(const Excerpt& excerpt) const {
+  const std::lock_guard lock(mutex_);
+  return excerpt.applied_index + 1 >= next_index_ &&
+         (last_mark_.empty() || excerpt.previous_mark.empty() ||
+          excerpt.previous_mark == last_mark_);
+}
+
+bool Progress::wait_for_room(const std::stop_token& stop) {
+  std::unique_lock lock(mutex_);
+  changed_.wait(lock, stop, [&] { return closed_bytes_ < kWaitingBytes; });
+  return !stop.stop_requested();
+}
+
+void Progress::add(const Excerpt& excerpt) {
+  const std::lock_guard lock(mutex_);
+  has_read_ = true;
+  if (excerpt.entry_count > 0) {
+    last_mark_ = excerpt.last_mark;
+    if (!open_) {
+      open_ = Segment{.object = {.first = next_index_, .gap_from = std::exchange(gap_from_, 0)}};
+      open_due_ = BootClock::now() + agent_.options.interval;
+    }
+    append_batch(open_->bytes, {read_.time_ms, unix_now_ms()}, excerpt.records);
+    next_index_ += excerpt.entry_count;
+    open_->object.highest_revision = excerpt.revision;
+  }
+  if (next_index_ == excerpt.applied_index + 1) read_ = {excerpt.revision, excerpt.asked_ms};
+  if (open_ && open_->bytes.size() >= kFullSegmentBytes) close_segment();
+  publish();
+  changed_.notify_all();
+}
+
+void Progress::skip_to(const Excerpt& excerpt) {
+  const std::lock_guard lock(mutex_);
+  close_segment();
+  if (gap_from_ == 0) gap_from_ = next_index_;
+  next_index_ = run_first_ = excerpt.applied_index + 1;
+  has_read_ = true;
+  last_mark_.clear();
+  read_ = {excerpt.revision, excerpt.asked_ms};
+  changed_.notify_all();
+}
+
+void Progress::end() {
+  const std::lock_guard lock(mutex_);
+  close_segment();
+  ended_ = true;
+  changed_.notify_all();
+}
+
+void Progress::close_segment() {
+  if (!open_) return;
+  SegmentObject& object = open_->object;
+  object.last = next_index_ - 1;
+  object.snapshot = snapshot_ ? snapshot_->index : 0;
+  object.reached = read_;
+  object.suffix = agent_.archive.suffix();
+  closed_bytes_ += open_->bytes.size();
+  closed_.push_back(*std::exchange(open_, std::nullopt));
+}
+
+const Progress::Segment* Progress::next_segment() {
+  std::unique_lock lock(mutex_);
+  while (closed_.empty() && !ended_) {
+    if (!open_) {
+      changed_.wait(lock);
+    } else if (const auto left = open_due_ - BootClock::now(); left > Duration()) {
+      changed_.wait_for(lock, left);
+    } else {
+      close_segment();
+    }
+  }
+  return closed_.empty() ? nullptr : &closed_.front();
+}
+
+void Progress::stored() {
+  const std::lock_guard lock(mutex_);
+  const Segment& segment = closed_.front();
+  stored_index_ = segment.object.last;
+  stored_ms_ = later_of(stored_ms_, segment.object.reached.time_ms);
+  bytes_since_snapshot_ += segment.bytes.size();
+  closed_bytes_ -= segment.bytes.size();
+  closed_.pop_front();
+  publish();
+  changed_.notify_all();
+}
+
+bool Progress::snapshot_is_due() const {
+  const std::lock_guard lock(mutex_);
+  // The log is read first, so that it begins before the snapshot.
+  if (!has_read_) return false;
+  if (!snapshot_ || lacks_snapshot()) return true;
+  const std::uint64_t now_ms = agent_.later_clock_ms();
+  const auto oldest_ms = static_cast<std::uint64_t>(agent_.options.snapshot_every / 1ms);
+  return next_index_ > snapshot_->index + 1 &&
+         (now_ms >= snapshot_->time_ms + oldest_ms ||
+          snapshot_->time_ms > now_ms + kClocksDifferMs ||
+          bytes_since_snapshot_ >
+              std::max(kLogBytesLeast, kLogPerSnapshot * snapshot_->size_bytes));
+}
+
+Reached Progress::reached() const {
+  const std::lock_guard lock(mutex_);
+  return read_;
+}
+
+void Progress::stored(const SnapshotObject& snapshot) {
+  const std::lock_guard lock(mutex_);
+  if (snapshot_ && snapshot.index < snapshot_->index) return;
+  snapshot_ = snapshot;
+  bytes_since_snapshot_ = 0;
+  agent_.meters.snapshot_ms = snapshot.time_ms;
+  publish();
+}
+
+void Progress::forget_snapshot() {
+  const std::lock_guard lock(mutex_);
+  snapshot_.reset();
+  // The log before here may have a hole.
+  run_first_ = std::max(run_first_, stored_index_ + 1);
+}
+
+void Progress::publish() {
+  if (!open_ && closed_.empty()) stored_ms_ = later_of(stored_ms_, read_.time_ms);
+  if (!lacks_snapshot())
+    agent_.meters.complete_ms = later_of(agent_.meters.complete_ms, stored_ms_);
+}
+
+ClaimObject Progress::claim() const {
+  const std::lock_guard lock(mutex_);
+  return {.last = stored_index_,
+          .snapshot = snapshot_ ? snapshot_->index : 0,
+          .time_ms = agent_.meters.complete_ms};
+}
+
+}  // namespace anchor::cli::backup

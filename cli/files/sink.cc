@@ -1,0 +1,208 @@
+#include "cli/files/sink.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/eventfd.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <random>
+#include <utility>
+#include <vector>
+
+#include "cli/process/failure.h"
+#include "core/base/assert.h"
+#include "core/base/text.h"
+
+namespace anchor::cli {
+namespace {
+
+// Follows symbolic links. Returns the last target, whether or not it exists.
+std::string followed(std::filesystem::path path) {
+  constexpr int kMostLinks = 40;
+  std::error_code error;
+  for (int i = 0; i < kMostLinks; ++i) {
+    const auto target = std::filesystem::read_symlink(path, error);
+    if (error) break;
+    path = path.parent_path() / target;
+  }
+  return path.string();
+}
+
+std::string directory_of(const std::string& path) {
+  const auto directory = std::filesystem::path(path).parent_path();
+  return directory.empty() ? "." : directory.string();
+}
+
+// Copies the extended attributes, which include access control lists.
+bool copy_attributes(int from, int to) {
+  const ssize_t size = ::flistxattr(from, nullptr, 0);
+  if (size <= 0) return size == 0 || errno == ENOTSUP;
+  std::string names(static_cast<std::size_t>(size), '\0');
+  if (::flistxattr(from, names.data(), names.size()) != size) return false;
+  for (std::size_t at = 0; at < names.size(); at = names.find('\0', at) + 1) {
+    const char* const name = names.data() + at;
+    std::vector<char> value(
+        static_cast<std::size_t>(std::max<ssize_t>(::fgetxattr(from, name, nullptr, 0), 0)));
+    const ssize_t read = ::fgetxattr(from, name, value.data(), value.size());
+    if (read != std::ssize(value) || ::fsetxattr(to, name, value.data(), value.size(), 0) != 0) {
+      return false;
+    }
+  }
+  return true;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<AtomicFile>> AtomicFile::create(const std::string& path) {
+  std::string place = followed(path);
+  // Replacing a file by a rename needs no write permission for it, but cp(1) needs it.
+  const auto existing = io::File::open_if_exists(place, O_WRONLY);
+  if (!existing) return std::unexpected(existing.error());
+  std::random_device random;
+  const std::string suffix = ".part-" + hex16((std::uint64_t{random()} << 32) | random());
+  std::string part_path = place + suffix;
+  auto part = io::File::open(part_path, O_RDWR | O_CREAT | O_EXCL);
+  if (!part && *existing) {
+    // The file is writable, but its directory is not.
+    std::error_code none;
+    const auto elsewhere = std::filesystem::temp_directory_path(none);
+    part_path = (elsewhere / std::filesystem::path(place).filename()).string() + suffix;
+    part = io::File::open(part_path, O_RDWR | O_CREAT | O_EXCL);
+  }
+  if (!part) return std::unexpected(part.error());
+  return std::unique_ptr<AtomicFile>(
+      new AtomicFile(std::move(place), std::move(part_path), *std::move(part)));
+}
+
+AtomicFile::AtomicFile(std::string path, std::string part_path, io::File part)
+    : path_(std::move(path)),
+      part_path_(std::move(part_path)),
+      part_(std::move(part)),
+      done_(::eventfd(0, EFD_CLOEXEC)),
+      thread_([this] { await_signal(); }) {}
+
+AtomicFile::~AtomicFile() {
+  stop_thread();
+  if (!keeps_part_) ::unlink(part_path_.c_str());
+}
+
+void AtomicFile::stop_thread() {
+  if (!thread_.joinable()) return;
+  ::eventfd_write(done_.number(), 1);
+  thread_.join();
+}
+
+void AtomicFile::await_signal() const {
+  std::array<pollfd, 2> events{{{.fd = signals_.descriptor(), .events = POLLIN, .revents = 0},
+                                {.fd = done_.number(), .events = POLLIN, .revents = 0}}};
+  while (::poll(events.data(), events.size(), -1) < 0) ANCHOR_ASSERT(errno == EINTR);
+  if (events[0].revents == 0) return;
+  ::unlink(part_path_.c_str());
+  std::_Exit(static_cast<int>(ExitCode::kInterrupted));
+}
+
+Result<void> AtomicFile::append(ByteView bytes) {
+  const Result<void> written = part_.write_at(size_bytes_, bytes);
+  size_bytes_ += bytes.size();
+  return written;
+}
+
+Result<void> AtomicFile::restart() {
+  size_bytes_ = 0;
+  if (::ftruncate(part_.descriptor(), 0) == 0) return {};
+  return std::unexpected(io::system_error("cannot write " + part_path_, errno));
+}
+
+Result<void> AtomicFile::finish() {
+  if (const Result<void> synced = part_.sync(); !synced) return synced;
+  // From here on a signal must not end the process, or the file could be left half written.
+  stop_thread();
+  if (!take_place()) return copy_into_place();
+  return io::sync_directory(directory_of(path_));
+}
+
+// Fails if a rename would lose properties of the existing file, or is not possible: from another
+// file system, or over a file that is a mount point.
+bool AtomicFile::take_place() const {
+  const auto existing = io::File::open_if_exists(path_, O_WRONLY);
+  if (!existing) return false;
+  if (*existing) {
+    const int from = (*existing)->descriptor();
+    const int to = part_.descriptor();
+    struct stat file{};
+    if (::fstat(from, &file) != 0 || file.st_nlink > 1) return false;
+    if (::fchown(to, file.st_uid, file.st_gid) != 0 || !copy_attributes(from, to) ||
+        ::fchmod(to, file.st_mode & 07777) != 0) {
+      return false;
+    }
+  }
+  return std::rename(part_path_.c_str(), path_.c_str()) == 0;
+}
+
+Result<void> AtomicFile::copy_into_place() {
+  auto file = io::File::open(path_, O_WRONLY | O_CREAT);
+  if (!file) return std::unexpected(file.error());
+  const auto old_size = file->size_bytes();
+  if (!old_size) return std::unexpected(old_size.error());
+  // If there is not enough space for the new content, the old content is kept.
+  // Some network file systems cannot reserve space, which is not an error.
+  const bool reserved =
+      size_bytes_ == 0 ||
+      ::fallocate(file->descriptor(), 0, 0, static_cast<off_t>(size_bytes_)) == 0 ||
+      errno == EOPNOTSUPP;
+  if (!reserved) {
+    const int error = errno;
+    static_cast<void>(::ftruncate(file->descriptor(), static_cast<off_t>(*old_size)));
+    return std::unexpected(io::system_error("cannot write " + path_, error));
+  }
+  std::vector<std::byte> piece(1 << 20);
+  Result<void> written;
+  for (std::uint64_t at = 0; written && at < size_bytes_; at += piece.size()) {
+    const auto size = part_.read_at(at, piece);
+    written = size ? file->write_at(at, ByteView(piece).first(*size))
+                   : Result<void>(std::unexpected(size.error()));
+  }
+  if (written && ::ftruncate(file->descriptor(), static_cast<off_t>(size_bytes_)) != 0) {
+    written = std::unexpected(io::system_error("cannot write " + path_, errno));
+  }
+  if (written) written = file->sync();
+  if (written) return {};
+  keeps_part_ = true;
+  return failure(written.error().message + "; " + part_path_ + " has the complete data");
+}
+
+bool is_standard_output(const std::string& path) {
+  if (path == "-") return true;
+  struct stat named{};
+  struct stat output{};
+  return ::stat(path.c_str(), &named) == 0 && ::fstat(STDOUT_FILENO, &output) == 0 &&
+         named.st_dev == output.st_dev && named.st_ino == output.st_ino;
+}
+
+std::expected<Sink, Failure> Sink::open(const std::string& path, bool to_output, Console& console) {
+  if (to_output) return Sink(&console.out);
+  std::error_code unknown;
+  const auto status = std::filesystem::status(path, unknown);
+  const bool streams = std::filesystem::exists(status) &&
+                       !std::filesystem::is_regular_file(status) &&
+                       !std::filesystem::is_directory(status);
+  if (streams) {
+    auto stream = std::make_unique<std::ofstream>(path, std::ios::binary);
+    if (!*stream)
+      return std::unexpected(unwritable(io::system_error("cannot open " + path, errno)));
+    return Sink(std::move(stream));
+  }
+  auto file = AtomicFile::create(path);
+  if (!file) return std::unexpected(unwritable(file.error()));
+  return Sink(*std::move(file));
+}
+
+}  // namespace anchor::cli

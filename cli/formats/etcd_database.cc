@@ -1,0 +1,240 @@
+#include "cli/formats/etcd_database.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "cli/formats/protobuf.h"
+#include "core/base/text.h"
+#include "io/etcd/etcd_rights.h"
+#include "io/etcd/etcd_snapshot.h"
+#include "io/tls/secrets.h"
+
+namespace anchor::cli {
+namespace {
+
+// Collects the buckets of a database. The bucket "key" has one record for each change.
+struct EtcdState {
+  KeySet& keys;
+  std::map<std::uint64_t, kv::LeaseId> leases{};
+  std::map<std::string_view, std::string_view> newest{};  // the last record of each existing key
+
+  Result<void> add_lease(std::string_view /*id*/, std::string_view record) {
+    const auto lease = read_protobuf(record);
+    if (!lease) return std::unexpected(lease.error());
+    const std::uint64_t id = lease->numbers[io::kEtcdLeaseId];
+    leases[id] =
+        keys.etcd_lease(static_cast<std::int64_t>(id),
+                        1000 * std::min(lease->numbers[io::kEtcdTtlSeconds], UINT64_MAX / 1000));
+    return {};
+  }
+
+  // A revision is two numbers with '_' between them. A final 't' marks a deletion.
+  Result<void> add_change(std::string_view revision, std::string_view record) {
+    const bool deletes = revision.size() == 18 && revision.back() == 't';
+    if ((revision.size() != 17 && !deletes) || revision[8] != '_')
+      return failure("a record is damaged: its key is not a revision");
+    const auto change = read_protobuf(record);
+    if (!change) return std::unexpected(change.error());
+    keys.reach(kv::Revision(big_endian_number(revision)));
+    if (deletes) {
+      newest.erase(change->bytes[io::kEtcdKey]);
+    } else {
+      newest[change->bytes[io::kEtcdKey]] = record;
+    }
+    return {};
+  }
+
+  // A compaction may have removed the records of the newest revisions.
+  Result<void> add_meta(std::string_view name, std::string_view value) const {
+    if (name.ends_with("CompactRev")) keys.reach(kv::Revision(big_endian_number(value)));
+    return {};
+  }
+
+  Result<void> add_key(const ProtobufFields& item) const {
+    kv::Item::Fields fields{.create_revision = kv::Revision(item.numbers[io::kEtcdCreated]),
+                            .mod_revision = kv::Revision(item.numbers[io::kEtcdModified]),
+                            .version = item.numbers[io::kEtcdKeyVersion]};
+    if (const std::uint64_t lease = item.numbers[io::kEtcdLease]; lease != 0) {
+      if (leases.contains(lease)) {
+        fields.lease = leases.at(lease);
+      } else {
+        keys.note("the lease of a key is missing in the database; the key will not expire");
+      }
+    }
+    return keys.add(item.bytes[io::kEtcdKey], item.bytes[io::kEtcdValue], fields);
+  }
+};
+
+using BucketRecords = std::map<std::string_view, std::string_view>;
+
+Result<BucketRecords> records_of(const Bolt& database, std::string_view bucket) {
+  BucketRecords records;
+  const auto read = database.for_each(bucket, [&](auto key, auto value) -> Result<void> {
+    records.emplace(key, value);
+    return {};
+  });
+  if (!read) return std::unexpected(read.error());
+  return records;
+}
+
+// Reads the leases with their owners, exact TTLs and serials.
+Result<void> read_anchor_leases(const Bolt& database, kv::LeaseId next, EtcdState& state) {
+  kv::Leases leases;
+  leases.restore_next_id(next);
+  std::map<std::uint64_t, kv::LeaseId> ids;
+  const auto restore = [&](std::string_view key, std::string_view value) -> Result<void> {
+    const kv::Ownership ownership{UserId(big_endian_number(value))};
+    value.remove_prefix(std::min(value.size(), kv::kNumberBytes));
+    if (key.size() != kv::kNumberBytes || value.size() > kv::kKeyBytes ||
+        !leases.restore(kv::Item::create(key, as_bytes(value), ownership.fields()))) {
+      return failure("a lease is damaged");
+    }
+    const kv::LeaseId id(big_endian_number(key));
+    ids[static_cast<std::uint64_t>(kv::etcd_id_of(id))] = id;
+    return {};
+  };
+  Result<void> read = database.for_each(io::kAnchorLeasesBucket, restore);
+  if (read && state.keys.take_leases(std::move(leases))) state.leases = std::move(ids);
+  return read;
+}
+
+// Reads what anchor has added to a file of its own. etcd keeps these buckets but does not update
+// them, so they count only until etcd has restored the file. That adds members.
+Result<void> read_anchor_part(const Bolt& database, EtcdState& state) {
+  auto own = records_of(database, io::kAnchorBucket);
+  const auto members = records_of(database, "members");
+  auto meta = records_of(database, "meta");
+  if (!own || !members || !meta)
+    return std::unexpected((!own ? own : !meta ? meta : members).error());
+  if (own->empty()) return {};
+  const auto outdated = [&state]() -> Result<void> {
+    state.keys.note(
+        "etcd has used this database since anchor wrote it, so only etcd's users count: anchor's "
+        "tokens, other rights and settings are not restored");
+    return {};
+  };
+  if (!members->empty()) return outdated();
+  storage::SnapshotReader reader;
+  const Result<void> taken = reader.take(as_bytes((*own)[io::kAnchorStateKey]));
+  const auto snapshot = taken ? reader.finish() : std::unexpected(taken.error());
+  if (!snapshot) return failure("anchor's part cannot be read: " + snapshot.error().message);
+  if (snapshot->meta.position.index.value() != big_endian_number((*meta)["consistent_index"]))
+    return outdated();
+  state.keys.set_origin(
+      {snapshot->meta, snapshot->store.settings(), snapshot->store.sessions().next_id()});
+  state.keys.set_access(snapshot->store.access());
+  const kv::LeaseId next(big_endian_number((*own)[io::kAnchorNextLeaseKey]));
+  if (next == kv::LeaseId()) return failure("anchor's part lacks the id of the next lease");
+  return read_anchor_leases(database, next, state);
+}
+
+Result<void> change_access(kv::Access& access, const kv::ChangeAccess& change) {
+  const auto changed = access.apply(change);
+  return changed ? Result<void>() : failure(changed.error().message);
+}
+
+Result<void> add_etcd_role(kv::Access& access, std::string_view name, std::string_view record) {
+  // That role has all rights, whatever its record says.
+  if (name == kv::kRootRole) return {};
+  kv::Role role{std::string(name)};
+  const auto add_permission = [&role](std::string_view message) -> Result<void> {
+    const auto fields = read_protobuf(message);
+    if (!fields) return std::unexpected(fields.error());
+    const std::uint64_t type = fields->numbers[io::kEtcdType];
+    if (type > io::EtcdPermission::kReadWrite) return failure("a permission has an unknown type");
+    const kv::GrantKeys grant = io::EtcdPermission{static_cast<io::EtcdPermission::Type>(type),
+                                                   std::string(fields->bytes[io::kEtcdFirstKey]),
+                                                   std::string(fields->bytes[io::kEtcdRangeEnd])}
+                                    .granted_to({});
+    if (grant.reads && !grant.keys.empty()) role.read.push_back(grant.keys);
+    if (grant.writes && !grant.keys.empty()) role.write.push_back(grant.keys);
+    return {};
+  };
+  const auto read = read_protobuf(record, add_permission, io::kEtcdPermissions);
+  return read ? change_access(access, {kv::SetRole{std::move(role)}})
+              : std::unexpected(read.error());
+}
+
+Result<void> add_etcd_user(kv::Access& access, std::string_view name, std::string_view record) {
+  kv::AddUser user{std::string(name)};
+  const auto add_role = [&user](std::string_view role) -> Result<void> {
+    user.roles.emplace_back(role);
+    return {};
+  };
+  const auto fields = read_protobuf(record, add_role, io::kEtcdRoles);
+  if (!fields) return std::unexpected(fields.error());
+  const auto options = read_protobuf(fields->bytes[io::kEtcdOptions]);
+  if (!options) return std::unexpected(options.error());
+  // With the option no_password, etcd stores a password but refuses it.
+  if (options->numbers[1] == 0) user.password_hash = fields->bytes[io::kEtcdPassword];
+  if (!user.password_hash.empty() && !io::is_bcrypt_hash(user.password_hash))
+    return failure("its password is not a bcrypt hash with a cost of at most 14");
+  return change_access(access, {std::move(user)});
+}
+
+}  // namespace
+
+Result<void> verify_etcd_file(std::string_view bytes, KeySet& keys) {
+  constexpr std::size_t kHashBytes = 32;
+  const std::size_t beyond_pages = bytes.size() % 512;
+  if (beyond_pages == 0) {
+    keys.note(
+        "this is a member's database, which has no checksum, and lacks the newest writes if that "
+        "member had crashed or was behind");
+    return {};
+  }
+  if (beyond_pages != kHashBytes) return failure("the snapshot is truncated");
+  if (bytes.ends_with(sha256_releasing_pages(bytes.substr(0, bytes.size() - kHashBytes))))
+    return {};
+  return failure("the snapshot is damaged: its SHA-256 hash does not match");
+}
+
+Result<void> read_etcd(const Bolt& database, KeySet& keys) {
+  EtcdState state{keys};
+  keys.set_has_database();
+  Result<void> read = read_anchor_part(database, state);
+  if (read && state.leases.empty())
+    read = database.for_each("lease", std::bind_front(&EtcdState::add_lease, &state));
+  if (read) read = database.for_each("key", std::bind_front(&EtcdState::add_change, &state));
+  if (read) read = database.for_each("meta", std::bind_front(&EtcdState::add_meta, &state));
+  for (const auto& [key, record] : state.newest) {
+    if (read) read = state.add_key(*read_protobuf(record));
+  }
+  if (!read || keys.origin()) return read;
+  keys.set_access(read_etcd_users(database));
+  keys.note("not imported from etcd: the history of the keys, the members, alarms");
+  return {};
+}
+
+Result<kv::Access> read_etcd_users(const Bolt& database) {
+  kv::Access access;
+  const auto add_all = [&](const char* bucket, const std::string& kind, auto add) {
+    return database.for_each(bucket, [&](std::string_view name, std::string_view record) {
+      Result<void> added = add(access, name, record);
+      if (!added) {
+        added = failure("etcd's " + kind + " " + in_quotes(name) +
+                        " does not fit (docs/reference/limits.md): " + added.error().message);
+      }
+      return added;
+    });
+  };
+  const auto switch_on = [&](std::string_view name, std::string_view value) -> Result<void> {
+    if (name != "authEnabled" || value != "\x01") return {};
+    const auto is_root = [&](const auto& each) {
+      return access.grants(*each.second, kv::Right::kRoot);
+    };
+    if (std::ranges::any_of(access.users(), is_root))
+      return change_access(access, {kv::SwitchAccess{true}});
+    return failure("etcd has authentication switched on, but no user with the role root");
+  };
+  Result<void> read = add_all("authRoles", "role", add_etcd_role);
+  if (read) read = add_all("authUsers", "user", add_etcd_user);
+  if (read) read = database.for_each("auth", switch_on);
+  if (!read) return std::unexpected(read.error());
+  return access;
+}
+
+}  // namespace anchor::cli

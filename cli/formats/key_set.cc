@@ -1,0 +1,129 @@
+#include "cli/formats/key_set.h"
+
+#include <algorithm>
+#include <set>
+
+#include "core/base/text.h"
+#include "io/http/json_bytes.h"
+
+namespace anchor::cli {
+
+Result<void> KeySet::add(std::string_view key, std::string_view value,
+                         const kv::Item::Fields& fields) {
+  if (key.empty()) return failure("a key is empty");
+  if (!key.starts_with(renaming_.strip) || (key == renaming_.strip && renaming_.prefix.empty())) {
+    note("skipped a key that is not under " + in_quotes(renaming_.strip));
+    return {};
+  }
+  const std::string name = renaming_.prefix + std::string(key.substr(renaming_.strip.size()));
+  if (name.size() > kv::kKeyBytes)
+    return failure("the key " + in_quotes(name) + " is longer than the limit of 4,096 bytes");
+  if (value.size() > kv::kLargeValueBytes)
+    return failure("the value of " + in_quotes(key) + " is larger than the limit of 1.5 MiB");
+  if (keys_.put(kv::Item::create(name, as_bytes(value), fields)))
+    note("a key occurs again; its last value is used");
+  reach(fields.mod_revision);
+  return {};
+}
+
+kv::LeaseId KeySet::lease(std::uint64_t source_id, std::uint64_t ttl_ms) {
+  const auto [known, added] = source_leases_.try_emplace(source_id);
+  if (!added) return known->second;
+  return known->second = leases_.grant(limited_ttl(ttl_ms), /*of_key=*/false);
+}
+
+kv::LeaseId KeySet::etcd_lease(std::int64_t etcd_id, std::uint64_t ttl_ms) {
+  const kv::LeaseId id = kv::lease_of_etcd_id(etcd_id);
+  if (!kv::level_has(level_, kv::Capability::kExtendedCommands) || id == kv::LeaseId() ||
+      leases_.find(id)) {
+    note(
+        "a lease got a new id, so its holder cannot renew it: its id is taken, or the feature "
+        "level is below 4");
+    return lease(static_cast<std::uint64_t>(etcd_id), ttl_ms);
+  }
+  const bool knows_holders = kv::level_has(level_, kv::Capability::kEtcdUsers);
+  leases_.grant_with_id(id, limited_ttl(ttl_ms), knows_holders ? kv::kUnknownHolder : UserId());
+  return id;
+}
+
+bool KeySet::take_leases(kv::Leases leases) {
+  if (leases_.size() > 0 || without_users_ || !origin_ || level_ < origin_->settings.feature_level)
+    return false;
+  leases_ = std::move(leases);
+  return true;
+}
+
+Duration KeySet::limited_ttl(std::uint64_t ttl_ms) {
+  const auto limited =
+      std::clamp<std::uint64_t>(ttl_ms, kv::kLeaseTtlLeast / 1ms, kv::kLeaseTtlMost / 1ms);
+  if (limited != ttl_ms) note("changed the TTL of a lease to fit between 1 second and 366 days");
+  return std::chrono::milliseconds(limited);
+}
+
+void KeySet::note(const std::string& text) {
+  const auto known = std::ranges::find(notes_, text, &decltype(notes_)::value_type::first);
+  // A file can cause any number of different notes.
+  constexpr std::size_t kMostNotes = 100;
+  if (known != notes_.end()) {
+    ++known->second;
+  } else if (notes_.size() < kMostNotes) {
+    notes_.emplace_back(text, 1);
+  }
+}
+
+std::vector<std::string> KeySet::notes() const {
+  std::vector<std::string> texts;
+  for (const auto& [text, count] : notes_)
+    texts.push_back(count == 1 ? text : text + " (" + std::to_string(count) + " times)");
+  return texts;
+}
+
+Result<void> KeySet::check_access(const kv::Settings& settings) const {
+  if (!access_) return std::unexpected(access_.error());
+  if (access_->version() == 0) return {};
+  const std::uint64_t level =
+      origin_ ? origin_->settings.feature_level : kv::level_of(kv::Capability::kEtcdUsers);
+  if (settings.feature_level < level)
+    return failure("the users and roles need feature level " + std::to_string(level));
+  if (renaming_.strip.empty() && renaming_.prefix.empty()) return {};
+  return failure("the roles name keys that --strip or --prefix would rename");
+}
+
+Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
+  if (const auto fits = check_access(settings); !fits) {
+    return failure(fits.error().message +
+                   ". Correct that, or use --without-users for a cluster that is open to everyone");
+  }
+  if (revision_.value() > io::kLastNumber / 2) return failure("the source's revision is too high");
+  kv::Store::Restorer restorer({.revision = revision_,
+                                .compacted = revision_,
+                                .next_lease = leases_.next_id(),
+                                .next_session = origin_ ? origin_->next_session : kv::SessionId(1),
+                                .settings = settings});
+  // A lease that exists only for its key is left out if the key was skipped or replaced.
+  std::set<kv::LeaseId> unused;
+  for (auto at = leases_.table().tree().begin(); at.valid(); at.next()) {
+    if (const auto lease = kv::Leases::lease_of(*at.item()); lease->of_key)
+      unused.insert(lease->id);
+  }
+  for (auto at = keys_.begin(); at.valid(); at.next()) {
+    unused.erase(at.item()->lease());
+    if (!settings.has(kv::Capability::kExtendedCommands) &&
+        at.item()->value().size() > kv::kValueBytes) {
+      return failure("the value of " + in_quotes(at.item()->key()) +
+                     " is larger than 1 MiB, which needs feature level 4");
+    }
+    if (const auto added = restorer.add(at.item()); !added)
+      return error_at(in_quotes(at.item()->key()), added.error());
+  }
+  for (auto at = leases_.table().tree().begin(); at.valid(); at.next()) {
+    if (unused.contains(kv::Leases::lease_of(*at.item())->id)) continue;
+    if (const auto added = restorer.add_lease(at.item()); !added)
+      return std::unexpected(added.error());
+  }
+  for (auto at = access_->records().begin(); at.valid(); at.next())
+    restorer.add_access_record(at.item());
+  return restorer.finish();
+}
+
+}  // namespace anchor::cli

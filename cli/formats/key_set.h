@@ -1,0 +1,96 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/kv/store/store.h"
+#include "core/storage/snapshot_codec.h"
+
+namespace anchor::cli {
+
+// The keys that an import has read. All sources are read completely before anything is written, so
+// that a damaged file changes nothing.
+class KeySet {
+ public:
+  // How keys are renamed: `strip` is removed from their start, then `prefix` is put before them.
+  // Keys that do not start with `strip` are skipped.
+  struct Renaming {
+    std::string strip{};
+    std::string prefix{};
+  };
+  // The fields of a key whose source has no revisions: those after a cluster's first write.
+  static constexpr kv::Item::Fields kNewKey{kv::Revision(2), kv::Revision(2), 1};
+
+  // The cluster of anchor that has written a snapshot in etcd's format.
+  struct Origin {
+    storage::SnapshotMeta meta;
+    kv::Settings settings;
+    kv::SessionId next_session;
+  };
+
+  // `level` is the feature level of the cluster that gets the keys.
+  explicit KeySet(Renaming renaming, std::uint64_t level = kv::kFeatureLevel)
+      : renaming_(std::move(renaming)), level_(level) {}
+
+  // Adds a key, or replaces it. Returns an error if anchor cannot store it.
+  Result<void> add(std::string_view key, std::string_view value,
+                   const kv::Item::Fields& fields = kNewKey);
+  // Returns the id in this set for a lease of the current source. Limits the TTL to anchor's range.
+  kv::LeaseId lease(std::uint64_t source_id, std::uint64_t ttl_ms);
+  // Does the same, but the lease keeps its id in etcd's API if that is possible.
+  kv::LeaseId etcd_lease(std::int64_t etcd_id, std::uint64_t ttl_ms);
+  // Takes leases as a store has them. Returns false if the set cannot keep them like that.
+  bool take_leases(kv::Leases leases);
+  // Takes the source's users and roles, or why they do not fit. Only a new cluster gets them.
+  void set_access(Result<kv::Access> access) {
+    if (!without_users_) access_ = std::move(access);
+  }
+  // Call before reading: leaves out users and roles, and who owns a lease.
+  void leave_out_users() { without_users_ = true; }
+  // Returns whether a source was a whole database, which has a revision even without keys.
+  bool has_database() const { return has_database_; }
+  void set_has_database() { has_database_ = true; }
+  void set_origin(Origin origin) { origin_ = std::move(origin); }
+  // Call before each source: its lease ids are unrelated to those of earlier sources.
+  void begin_source() { source_leases_.clear(); }
+  // Records that the source had reached this revision.
+  void reach(kv::Revision revision) { revision_ = std::max(revision_, revision); }
+  // Records an assumption or a loss that the user should know of. Repeated texts are counted.
+  void note(const std::string& text);
+
+  const kv::Tree& keys() const { return keys_; }
+  const kv::Leases& leases() const { return leases_; }
+  const Result<kv::Access>& access() const { return access_; }
+  const std::optional<Origin>& origin() const { return origin_; }
+  std::vector<std::string> notes() const;
+  // Returns the state of a new cluster with these keys, leases and users.
+  Result<kv::Store> to_store(const kv::Settings& settings = {}) const;
+
+ private:
+  Duration limited_ttl(std::uint64_t ttl_ms);
+  Result<void> check_access(const kv::Settings& settings) const;
+
+  Renaming renaming_;
+  std::uint64_t level_;
+  bool has_database_ = false;
+  bool without_users_ = false;
+  Result<kv::Access> access_;
+  std::optional<Origin> origin_;
+  kv::Tree keys_;
+  kv::Leases leases_;
+  std::map<std::uint64_t, kv::LeaseId> source_leases_;
+  kv::Revision revision_ = kNewKey.mod_revision;
+  std::vector<std::pair<std::string, std::uint64_t>> notes_;
+};
+
+// Returns the error with its place in front, such as the name of a file or "line 3".
+inline std::unexpected<Error> error_at(const std::string& place, const Error& error) {
+  return failure(place + ": " + error.message);
+}
+
+}  // namespace anchor::cli

@@ -1,0 +1,182 @@
+#include "cli/snapshot/backup_download.h"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "cli/http/answer.h"
+#include "cli/http/client.h"
+#include "core/base/text.h"
+#include "io/monitor/answers.h"
+#include "io/monitor/format.h"
+
+namespace anchor::cli {
+namespace {
+
+// Before a server sends a snapshot, it reads the whole snapshot.
+constexpr Duration kLongestPreparation = std::chrono::minutes(10);
+
+// An endpoint whose data may lack acknowledged writes.
+struct OldCopy {
+  std::string endpoint;
+  std::uint64_t applied_index = 0;
+  std::optional<std::uint64_t> age_ms{};
+
+  std::string warning() const {
+    return endpoint +
+           " could not confirm its data with a quorum, so this backup may lack acknowledged "
+           "writes: " +
+           (age_ms ? "those of the last " +
+                         monitor::span_of_time(std::chrono::milliseconds(*age_ms) + 1s)
+                   : "the server has had no leader since its start, so the age of its data is "
+                     "unknown");
+  }
+};
+
+class BackupDownload {
+ public:
+  BackupDownload(Sink& sink, const Context& context, std::stop_token stop)
+      : sink_(sink), context_(context), stop_(std::move(stop)) {}
+
+  std::expected<storage::SnapshotSummary, Failure> save() {
+    std::vector<std::string> doubtful = context_.options.endpoints;
+    // An election may be in progress.
+    const auto end = std::chrono::steady_clock::now() + context_.options.timeout;
+    do {
+      for (const std::string& endpoint : std::exchange(doubtful, {})) {
+        if (over_) break;
+        if (!try_if_current(endpoint)) doubtful.push_back(endpoint);
+      }
+      if (!over_ && !doubtful.empty()) std::this_thread::sleep_for(100ms);
+    } while (!over_ && !doubtful.empty() && std::chrono::steady_clock::now() < end);
+    if (over_) return *result_;
+    for (const OldCopy& copy : old_copies(doubtful)) {
+      if (over_) break;
+      take(save_from(copy.endpoint));
+      if (*result_) print_warning(copy.warning(), context_);
+    }
+    return *result_;
+  }
+
+ private:
+  // After a linearizable read, the server has everything that was acknowledged before. Returns
+  // false if the server runs, but cannot serve such a read.
+  bool try_if_current(const std::string& endpoint) {
+    const auto read = ask(endpoint, revision_target().text());
+    // A server may wait for a leader for longer than the timeout.
+    const bool doubtful =
+        read ? read->status == 503 : read.error().maybe_sent && ask(endpoint, "/livez");
+    if ((doubtful || !cluster_id_.empty()) && is_foreign(endpoint)) return true;
+    if (doubtful) return false;
+    // The timeout for the snapshot itself is long, so a silent server is not asked for it.
+    take(read ? save_from(endpoint)
+              : std::unexpected(unreachable(endpoint + ": " + read.error().cause,
+                                            read.error().tls_hint, read.error().unresolved)));
+    return true;
+  }
+
+  // The first server with data determines which cluster is meant. Warns of a server of another.
+  bool is_foreign(const std::string& endpoint) {
+    const auto members =
+        monitor::parse_members(ask(endpoint, "/members").value_or(HttpReplyIn()).body);
+    if (!members || members->cluster_id.empty() || monitor::is_no_cluster(members->cluster_id))
+      return false;
+    if (cluster_id_.empty()) cluster_id_ = members->cluster_id;
+    if (cluster_id_ == members->cluster_id) return false;
+    print_warning(
+        endpoint +
+            " is not saved, because it belongs to another cluster than the endpoints before it",
+        context_);
+    return true;
+  }
+
+  // Returns the endpoints from the newest data to the oldest.
+  std::vector<OldCopy> old_copies(const std::vector<std::string>& endpoints) const {
+    const std::string read = revision_target().add("consistency", "stale").text();
+    std::vector<OldCopy> copies;
+    for (const std::string& endpoint : endpoints) {
+      const HttpReplyIn reply = ask(endpoint, read).value_or(HttpReplyIn());
+      const auto age_ms = number_header(reply, "Anchor-Age-Ms");
+      copies.push_back({endpoint, number_header(reply, "X-Applied-Index").value_or(0),
+                        age_ms ? std::optional(*age_ms) : std::nullopt});
+    }
+    std::ranges::stable_sort(copies, std::greater(), &OldCopy::applied_index);
+    return copies;
+  }
+
+  std::expected<HttpReplyIn, NoReply> ask(const std::string& endpoint, std::string target) const {
+    const Duration timeout = context_.options.timeout;
+    return context_.client.ask(endpoint, {.target = std::move(target), .stop = stop_},
+                               {timeout, timeout});
+  }
+
+  void take(std::expected<storage::SnapshotSummary, Failure> next) {
+    if (result_) print_note(result_->error().cause, context_);
+    // Another server would not help against a local error or a denial.
+    over_ = next || stop_.stop_requested() || next.error().code == ExitCode::kLocalFile ||
+            next.error().code == ExitCode::kDenied || !sink_.restart();
+    result_ = std::move(next);
+  }
+
+  std::expected<storage::SnapshotSummary, Failure> save_from(const std::string& endpoint);
+
+  Sink& sink_;
+  const Context& context_;
+  const std::stop_token stop_;
+  std::optional<std::expected<storage::SnapshotSummary, Failure>> result_;
+  bool over_ = false;
+  std::string cluster_id_;  // empty until a server was passed over
+};
+
+std::expected<storage::SnapshotSummary, Failure> BackupDownload::save_from(
+    const std::string& endpoint) {
+  ProgressBar bar(context_);
+  storage::SnapshotScan scan;
+  std::optional<Failure> failed;
+  std::uint64_t done_bytes = 0;
+  std::uint64_t all_bytes = 0;
+  const auto unsound = [&](const std::string& reason) {
+    return Failure{ExitCode::kFailed,
+                   endpoint + ": after " + grouped(done_bytes) + " bytes of a snapshot: " + reason,
+                   "nothing was saved; try again, or ask another server"};
+  };
+  const HttpRequestOut request{.target = "/backup",
+                               .headers = {"Accept: application/octet-stream, application/json"},
+                               .take_body =
+                                   [&](std::string_view bytes) {
+                                     const auto sound = scan.take(as_bytes(bytes));
+                                     const auto written = sink_.append(bytes);
+                                     if (!sound) failed = unsound(sound.error().message);
+                                     if (!written) failed = unwritable(written.error());
+                                     done_bytes += bytes.size();
+                                     bar.draw_bytes("save", done_bytes, all_bytes);
+                                     return !failed;
+                                   },
+                               .expect_bytes = [&](std::uint64_t bytes) { all_bytes = bytes; },
+                               .stop = stop_};
+  const auto reply = reply_or_failure(judge(
+      endpoint, request,
+      context_.client.ask(endpoint, request, {context_.options.timeout, kLongestPreparation})));
+  if (failed) return std::unexpected(*failed);
+  if (!reply) return std::unexpected(reply.error());
+  const auto summary = scan.finish();
+  if (!summary) return std::unexpected(unsound(summary.error().message));
+  if (const auto finished = sink_.finish(); !finished) {
+    return std::unexpected(unwritable(finished.error()));
+  }
+  return *summary;
+}
+
+}  // namespace
+
+std::expected<storage::SnapshotSummary, Failure> download_backup(Sink& sink, const Context& context,
+                                                                 const std::stop_token& stop) {
+  return BackupDownload(sink, context, stop).save();
+}
+
+}  // namespace anchor::cli

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <string>
+
+#include "cli/command/arguments.h"
+#include "cli/command/output.h"
+#include "core/kv/store/store.h"
+#include "core/raft/types/configuration.h"
+
+namespace anchor::cli {
+
+// The data directory of a new cluster with one member, as restore, recover and import write it.
+struct NewCluster {
+  std::string directory;
+  raft::Member member{};
+  std::uint64_t revision_gap = 1'000'000'000;
+
+  // Declares --id, --advertise and --http-advertise.
+  void declare_member(Arguments& arguments);
+  // Without a default gap, zero is allowed.
+  void declare_revision_gap(Arguments& arguments);
+  // Returns an error if the directory, the id or an address is missing.
+  Result<void> check() const;
+
+  // Writes the directory. Returns a description, with the command that starts the server.
+  // `predecessor` is the cluster of anchor that the data comes from, if any.
+  std::expected<nlohmann::ordered_json, Failure> write(
+      kv::Store store, std::optional<raft::ClusterId> predecessor) const;
+};
+
+// Prints the result of NewCluster::write(), and what to do next.
+void print_new_cluster(const nlohmann::ordered_json& description, const Context& context);
+
+}  // namespace anchor::cli

@@ -1,0 +1,300 @@
+#include "cli/verbs/upload.h"
+
+#include <algorithm>
+#include <map>
+#include <mutex>
+#include <span>
+#include <sstream>
+#include <thread>
+
+#include "cli/command/arguments.h"
+#include "cli/command/connection_options.h"
+#include "cli/http/answer.h"
+#include "cli/http/key_calls.h"
+#include "cli/process/signal_queue.h"
+#include "core/base/text.h"
+#include "core/kv/commands/transaction.h"
+#include "core/kv/types/key_range.h"
+
+namespace anchor::cli {
+namespace {
+
+// Concurrent transactions share the servers' disk writes. Each worker has its own session.
+constexpr std::size_t kUploadWorkers = 8;
+constexpr std::size_t kKeysPerTask = 1024;
+// A request may have 2 MiB, and one more put adds at most 1.4 MiB.
+constexpr std::size_t kTransactionBytes = 512 << 10;
+
+struct PlannedKey {
+  const kv::Item* item;
+  KeyOutcome* outcome;  // set when the plan has been carried out
+  KeyOutcome plan = KeyOutcome::kCreated;
+};
+
+// The state that the workers share. Thread-safe.
+class UploadQueue {
+ public:
+  UploadQueue(const KeySet& keys, const Context& context)
+      : keys_(keys),
+        next_(keys.keys().begin()),
+        bar_(context),
+        result_{std::vector<KeyOutcome>(keys.keys().size())} {}
+
+  // Returns whether a worker has failed, or a signal has asked this process to end.
+  bool stopped() {
+    const std::lock_guard lock(mutex_);
+    if (signals_.ending_signal()) result_.failure = Failure{ExitCode::kInterrupted, "interrupted"};
+    return result_.failure.has_value();
+  }
+  // Returns the next keys; none at the end, or after a failure.
+  std::vector<PlannedKey> take() {
+    const std::lock_guard lock(mutex_);
+    std::vector<PlannedKey> task;
+
+    if (result_.failure || !next_.valid()) return task;
+    const std::size_t all = result_.outcomes.size();
+    bar_.draw("import", static_cast<unsigned>(100 * taken_ / all),
+              grouped(taken_) + " of " + grouped(all) + " keys");
+    for (; next_.valid() && task.size() < kKeysPerTask; next_.next())
+      task.push_back({next_.item().get(), &result_.outcomes[taken_++]});
+    return task;
+  }
+  // Call when a worker ends, with the notes that its client has printed.
+  void finish(const std::expected<void, Failure>& done, const std::string& notes,
+              Console& console) {
+    const std::lock_guard lock(mutex_);
+    if (!done && !result_.failure) result_.failure = done.error();
+    bar_.erase();
+    console.error << notes;
+  }
+  // Requires: all workers have ended.
+  Uploaded& result() { return result_; }
+
+  // Call before the workers start.
+  void read_existing_leases(Client& client) {
+    if (keys_.leases().size() == 0) return;
+    auto ttls = lease_ttls_ms(client);
+    if (ttls) {
+      existing_ttls_ms_ = *std::move(ttls);
+    } else {
+      result_.failure = ttls.error();
+    }
+  }
+  // Returns whether a lease of the source and one of the cluster have the same TTL, or both are
+  // zero.
+  bool same_ttl(kv::LeaseId source, std::uint64_t existing) const {
+    const auto lease = keys_.leases().find(source);
+    if (!lease) return existing == 0;
+    const auto found = existing_ttls_ms_.find(existing);
+    return found != existing_ttls_ms_.end() &&
+           std::chrono::milliseconds(found->second) == lease->ttl;
+  }
+
+  // Returns the cluster's lease for a lease of the source, and grants it if necessary.
+  std::expected<std::uint64_t, Failure> lease_for(kv::LeaseId source, Client& client) {
+    const std::lock_guard lock(mutex_);
+    const Duration ttl = keys_.leases().find(source)->ttl;
+    const auto now = std::chrono::steady_clock::now();
+    Granted& lease = leases_[source];
+    if (lease.id != 0 && now < lease.usable_until) return lease.id;
+    const auto answer =
+        ask_json(client, {.method = io::HttpMethod::kPost,
+                          .target = Target("/lease").add("ttl", in_one_unit(ttl)).text(),
+                          .harmless_twice = true});
+    if (!answer) return std::unexpected(answer.error());
+    lease = {number_in(*answer, "id"), now + ttl / 2};
+    return lease.id;
+  }
+
+ private:
+  struct Granted {
+    std::uint64_t id = 0;
+    // A short lease may expire during the import. Its remaining keys then get another one.
+    std::chrono::steady_clock::time_point usable_until;
+  };
+
+  const SignalQueue signals_;
+  std::mutex mutex_;
+  const KeySet& keys_;
+  kv::Tree::Cursor next_;
+  std::size_t taken_ = 0;
+  ProgressBar bar_;
+  Uploaded result_;
+  std::map<kv::LeaseId, Granted> leases_;
+  std::map<std::uint64_t, std::uint64_t> existing_ttls_ms_;
+};
+
+void append_put(std::string& json, const kv::Item& item, std::uint64_t lease) {
+  json += json.empty() ? "{" : ",{";
+  io::append_bytes(json, "key", "key_encoding", item.key());
+  // Escaping can make a text six times as long, and base64 only a third longer.
+  if (item.value().size() > kv::kValueBytes / 6) {
+    json += R"("encoding":"base64","value":")" + base64(item.value()) + "\",";
+  } else {
+    io::append_bytes(json, "value", "encoding", as_text(item.value()));
+  }
+  if (lease != 0) json += "\"lease\":" + std::to_string(lease) + ",";
+  json += R"("op":"put"})";
+}
+
+void append_absence_check(std::string& json, const kv::Item& item) {
+  json += json.empty() ? "{" : ",{";
+  io::append_bytes(json, "key", "key_encoding", item.key());
+  json += R"("target":"exists","op":"=","value":false})";
+}
+
+class UploadWorker {
+ public:
+  UploadWorker(UploadQueue& queue, UploadOptions options, Client& client)
+      : queue_(queue), options_(options), client_(client) {}
+
+  std::expected<void, Failure> run() {
+    for (auto task = queue_.take(); !task.empty(); task = queue_.take()) {
+      bool compared = false;
+      while (!task.empty() && !queue_.stopped()) {
+        if (!compared) {
+          if (auto planned = plan(task); !planned) return planned;
+          compared = true;
+        } else {
+          const auto written = write_batch(task);
+          if (!written) return std::unexpected(written.error());
+          compared = *written;
+        }
+        std::erase_if(task,
+                      [](const PlannedKey& key) { return *key.outcome != KeyOutcome::kPending; });
+      }
+    }
+    return {};
+  }
+
+ private:
+  // Compares the keys with the cluster's, and settles those that need no write. Each page starts at
+  // a key of the task, so that long runs of other keys are skipped.
+  std::expected<void, Failure> plan(std::span<PlannedKey> task) {
+    for (std::span rest = task; !rest.empty();) {
+      Target target("/kv/");
+      target.add("start", rest.front().item->key()).add("limit", rest.size());
+      // Two long keys would not fit into a request line.
+      constexpr std::size_t kLongestEnd = 256;
+      const auto last = rest.back().item->key();
+      const auto end =
+          (last.size() < kLongestEnd ? kv::KeyRange::of_key(last)
+                                     : kv::KeyRange::of_prefix(last.substr(0, kLongestEnd)))
+              .end;
+      if (end) target.add("end", *end);
+      if (options_.if_absent) target.add("keys", "true");
+      const auto page = ask_json(client_, {.target = target.text()});
+      if (!page && page.error().forbidden() && rest.size() > 1) {
+        // The user may have rights for these keys, but not for all keys between them.
+        const std::size_t half = rest.size() / 2;
+        if (auto planned = plan(rest.first(half)); !planned) return planned;
+        rest = rest.subspan(half);
+        continue;
+      }
+      if (!page) return std::unexpected(page.error());
+      if (!page->contains("kvs")) return std::unexpected(foreign_reply("list"));
+      for (const Json& stored : list_in(*page, "kvs")) {
+        const auto key = bytes_in(stored, "key", "key_encoding");
+        if (!key) return std::unexpected(key.error());
+        for (; !rest.empty() && rest.front().item->key() <= *key; rest = rest.subspan(1)) {
+          if (rest.front().item->key() == *key)
+            rest.front().plan = plan_for(*rest.front().item, stored);
+        }
+      }
+      if (!page->contains("next")) break;
+    }
+    for (const PlannedKey& key : task) {
+      if (options_.dry_run || key.plan == KeyOutcome::kUnchanged) *key.outcome = key.plan;
+    }
+    return {};
+  }
+
+  KeyOutcome plan_for(const kv::Item& item, const Json& stored) const {
+    if (options_.if_absent) return KeyOutcome::kUnchanged;
+    const auto value = bytes_in(stored, "value", "encoding");
+    const bool same = value && *value == as_text(item.value()) &&
+                      queue_.same_ttl(item.lease(), number_in(stored, "lease"));
+    return same ? KeyOutcome::kUnchanged : KeyOutcome::kChanged;
+  }
+
+  // Such a value is too large for a transaction's JSON.
+  static bool is_large(const PlannedKey& key) { return key.item->value().size() > kv::kValueBytes; }
+
+  // Does the same as write_batch() for one large value.
+  std::expected<bool, Failure> write_large(const PlannedKey& key) {
+    PutLease lease;
+    if (key.item->lease() != kv::LeaseId()) {
+      const auto id = queue_.lease_for(key.item->lease(), client_);
+      if (!id) return std::unexpected(id.error());
+      lease.id = *id;
+    }
+    const auto reply = put_key(client_, key.item->key(), as_text(key.item->value()),
+                               {.if_absent = options_.if_absent, .large = true}, lease);
+    if (!reply && reply.error().code == ExitCode::kConditionFailed) return false;
+    if (!reply) return std::unexpected(reply.error());
+    *key.outcome = key.plan;
+    return true;
+  }
+
+  // Writes as many of the first keys as fit into a transaction. Returns false and writes nothing if
+  // they must be absent and another client has created one.
+  std::expected<bool, Failure> write_batch(std::span<const PlannedKey> task) {
+    if (is_large(task.front())) return write_large(task.front());
+    // Granting leases takes time, during which the first one must not expire.
+    const auto send_at = std::chrono::steady_clock::now() + kv::kLeaseTtlLeast / 10;
+    std::string checks;
+    std::string puts;
+    std::size_t count = 0;
+    while (count < std::min(task.size(), kv::kTransactionOperations) && !is_large(task[count]) &&
+           checks.size() + puts.size() < kTransactionBytes) {
+      const kv::Item& item = *task[count++].item;
+      std::expected<std::uint64_t, Failure> lease = 0;
+      if (item.lease() != kv::LeaseId()) lease = queue_.lease_for(item.lease(), client_);
+      if (!lease) return std::unexpected(lease.error());
+      append_put(puts, item, *lease);
+      if (options_.if_absent) append_absence_check(checks, item);
+      if (*lease != 0 && std::chrono::steady_clock::now() > send_at) break;
+    }
+    const std::string body = "{\"compare\":[" + checks + "],\"success\":[" + puts + "]}";
+    const auto reply = client_.write({.method = io::HttpMethod::kPost,
+                                      .target = "/txn",
+                                      .headers = {"Content-Type: application/json"},
+                                      .body = as_bytes(body)});
+    if (!reply) return std::unexpected(reply.error());
+    const auto answer = json_of(*reply);
+    if (!answer || !answer->contains("succeeded"))
+      return std::unexpected(foreign_reply("transaction result"));
+    if (answer->at("succeeded") != true) return false;
+    for (const PlannedKey& key : task.first(count)) *key.outcome = key.plan;
+    return true;
+  }
+
+  UploadQueue& queue_;
+  const UploadOptions options_;
+  Client& client_;
+};
+
+}  // namespace
+
+Uploaded upload(const KeySet& keys, UploadOptions options, const Context& context) {
+  UploadQueue queue(keys, context);
+  queue.read_existing_leases(context.client);
+  // Every worker would print the same notes about retries.
+  GlobalOptions quiet = context.options;
+  quiet.quiet = true;
+  std::vector<std::jthread> workers(
+      std::min(kUploadWorkers, 1 + keys.keys().size() / kKeysPerTask));
+  for (std::jthread& worker : workers) {
+    worker = std::jthread([&] {
+      std::ostringstream notes;
+      Console console{.in = context.console.in, .out = notes, .error = notes};
+      Client client(client_options(quiet, console));
+      const auto done = UploadWorker(queue, options, client).run();
+      queue.finish(done, notes.str(), context.console);
+    });
+  }
+  workers.clear();
+  return std::move(queue.result());
+}
+
+}  // namespace anchor::cli

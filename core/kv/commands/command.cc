@@ -1,0 +1,89 @@
+#include "core/kv/commands/command.h"
+
+namespace anchor::kv {
+namespace {
+
+struct CommandSize {
+  static std::size_t of(const KeyRange& range) {
+    return 32 + range.start.size() + (range.end ? range.end->size() : 0);
+  }
+  static std::size_t of(const std::vector<Operation>& operations) {
+    std::size_t size = 0;
+    for (const Operation& operation : operations) {
+      size += 80;
+      if (const auto* put = std::get_if<PutOperation>(&operation)) {
+        size += put->key.size() + put->value.size();
+      } else if (const auto* erase = std::get_if<DeleteOperation>(&operation)) {
+        size += of(erase->range);
+      } else if (const auto* get = std::get_if<GetOperation>(&operation)) {
+        size += of(get->range);
+      } else if (const auto* view = std::get_if<ViewOperation>(&operation)) {
+        size += of(view->range);
+      } else {
+        size += CommandSize()(std::get<Transaction>(operation));
+      }
+    }
+    return size;
+  }
+
+  std::size_t operator()(const Put& put) const { return put.key.size() + put.value.size(); }
+  std::size_t operator()(const Delete& erase) const { return erase.key.size(); }
+  std::size_t operator()(const DeleteRange& erase) const { return of(erase.range); }
+  std::size_t operator()(const Transaction& transaction) const {
+    std::size_t size = 96 + of(transaction.success) + of(transaction.failure);
+    for (const Compare& compare : transaction.compare) {
+      const auto* bytes = std::get_if<Bytes>(&compare.with);
+      size += 56 + compare.key.size() + (bytes == nullptr ? 0 : bytes->size());
+      if (compare.range) size += of(*compare.range);
+    }
+    return size;
+  }
+  std::size_t operator()(const GrantLease& grant) const { return grant.id == LeaseId() ? 0 : 16; }
+  std::size_t operator()(const RevokeLease&) const { return 0; }
+  std::size_t operator()(const ExpireLeases& expire) const { return 40 + 8 * expire.leases.size(); }
+  std::size_t operator()(const OpenSession&) const { return 0; }
+  std::size_t operator()(const CloseSession&) const { return 0; }
+  std::size_t operator()(const ExpireSessions& expire) const { return 16 * expire.sessions.size(); }
+  std::size_t operator()(const ChangeSettings& change) const { return 64 * change.values.size(); }
+  std::size_t operator()(const ChangeAccess&) const { return 512; }
+  std::size_t operator()(const CheckDigest&) const { return 0; }
+  std::size_t operator()(const JudgeDigest&) const { return 32; }
+  std::size_t operator()(const Compact&) const { return 0; }
+  std::size_t operator()(const LogIn& login) const {
+    return (login.renews != 0 ? 48 : 32) + login.token_hash.size();
+  }
+};
+
+}  // namespace
+
+bool may_grow(const CommandBody& body) {
+  if (const auto* transaction = std::get_if<Transaction>(&body)) return may_grow(*transaction);
+  return std::holds_alternative<Put>(body) || std::holds_alternative<OpenSession>(body) ||
+         std::holds_alternative<GrantLease>(body);
+}
+
+bool is_extended(const CommandBody& body) {
+  if (const auto* transaction = std::get_if<Transaction>(&body)) return is_extended(*transaction);
+  if (const auto* grant = std::get_if<GrantLease>(&body)) return grant->id != LeaseId();
+  return std::holds_alternative<Compact>(body) || std::holds_alternative<LogIn>(body);
+}
+
+bool only_leaders_propose(const CommandBody& body) {
+  return std::holds_alternative<ExpireSessions>(body) ||
+         std::holds_alternative<ExpireLeases>(body) || std::holds_alternative<CheckDigest>(body) ||
+         std::holds_alternative<JudgeDigest>(body);
+}
+
+std::size_t command_bytes(const CommandBody& body) {
+  return std::visit(CommandSize(), body);
+}
+
+std::optional<Command> command_to_apply(const Bytes& payload, std::uint64_t term) {
+  auto command = decode_command(payload);
+  if (!command) return std::nullopt;
+  const auto* expire = std::get_if<ExpireLeases>(&command->body);
+  if (expire != nullptr && expire->term != term) return std::nullopt;
+  return *std::move(command);
+}
+
+}  // namespace anchor::kv

@@ -1,0 +1,343 @@
+#pragma once
+
+#include <concepts>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/base/result.h"
+#include "core/base/time.h"
+#include "core/kv/commands/transaction.h"
+#include "core/kv/types/item.h"
+#include "core/kv/types/key_range.h"
+#include "core/kv/types/kv_types.h"
+#include "core/kv/types/settings.h"
+#include "core/kv/users/access.h"
+#include "core/kv/users/logins.h"
+
+namespace anchor::kv {
+
+// --- Commands -----------------------------------------------------------------------------------
+
+// The condition under which a write takes effect. It is checked when the command is applied.
+struct Always {
+  friend bool operator==(const Always&, const Always&) = default;
+};
+struct IfAbsent {
+  friend bool operator==(const IfAbsent&, const IfAbsent&) = default;
+};
+struct IfPresent {
+  friend bool operator==(const IfPresent&, const IfPresent&) = default;
+};
+struct IfModRevision {
+  Revision revision;  // not zero
+  friend bool operator==(const IfModRevision&, const IfModRevision&) = default;
+};
+using Condition = std::variant<Always, IfAbsent, IfPresent, IfModRevision>;
+
+struct Put {
+  std::string key;
+  Bytes value;
+  Condition condition;
+  // Whether the answer includes the previous key-value.
+  bool want_previous = false;
+  // The lease that the key is attached to; zero if none. If `ttl` is not zero, a new lease of that
+  // duration is granted for this key alone, and `lease` must be zero.
+  LeaseId lease{};
+  Duration ttl{};
+
+  friend bool operator==(const Put&, const Put&) = default;
+};
+
+struct Delete {
+  std::string key;
+  Condition condition;
+  bool want_previous = false;
+
+  friend bool operator==(const Delete&, const Delete&) = default;
+};
+
+// Deletes all keys of the range in one revision.
+struct DeleteRange {
+  KeyRange range;
+
+  friend bool operator==(const DeleteRange&, const DeleteRange&) = default;
+};
+
+struct GrantLease {
+  Duration ttl{};
+  // Zero: the store assigns the id. Any other needs Capability::kExtendedCommands.
+  LeaseId id{};
+
+  friend bool operator==(const GrantLease&, const GrantLease&) = default;
+};
+
+// Ends a lease and deletes its keys.
+struct RevokeLease {
+  LeaseId id;
+
+  friend bool operator==(const RevokeLease&, const RevokeLease&) = default;
+};
+
+// Ends leases that have expired by the clock of the leader of `term`. Invalid in an entry of
+// another term.
+struct ExpireLeases {
+  std::uint64_t term = 0;
+  std::vector<LeaseId> leases;
+  // If not zero, leases with this or a higher Lease::serial stay. They have taken over the id of a
+  // lease that ended after the leader had measured it.
+  LeaseId granted_before{};
+
+  friend bool operator==(const ExpireLeases&, const ExpireLeases&) = default;
+};
+
+// Drops the history before a revision. Its state and its changes stay. Needs
+// Capability::kExtendedCommands.
+struct Compact {
+  Revision revision;
+
+  friend bool operator==(const Compact&, const Compact&) = default;
+};
+
+struct OpenSession {
+  friend bool operator==(const OpenSession&, const OpenSession&) = default;
+};
+
+struct CloseSession {
+  SessionId id;
+
+  friend bool operator==(const CloseSession&, const CloseSession&) = default;
+};
+
+// Closes sessions that were idle for their time-out by the leader's clock. A session that was used
+// since then has another last sequence number and stays open.
+struct ExpireSessions {
+  struct Idle {
+    SessionId id;
+    std::uint64_t last_sequence = 0;
+    friend bool operator==(const Idle&, const Idle&) = default;
+  };
+  std::vector<Idle> sessions;
+
+  friend bool operator==(const ExpireSessions&, const ExpireSessions&) = default;
+};
+
+struct ChangeSettings {
+  std::vector<SettingValue> values;
+
+  friend bool operator==(const ChangeSettings&, const ChangeSettings&) = default;
+};
+
+// Every replica records the digest of its state at this point of the log. `number` is the entry's
+// index, and so is never used twice.
+struct CheckDigest {
+  std::uint64_t number = 0;
+
+  friend bool operator==(const CheckDigest&, const CheckDigest&) = default;
+};
+
+// Publishes the digest that the majority recorded at that point; nullopt if there is no majority.
+struct JudgeDigest {
+  std::uint64_t number = 0;
+  std::optional<std::uint64_t> digest{};
+
+  friend bool operator==(const JudgeDigest&, const JudgeDigest&) = default;
+};
+
+using CommandBody =
+    std::variant<Put, Delete, DeleteRange, Transaction, OpenSession, CloseSession, ExpireSessions,
+                 ChangeSettings, CheckDigest, JudgeDigest, GrantLease, RevokeLease, ExpireLeases,
+                 ChangeAccess, Compact, LogIn>;
+
+// Returns whether the command may increase the amount of data that clients store.
+bool may_grow(const CommandBody& body);
+
+// Returns whether the command has parts that only Capability::kExtendedCommands knows. Without it
+// the command is invalid.
+bool is_extended(const CommandBody& body);
+
+// Makes a write part of a session. It runs if `sequence` is the session's last number plus one. If
+// the last number is repeated, the first answer is returned; any other number is out of order.
+struct SessionWrite {
+  SessionId session;
+  std::uint64_t sequence = 0;
+
+  friend bool operator==(const SessionWrite&, const SessionWrite&) = default;
+};
+
+// The process that has received a command from its client, and the request's id there. A view may
+// be too large for the leader's reply, so that process takes the result from its own store.
+struct Origin {
+  std::uint64_t process = 0;
+  std::uint64_t request = 0;
+
+  friend bool operator==(const Origin&, const Origin&) = default;
+};
+
+struct Command {
+  Command() = default;
+  template <typename Body>
+    requires std::constructible_from<CommandBody, Body> && (!std::same_as<Body, Command>)
+  Command(Body from, std::optional<SessionWrite> write = {})
+      : body(std::move(from)), session(write) {}
+
+  CommandBody body;
+  // Allowed only for commands that change keys.
+  std::optional<SessionWrite> session;
+  // In a request to the replica, ClientRequest::caller replaces this field.
+  Caller caller;
+  // Set by the replica, and encoded only for extended transactions.
+  Origin origin;
+
+  friend bool operator==(const Command&, const Command&) = default;
+};
+
+// --- Answers ------------------------------------------------------------------------------------
+
+// `previous` is null if there was no key-value or it was not wanted. `revision` is the store's
+// revision after the command, unless a comment says otherwise.
+struct PutDone {
+  Revision revision;  // the key's new mod_revision
+  ItemRef previous{};
+  LeaseId lease{};  // attached to the key; zero if none
+};
+struct DeleteDone {
+  Revision revision;
+  bool deleted = false;
+  ItemRef previous{};
+};
+struct RangeDeleted {
+  Revision revision;
+  std::uint64_t deleted = 0;
+};
+struct TransactionDone {
+  Revision revision;
+  bool succeeded = false;
+  std::vector<OperationResult> results{};  // of the list that was executed
+};
+struct ConditionFailed {
+  Revision revision;
+  Revision mod_revision;  // the key's; zero if it is absent
+};
+struct LeaseGranted {
+  LeaseId id;
+  Duration ttl{};
+};
+struct LeaseRevoked {
+  Revision revision;
+  std::uint64_t deleted = 0;  // keys
+};
+struct LeasesExpired {
+  Revision revision;
+  std::uint64_t count = 0;    // leases
+  std::uint64_t deleted = 0;  // keys
+};
+struct SessionOpened {
+  SessionId id;
+  Duration ttl{};
+};
+struct SessionClosed {};
+struct SessionsExpired {
+  std::uint64_t count = 0;
+};
+struct SettingsChanged {
+  Settings settings;
+};
+
+struct DigestNoted {
+  std::uint64_t number = 0;
+  std::uint64_t digest = 0;
+};
+enum class DigestVerdict : std::uint8_t {
+  kAgrees,
+  kDiffers,
+  kNoMajority,
+  kObsolete,  // the number is not that of the last recorded check
+};
+struct DigestJudged {
+  DigestVerdict verdict{};
+};
+
+struct CompactionDone {
+  Revision revision;
+};
+struct LoggedIn {
+  std::uint64_t number = 0;
+};
+
+// The state does not allow a command of Capability::kExtendedCommands. Nothing was changed.
+struct Unmet {
+  enum class Reason : std::uint8_t { kKeyMissing, kCompacted, kFutureRevision, kLeaseExists };
+  Reason reason{};
+};
+// The command needs more space than the quota allows. Nothing was changed.
+struct OverQuota {
+  Revision revision;
+};
+// The previous values do not fit into an answer. Nothing was changed.
+struct ResultTooLarge {};
+// No session with this id was ever opened.
+struct SessionUnknown {};
+// The session has expired or was closed. This write was not applied; an earlier attempt may have
+// been.
+struct SessionExpired {};
+struct SessionOutOfOrder {
+  std::uint64_t last_sequence = 0;
+};
+struct SessionsFull {};
+// The lease does not exist, has ended, or was granted for one key only.
+struct LeaseUnknown {};
+struct LeasesFull {};
+// The payload is not a valid command. Apply is total, so this has an answer too.
+struct InvalidCommand {};
+
+using CommandResult =
+    std::variant<PutDone, DeleteDone, RangeDeleted, TransactionDone, ConditionFailed, SessionOpened,
+                 SessionClosed, SessionsExpired, SettingsChanged, DigestNoted, DigestJudged,
+                 OverQuota, SessionUnknown, SessionExpired, SessionOutOfOrder, SessionsFull,
+                 ResultTooLarge, InvalidCommand, LeaseGranted, LeaseRevoked, LeasesExpired,
+                 LeaseUnknown, LeasesFull, AccessChanged, ChangeRefused, Denied, CompactionDone,
+                 LoggedIn, Unmet>;
+
+// Returns whether both answers have the same encoding.
+bool operator==(const CommandResult& a, const CommandResult& b);
+
+// --- Both as bytes ------------------------------------------------------------------------------
+
+// Encoded with Cap'n Proto (proto/command.capnp). Decoding accepts untrusted input; errors say what
+// is wrong. Values in a decoded command share the buffer that they were decoded from.
+Bytes encode_command(const Command& command, const Caller& caller, const Origin& origin = {});
+inline Bytes encode_command(const Command& command) {
+  return encode_command(command, command.caller, command.origin);
+}
+// Returns the approximate encoded size of the body without the command's fixed part. The estimate
+// is seldom too low.
+std::size_t command_bytes(const CommandBody& body);
+Result<Command> decode_command(const Bytes& bytes);
+// Returns whether only the leader proposes such commands. Clients may not request them.
+bool only_leaders_propose(const CommandBody& body);
+bool only_leaders_propose(const Bytes& command);
+// Returns whether the command is a ChangeAccess.
+bool changes_access(const Bytes& command);
+// Returns the feature level that the command sets; 1 if it sets none.
+std::uint64_t feature_level_set_by(const Bytes& command);
+// Returns the command with a Unix time, which apply ignores. Returns malformed bytes unchanged.
+Bytes with_time(const Bytes& command, std::uint32_t time_s);
+// Returns that time; zero if the command has none.
+std::uint32_t time_s_of(const Bytes& command);
+Bytes encode_result(const CommandResult& result);
+// Returns whether the result's views, if any, are small enough to be sent to another server.
+bool fits_reply(const CommandResult& result);
+// Returns the approximate encoded size without the fixed part and the items of views.
+std::size_t result_bytes(const CommandResult& result);
+Result<CommandResult> decode_result(const Bytes& bytes);
+
+// Decodes the command of a log entry of `term`. Returns nullopt if it must not be applied: it is
+// malformed, or it is a lease expiry that the leader had measured in another term.
+std::optional<Command> command_to_apply(const Bytes& payload, std::uint64_t term);
+
+}  // namespace anchor::kv

@@ -1,0 +1,143 @@
+#include "core/kv/store/store_rights.h"
+
+namespace anchor::kv {
+namespace {
+
+// Checks the parts of a command, and keeps the first right that the caller lacks.
+struct RightsCheck {
+  const StoreState& store;
+  const Caller& caller;
+  std::optional<Denied> denied{};
+
+  template <typename... What>
+  void need(const What&... what) {
+    if (!denied) denied = store.access().check(caller, what...);
+  }
+  void need_use(UserId owner) {
+    if (!denied) denied = store.access().check_use(caller, owner);
+  }
+  void need_lease(LeaseId id) {
+    if (id == LeaseId()) return;
+    if (const auto lease = store.leases().find(id)) need_use(lease->owner);
+  }
+  template <typename Keys>
+  void need_write(const Keys& keys, bool also_reads) {
+    need(Right::kWrite, keys);
+    if (also_reads) need(Right::kRead, keys);
+  }
+
+  // --- Keys ---
+
+  void operator()(const Put& put) {
+    need_write(put.key, put.want_previous || !std::holds_alternative<Always>(put.condition));
+    need_lease(put.lease);
+  }
+  void operator()(const Delete& erase) {
+    need_write(erase.key, erase.want_previous || !std::holds_alternative<Always>(erase.condition));
+  }
+  void operator()(const DeleteRange& erase) { need(Right::kWrite, erase.range); }
+  void operator()(const Transaction& transaction) {
+    need(Right::kUser);
+    for (const Compare& compare : transaction.compare) {
+      if (compare.range) need(Right::kRead, *compare.range);
+      if (!compare.range) need(Right::kRead, compare.key);
+    }
+    for (const Operation& operation : transaction.success) std::visit(*this, operation);
+    for (const Operation& operation : transaction.failure) std::visit(*this, operation);
+  }
+  void operator()(const PutOperation& put) {
+    need_write(put.key, put.want_previous);
+    need_lease(put.lease);
+  }
+  void operator()(const DeleteOperation& erase) { need_write(erase.range, erase.want_previous); }
+  void operator()(const GetOperation& get) { need(Right::kRead, get.range); }
+  void operator()(const ViewOperation& view) { need(Right::kRead, view.range); }
+
+  // --- Other commands ---
+
+  void operator()(const GrantLease&) { need(Right::kUser); }
+  void operator()(const OpenSession&) { need(Right::kUser); }
+  void operator()(const RevokeLease& revoke) {
+    const auto lease = store.leases().find(revoke.id);
+    if (lease && lease->owner == kUnknownHolder && store.access().check(caller, Right::kRoot))
+      return need_all_keys_of(revoke.id);
+    denied = store.access().check_end(caller, lease ? lease->owner : caller.user);
+  }
+  // The refusal does not name the key, since that would show that it exists.
+  void need_all_keys_of(LeaseId id) {
+    // The check runs in one step, so only root ends a larger lease.
+    constexpr std::size_t kMostKeys = 10'000;
+    const auto forbidden = [&](const std::string& key) {
+      return store.access().check(caller, Right::kWrite, key).has_value();
+    };
+    const bool allowed = store.leases().key_count(id) <= kMostKeys &&
+                         std::ranges::none_of(store.leases().keys(id), forbidden);
+    need(allowed ? Right::kUser : Right::kOwner);
+  }
+  void operator()(const CloseSession& close) {
+    const auto session = store.sessions().find(close.id);
+    denied = store.access().check_end(caller, session ? session->ownership.owner : caller.user);
+  }
+  void operator()(const LogIn&) { need(Right::kUser); }
+  void operator()(const Compact&) { need(Right::kOperate); }
+  void operator()(const ChangeSettings&) { need(Right::kOperate); }
+  void operator()(const ChangeAccess& change) { need(change); }
+
+  void operator()(const ExpireLeases&) { need_server(); }
+  void operator()(const ExpireSessions&) { need_server(); }
+  void operator()(const CheckDigest&) { need_server(); }
+  void operator()(const JudgeDigest&) { need_server(); }
+  void need_server() {
+    if (!caller.is_server()) denied = Denied();
+  }
+
+  // --- Sessions ---
+
+  // A repeated sequence number returns the stored answer, whatever the command is now. So the
+  // answer must be the caller's own, and the caller must still be allowed to read its keys.
+  void need_session(const SessionWrite& write) {
+    const auto session = store.sessions().find(write.session);
+    if (!session) return;
+    need_use(session->ownership.owner);
+    if (write.sequence != session->last_sequence) return;
+    need_use(session->ownership.last_writer);
+    if (denied) return;
+    if (const auto answer = decode_result(Bytes::copy_of(session->answer))) need_answer(*answer);
+  }
+  void need_answer(const CommandResult& answer) {
+    if (const auto* put = std::get_if<PutDone>(&answer)) need_items({put->previous});
+    if (const auto* erase = std::get_if<DeleteDone>(&answer)) need_items({erase->previous});
+    const auto* done = std::get_if<TransactionDone>(&answer);
+    if (done == nullptr) return;
+    for (const OperationResult& result : done->results) {
+      if (const auto* put = std::get_if<PutResult>(&result)) need_items({put->previous});
+      if (const auto* erase = std::get_if<DeleteResult>(&result)) need_items(erase->previous);
+      if (const auto* get = std::get_if<GetResult>(&result)) need_items(get->items);
+    }
+  }
+  // The refusal does not name the key, since that would show that it exists.
+  void need_items(const std::vector<ItemRef>& items) {
+    for (const ItemRef& item : items) {
+      if (item && store.access().check(caller, Right::kRead, item->key()))
+        return need(Right::kOwner);
+    }
+  }
+};
+
+}  // namespace
+
+std::optional<Denied> missing_right(const StoreState& store, const Transaction& transaction,
+                                    const Caller& caller) {
+  RightsCheck check{store, caller};
+  check(transaction);
+  return std::move(check.denied);
+}
+
+std::optional<Denied> missing_right(const StoreState& store, const Command& command) {
+  RightsCheck check{store, command.caller};
+  std::visit(check, command.body);
+  if (command.session) check.need_session(*command.session);
+  return std::move(check.denied);
+}
+
+}  // namespace anchor::kv

@@ -1,0 +1,364 @@
+// How users and roles are changed, and restored from a snapshot.
+
+#include <algorithm>
+#include <tuple>
+
+#include "core/base/text.h"
+#include "core/kv/tables/numbered_table.h"
+#include "core/kv/users/access.h"
+#include "core/kv/users/access_codec.h"
+
+namespace anchor::kv {
+namespace {
+
+// The keys of the records. In this order, each record refers only to earlier ones.
+constexpr std::string_view kAccessRecord = "access";
+constexpr std::string_view kRoleRecords = "role/";
+constexpr std::string_view kUserRecords = "user/";
+
+using Reason = ChangeRefused::Reason;
+using Edited = std::expected<AccessChanged, ChangeRefused>;
+
+std::unexpected<ChangeRefused> declined(Reason reason, std::string message) {
+  return std::unexpected(ChangeRefused{reason, std::move(message)});
+}
+
+std::unexpected<ChangeRefused> no_such(const std::string& kind, std::string_view name) {
+  return declined(Reason::kNotFound, "there is no " + kind + " " + in_quotes(name));
+}
+
+std::unexpected<ChangeRefused> over_limit(const std::string& owner, std::size_t limit,
+                                          const std::string& things) {
+  return declined(Reason::kLimit,
+                  owner + " can have at most " + std::to_string(limit) + " " + things);
+}
+
+template <typename T, typename Projection = std::identity>
+void sort_without_repeats(std::vector<T>& list, Projection projection = {}) {
+  std::ranges::sort(list, {}, projection);
+  list.erase(std::ranges::unique(list).begin(), list.end());
+}
+
+// Returns the size of the keys as users write them: a prefix counts once.
+std::size_t range_bytes(const std::vector<KeyRange>& ranges) {
+  std::size_t bytes = 0;
+  for (const KeyRange& range : ranges) {
+    bytes += range.start.size() + (range.end && !range.is_prefix() ? range.end->size() : 0);
+  }
+  return bytes;
+}
+
+}  // namespace
+
+bool valid_name(std::string_view name) {
+  const auto alphanumeric = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+  };
+  const auto allowed = [&](char c) {
+    return alphanumeric(c) || std::string_view("._@-").contains(c);
+  };
+  return !name.empty() && name.size() <= 64 && alphanumeric(name.front()) &&
+         std::ranges::all_of(name, allowed);
+}
+
+bool valid_user_name(std::string_view name) {
+  std::string plain(name);
+  std::ranges::replace(plain, ':', '.');
+  return valid_name(plain);
+}
+
+// After a refusal the copy may be inconsistent, and must be discarded.
+class Access::Editor {
+ public:
+  explicit Editor(const Access& from, const Caller& caller = {})
+      : tables_(*from.tables_), caller_(from.user_of(caller)), presented_(caller.credential) {}
+
+  Edited operator()(const SetRole& set) { return put(set.role); }
+
+  Edited operator()(const RemoveRole& remove) {
+    if (remove.name == kRootRole)
+      return declined(Reason::kInvalid, "the role root cannot be removed");
+    if (tables_.roles.erase(remove.name) == 0) return no_such("role", remove.name);
+    erase_record(std::string(kRoleRecords) + remove.name);
+    for (const auto& [name, user] : ByName<User>(tables_.users)) {
+      if (!std::ranges::binary_search(user->roles, remove.name)) continue;
+      User changed = *take(name);
+      std::erase(changed.roles, remove.name);
+      if (Edited done = put(std::move(changed)); !done) return done;
+    }
+    return AccessChanged{remove.name};
+  }
+
+  Edited operator()(const AddUser& add) {
+    User user{.id = UserId(++tables_.last_number), .name = add.name, .roles = add.roles};
+    user.password = new_password(add.password_hash);
+    return add.token_hash.empty() ? put(std::move(user))
+                                  : put_with_token(std::move(user), add.token_hash);
+  }
+
+  Edited operator()(const ChangeUser& change) {
+    std::optional<User> user = take(change.name);
+    if (!user) return no_such("user", change.name);
+    if (change.roles) user->roles = *change.roles;
+    if (change.password_hash) user->password = new_password(*change.password_hash);
+    return put(*std::move(user));
+  }
+
+  Edited operator()(const RemoveUser& remove) {
+    if (!take(remove.name)) return no_such("user", remove.name);
+    return AccessChanged{remove.name};
+  }
+
+  Edited operator()(const AddToken& add) {
+    std::optional<User> user = take(add.user);
+    if (!user) return no_such("user", add.user);
+    return put_with_token(*std::move(user), add.hash);
+  }
+
+  Edited operator()(const RevokeToken& revoke) {
+    std::optional<User> user = take(revoke.user);
+    if (!user) return no_such("user", revoke.user);
+    const auto revoked = [&](const Credential& token) { return token.number == revoke.number; };
+    if (std::erase_if(user->tokens, revoked) > 0) return put(*std::move(user));
+    return declined(Reason::kNotFound, "the user " + in_quotes(revoke.user) +
+                                           " has no token with the id " +
+                                           std::to_string(revoke.number));
+  }
+
+  Edited operator()(const RecoverRoot& recover) {
+    const User* root = tables_.oldest_root();
+    if (root == nullptr) return declined(Reason::kNotFound, "no user has the right root");
+    User user = *take(root->name);
+    // The command is repeated if its outcome was unknown.
+    std::erase_if(user.tokens,
+                  [&](const Credential& token) { return token.hash == recover.token_hash; });
+    if (user.tokens.size() == kMaxTokensPerUser) user.tokens.erase(user.tokens.begin());
+    return put_with_token(std::move(user), recover.token_hash);
+  }
+
+  Edited operator()(const SwitchAccess& switches) {
+    tables_.enabled = switches.enabled;
+    return AccessChanged();
+  }
+
+  Edited operator()(const ChangeOwnPassword& change) {
+    const bool presented =
+        caller_ != nullptr && caller_->password && caller_->password->number == presented_;
+    if (!presented || change.hash.empty()) {
+      return declined(Reason::kInvalid, "only the old password can be replaced by a new one");
+    }
+    return (*this)(ChangeUser{caller_->name, std::nullopt, change.hash});
+  }
+
+  Edited operator()(const ReplaceOwnToken& replace) {
+    if (caller_ == nullptr || !(*this)(RevokeToken{caller_->name, presented_})) {
+      return declined(Reason::kInvalid,
+                      "only a token can replace itself; a password, a login or a certificate "
+                      "cannot create one");
+    }
+    return (*this)(AddToken{caller_->name, replace.hash});
+  }
+
+  Edited operator()(const AddRole& add) {
+    if (add.name == kRootRole) return AccessChanged{add.name};
+    if (!tables_.roles.contains(add.name)) return put(Role{add.name});
+    return declined(Reason::kExists, "the role " + in_quotes(add.name) + " already exists");
+  }
+
+  Edited operator()(const GrantRole& grant) {
+    std::optional<User> user = take(grant.user);
+    if (!user) return no_such("user", grant.user);
+    if (grant.granted) {
+      user->roles.push_back(grant.name);
+    } else if (std::erase(user->roles, grant.name) == 0) {
+      return declined(Reason::kNotGranted, "the user does not have this role");
+    }
+    return put(*std::move(user));
+  }
+
+  Edited operator()(const GrantKeys& grant) {
+    const auto found = tables_.roles.find(grant.name);
+    if (found == tables_.roles.end()) return no_such("role", grant.name);
+    const bool grants = grant.reads || grant.writes;
+    if (grants && grant.name == kRootRole) return AccessChanged{grant.name};
+    Role role = *found->second;
+    if (std::erase(role.read, grant.keys) + std::erase(role.write, grant.keys) == 0 && !grants)
+      return declined(Reason::kNotGranted, "the role has no right on exactly these keys");
+    if (grant.reads) role.read.push_back(grant.keys);
+    if (grant.writes) role.write.push_back(grant.keys);
+    return put(std::move(role));
+  }
+
+  Edited operator()(const EnableForRoot& /*enable*/) {
+    const auto found = tables_.users.find(kRootRole);
+    if (found == tables_.users.end()) return no_such("user", kRootRole);
+    const User& root = *found->second;
+    if (!tables_.grants(root, Right::kRoot))
+      return declined(Reason::kNotGranted, "the user root lacks the right root");
+    if (!root.password && root.tokens.empty() && caller_ != &root) {
+      return declined(Reason::kInvalid,
+                      "the user root has no credential: give it a password, or send this request "
+                      "with its client certificate");
+    }
+    return (*this)(SwitchAccess{true});
+  }
+
+  // Adds a record from a snapshot. Returns whether it is valid.
+  bool restore(const Item& record) {
+    const Bytes value = Bytes::copy_of(record.value());
+    if (record.key().starts_with(kRoleRecords)) {
+      Result<Role> role = decode_role(value);
+      return role && put(*std::move(role));
+    }
+    if (record.key().starts_with(kUserRecords)) {
+      Result<User> user = decode_user(value);
+      return user && user->id != UserId() && user->id.value() <= tables_.last_number &&
+             put(*std::move(user));
+    }
+    if (record.key() != kAccessRecord || value.size() != 2 * kNumberBytes + 1) return false;
+    tables_.version = number_at(value.text());
+    tables_.last_number = number_at(value.text().substr(kNumberBytes));
+    tables_.enabled = value.text().back() != '\0';
+    return true;
+  }
+
+  std::shared_ptr<const Tables> finish(std::uint64_t changes) && {
+    tables_.version += changes;
+    std::string value;
+    append_number(value, tables_.version);
+    append_number(value, tables_.last_number);
+    value.push_back(tables_.enabled ? '\1' : '\0');
+    put_record(kAccessRecord, as_bytes(value));
+    return std::make_shared<const Tables>(std::move(tables_));
+  }
+
+ private:
+  Edited put(Role role) {
+    if (role.name == kRootRole)
+      return declined(Reason::kInvalid, "the role root cannot be changed");
+    const auto for_roles = [](Right right) {
+      return right >= Right::kMonitor && right <= Right::kRoot;
+    };
+    if (!valid_name(role.name) || !std::ranges::all_of(role.rights, for_roles)) {
+      return declined(Reason::kInvalid, "the role's name or one of its rights is invalid");
+    }
+    if (role.read.size() + role.write.size() > kMaxRangesPerRole) {
+      return over_limit("a role", kMaxRangesPerRole, "prefixes and ranges");
+    }
+    if (range_bytes(role.read) + range_bytes(role.write) > kMaxRoleBytes) {
+      return over_limit("a role", kMaxRoleBytes, "bytes of prefixes and ranges");
+    }
+    const auto bounds = [](const KeyRange& range) { return std::tie(range.start, range.end); };
+    sort_without_repeats(role.rights);
+    sort_without_repeats(role.read, bounds);
+    sort_without_repeats(role.write, bounds);
+    const auto stored = std::make_shared<const Role>(std::move(role));
+    tables_.roles[stored->name] = stored;
+    if (tables_.roles.size() > kMaxRoles) return over_limit("a cluster", kMaxRoles, "roles");
+    put_record(std::string(kRoleRecords) + stored->name, encode_role(*stored).view());
+    return AccessChanged{stored->name};
+  }
+
+  // Adds a user. To change one, take() it first.
+  Edited put(User user) {
+    const auto malformed = [](const Credential& token) {
+      return token.hash.size() != kTokenHashBytes;
+    };
+    if (!valid_user_name(user.name) || std::ranges::any_of(user.tokens, malformed) ||
+        (user.password && user.password->hash.size() > kMaxPasswordHashBytes)) {
+      return declined(Reason::kInvalid, "the user's name or one of its credentials is invalid");
+    }
+    sort_without_repeats(user.roles);
+    if (user.roles.size() > kMaxRolesPerUser)
+      return over_limit("a user", kMaxRolesPerUser, "roles");
+    if (user.tokens.size() > kMaxTokensPerUser)
+      return over_limit("a user", kMaxTokensPerUser, "tokens");
+    for (const std::string& role : user.roles) {
+      if (!tables_.roles.contains(role)) return no_such("role", role);
+    }
+    const auto stored = std::make_shared<const User>(std::move(user));
+    if (!tables_.users.emplace(stored->name, stored).second ||
+        !tables_.by_id.emplace(stored->id, stored.get()).second) {
+      return declined(Reason::kExists, "the user " + in_quotes(stored->name) + " already exists");
+    }
+    if (tables_.users.size() > kMaxUsers) return over_limit("a cluster", kMaxUsers, "users");
+    for (const Credential& token : stored->tokens) {
+      if (tables_.by_token.emplace(prefix_of(token.hash), stored.get()).second) continue;
+      return declined(Reason::kExists, "this token is already in use");
+    }
+    put_record(std::string(kUserRecords) + stored->name, encode_user(*stored).view());
+    return AccessChanged{stored->name};
+  }
+
+  Edited put_with_token(User user, const std::string& hash) {
+    user.tokens.push_back({++tables_.last_number, hash});
+    Edited done = put(std::move(user));
+    if (done) done->token_number = tables_.last_number;
+    return done;
+  }
+
+  // Removes a user and returns it; nullopt if there is none.
+  std::optional<User> take(const std::string& name) {
+    const auto taken = tables_.users.extract(name);
+    if (taken.empty()) return std::nullopt;
+    const User& user = *taken.mapped();
+    tables_.by_id.erase(user.id);
+    for (const Credential& token : user.tokens) tables_.by_token.erase(prefix_of(token.hash));
+    erase_record(std::string(kUserRecords) + name);
+    return user;
+  }
+
+  std::optional<Credential> new_password(const std::string& hash) {
+    if (hash.empty()) return std::nullopt;
+    return Credential{++tables_.last_number, hash};
+  }
+
+  void put_record(std::string_view key, ByteView value) {
+    erase_record(key);
+    ItemRef record = Item::create(key, value, {});
+    tables_.digest += record->hash();
+    tables_.records.put(std::move(record));
+  }
+
+  void erase_record(std::string_view key) {
+    if (const ItemRef erased = tables_.records.erase(key)) tables_.digest -= hash_item(*erased);
+  }
+
+  Tables tables_;
+  const User* caller_;  // in the original; null if unknown
+  std::uint64_t presented_;
+};
+
+// A leader sends its followers only the reason and the text, so the text of no_such() is frozen.
+bool ChangeRefused::is_of_missing_user() const {
+  return reason == Reason::kNotFound && message.starts_with("there is no user");
+}
+
+std::expected<AccessChanged, ChangeRefused> Access::apply(const ChangeAccess& command,
+                                                          const Caller& caller) {
+  Editor editor(*this, caller);
+  Edited done = std::visit(editor, command.change);
+  if (!done) return done;
+  auto changed = std::move(editor).finish(1);
+  if (changed->oldest_root() == nullptr && tables_->oldest_root() != nullptr) {
+    return declined(
+        Reason::kLastRoot,
+        "no user with the right root would remain: give that right to another user first");
+  }
+  tables_ = std::move(changed);
+  done->enabled = enabled();
+  return done;
+}
+
+Result<Access> Access::restore(const std::vector<ItemRef>& records) {
+  Access access;
+  if (records.empty()) return access;
+  Editor editor(access);
+  for (const ItemRef& record : records) {
+    if (!editor.restore(*record)) return failure("a user or a role is invalid");
+  }
+  access.tables_ = std::move(editor).finish(0);
+  return access;
+}
+
+}  // namespace anchor::kv

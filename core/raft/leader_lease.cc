@@ -1,0 +1,85 @@
+#include "core/raft/leader_lease.h"
+
+#include <algorithm>
+
+#include "core/raft/state.h"
+#include "core/raft/types/configuration.h"
+
+namespace anchor::raft {
+namespace {
+
+// Returns how long the leader can rely on a promise if the follower's clock is the fastest that is
+// allowed, and the leader's the slowest.
+Duration shorten_for_drift(Duration promise, const Options& options) {
+  constexpr std::int64_t kMillion = 1'000'000;
+  const std::int64_t drift = options.max_clock_drift_ppm;
+  return promise * (kMillion - drift) / (kMillion + drift);
+}
+
+// Returns when `round` began; nullopt if that was too long ago. Requires: `round` has begun.
+std::optional<Instant> began_at(const Leader& leader, Round round) {
+  const std::uint64_t ago = leader.round.value() - round.value();
+  if (ago >= leader.rounds_began.size()) return std::nullopt;
+  return leader.rounds_began[leader.rounds_began.size() - 1 - ago];
+}
+
+}  // namespace
+
+void promise_to(State& state, const Peer& leader) {
+  // A promise from a boot with a longer timeout may still be in force: it never gets shorter.
+  const Instant until = state.now + state.options.election_timeout;
+  state.promise = Promise{leader, std::max(state.promise.until, until)};
+}
+
+Duration record_promise(State& state) {
+  const Duration length = state.options.election_timeout;
+  if (state.hard_state.longest_promise < length) {
+    state.hard_state.longest_promise = length;
+    state.writes.hard_state_changed();
+  }
+  return length;
+}
+
+void restore_promise(State& state) {
+  state.promise = Promise{std::nullopt, state.now + state.hard_state.longest_promise};
+}
+
+bool promised_to_another(const State& state, const Peer& candidate) {
+  return state.now < state.promise.until && state.promise.leader != candidate;
+}
+
+void begin_round(State& state, Leader& leader) {
+  ++leader.round;
+  leader.rounds_began.push_back(state.now);
+  // Answers to older rounds are too late to extend the lease or give a useful freshness bound.
+  while (leader.rounds_began.front() + 2 * state.options.election_timeout < state.now) {
+    leader.rounds_began.pop_front();
+  }
+}
+
+void hear_round(const State& state, const Leader& leader, Progress& progress, Round round,
+                Duration promise, Instant sent) {
+  progress.echo = std::max(progress.echo, sent);
+  if (round > leader.round) return;
+  progress.round = std::max(progress.round, round);
+  const auto began = began_at(leader, round);
+  if (!began) return;
+  progress.led_at = std::max(progress.led_at, *began);
+  // A leader that hears no quorum for an election timeout steps down: longer promises are useless.
+  const Duration useful = std::clamp(promise, Duration(), state.options.election_timeout);
+  progress.promised_until =
+      std::max(progress.promised_until, *began + shorten_for_drift(useful, state.options));
+}
+
+bool holds_lease(const State& state, const Leader& leader) {
+  return state.commit_index >= leader.first_index && state.now < lease_end(state, leader);
+}
+
+Instant lease_end(const State& state, const Leader& leader) {
+  if (leader.lease_given_up) return {};
+  return quorum_value(state.configuration(), [&](const ServerId& id) {
+    return id == state.self.id ? Instant::max() : leader.followers.at(id).promised_until;
+  });
+}
+
+}  // namespace anchor::raft

@@ -1,0 +1,52 @@
+#include "core/raft/types/progress.h"
+
+#include <algorithm>
+
+namespace anchor::raft {
+
+bool Replicate::window_open(const Options& options) const {
+  return in_flight.size() < std::min(window, options.window_messages) &&
+         bytes_in_flight < options.window_bytes;
+}
+
+void Replicate::sent(Index last, std::uint64_t bytes, Instant now) {
+  in_flight.push_back({last, bytes, now});
+  bytes_in_flight += bytes;
+}
+
+void Replicate::acknowledged(Index match) {
+  while (!in_flight.empty() && in_flight.front().last <= match) {
+    bytes_in_flight -= in_flight.front().bytes;
+    in_flight.pop_front();
+    ++window;
+  }
+}
+
+void Progress::probe_from(Index from) {
+  state = Probe{};
+  next = std::max(from, match.next());
+}
+
+void Progress::connection_lost() {
+  member_records_told = 0;
+  if (auto* sending = std::get_if<SendSnapshot>(&state)) {
+    sending->sent_bytes = sending->acknowledged_bytes;
+  } else {
+    // A probe continues with the same entry: it may not have found a match yet.
+    probe_from(replicating() ? match.next() : next);
+  }
+}
+
+void Progress::restarted(Boot newest) {
+  boot = newest;
+  match = {};
+  echo = {};
+  member_records_told = 0;
+  auto* sending = std::get_if<SendSnapshot>(&state);
+  if (sending == nullptr) return probe_from(next);
+  // The follower has also lost its part of the snapshot.
+  sending->acknowledged_bytes = 0;
+  sending->sent_bytes = 0;
+}
+
+}  // namespace anchor::raft

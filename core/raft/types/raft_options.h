@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+
+#include "core/base/time.h"
+
+namespace anchor::raft {
+
+// Timeouts and limits of a server; the defaults suit a LAN. They do not influence what an entry
+// does when it is applied.
+// Requires (checked by `Raft`): heartbeat_interval < election_timeout / 3, and max_clock_drift_ppm
+// < 1,000,000.
+struct Options {
+  // T: a follower campaigns after it has heard no leader for a random time from [T, 2T).
+  Duration election_timeout = 300ms;
+  Duration heartbeat_interval = 50ms;
+  // Maximum deviation of a server's clock from real time. Lease reads and the expiry of clients'
+  // leases and sessions depend on it.
+  std::uint32_t max_clock_drift_ppm = 10'000;
+
+  // Maximum bytes of entries in one AppendEntries, which always holds at least one entry.
+  std::uint64_t append_bytes = 1 << 20;
+  // Maximum number of unacknowledged AppendEntries for each follower, and of bytes in them.
+  std::uint64_t window_messages = 256;
+  std::uint64_t window_bytes = 16 << 20;
+  // Size of a snapshot chunk, maximum unacknowledged bytes for each follower, and maximum rate for
+  // all followers together.
+  std::uint64_t snapshot_chunk_bytes = 256 << 10;
+  std::uint64_t snapshot_window_bytes = 2 << 20;
+  std::uint64_t snapshot_bytes_per_second = 128 << 20;
+  // Maximum bytes of entries retained although a snapshot covers them, for slightly slow followers.
+  std::uint64_t trailing_bytes = 8 << 20;
+  // Maximum size of the leader's log, without SnapshotFiles::extra_log_bytes. The log grows while a
+  // snapshot is not finished, or while it is kept for a follower that was sent a snapshot and has
+  // yet to catch up. The leader delays writes above half of this limit, and refuses them above the
+  // limit. The leader retains the entries that any responsive follower lacks, while they are within
+  // a quarter of the limit.
+  std::uint64_t log_bytes = 512 << 20;
+  // Maximum bytes of entries by which a large snapshot is deferred; at most log_bytes / 4. They are
+  // added to the quarter within which the leader retains entries.
+  std::uint64_t deferred_bytes = 0;
+  // Bytes of durable entries that stay in memory although they are applied. The disk must be able
+  // to read every entry that is followed by this many durable bytes.
+  std::uint64_t tail_bytes = UINT64_MAX;
+  // Maximum bytes of uncommitted entries; above it the leader refuses proposals.
+  std::uint64_t uncommitted_bytes = 64 << 20;
+
+  // Returns how long these bytes take at the maximum rate of snapshots.
+  Duration time_to_send(std::uint64_t bytes) const {
+    return Duration(static_cast<Duration::rep>(bytes * 1'000'000 / snapshot_bytes_per_second));
+  }
+};
+
+}  // namespace anchor::raft

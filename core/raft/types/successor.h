@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstdint>
+
+#include "core/raft/types/raft_types.h"
+
+namespace anchor {
+
+// A cluster that is restored or recovered from the data of another one is its successor. The
+// successor's id records this, so every member knows it (docs/internals/decisions/0026).
+
+// Returns an id for a successor of the cluster `old`. It is neither zero nor `old`.
+raft::ClusterId successor_id(raft::ClusterId old, std::uint64_t random);
+
+// Returns whether `id` is that of a successor of `old`. For two unrelated clusters it returns true
+// with a probability of 1 in 2^32.
+bool is_successor(raft::ClusterId id, raft::ClusterId old);
+
+}  // namespace anchor

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <algorithm>
+#include <deque>
+#include <optional>
+#include <utility>
+#include "core/base/assert.h"
+#include "core/raft/types/step.h"
+
+namespace anchor::raft {
+
+// Numbers the batches for the disk, and knows which of them are durable.
+class DiskWrites {
+ public:
+  explicit DiskWrites(Index stored_commit_index) : stored_commit_index_(stored_commit_index) {}
+
+  // The id of this step's batch, if there is anything to write.
+  WriteId next() const { return next_; }
+  WriteId durable() const { return durable_; }
+  // Returns whether a batch that began at `time` or earlier is still being written.
+  bool busy_since(Instant time) const { return !began_.empty() && began_.front() <= time; }
+  // The disk writes batches in order, so all earlier ones are durable too.
+  void persisted(WriteId id) {
+    ANCHOR_ASSERT(id < next_);
+    for (; durable_ < id; ++durable_) began_.pop_front();
+  }
+
+  // Call after each change of the hard state. State::send() then holds messages back until this
+  // step's batch is durable, so no other server learns of a term or vote that a crash could undo.
+  void hard_state_changed() { hard_state_write_ = next_; }
+  WriteId hard_state_write() const { return hard_state_write_; }
+  bool hard_state_durable() const { return hard_state_write_ <= durable_; }
+
+  // The commit index that is on disk, or in a batch that was handed to the disk.
+  Index stored_commit_index() const { return stored_commit_index_; }
+  // When a higher commit index is written even if nothing else is.
+  std::optional<Instant> commit_index_due() const { return commit_index_due_; }
+  void store_commit_index_at(Instant time) { commit_index_due_ = time; }
+
+  // Makes this step write a batch.
+  void request() { requested_ = true; }
+  // Completes this step's batch, and returns whether it is to be written. Requires: it has all
+  // unwritten entries. A batch is atomic, so the disk then never has a commit index beyond its log.
+  bool finish(PersistBatch& batch, const HardState& hard_state, Index commit_index, Instant now) {
+    ANCHOR_ASSERT(batch.id == next_ && stored_commit_index_ <= commit_index);
+    if (hard_state_write_ == next_) batch.hard_state = hard_state;
+    const bool unstored = commit_index > stored_commit_index_ || batch.rewrites_log;
+    if (!unstored) commit_index_due_.reset();
+    if (unstored && !commit_index_due_) commit_index_due_ = now + kCommitIndexDelay;
+    const bool due = commit_index_due_ && now >= *commit_index_due_;
+    if (!std::exchange(requested_, false) && !batch.hard_state && !due) return false;
+    if (unstored) batch.commit_index = stored_commit_index_ = commit_index;
+    commit_index_due_.reset();
+    began_.push_back(now);
+    ++next_;
+    return true;
+  }
+
+ private:
+  // How long a commit index waits for a batch that is written anyway.
+  static constexpr Duration kCommitIndexDelay = 1s;
+
+  WriteId next_{1};
+  WriteId durable_;
+  // For each batch after `durable_`: when it was handed to the disk.
+  std::deque<Instant> began_;
+  // The batch that holds the hard state; zero if that was durable at the start.
+  WriteId hard_state_write_;
+  bool requested_ = false;
+  Index stored_commit_index_;
+  std::optional<Instant> commit_index_due_;
+};
+
+}  // namespace anchor::raft

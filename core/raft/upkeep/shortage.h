@@ -1,0 +1,53 @@
+#pragma once
+
+#include <utility>
+#include <vector>
+#include "core/raft/types/progress.h"
+#include "core/raft/types/step.h"
+
+namespace anchor::raft {
+
+// Whether this server's disk or memory is nearly full, and when its log's file is shrunk.
+class Shortage {
+ public:
+  bool of_disk() const { return disk_; }
+  bool of_memory() const { return memory_; }
+  void set_disk(bool nearly_full) { disk_ = shrink_due_ = nearly_full; }
+  void set_memory(bool nearly_full) { memory_ = nearly_full; }
+
+  // The disk has become nearly full in this step.
+  bool shrink_due() const { return shrink_due_; }
+  // Makes the batch shrink the file then, and with each later compaction. Returns whether it does.
+  bool take_unwritten(PersistBatch& batch) {
+    batch.shrink = std::exchange(shrink_due_, false) || (disk_ && batch.compact_to);
+    return batch.shrink;
+  }
+
+ private:
+  bool disk_ = false;
+  bool memory_ = false;
+  bool shrink_due_ = false;
+};
+
+// Whether a leader refuses writes that need space, because the voters with room are not a quorum.
+class QuorumShortage {
+ public:
+  struct Reports {
+    const Configuration& configuration;
+    const Shortage& own;
+    const Followers& followers;
+    // A follower that was not heard after this time is unreachable.
+    Instant heard_after;
+  };
+
+  bool of_disk() const { return disk_; }
+  bool of_memory() const { return memory_; }
+  // Adds an event for each change.
+  void update(const Reports& reports, Term term, std::vector<Event>& events);
+
+ private:
+  bool disk_ = false;
+  bool memory_ = false;
+};
+
+}  // namespace anchor::raft

@@ -1,0 +1,162 @@
+#pragma once
+
+// What all of etcd's methods need from the server. Call every function on the main loop.
+// Responses are encoded on the threads of their connections.
+
+#include <atomic>
+#include <concepts>
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "io/loop/work_lane.h"
+#include "server/etcd/messages/etcd_member_id.h"
+#include "server/etcd/messages/etcd_ranges.h"
+#include "server/node/node.h"
+#include "server/options/etcd_limits.h"
+#include "server/requests/responder.h"
+
+namespace anchor::etcd {
+
+// A call that has not been answered yet.
+struct Call {
+  io::HttpTicket ticket;
+  Form form{};
+  Caller caller{};
+};
+
+// Returns the id of a server, which the node's configuration may lack.
+std::uint64_t member_id_of(const server::Node& node, const raft::ServerId& id);
+
+class Calls {
+ public:
+  // `http` must outlive all calls of this object's functions.
+  Calls(uv_loop_t* loop, server::Responder& http, server::Deny deny,
+        const server::EtcdLimits& limits)
+      : http_(http),
+        deny_(std::move(deny)),
+        limits_(limits),
+        lane_(loop),
+        events_lane_(loop),
+        scans_lane_(loop) {}
+
+  void set_node(server::Node& node);
+  bool has_node() const { return node_ != nullptr; }
+  // Requires for these and all further functions but fail(): has_node().
+  server::Node& node() const { return *node_; }
+  const kv::Store& store() const { return node_->store(); }
+  server::Responder& http() const { return http_; }
+  const server::EtcdLimits& limits() const { return limits_; }
+
+  // Returns the newest revision that this server has applied or told a client. A follower answers a
+  // write before it applies it, but etcd's clients expect to see their writes on the same server.
+  kv::Revision known_revision() const { return std::max(store().revision(), told_); }
+  // Call while the state may be wrong: the right one may have a lower revision.
+  void forget_told_revision() { told_ = {}; }
+  // Returns the header of a response with this revision.
+  pb::ResponseHeader header(kv::Revision revision);
+  pb::ResponseHeader header() { return header(known_revision()); }
+
+  // Moves the request's message into `message`, which must have its type. If the message is
+  // malformed, answers the call and returns false.
+  template <typename Asked>
+  bool take_message(const Call& call, const Request& request, Asked& message) {
+    if (request.body.fault) fail(call, *request.body.fault);
+    if (!request.body.fault) message.Swap(&dynamic_cast<Asked&>(*request.body.message));
+    return !request.body.fault;
+  }
+  // Sends a request to the replica. Calls `succeeded` with the outcome or the command's result if
+  // that is a `Wanted`, and otherwise answers the call with the error.
+  template <typename Wanted, typename Succeeded>
+  void submit(const Call& call, RequestBody body, Succeeded succeeded);
+
+  template <std::derived_from<Message> Response>
+  void answer(const Call& call, Response response) {
+    respond_with(call, [this, form = call.form, response = std::move(response)] {
+      return render(form, encode(response, form));
+    });
+  }
+  // Answers with a response that has only a header.
+  void answer(const Call& call, kv::Revision revision);
+  // Answers with a response that may be large. If so, `encode` runs on a worker thread, and
+  // otherwise on that of the connection.
+  using Encode = std::function<std::expected<Encoded, Status>(SortedCount&)>;
+  void answer(const Call& call, bool large, Encode encode);
+  void fail(const Call& call, const Status& status);
+  Status status_of(const Call& call, const Outcome& failure);
+
+  // Answers the call with an error if it has no answer after this time. It may still take effect.
+  void limit_time(const Call& call, Duration timeout);
+  // Calls `retry` in the next tick().
+  void later(std::function<void()> retry) { retries_.push_back(std::move(retry)); }
+  // Fails the calls whose time is over. Call about ten times a second.
+  void tick();
+
+  // For the large revisions of watches, so that other answers do not wait for them.
+  io::WorkLane& events_lane() { return events_lane_; }
+
+  // Runs work on the whole store on a thread of its own, and then `done`, unless the server stops.
+  void scan(std::function<void()> work, std::function<void()> done);
+  // Destroys the object on that thread: it may be the last holder of many deleted keys.
+  void release(std::shared_ptr<const void> object);
+
+  // Call in each turn of the loop.
+  void turn();
+  // Drops the responses that wait for a worker thread. The loop must then run until it is idle.
+  void stop();
+
+ private:
+  struct Timed {
+    Instant deadline;
+    Form form;
+    bool failed = false;
+  };
+
+  // Forgets the call's deadline. Returns false if the call was answered because of it.
+  bool settle(const Call& call);
+  void respond_with(const Call& call, server::Responder::Render&& render) {
+    if (settle(call)) http_.respond_with(call.ticket, std::move(render));
+  }
+  // Runs on the thread of the connection.
+  io::HttpResponse render(Form form, std::expected<Encoded, Status> response);
+
+  server::Responder& http_;
+  const server::Deny deny_;
+  const server::EtcdLimits limits_;
+  server::Node* node_ = nullptr;
+  raft::SharedConfiguration configuration_;  // from which the next field follows
+  std::uint64_t member_id_ = 0;
+  kv::Revision told_;
+  std::map<io::HttpTicket, Timed> timed_;
+  SortedCount sorted_ = 0;
+  // Of answers, which the HTTP servers may not have counted yet.
+  std::atomic<std::size_t> bytes_in_turn_ = 0;
+  io::WorkLane lane_;
+  io::WorkLane events_lane_;
+  io::WorkLane scans_lane_;
+  std::vector<std::function<void()>> retries_;
+  std::size_t waiting_for_lane_ = 0;
+  bool stopped_ = false;
+};
+
+template <typename Wanted, typename Succeeded>
+void Calls::submit(const Call& call, RequestBody body, Succeeded succeeded) {
+  node_->submit(std::move(body), call.caller,
+                [this, call, succeeded = std::move(succeeded)](const Outcome& outcome) mutable {
+                  const Wanted* wanted = nullptr;
+                  if constexpr (std::is_constructible_v<Outcome, Wanted>) {
+                    wanted = std::get_if<Wanted>(&outcome);
+                  } else if (const auto* applied = std::get_if<WriteApplied>(&outcome)) {
+                    wanted = std::get_if<Wanted>(&applied->result);
+                  }
+                  if (wanted == nullptr) return fail(call, status_of(call, outcome));
+                  succeeded(*wanted);
+                });
+}
+
+}  // namespace anchor::etcd

@@ -1,0 +1,74 @@
+#include "server/etcd/messages/etcd_events.h"
+
+#include <utility>
+
+namespace anchor::etcd {
+namespace {
+
+constexpr Field kEvents{pb::WatchResponse::kEventsFieldNumber, "events", true};
+
+void set_event(pb::Event& event, const kv::Change& change, bool previous) {
+  event.set_type(change.after ? pb::Event::PUT : pb::Event::DELETE);
+  pb::KeyValue& current = *event.mutable_kv();
+  if (change.after) {
+    set_key_value(current, *change.after);
+  } else {
+    current.Clear();
+    current.mutable_key()->assign(change.key());
+    current.set_mod_revision(static_cast<std::int64_t>(change.revision.value()));
+  }
+  if (previous && change.before) {
+    set_key_value(*event.mutable_prev_kv(), *change.before);
+  } else {
+    event.clear_prev_kv();
+  }
+}
+
+}  // namespace
+
+EventQueue::EventQueue(std::vector<Watches::Event> first, kv::History::Excerpt rest)
+    : first_(std::make_shared<const std::vector<Watches::Event>>(std::move(first))),
+      rest_(std::move(rest)) {}
+
+void EventQueue::pop_front() {
+  if (next_ < first_->size()) {
+    ++next_;
+  } else {
+    rest_.pop_front();
+  }
+}
+
+EventQueue EventQueue::take_front(std::size_t size_bytes) {
+  std::vector<Watches::Event> taken;
+  for (std::size_t bytes = 0; !empty(); pop_front()) {
+    bytes += front().size_bytes();
+    if (bytes > size_bytes && !taken.empty()) break;
+    taken.push_back({front()});
+  }
+  return EventQueue(std::move(taken));
+}
+
+std::size_t EventQueue::size_bytes() const {
+  if (!rest_.empty()) return SIZE_MAX;
+  std::size_t bytes = 0;
+  for (std::size_t at = next_; at < first_->size(); ++at)
+    bytes += (*first_)[at].change.size_bytes();
+  return bytes;
+}
+
+std::expected<Encoded, Status> encode_events(const pb::WatchResponse& head, EventQueue events,
+                                             bool previous, Form form) {
+  Encoder encoder(form, true);
+  encoder.add(head);
+  encoder.add_list(
+      kEvents,
+      [events = std::move(events), previous, event = pb::Event()]() mutable -> const Message* {
+        if (events.empty()) return nullptr;
+        set_event(event, events.front(), previous);
+        events.pop_front();
+        return &event;
+      });
+  return encoder.finish();
+}
+
+}  // namespace anchor::etcd

@@ -1,0 +1,203 @@
+#include "server/etcd/messages/etcd_ranges.h"
+
+#include <algorithm>
+#include <compare>
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace anchor::etcd {
+namespace {
+
+using Range = pb::RangeRequest;
+
+constexpr Field kKeyValues{pb::RangeResponse::kKvsFieldNumber, "kvs", true};
+
+// The bounds on revisions. Zero sets none.
+struct RevisionFilter {
+  std::int64_t min_mod = 0;
+  std::int64_t max_mod = 0;
+  std::int64_t min_create = 0;
+  std::int64_t max_create = 0;
+
+  static RevisionFilter of(const Range& request) {
+    return {request.min_mod_revision(), request.max_mod_revision(), request.min_create_revision(),
+            request.max_create_revision()};
+  }
+  bool passes(const kv::Item& item) const {
+    const auto within = [](kv::Revision revision, std::int64_t min, std::int64_t max) {
+      return std::cmp_greater_equal(revision.value(), min) &&
+             (max == 0 || std::cmp_less_equal(revision.value(), max));
+    };
+    return within(item.mod_revision(), min_mod, max_mod) &&
+           within(item.create_revision(), min_create, max_create);
+  }
+  friend bool operator==(const RevisionFilter&, const RevisionFilter&) = default;
+};
+
+std::size_t limit_of(const Range& request) {
+  return request.limit() > 0 ? static_cast<std::size_t>(request.limit()) : SIZE_MAX;
+}
+
+// Yields the items that pass the filter, in the order of their keys or in reverse.
+class KeyOrder {
+ public:
+  KeyOrder(const kv::RangeView& view, const Range& request)
+      : view_(std::make_shared<const kv::RangeView>(view)),
+        reader_(*view_, request.sort_order() == Range::DESCEND),
+        filter_(RevisionFilter::of(request)),
+        left_(limit_of(request)),
+        keys_only_(request.keys_only()) {}
+
+  // Ignores the limit. Returns null at the end.
+  const kv::Item* next_item() {
+    while (reader_.peek()) {
+      const kv::Item& item = *reader_.next();
+      if (filter_.passes(item)) return &item;
+    }
+    return nullptr;
+  }
+
+  const Message* operator()() {
+    const kv::Item* item = left_ == 0 ? nullptr : next_item();
+    if (item == nullptr) return nullptr;
+    --left_;
+    set_key_value(element_, *item, keys_only_);
+    return &element_;
+  }
+
+ private:
+  std::shared_ptr<const kv::RangeView> view_;
+  kv::RangeView::Reader reader_;
+  RevisionFilter filter_;
+  std::size_t left_;
+  bool keys_only_;
+  pb::KeyValue element_;
+};
+
+std::strong_ordering compare_by(Range::SortTarget target, const kv::Item& a, const kv::Item& b) {
+  switch (target) {
+    case Range::VERSION:
+      return a.version() <=> b.version();
+    case Range::CREATE:
+      return a.create_revision() <=> b.create_revision();
+    case Range::MOD:
+      return a.mod_revision() <=> b.mod_revision();
+    default:
+      return as_text(a.value()) <=> as_text(b.value());
+  }
+}
+
+// The first items in another order than that of their keys. Ties are in the order of the keys.
+struct SortedItems {
+  SortedItems(const kv::RangeView& view, const Range& request, SortedCount& count)
+      : source(view, request), all(count) {
+    while (const kv::Item* item = source.next_item()) items.push_back(item);
+    const auto before = [&request](const kv::Item* a, const kv::Item* b) {
+      const std::strong_ordering order = compare_by(request.sort_target(), *a, *b);
+      if (std::is_eq(order)) return a->key() < b->key();
+      return std::is_lt(order) != (request.sort_order() == Range::DESCEND);
+    };
+    more = items.size() > limit_of(request);
+    if (more) {
+      std::nth_element(items.begin(), items.begin() + request.limit(), items.end(), before);
+      items.resize(limit_of(request));
+    }
+    std::sort(items.begin(), items.end(), before);
+    items.shrink_to_fit();
+    all += items.size();
+  }
+  ~SortedItems() { all -= items.size(); }
+  SortedItems(const SortedItems&) = delete;
+  SortedItems& operator=(const SortedItems&) = delete;
+
+  KeyOrder source;  // keeps the items
+  SortedCount& all;
+  std::vector<const kv::Item*> items;
+  bool more = false;
+};
+
+// Adds the key-values, and returns whether the limit has left some out.
+bool add_sorted(Encoder& encoder, const Range& request, const kv::RangeView& view,
+                SortedCount& count) {
+  const auto sorted = std::make_shared<const SortedItems>(view, request, count);
+  encoder.add_list(kKeyValues,
+                   [sorted, keys_only = request.keys_only(), at = std::size_t{0},
+                    element = pb::KeyValue()]() mutable -> const Message* {
+                     if (at == sorted->items.size()) return nullptr;
+                     set_key_value(element, *sorted->items[at++], keys_only);
+                     return &element;
+                   });
+  return sorted->more;
+}
+
+bool add_in_key_order(Encoder& encoder, const Range& request, const kv::RangeView& view,
+                      std::size_t count) {
+  KeyOrder items(view, request);
+  bool more = count > limit_of(request);
+  if (more && !takes_adjacent_keys(request)) {
+    KeyOrder ahead = items;
+    for (std::size_t i = 0; more && i <= limit_of(request); ++i)
+      more = ahead.next_item() != nullptr;
+  }
+  encoder.add_list(kKeyValues, std::move(items));
+  return more;
+}
+
+}  // namespace
+
+kv::KeyRange range_of(const std::string& key, const std::string& range_end) {
+  if (range_end.empty()) return kv::KeyRange::of_key(key);
+  if (range_end == std::string_view("\0", 1)) return {.start = key};
+  return {.start = key, .end = range_end};
+}
+
+std::optional<Status> check_range(const Range& request) {
+  if (request.key().empty()) return invalid("key is not provided");
+  if (!Range::SortOrder_IsValid(request.sort_order()) ||
+      !Range::SortTarget_IsValid(request.sort_target())) {
+    return invalid("invalid sort option");
+  }
+  return std::nullopt;
+}
+
+bool takes_adjacent_keys(const Range& request) {
+  return request.sort_target() == Range::KEY && RevisionFilter::of(request) == RevisionFilter();
+}
+
+bool passes_filters(const Range& request, const kv::Item& item) {
+  return RevisionFilter::of(request).passes(item);
+}
+
+void Effort::add(const kv::RangeView& view, const Range& request) {
+  constexpr std::size_t kCostPerItem = 256;
+  if (request.count_only()) return;
+  std::size_t left = takes_adjacent_keys(request) ? limit_of(request) : SIZE_MAX;
+  kv::RangeView::Reader reader(view, request.sort_order() == Range::DESCEND);
+  for (; left > 0 && reader.peek() && !exceeds_limit(); --left) {
+    const kv::Item& item = *reader.next();
+    cost_ += kCostPerItem + item.key().size() + (request.keys_only() ? 0 : item.value().size());
+  }
+}
+
+Elements elements_of(const kv::RangeView& view) {
+  return KeyOrder(view, {});
+}
+
+bool add_range(Encoder& encoder, const Range& request, const kv::RangeView& view, std::size_t count,
+               SortedCount& sorted) {
+  // Their pointers take 256 MiB.
+  constexpr std::size_t kSortedItems = 32 << 20;
+  pb::RangeResponse rest;
+  rest.set_count(static_cast<std::int64_t>(count));
+  if (!request.count_only() && request.sort_target() == Range::KEY) {
+    rest.set_more(add_in_key_order(encoder, request, view, count));
+  } else if (!request.count_only()) {
+    if (sorted > kSortedItems) return false;
+    rest.set_more(add_sorted(encoder, request, view, sorted));
+  }
+  encoder.add(rest);
+  return true;
+}
+
+}  // namespace anchor::etcd
