@@ -32,7 +32,7 @@ cmd_package() {
   server/deploy/build_deb.sh build
   (($# > 0)) || return 0
   install_missing debootstrap iproute2 jq procps systemd-container
-  build release anchor_client
+  build release anchor_client launcher
   local released
   released=$(tests/compat/released.sh "${@:2}")
   as_root tests/package/run.sh build "$released"
@@ -48,14 +48,14 @@ cmd_kubernetes() {
 cmd_proxies() {
   no_arguments proxies "$@"
   install_other_programs
-  build release anchor anchorctl slow_disk
+  build release anchorctl launcher
   exec tests/proxies/run.sh build --long
 }
 
 cmd_etcd() {
   no_arguments etcd "$@"
   install_missing "${etcd_packages[@]}"
-  build release anchor anchorctl
+  build release anchorctl launcher
   tests/etcd/etcdctl.sh build --long
   tests/etcd/gateway.sh build
   tests/etcd/in_place.sh build
@@ -67,7 +67,7 @@ cmd_apiserver() {
   [[ $# -le 1 && $megabytes =~ ^[1-9][0-9]*$ ]] || fail_usage "apiserver: expected megabytes"
   find_kubernetes
   install_missing golang-go openssl
-  build release anchor anchorctl
+  build release anchorctl launcher
   PATH=$KUBE_BIN:$PATH exec tests/etcd/apiserver.sh build "$megabytes"
 }
 
@@ -83,13 +83,13 @@ cmd_s3() {
   no_arguments s3 "$@"
   find_minio
   install_missing python3
-  build release anchor anchorctl
+  build release anchorctl launcher
   exec tests/backup/run.sh build faults_test.Faults.test_real_s3
 }
 
 cmd_openapi() {
   no_arguments openapi "$@"
   install_node
-  build release anchor
+  build release launcher
   exec tests/docs/openapi.sh
 }

@@ -141,12 +141,27 @@ anchor_tests(io FOLDERS io LIBRARIES anchor_io anchor_sim_lib)
 anchor_tests(server FOLDERS server LIBRARIES anchor_server anchor_proto_etcd)
 anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)
 # Real processes of the program `anchor`, on the loopback.
+set(launching connection http_client process slow_disk test_certificates test_cluster test_node)
+list(TRANSFORM launching PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/cluster/harness/)
+list(TRANSFORM launching APPEND .cc)
+add_library(anchor_cluster STATIC ${launching})
+target_link_libraries(anchor_cluster
+  PUBLIC anchor_io anchor_test_paths nlohmann_json::nlohmann_json PRIVATE anchor_warnings)
+target_compile_options(anchor_cluster PRIVATE -Og)
+anchor_compile_together(anchor_cluster)
+# The same for scripts.
+find_package(CLI11 REQUIRED)
+add_executable(launcher cluster/harness/launcher.cc)
+target_link_libraries(launcher PRIVATE anchor_cluster CLI11::CLI11 anchor_test_options)
+add_dependencies(launcher anchor slow_disk)
+# The rest of the harness needs GoogleTest.
 find_package(yaml-cpp REQUIRED)
 file(GLOB harness CONFIGURE_DEPENDS cluster/harness/*.cc)
-list(FILTER harness EXCLUDE REGEX "_preload\\.cc$")
+list(FILTER harness EXCLUDE REGEX "(_preload|/launcher)\\.cc$")
+list(REMOVE_ITEM harness ${launching})
 add_library(anchor_harness STATIC ${harness} chaos/host.cc)
 target_link_libraries(anchor_harness
-  PUBLIC anchor_io anchor_test_paths GTest::gtest yaml-cpp PRIVATE anchor_test_options)
+  PUBLIC anchor_cluster GTest::gtest yaml-cpp PRIVATE anchor_test_options)
 anchor_compile_together(anchor_harness)
 anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*:*/Disaster.*
   LIBRARIES anchor_client_api anchor_cli anchor_harness)
@@ -169,39 +184,32 @@ anchor_command_test(docs.links COMMAND ${here}/docs/links.sh)
 anchor_command_test(docs.paper COMMAND ${here}/paper.sh)
 anchor_command_test(docs.simulator NEEDS anchor-sim
   COMMAND ${here}/docs/simulator.sh $<TARGET_FILE:anchor-sim>)
-anchor_command_test(docs.http_api NEEDS anchor
-  COMMAND ${here}/docs/http_api.sh $<TARGET_FILE:anchor>)
-anchor_command_test(docs.anchorctl NEEDS anchor anchorctl
-  COMMAND ${here}/docs/http_api.sh $<TARGET_FILE:anchor> docs/reference/anchorctl.md
-  $<TARGET_FILE:anchorctl>)
 
-# Each of these scripts takes the directory with anchor's programs.
+# Each of these scripts takes the directory with anchor's programs, and then the ARGUMENT.
 function(anchor_script_test name script)
-  anchor_command_test(${name} ${ARGN} NEEDS anchor anchorctl
-    COMMAND ${here}/${script} ${PROJECT_BINARY_DIR})
+  cmake_parse_arguments(PARSE_ARGV 2 script "" ARGUMENT "")
+  anchor_command_test(${name} ${script_UNPARSED_ARGUMENTS} NEEDS anchor anchorctl launcher
+    COMMAND ${here}/${script} ${PROJECT_BINARY_DIR} ${script_ARGUMENT})
 endfunction()
 anchor_script_test(docs.day docs/day_test.sh)
 anchor_script_test(docs.options docs/options.sh)
 anchor_script_test(docs.tutorial docs/tutorial.sh)
-
-anchor_command_test(docs.undo NEEDS anchor anchorctl
-  COMMAND ${here}/docs/http_api.sh $<TARGET_FILE:anchor> docs/operate/undo.md
-  $<TARGET_FILE:anchorctl>)
+anchor_script_test(docs.http_api docs/http_api.sh)
+anchor_script_test(docs.anchorctl docs/http_api.sh ARGUMENT docs/reference/anchorctl.md)
+anchor_script_test(docs.undo docs/http_api.sh ARGUMENT docs/operate/undo.md)
 foreach(name backup undo s3_errors faults)
-  anchor_command_test(backup.${name} WAITS NEEDS anchor anchorctl
-    COMMAND ${here}/backup/run.sh ${PROJECT_BINARY_DIR} ${name}_test)
+  anchor_script_test(backup.${name} backup/run.sh WAITS ARGUMENT ${name}_test)
 endforeach()
 
 anchor_script_test(docs.moving_data docs/moving_data.sh OTHER_PROGRAMS SERIAL TIMEOUT 400)
 anchor_script_test(monitoring.rules monitoring/rules.sh OTHER_PROGRAMS)
 anchor_script_test(monitoring.scrape monitoring/scrape.sh OTHER_PROGRAMS)
-anchor_script_test(proxies proxies/run.sh OTHER_PROGRAMS NEEDS slow_disk)
+anchor_script_test(proxies proxies/run.sh OTHER_PROGRAMS)
 anchor_script_test(etcd.etcdctl etcd/etcdctl.sh OTHER_PROGRAMS)
 anchor_script_test(etcd.in_place etcd/in_place.sh OTHER_PROGRAMS)
 anchor_script_test(etcd.gateway etcd/gateway.sh OTHER_PROGRAMS)
 anchor_script_test(etcd.go_clients etcd/go_clients.sh OTHER_PROGRAMS)
-anchor_script_test(console.browser console/run.sh OTHER_PROGRAMS SERIAL
-  NEEDS slow_disk anchor-sim)
+anchor_script_test(console.browser console/run.sh OTHER_PROGRAMS SERIAL NEEDS anchor-sim)
 anchor_script_test(package.installed_files package/installed_files.sh OTHER_PROGRAMS NEEDS all)
 anchor_script_test(package.lintian package/lintian.sh OTHER_PROGRAMS RELEASE_ONLY NEEDS all)
 anchor_script_test(kubernetes kubernetes/run.sh OTHER_PROGRAMS RELEASE_ONLY SERIAL)

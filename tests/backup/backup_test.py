@@ -57,8 +57,9 @@ class Restore(BackupCase):
         old = self.put("a", "old")
         agent.catch_up()
         lost = self.servers[0]
-        lost.kill()
-        first, _ = self.restore(ports=(lost.peer_port, lost.port))
+        lost.tell("kill")
+        shutil.rmtree(lost.directory)
+        first, _ = self.restore(server=lost)
         used = self.put("a", "new")
         agent.says("backing up cluster", 2)
         agent.catch_up()
@@ -85,7 +86,7 @@ class Restore(BackupCase):
 
         before = answered()
         eventually(lambda: answered() > before + 2)
-        self.servers[0].kill()
+        self.servers[0].tell("kill")
         eventually(lambda: self.exported() == {"a": "1"})
 
 
@@ -187,21 +188,20 @@ class Agents(BackupCase):
 
     def test_cluster_with_another_history_ends_the_agent(self):
         self.start_cluster()
-        server = self.servers[0]
+        server, copy = self.servers[0], self.path("copy")
 
         def restart(action):
-            self.assertEqual(server.stop(), 0)
+            self.assertEqual(server.tell("stop"), "0")
             action()
-            server.start()
-            server.wait_until_ready()
+            self.cluster.tell("up")
 
-        restart(lambda: shutil.copytree(self.path("n0"), self.path("copy")))
+        restart(lambda: shutil.copytree(server.directory, copy))
         agent = self.start_agent()
         agent.catch_up()
         for number in range(3):
             self.put("a", f"lost{number}")
         self.assertEqual(agent.stop(), 0)
-        restart(lambda: (shutil.rmtree(self.path("n0")), self.path("copy").rename(self.path("n0"))))
+        restart(lambda: (shutil.rmtree(server.directory), copy.rename(server.directory)))
         for count in (0, 9):
             for number in range(count):
                 self.put("a", f"new{number}")

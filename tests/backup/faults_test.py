@@ -63,10 +63,9 @@ class Faults(BackupCase):
 
     def kill_leader(self):
         leader = eventually(lambda: [s for s in self.servers if s.status()["role"] == "Leader"])[0]
-        leader.kill()
+        leader.tell("kill")
         self.let_it_run()
-        leader.start()
-        leader.wait_until_ready()
+        self.cluster.tell("up")
 
     def run_faults(self, rounds, leave, come_back, is_enough=lambda: True):
         agent = self.start_agent("--snapshot-every", "10s" if MINIO else "2s", interval="20ms")
@@ -108,7 +107,7 @@ class Faults(BackupCase):
             path = f"/kv/?prefix=k/&limit=10000&revision={restored['revision']}"
             page = json.loads(ask(server.port, "GET", path)[1])
             self.assertEqual(page["kvs"], self.seen[revision])
-            server.kill()
+            server.tell("kill")
 
     def test_directory(self):
         target = self.path("mount")

@@ -94,17 +94,39 @@ class Process:
         eventually(lambda: self.output().count(text) >= count)
 
 
-class Server(Process):
-    def __init__(self, test, name, directory, ports, options=()):
-        self.peer_port, self.port = ports
-        super().__init__(test, [
-            PROGRAMS / "anchor", "--id", name, "--dir", directory, "--listen", "127.0.0.1",
-            "--port", self.peer_port, "--http-port", self.port, "--disk-reserve", "1MiB",
-            "--digest-interval", "500ms", *options,
-        ])
+class Cluster:
+    """The servers of the program `launcher`. They are not started yet, and end with the test."""
 
-    def wait_until_ready(self):
-        eventually(lambda: self.runs() and ask(self.port, "GET", "/readyz")[0] == 200)
+    def __init__(self, test, name, count=1, options=()):
+        self.directory = test.path(name)
+        self.launcher = subprocess.Popen(
+            [PROGRAMS / "launcher", self.directory, "--size", str(count), "--",
+             "--disk-reserve", "1MiB", "--digest-interval", "500ms", *options],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=ENVIRONMENT,
+        )
+        test.addCleanup(self.close)
+        self.servers = [Server(self, number + 1) for number in range(count)]
+
+    def tell(self, *words):
+        print(*words, sep="\t", file=self.launcher.stdin, flush=True)
+        answer = self.launcher.stdout.readline()
+        assert answer.startswith("ok "), f"{words}: {answer}"
+        return answer[3:-1]
+
+    def close(self):
+        self.launcher.communicate()
+        for log in self.directory.glob("*.log"):
+            assert b"Sanitizer" not in log.read_bytes(), log.read_text(errors="replace")
+
+
+class Server:
+    def __init__(self, cluster, number):
+        self.cluster, self.number = cluster, number
+        self.directory = cluster.directory / f"node{number}"
+        self.port = int(self.tell("http").split(":")[1])
+
+    def tell(self, command):
+        return self.cluster.tell(command, self.number)
 
     def status(self):
         return json.loads(ask(self.port, "GET", "/status")[1])
@@ -167,17 +189,11 @@ class BackupCase(unittest.TestCase):
     def path(self, name):
         return self.directory / name
 
-    def start_cluster(self, count=1, options=(), name="n"):
-        ports = [(free_port(), free_port()) for _ in range(count)]
-        peers = ",".join(f"127.0.0.1:{peer}" for peer, _ in ports)
-        founding = ["--bootstrap-expect", count, *(["--peers", peers] if count > 1 else [])]
-        self.servers = [
-            Server(self, f"n{i}", self.path(f"{name}{i}"), ports[i], [*founding, *options])
-            for i in range(count)
-        ]
-        for server in self.servers:
-            server.wait_until_ready()
-        self.environment["ANCHOR_ENDPOINTS"] = ",".join(f"127.0.0.1:{http}" for _, http in ports)
+    def start_cluster(self, count=1, options=(), name="cluster"):
+        self.cluster = Cluster(self, name, count, options)
+        self.cluster.tell("up")
+        self.servers = self.cluster.servers
+        self.environment["ANCHOR_ENDPOINTS"] = self.cluster.tell("endpoints")
 
     def start_agent(self, *options, interval="50ms", environment=None):
         variables = self.environment | (environment or {})
@@ -215,16 +231,14 @@ class BackupCase(unittest.TestCase):
         lines = self.from_backup("export", *options).out.splitlines()
         return {item["key"]: item["value"] for item in map(json.loads, lines)}
 
-    def restore(self, *options, ports=None):
+    def restore(self, *options, server=None):
         """Returns the description of the restore, and the running server."""
-        ports = ports or (free_port(), free_port())
-        directory = self.path(f"restored{len(self.processes)}")
+        server = server or Cluster(self, tempfile.mkdtemp(dir=self.directory)).servers[0]
         done = self.from_backup(
-            "backup", "restore", "--dir", directory, "--id", "r", "-o", "json", *options,
-            "--advertise", f"127.0.0.1:{ports[0]}", "--http-advertise", f"127.0.0.1:{ports[1]}",
+            "backup", "restore", "--dir", server.directory, "--id", "node1", "-o", "json", *options,
+            "--advertise", server.tell("peer"), "--http-advertise", server.tell("http"),
         )
-        server = Server(self, "r", directory, ports)
-        server.wait_until_ready()
+        server.cluster.tell("up")
         return json.loads(done.out) | {"error": done.error}, server
 
     def objects(self, folder):

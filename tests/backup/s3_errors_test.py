@@ -129,7 +129,7 @@ class S3Errors(BackupCase):
             self.assertNotIn("\x1b", said)
         self.s3.spoil = lambda request, carry_out: error(403, "AccessDenied")
         self.start_agent().says("AccessDenied")
-        self.assertEqual(list(self.path("n0/snapshots").glob("*")), [])
+        self.assertEqual(list(self.servers[0].directory.glob("snapshots/*")), [])
 
     def test_credentials_come_from_the_file_and_may_be_renewed(self):
         self.environment = {"ANCHOR_ENDPOINTS": self.environment["ANCHOR_ENDPOINTS"]}

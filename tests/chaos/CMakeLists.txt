@@ -1,14 +1,8 @@
-find_package(CLI11 REQUIRED)
-
 # The program `chaos` tests real servers under faults. It uses the harness of tests/cluster.
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
-set(harness ${PROJECT_SOURCE_DIR}/tests/cluster/harness)
-add_executable(chaos ${sources}
-  ${harness}/connection.cc ${harness}/http_client.cc ${harness}/process.cc
-  ${harness}/slow_disk.cc)
-target_link_libraries(chaos
-  PRIVATE anchor_io anchor_test_paths nlohmann_json::nlohmann_json CLI11::CLI11 anchor_warnings)
+add_executable(chaos ${sources})
+target_link_libraries(chaos PRIVATE anchor_cluster CLI11::CLI11 anchor_warnings)
 target_compile_options(chaos PRIVATE -Og)
 anchor_compile_together(chaos)
 add_dependencies(chaos anchor slow_disk)
@@ -17,9 +11,8 @@ add_dependencies(chaos anchor slow_disk)
 add_executable(tests_chaos
   event_stream_test.cc history_test.cc lock_history_test.cc watch_history_test.cc
   chaos_event_stream.cc chaos_history.cc lock_history.cc requests.cc watch_history.cc watch_order.cc
-  watch_writes.cc ${harness}/connection.cc ${harness}/http_client.cc)
-target_link_libraries(tests_chaos
-  PRIVATE anchor_io nlohmann_json::nlohmann_json GTest::gtest_main anchor_test_options)
+  watch_writes.cc)
+target_link_libraries(tests_chaos PRIVATE anchor_cluster GTest::gtest_main anchor_test_options)
 anchor_compile_together(tests_chaos)
 anchor_discover_tests(tests_chaos chaos.)
 

@@ -6,10 +6,8 @@
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
-#include <memory>
 #include <optional>
 #include <random>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +17,7 @@
 #include "tests/chaos/counts.h"
 #include "tests/chaos/holders.h"
 #include "tests/chaos/nemesis.h"
+#include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::chaos {
 namespace {
@@ -26,6 +25,8 @@ namespace {
 // The exit code that tells ctest that a test was skipped.
 constexpr int kSkipped = 77;
 constexpr Duration kRound = 20s;
+// Timeout for requests that are not part of the load. An isolated server does not answer.
+constexpr Duration kMachinePatience = 2s;
 // Maximum rounds after the requested time, for cases that have not occurred yet.
 constexpr int kExtraRounds = 6;
 // A short history, so that watches fall behind it now and then.
@@ -41,43 +42,26 @@ struct Options {
   std::string directory = "build/chaos-data";
 };
 
-// Checks that all servers hold the same data. Requires: no client writes.
-std::string compare(const Machines& machines) {
-  std::set<std::string> states;
-  const bool equal = cluster::eventually([&] {
-    states.clear();
-    for (const auto& machine : machines) {
-      const auto status = machine->status();
-      if (!status) return false;
-      states.insert(status->at("applied_index").dump() + " " + status->at("digest").dump());
-    }
-    return states.size() == 1;
-  });
-  return equal ? "" : "the servers' data still differs";
-}
-
 class Run {
  public:
   explicit Run(const Options& options)
       : options_(options),
         wire_(options.servers + 1, options.seed),
-        nemesis_(wire_, machines_, options.seed) {
-    std::filesystem::remove_all(options_.directory);
-    std::filesystem::create_directories(options_.directory);
+        cluster_(options.directory),
+        nemesis_(wire_, cluster_.nodes(), options.seed) {
     const Host& here = wire_.host(options_.servers);
     here.enter();
     std::vector<cluster::Endpoint> endpoints;
-    std::string peers;
     for (std::size_t i = 0; i < options_.servers; ++i) {
-      machines_.push_back(std::make_unique<Machine>(i, wire_.host(i), options_.directory));
-      endpoints.push_back(machines_.back()->http());
-      peers += (peers.empty() ? "" : ",") + machines_.back()->peer_address();
+      const cluster::NodeSetup setup{.host = wire_.host(i).address(),
+                                     .network_namespace = wire_.host(i).network_namespace(),
+                                     .patience = kMachinePatience,
+                                     .test_options = false};
+      endpoints.push_back(cluster_.add("n" + std::to_string(i + 1), setup).http());
     }
-    for (const auto& machine : machines_) {
-      machine->start({"--snapshot-bytes", "64KiB", "--bootstrap-expect",
-                      std::to_string(options_.servers), "--peers", peers, "--feature-level", "1"});
+    if (!cluster_.start({"--snapshot-bytes", "64KiB", "--feature-level", "1"})) {
+      violations_.push_back("the cluster did not start");
     }
-    if (std::string wrong = nemesis_.mend(); !wrong.empty()) violations_.push_back(wrong);
     if (violations_.empty()) keep_little_of_the_past(endpoints.front());
     if (violations_.empty()) raise_feature_level(endpoints.front());
     ClientsOptions clients = options_.clients;
@@ -162,12 +146,12 @@ class Run {
   void look_at_the_end() {
     watchers_->stay();
     Revision last = 0;
-    for (const auto& machine : machines_) {
+    for (const auto& machine : cluster_.nodes()) {
       const auto status = machine->status();
       if (status) last = std::max<Revision>(last, status->at("revision"));
     }
     add(holders_->see_all_end());
-    if (std::string wrong = compare(machines_); !wrong.empty()) violations_.push_back(wrong);
+    if (!cluster_.wait_until_equal()) violations_.push_back("the servers' data still differs");
     add(watchers_->hear_all(last));
     add(clients_->read_everything());
   }
@@ -195,7 +179,7 @@ class Run {
 
   const Options options_;
   Wire wire_;
-  Machines machines_;
+  cluster::Cluster cluster_;
   Nemesis nemesis_;
   std::optional<Clients> clients_;
   std::optional<Watchers> watchers_;
@@ -225,6 +209,7 @@ int main(int argc, char** argv) {
   }
   std::cout << "chaos: " << options.minutes << " minutes, " << options.servers << " servers, "
             << options.clients.clients << " clients, seed " << options.seed << std::endl;
+  std::filesystem::remove_all(options.directory);
   const bool held = Run(options).run();
   if (!held) std::cout << "data and logs are in " << options.directory << '\n';
   return held ? 0 : 1;

@@ -1,6 +1,7 @@
 #include "tests/chaos/nemesis.h"
 
 #include <algorithm>
+#include <csignal>
 #include <sstream>
 #include <thread>
 
@@ -9,6 +10,8 @@ namespace {
 
 constexpr Duration kMendPatience = 60s;
 constexpr Duration kJoinPatience = 20s;
+// A server that is told to end waits for clients and for the disk.
+constexpr Duration kExitPatience = 30s;
 // How long a server may continue to try a request whose answer did not arrive.
 constexpr auto kRemovalSettles = 6s;
 
@@ -40,10 +43,8 @@ void Nemesis::do_what_is_due() {
 // Reports servers that ended by themselves: a server must survive every fault here.
 void Nemesis::watch() {
   for (const auto& machine : machines_) {
-    const auto ended = machine->ended();
-    if (!ended) continue;
-    troubles_.push_back(machine->id() + " " + as_text(*ended) + " by itself");
-    machine->kill();
+    const auto ended = machine->runs() ? machine->wait(0ms) : std::nullopt;
+    if (ended) troubles_.push_back(machine->id() + " " + as_text(*ended) + " by itself");
   }
 }
 
@@ -125,9 +126,11 @@ void Nemesis::kill() {
 void Nemesis::restart() {
   Machine& machine = any_machine();
   // A server that was only just started may not handle SIGTERM yet.
-  if (!machine.runs() || machine.paused() || !machine.get("/livez")) return;
+  if (!machine.serves() || !machine.get("/livez")) return;
   count("SIGTERM");
-  const auto ended = machine.terminate();
+  machine.process().signal(SIGTERM);
+  const auto ended = machine.wait(kExitPatience);
+  machine.kill();
   if (ended != cluster::Ended{.exit_code = 0}) {
     troubles_.push_back(machine.id() + " " + (ended ? as_text(*ended) : "did not end") +
                         " on SIGTERM");
@@ -137,7 +140,7 @@ void Nemesis::restart() {
 
 void Nemesis::pause() {
   Machine& machine = any_machine();
-  if (!machine.runs() || machine.paused()) return;
+  if (!machine.serves()) return;
   count("SIGSTOP");
   machine.pause();
   later(draw_duration(100ms, 4s), [&machine] {
@@ -217,7 +220,7 @@ Machine* Nemesis::any_serving() {
   const std::size_t first = draw(machines_.size());
   for (std::size_t i = 0; i < machines_.size(); ++i) {
     Machine& machine = *machines_[(first + i) % machines_.size()];
-    if (machine.runs() && !machine.paused()) return &machine;
+    if (machine.serves()) return &machine;
   }
   return nullptr;
 }

@@ -10,18 +10,19 @@
 #include <utility>
 #include <vector>
 
-#include "tests/chaos/machine.h"
 #include "tests/chaos/wire.h"
+#include "tests/cluster/harness/test_node.h"
 
 namespace anchor::chaos {
 
+using Machine = cluster::Node;
 using Machines = std::vector<std::unique_ptr<Machine>>;
 
 // Breaks a cluster in many ways and repairs it. The machines have the first hosts of the wire, in
 // their order. Everything runs on the calling thread, which has entered a host of its own.
 class Nemesis {
  public:
-  Nemesis(Wire& wire, Machines& machines, std::uint64_t seed)
+  Nemesis(Wire& wire, const Machines& machines, std::uint64_t seed)
       : wire_(wire), machines_(machines), random_(seed) {}
 
   // Causes faults for this long, several at a time.
@@ -68,7 +69,7 @@ class Nemesis {
   void count(const std::string& what) { ++counts_[what]; }
 
   Wire& wire_;
-  Machines& machines_;
+  const Machines& machines_;
   std::mt19937_64 random_;
   std::multimap<TimePoint, std::function<void()>> due_;
   // Number of current partitions that cut each link.

@@ -4,7 +4,7 @@
 #
 #   tests/client/run.sh BUILD [--clean-root CACHE] [OTHER-SERVER...]
 #
-# BUILD has the program anchor and the library to install. With --clean-root, the library and the
+# BUILD has the built programs and the library to install. With --clean-root, the library and the
 # examples are built and run in a new Debian root with only the manual's packages. The examples also
 # run against each OTHER-SERVER, such as a released version.
 set -euo pipefail
@@ -15,15 +15,10 @@ sources=$(realpath "$(dirname "$0")/../..")
 temporary=$(mktemp -d)
 root=
 work=$temporary  # as the commands of `inside` see it
-server=
-
-stop_server() {
-  [[ -n $server ]] || return 0
-  kill -KILL "$server" 2>/dev/null || true
-  wait "$server" 2>/dev/null || true
-  server=
-}
-trap 'stop_server; rm -rf "$temporary"' EXIT
+PATH=$build:$PATH
+# shellcheck source=../cluster/harness/launcher.sh
+source "$sources/tests/cluster/harness/launcher.sh"
+trap 'close_cluster; rm -rf "$temporary"' EXIT
 trap 'exit 1' INT TERM HUP
 
 fail() {
@@ -68,26 +63,6 @@ build_example() {
   [[ ! -e $root$work/unwanted ]] || fail "anchor has added install rules to the project"
 }
 
-is_free() { ! (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
-
-# start_server PROGRAM: sets `endpoint`. Uses ports below those that the kernel assigns.
-start_server() {
-  local port deadline=$((SECONDS + 60))
-  while ((SECONDS < deadline)); do
-    port=$((20000 + RANDOM % 12000))
-    endpoint=127.0.0.1:$port
-    if ! is_free "$port" || ! is_free $((port + 1)); then continue; fi
-    "$1" --id node1 --port $((port + 1)) --http-port "$port" --dir "$(mktemp -d -p "$temporary")" \
-      2>"$temporary/log" &
-    server=$!
-    while sleep 0.1 && kill -0 "$server" 2>/dev/null && ((SECONDS < deadline)); do
-      if curl -q -sf --noproxy '*' --max-time 2 -o /dev/null "$endpoint/readyz"; then return; fi
-    done
-    stop_server
-  done
-  fail "$1 did not become ready: $(cat "$temporary/log")"
-}
-
 if [[ ${1:-} == --clean-root ]]; then
   # shellcheck source=../package/clean_root.sh
   source "$sources/tests/package/clean_root.sh"
@@ -113,10 +88,10 @@ manual cmake | sed -e 's/^include(FetchContent)/find_package(anchor 0.1 REQUIRED
 
 for program in "$build/anchor" "$@"; do
   for way in fetched installed; do
-    start_server "$program"
-    quietly inside timeout 120 "$work/$way/build/example" "$endpoint"
+    open_cluster "$temporary" --size 1 --program "$program"
+    cluster up
+    quietly inside timeout 120 "$work/$way/build/example" "$ANCHOR_ENDPOINTS"
     manual text | diff - "$temporary/output" || fail "the output differs from the manual"
-    stop_server
     echo "ok: the $way library with $program"
   done
 done

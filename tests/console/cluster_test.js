@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertAccessible, duplicate, openConsole, press, shows } from './browser.js';
-import { eventually, planCluster, startCluster } from './servers.js';
+import { eventually, openCluster, startCluster } from './servers.js';
 
 /** @import {Page} from 'playwright-core' */
 /** @import {Server} from './servers.js' */
@@ -144,8 +144,8 @@ test('leaves warnings in order of time after an hour, and adds units to fields',
 });
 
 test('says so while its server is in no cluster', async (t) => {
-  const [server] = await planCluster(3);
-  t.after(() => server.kill());
+  const { servers: [server], close } = await openCluster(3);
+  t.after(close);
   await server.start();
   await shows(await openConsole(t, server), '#verdict', /^NOT READY: .*cluster/);
 });

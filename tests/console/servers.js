@@ -1,11 +1,10 @@
 // Runs real servers on free loopback ports. The script's first argument is the build directory.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
@@ -33,54 +32,27 @@ export async function eventually(check) {
   return check();
 }
 
-/**
- * Starts a program that ends with this process at the latest.
- * @param {string} name @param {string[]} args @param {Record<string, string>} [environment]
- */
-export function launch(name, args, environment) {
-  return spawn('setpriv', ['--pdeathsig', 'KILL', program(name), ...args],
-    { stdio: ['ignore', 'ignore', 'inherit'], env: { ...process.env, ...environment } });
-}
-
-// Below the ports of outgoing connections, which could take the port of a stopped server.
-let nextPort = 23_500;
-// Each run has its own loopback address, so that several can run side by side.
-const HOST = `127.${1 + (process.pid >> 16)}.${(process.pid >> 8) & 255}.${process.pid & 255}`;
-
-function freePort() {
-  return eventually(async () => {
-    const port = nextPort++;
-    const probe = createServer().listen(port, HOST);
-    await once(probe, 'listening');
-    await once(probe.close(), 'close');
-    return port;
-  });
-}
-
 export class Server {
-  /** @type {import('node:child_process').ChildProcess | null} */
-  process = null;
   /** The token for ctl() and request(). */
   token = '';
 
-  /** @param {string} id @param {number} port @param {number} httpPort */
-  constructor(id, port, httpPort) {
-    this.id = id;
-    this.peerAddress = `${HOST}:${port}`;
-    this.address = `${HOST}:${httpPort}`;
-    this.options = ['--id', id, '--dir', join(scratch, String(port)), '--listen', HOST,
-      '--port', String(port), '--http-port', String(httpPort), '--election-timeout', '1s',
-      '--log-level', 'error'];
+  /**
+   * @param {(...words: (string | number)[]) => Promise<string>} tell commands the launcher
+   * @param {number} number @param {string} address
+   */
+  constructor(tell, number, address) {
+    this.tell = tell;
+    this.number = number;
+    this.address = address;
   }
 
-  /** @param {Record<string, string>} [environment] */
-  async start(environment) {
-    this.process = launch('anchor', this.options, environment);
+  async start() {
+    await this.tell('start', this.number);
     await eventually(() => this.request('GET', 'livez'));
   }
 
-  async kill() {
-    if (this.process?.kill('SIGKILL')) await once(this.process, 'exit');
+  kill() {
+    return this.tell('kill', this.number);
   }
 
   /** Runs anchorctl and returns its output. @param {...string} args */
@@ -129,22 +101,26 @@ const base64 = (data) => Buffer.from(data).toString('base64');
 /** @param {string | Buffer} key */
 const named = (key) => ({ key: base64(key), key_encoding: 'base64' });
 
-/** Returns the servers n1, n2, ... of a new cluster, not started yet. @param {number} size */
-export async function planCluster(size) {
-  const servers = [];
-  for (let number = 1; number <= size; ++number) {
-    servers.push(new Server(`n${number}`, await freePort(), await freePort()));
+/**
+ * Runs the program `launcher` with the servers n1, n2, ..., which are not started yet.
+ * @param {number} size @param {...string} options
+ */
+export async function openCluster(size, ...options) {
+  const launcher = spawn(program('launcher'),
+    [mkdtempSync(join(scratch, 'cluster')), '--prefix', 'n', '--size', String(size), ...options,
+      '--', '--election-timeout', '1s', '--log-level', 'error'],
+    { stdio: ['pipe', 'pipe', 'inherit'] });
+  const answers = createInterface(launcher.stdout)[Symbol.asyncIterator]();
+  /** @param {...(string | number)} words */
+  async function tell(...words) {
+    launcher.stdin.write(`${words.join('\t')}\n`);
+    const answer = String((await answers.next()).value);
+    assert.match(answer, /^ok /);
+    return answer.slice(3);
   }
-  const peers = servers.map((server) => server.peerAddress).join();
-  for (const { options } of size > 1 ? servers : []) {
-    options.push('--bootstrap-expect', String(size), '--peers', peers);
-  }
-  return servers;
-}
-
-/** @param {Server[]} servers */
-export async function untilReady(servers) {
-  for (const server of servers) await eventually(() => server.request('GET', 'readyz'));
+  const addresses = (await tell('endpoints')).split(',');
+  const servers = addresses.map((address, index) => new Server(tell, index + 1, address));
+  return { servers, tell, close: () => launcher.stdin.end() };
 }
 
 /**
@@ -152,9 +128,8 @@ export async function untilReady(servers) {
  * @param {import('node:test').TestContext} test @param {number} size
  */
 export async function startCluster(test, size) {
-  const servers = await planCluster(size);
-  test.after(() => Promise.all(servers.map((server) => server.kill())));
-  await Promise.all(servers.map((server) => server.start()));
-  await untilReady(servers);
+  const { servers, tell, close } = await openCluster(size);
+  test.after(close);
+  await tell('up');
   return servers;
 }

@@ -1,5 +1,3 @@
-find_package(CLI11 REQUIRED)
-
 # Records the disk operations and the sent bytes of a server that preloads it.
 anchor_preloaded_library(crash_recorder process_recorder.cc recorder_preload.cc)
 target_link_libraries(crash_recorder PRIVATE anchor_warnings)
@@ -17,11 +15,8 @@ target_compile_options(crash_images PRIVATE -Og)
 anchor_compile_together(crash_images)
 
 # The program `crash` runs its servers with the harness of tests/cluster.
-set(harness ${PROJECT_SOURCE_DIR}/tests/cluster/harness)
-add_executable(crash main.cc crash_clients.cc crash_scenario.cc
-  ${harness}/connection.cc ${harness}/http_client.cc ${harness}/process.cc ${harness}/slow_disk.cc
-  ${harness}/test_cluster.cc ${harness}/test_node.cc)
-target_link_libraries(crash PRIVATE crash_images anchor_test_paths CLI11::CLI11 anchor_warnings)
+add_executable(crash main.cc crash_clients.cc crash_scenario.cc)
+target_link_libraries(crash PRIVATE crash_images anchor_cluster CLI11::CLI11 anchor_warnings)
 target_compile_options(crash PRIVATE -Og)
 anchor_compile_together(crash)
 add_dependencies(crash anchor crash_recorder)

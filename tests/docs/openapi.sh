@@ -3,14 +3,11 @@
 # npm. Then generates a client from it, and checks that the client accepts the transactions of
 # docs/reference/http-api.md and works with a server.
 #
-#   tests/docs/openapi.sh [build/anchor]
+#   tests/docs/openapi.sh [BUILD_DIRECTORY]
 #
 # The tools come from the npm registry: ./dev openapi calls this, ./dev test does not.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-
-anchor=$(realpath "${1:-build/anchor}")
-[[ -x $anchor ]] || { echo "$anchor is missing: run ./dev build first" >&2; exit 1; }
 
 # The newest major versions that run on the Node.js of Debian 12.
 readonly validator=@redocly/cli@1.34.5
@@ -48,4 +45,4 @@ END
   --target es2022 --module nodenext --outDir compiled client.ts)
 export CLIENT=$directory/compiled/client.js
 cp "$directory/package.json" "$directory/compiled/"
-tests/docs/http_api.sh "$anchor" tests/docs/openapi_client.md
+tests/docs/http_api.sh "${1:-build}" tests/docs/openapi_client.md

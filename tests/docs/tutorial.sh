@@ -11,80 +11,18 @@ export LC_ALL=C
 
 readonly name=docs/use/tutorial.md
 document=$(realpath "$(dirname "$0")/../../$name")
-anchor=$(realpath "${1:?usage: tutorial.sh BUILD_DIRECTORY}/anchor")
+# shellcheck source=../cluster/harness/script_setup.sh
+source "$(dirname "$0")/../cluster/harness/script_setup.sh"
+require curl go jq python3
 
-fail() {
-  echo "$*" >&2
-  exit 1
-}
-
-for program in curl go jq python3; do
-  command -v "$program" >/dev/null || fail "$program is not installed; ./dev test installs it"
-done
-
-scratch=$(mktemp -d)
-servers=()
-
-stop_servers() {
-  ((${#servers[@]} == 0)) || kill -KILL "${servers[@]}" 2>/dev/null || true
-  servers=()
-}
-trap 'stop_servers; rm -rf "$scratch"' EXIT
-trap 'exit 1' INT TERM HUP
-
-# Ignores the user's ~/.curlrc and proxies. The time limits only end commands that hang.
-export CURL_HOME=$scratch no_proxy='*'
+# Ignores the user's ~/.curlrc. The time limits only end commands that hang.
+export CURL_HOME=$scratch
 printf 'silent\nmax-time = 120\n' >"$scratch/.curlrc"
 python3() { timeout 120 python3 "$@"; }
 go() { timeout 240 go "$@"; }
 
 # The page looks for node1 of ./dev run, which this test must not kill.
-pgrep() { echo "${servers[0]}"; }
-
-is_free() { ! (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
-
-# Starts servers with the HTTP ports base+1 to base+3. Fails if another process has taken a port.
-start_servers() {
-  local n peers=localhost:$((base + 4)),localhost:$((base + 5)),localhost:$((base + 6))
-  for n in {1..6}; do is_free $((base + n)) || return 1; done
-  for n in 1 2 3; do
-    "$anchor" --id "node$n" --http-port $((base + n)) --port $((base + 3 + n)) \
-      --dir "$scratch/$base/node$n" --bootstrap-expect 3 --peers "$peers" \
-      </dev/null &>>"$scratch/log" &
-    servers+=($!)
-    disown
-  done
-  for n in 1 2 3; do
-    until curl -f --max-time 2 -o /dev/null "localhost:$((base + n))/readyz"; do
-      all_servers_run && ((SECONDS < 120)) || return 1
-      sleep 0.1
-    done
-  done
-  all_servers_run
-}
-
-all_servers_run() {
-  local server
-  for server in "${servers[@]}"; do kill -0 "$server" 2>/dev/null || return 1; done
-}
-
-# Uses ports below those that the kernel assigns automatically.
-start_cluster() {
-  for _ in {1..20}; do
-    base=$((20000 + RANDOM % 12000))
-    start_servers && return
-    stop_servers
-  done
-  fail "no cluster became ready: $(tail -n 20 "$scratch/log")"
-}
-
-# matches TEXT PATTERN: "..." in the pattern matches any text.
-matches() {
-  local pattern
-  pattern=$(printf '%s' "$2" | sed -e 's/[^[:alnum:][:space:]]/\\&/g' -e 's/\\\.\\\.\\\./*/g')
-  # shellcheck disable=SC2053
-  [[ $1 == $pattern ]]
-}
+pgrep() { cluster pid 1; }
 
 # Runs the command that has been read, if any. Later commands depend on it, so a failure is final.
 run_command() {
@@ -124,7 +62,9 @@ read_program_line() {
   printf '%s\n' "$line" >>"$file"
 }
 
-start_cluster
+open_cluster "$scratch"
+cluster up
+ports=$(for n in 1 2 3; do echo "s/:800$n\b/:$(cluster http "$n" | cut -d: -f2)/g"; done)
 mkdir "$scratch/work"
 cd "$scratch/work"
 
@@ -140,8 +80,7 @@ while IFS= read -r line; do
   elif [[ $block == python || $block == go ]]; then
     read_program_line
   fi
-done < <(sed -e "s/:8001\b/:$((base + 1))/g" -e "s/:8002\b/:$((base + 2))/g" \
-  -e "s/:8003\b/:$((base + 3))/g" "$document")
+done < <(sed "$ports" "$document")
 
 ((run_count == $(grep -c '^\$ ' "$document"))) || fail "$name has commands outside console blocks"
 for file in *.py *.go; do

@@ -45,18 +45,12 @@ step() {
 
 # Kills the leader during updates, and sets $killed to its number.
 kill_leader() {
-  local n servers=() status=0
-  for n in 1 2 3; do servers+=("${server_pids[n]},$network.$n:$http_port"); done
-  killed=
-  # Hides the shell's message about the killed server, but not the client's errors.
-  {
-    (step kill-leader "${servers[@]}" 2>&3) || status=$?
-    for n in 1 2 3; do
-      kill -0 "${server_pids[n]}" || { killed+=$n && wait "${server_pids[n]}"; } || true
-    done
-  } 3>&2 2>/dev/null
-  ((status == 0)) || exit "$status"
-  [[ $killed == [123] ]] || fail "one server should have ended, but these have: '$killed'"
+  local n servers=()
+  for n in 1 2 3; do servers+=("$(cluster pid "$n"),$(cluster http "$n")"); done
+  step kill-leader "${servers[@]}"
+  killed=$(cluster ended | cut -d' ' -f1)
+  [[ -n $killed ]] || fail "no server has ended"
+  expect '' cluster ended
 }
 
 for program in kube-apiserver go openssl; do
@@ -79,11 +73,10 @@ kill_leader
 step list
 
 restarted=$SECONDS
-start_anchor_server "$killed"
-await_anchor
+cluster up
 echo "node$killed is ready $((SECONDS - restarted)) s after its restart"
 echo "With a new kube-apiserver that has no cache, and uses only node$killed"
 start_apiserver "$network.$killed:$http_port" --watch-cache=false
 step list
-for n in 1 2 3; do kill -0 "${server_pids[n]}" 2>/dev/null || fail "node$n has ended"; done
+expect '' cluster ended
 echo "passed in $SECONDS s"

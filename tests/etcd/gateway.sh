@@ -178,7 +178,7 @@ shape() {
       unique[]'
 }
 
-cluster() {
+maintenance() {
   shape /v3/cluster/member/list
   # etcd has these two fields from 3.6 on.
   shape /v3/maintenance/status | grep -vE 'dbSizeQuota|storageVersion'
@@ -222,7 +222,7 @@ run_etcd3gw() {
 require etcd etcdctl jq
 [[ -f $python_tests ]] || fail "python3-etcd3gw is not installed; ./dev etcd installs it"
 start_both
-for group in keys transactions leases errors large_values watches cluster; do
+for group in keys transactions leases errors large_values watches maintenance; do
   side_by_side "$group"
 done
 canceled_watches

@@ -60,26 +60,18 @@ run_etcd_runner() {
 
 # restart_stopped_server EXIT_CODE: one server must have ended, with this code.
 restart_stopped_server() {
-  local n status=0
-  for n in 1 2 3; do
-    kill -0 "${server_pids[n]}" 2>/dev/null && continue
-    wait "${server_pids[n]}" || status=$?
-    ((status == $1)) || fail "node$n ended with exit code $status instead of $1"
-    start_anchor_server "$n"
-    return
-  done
-  fail "no server has ended"
+  expect "[123] $1" cluster ended
+  cluster up
+  ANCHOR_PIDS=$(cluster pids)
 }
 
 run_failure_tests() {
   run_tests TestFailureOfQuorum
-  await_anchor
+  cluster ready
   run_tests TestFailureByGracefulStop
   restart_stopped_server 0
-  await_anchor
   run_tests TestFailureByKill
   restart_stopped_server 137
-  await_anchor
 }
 
 # run_access_tests [OPTION...]: the tests add the other users.
@@ -93,23 +85,17 @@ run_access_tests() {
   run_tests TestAccess
 }
 
-any_server_has_ended() {
-  local n
-  for n in 1 2 3; do
-    kill -0 "${server_pids[n]}" 2>/dev/null || return 0
-  done
-  return 1
-}
-
 run_fleet_tests() {
   local -x ANCHOR_TOKEN=
-  local fleet
+  local fleet n status
   start_anchor
   ANCHOR_TOKEN=$(anchorctl -q user add root --role root)
   run_tests TestFleet &
   fleet=$!
   while kill -0 "$fleet" 2>/dev/null; do
-    ! any_server_has_ended || restart_stopped_server 0
+    read -r n status <<<"$(cluster ended)"
+    ((status == 0)) || fail "node$n ended with exit code $status"
+    [[ -z $n ]] || cluster start "$n"
     sleep 0.1
   done
   wait "$fleet" || exit

@@ -53,6 +53,9 @@ start_member() {
   run_member "$@" 2>>"m$1.log" &
   server_pids[$1]=$!
 }
+kill_server() {
+  { kill -KILL "${server_pids[$1]}" && wait "${server_pids[$1]}"; } 2>/dev/null || true
+}
 refused_start() { (run_member "$@") 2>&1; }
 
 ctl() { etcdctl --endpoints "https://$network.$1:$etcd_port" "${@:2}" 2>&1; }

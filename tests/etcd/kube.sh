@@ -17,8 +17,8 @@ if (($$ != 1)); then
   exec unshare "${as_root[@]}" --net --mount --pid --fork --kill-child --mount-proc "$0" "$@"
 fi
 KUBE_BIN=$(realpath "${KUBE_BIN:?must name the directory with kubeadm, kubectl and kube-apiserver}")
-# shellcheck source=../cluster/harness/tls_cluster.sh
-source "$here/../cluster/harness/tls_cluster.sh"
+# shellcheck source=../cluster/harness/script_setup.sh
+source "$here/../cluster/harness/script_setup.sh"
 readonly image=$here/../../server/deploy/Dockerfile.etcd pki=/etc/kubernetes/pki
 readonly manifests=/etc/kubernetes/manifests
 declare -A pod_pids=()

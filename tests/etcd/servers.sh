@@ -1,16 +1,15 @@
 # shellcheck shell=bash
 # Starts anchor and etcd for the tests of the etcd API. Source this file with the directory of the
-# programs as $1, and optionally --long as $2. tls_cluster.sh provides the temporary directory, the
+# programs as $1, and optionally --long as $2. script_setup.sh provides the temporary directory, the
 # script's own part of the loopback network, and the assertions.
 #
 # anchor's server N is at $network.N, and etcd, a single server, at $network.7.
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-# shellcheck source=../cluster/harness/tls_cluster.sh
-source "$here/../cluster/harness/tls_cluster.sh"
+# shellcheck source=../cluster/harness/script_setup.sh
+source "$here/../cluster/harness/script_setup.sh"
 unset ANCHOR_TLS_CA "${!ETCD@}"
-readonly http_port=23001 peer_port=23002 etcd_port=23379
-export ANCHOR_ENDPOINTS=$network.1:$http_port,$network.2:$http_port,$network.3:$http_port
+readonly http_port=8001 peer_port=9001 etcd_port=23379
 export REFERENCE_ENDPOINT=$network.7:$http_port
 scheme=http
 etcd_pid=
@@ -21,35 +20,12 @@ long=false
 # start_anchor [OPTION...]: replaces the cluster by an empty one, and waits until it is ready. The
 # servers use TLS if $scheme is https.
 start_anchor() {
-  local n
-  server_options=("$@")
-  for n in "${!server_pids[@]}"; do kill_server "$n"; done
-  rm -rf data[123]
-  [[ $scheme == http ]] || anchorctl -q cert ca >/dev/null
-  for n in 1 2 3; do start_anchor_server "$n"; done
-  await_anchor
-}
-
-start_anchor_server() {
-  local n=$1 tls=()
-  if [[ $scheme == https ]]; then
-    anchorctl -q cert server "node$n" --host "$network.$n" --force >/dev/null
-    tls=(--tls-cert "node$n.crt" --tls-key "node$n.key" --tls-ca ca.crt --tls-client-auth request)
-  fi
-  anchor --id "node$n" --dir "data$n" --listen "$network.$n" --port "$peer_port" \
-    --http-port "$http_port" --etcd-port "$etcd_port" --bootstrap-expect 3 \
-    --peers "${ANCHOR_ENDPOINTS//:$http_port/:$peer_port}" --election-timeout 1s \
-    --disk-reserve 0 "${tls[@]}" "${server_options[@]}" 2>>"node$n.log" &
-  server_pids[n]=$!
-  export ANCHOR_PIDS=${server_pids[*]}
-}
-
-await_anchor() {
-  local n
-  for n in 1 2 3; do
-    await 200 curl -sS --max-time 60 --cacert ca.crt -o /dev/null -w '%{http_code}' \
-      "$scheme://$network.$n:$http_port/readyz"
-  done
+  local options=(--)
+  [[ $scheme == http ]] || options=(--tls -- --tls-client-auth request)
+  open_cluster "$scratch" --network "$network" "${options[@]}" --etcd-port "$etcd_port" \
+    --election-timeout 1s --disk-reserve 0 "$@"
+  cluster up
+  ANCHOR_PIDS=$(cluster pids) && export ANCHOR_PIDS
 }
 
 # start_both [OPTION...]: replaces anchor and etcd by empty ones, so that their revisions agree.

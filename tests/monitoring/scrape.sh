@@ -7,8 +7,8 @@
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=../cluster/harness/tls_cluster.sh
-source "$root/tests/cluster/harness/tls_cluster.sh"
+# shellcheck source=../cluster/harness/script_setup.sh
+source "$root/tests/cluster/harness/script_setup.sh"
 readonly deploy=$root/server/deploy/monitoring prometheus=$network.10:9091
 
 # Runs the blocks of a manual page that are marked as `sh`.
@@ -77,7 +77,7 @@ expect_data() {
 selectors() { grep -oP '\b(up\b|[\w:]*anchor_[\w:]+)(\{[^}]*\})?' | sort -u; }
 
 require prometheus jq
-start_cluster --quota-bytes 128KiB
+start_tls_cluster --quota-bytes 128KiB
 ANCHOR_TOKEN=$(anchorctl -q user add root --role root)
 export ANCHOR_TOKEN
 follow operate/monitoring.md
@@ -106,14 +106,14 @@ await 'AnchorWritesFailing: In production, [0-9.]+% of the writes fail.' alerts
 
 follow operate/runbooks.md
 
-kill_server 3
+cluster kill 3
 await ".*AnchorServerDown: Server $network.3:8001 of production does not answer.*" alerts
 await Degraded shown_by Cluster
 await Down,Follower,Leader shown_by Servers
-kill_server 2
+cluster kill 2
 await 'AnchorNoLeader: [^:]*' alerts
 await 'No leader' shown_by Cluster
 await 'Down,Down,Not ready' shown_by Servers
-kill_server 1
+cluster kill 1
 await 'AnchorClusterUnreachable: [^:]*' alerts
 await Unreachable shown_by Cluster

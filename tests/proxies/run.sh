@@ -7,8 +7,8 @@
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=../cluster/harness/tls_cluster.sh
-source "$root/tests/cluster/harness/tls_cluster.sh"
+# shellcheck source=../cluster/harness/script_setup.sh
+source "$root/tests/cluster/harness/script_setup.sh"
 readonly site=https://anchor.example.com
 declare -A address=([nginx]=$network.11 [haproxy]=$network.12 [caddy]=$network.13)
 
@@ -207,6 +207,12 @@ etcd_watches_begun() {
 
 readonly trace_id=0123456789abcdef0123456789abcde
 
+# delay_syncs SECONDS
+delay_syncs() {
+  local n
+  for n in 1 2 3; do cluster delay-syncs "$n" $(($1 * 1000)); done
+}
+
 # Sends one write to each server. Go's HTTP client would repeat such a write: it has no body, and an
 # Idempotency-Key.
 begins_slow_writes() {
@@ -309,15 +315,14 @@ refuses_unknown_certificate() {
 # start_outsider DIRECTORY: starts a server at node3's address that never finds a cluster, with the
 # certificates in this directory.
 start_outsider() {
-  anchor --id node3 --dir outsider --listen "$network.3" --port 9002 --http-port 8001 \
-    --peers "$network.3:9003" --tls-cert "$1/node3.crt" --tls-key "$1/node3.key" \
-    --tls-ca "$1/ca.crt" 2>outsider.log &
-  server_pids[3]=$!
+  cluster start-with 3 --id node3 --dir outsider --listen "$network.3" --port 9002 \
+    --http-port 8001 --peers "$network.3:9003" --tls-cert "$1/node3.crt" \
+    --tls-key "$1/node3.key" --tls-ca "$1/ca.crt"
   await 200 ask_server 3 /livez --cacert "$1/ca.crt" -o /dev/null -w '%{http_code}'
 }
 
 require nginx haproxy caddy jq etcdctl
-start_cluster --cors-origin "$site"
+start_tls_cluster --cors-origin "$site"
 anchorctl -q cert server proxy \
   --host "anchor.example.com,gateway$(printf ,%s "${address[@]}" "${address[nginx]}0")" >/dev/null
 for_each_proxy start_proxy
@@ -350,27 +355,27 @@ delay_syncs 3
 for_each_proxy begins_slow_writes
 for_each_proxy begins_slow_etcd_writes
 await 8 pending_writes 3
-kill_server 3
+cluster kill 3
 delay_syncs 0
 for_each_proxy does_not_repeat_writes
 for_each_proxy passes_traceparent
 
-start_server 3
+cluster start 3
 for_each_proxy uses_all_servers
-kill_server 3
+cluster kill 3
 for_each_proxy begins_large_writes
 for_each_proxy writes_without_stopped_server
 for_each_proxy serves_etcd_without_stopped_server
 
 start_outsider .
 for_each_proxy avoids_unready_server
-kill_server 3
+cluster kill 3
 
-kill_server 2
+cluster kill 2
 await '.*no leader: .*' ask_server 1 /readyz
 for_each_proxy serves_reads_without_quorum
 
-kill_server 1
+cluster kill 1
 mkdir other
 anchorctl -q cert ca --dir other >/dev/null
 anchorctl -q cert server node3 --dir other --host "$network.3,anchor.internal" >/dev/null

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Makes the pictures of docs/operate/console.md. Needs chromium, nodejs, npm, pngquant,
-# fonts-inter and fonts-dejavu-core, and in the build directory anchor, anchorctl and
-# libslow_disk.so.
+# fonts-inter and fonts-dejavu-core, and in the build directory anchorctl and launcher.
 #
 #   docs/operate/console/pictures.sh build
 set -euo pipefail

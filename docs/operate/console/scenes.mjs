@@ -1,31 +1,20 @@
 // Runs a cluster under load, causes the states that docs/operate/console.md shows, and photographs
 // the console in each. pictures.sh runs this script.
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { browser, shows } from '../../../tests/console/browser.js';
-import {
-  eventually, launch, planCluster, program, scratch, untilReady,
-} from '../../../tests/console/servers.js';
+import { eventually, openCluster, program } from '../../../tests/console/servers.js';
 
 const CONSOLE = { width: 1280, height: 900 };
-const SLOW_DISK_FILE = join(scratch, 'slow-disk');
 
-const servers = await planCluster(3);
-const [n1, n2, n3] = servers;
+const { servers: [n1, n2, n3], tell, close } = await openCluster(3, '--slow-disk');
 const page = await browser.newPage({ viewport: CONSOLE, reducedMotion: 'reduce' });
 
 /** @param {string} name */
 const here = (name) => fileURLToPath(new URL(name, import.meta.url));
-
-/** Writes the SlowDiskState of n3 (tests/cluster/harness/slow_disk_state.h). @param {bigint} ms */
-function delaySyncs(ms, flag = 'r+') {
-  writeFileSync(SLOW_DISK_FILE, new BigUint64Array([ms * 1000n, 0n]), { flag });
-}
-
-const startN3 = () => n3.start({ LD_PRELOAD: program('libslow_disk.so'), SLOW_DISK_FILE });
 
 /** Takes a picture when the page matches `says`. @param {string} name @param {RegExp} says */
 function photograph(name, says) {
@@ -63,7 +52,7 @@ async function playScenes() {
   await page.getByLabel('Warnings first').check();
   await photographKeys();
 
-  delaySyncs(180n);
+  await tell('delay-syncs', 3, 180);
   await sleep(15_000);
   await photograph('slow-disk', /disk of n3 is slow/);
 
@@ -73,28 +62,26 @@ async function playScenes() {
 
   await eventually(() => n1.request('POST', 'snapshot')); // compacts the entries that n3 lacks
   await sleep(3000);
-  delaySyncs(60n); // otherwise n3 catches up between two refreshes
-  await startN3();
+  await tell('delay-syncs', 3, 60); // otherwise n3 catches up between two refreshes
+  await n3.start();
   await photograph('catching-up', /snapshot [1-9]\d%/);
-  delaySyncs(0n);
-  await untilReady(servers);
+  await tell('delay-syncs', 3, 0);
+  await tell('ready');
 
   await Promise.all([n2.kill(), n3.kill()]);
   await sleep(10_000);
   await photograph('no-quorum', /NO QUORUM/);
 }
 
-delaySyncs(0n, 'w');
-await Promise.all([n1.start(), n2.start(), startN3()]);
-await untilReady(servers);
+await tell('up');
 await eventually(() => n1.ctl('cluster', 'transfer', 'n1'));
-const load = launch('anchorctl', ['--endpoints', n1.address, '--quiet', 'bench', 'mixed',
+const load = spawn(program('anchorctl'), ['--endpoints', n1.address, '--quiet', 'bench', 'mixed',
   '--clients', '16', '--rate', '600', '--ratio', '0.3', '--keys', '20000', '--value-bytes', '4000',
-  '--duration', '10m']);
+  '--duration', '10m'], { stdio: 'ignore' });
 try {
   await playScenes();
 } finally {
   load.kill('SIGKILL');
-  await Promise.all(servers.map((server) => server.kill()));
+  close();
   await browser.close();
 }

@@ -40,12 +40,11 @@ struct ClientAccess {
 class HttpClient {
  public:
   explicit HttpClient(std::uint16_t port) : HttpClient(Endpoint{.port = port}) {}
-  HttpClient(std::uint16_t port, ClientAccess access) : HttpClient(port) {
-    access_ = std::move(access);
-  }
+  HttpClient(std::uint16_t port, ClientAccess access)
+      : HttpClient(Endpoint{.port = port}, kPatience, std::move(access)) {}
   // `patience` is the longest time to wait for the server.
-  explicit HttpClient(Endpoint endpoint, Duration patience = kPatience)
-      : endpoint_(std::move(endpoint)), patience_(patience) {}
+  explicit HttpClient(Endpoint endpoint, Duration patience = kPatience, ClientAccess access = {})
+      : endpoint_(std::move(endpoint)), patience_(patience), access_(std::move(access)) {}
 
   void set_patience(Duration patience) { patience_ = patience; }
 

@@ -53,6 +53,7 @@ class Process {
   Process& operator=(const Process&) = delete;
 
   pid_t pid() const { return pid_; }
+  int descriptor() const { return descriptor_; }
   // Requires: wait() has not returned a result yet.
   void signal(int number) const;
   // Sends SIGSTOP. Returns when the process is stopped or has ended.

@@ -1,23 +1,33 @@
 #include "tests/cluster/harness/test_cluster.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <set>
 
 #include "core/base/assert.h"
 
 namespace anchor::cluster {
 
-Cluster::Cluster(std::size_t size) {
-  for (std::size_t i = 1; i <= size; ++i) {
-    const std::string id = "n" + std::to_string(i);
-    nodes_.push_back(std::make_unique<Node>(id, temporary_.path_of(id)));
-  }
+Cluster::Cluster(std::size_t size) : temporary_(std::in_place), directory_(temporary_->path()) {
+  for (std::size_t i = 1; i <= size; ++i) add("n" + std::to_string(i));
+}
+
+Cluster::Cluster(std::string directory) : directory_(std::move(directory)) {
+  std::filesystem::create_directories(directory_);
+}
+
+Node& Cluster::add(const std::string& id, NodeSetup setup) {
+  return *nodes_.emplace_back(std::make_unique<Node>(id, path_of(id), std::move(setup)));
+}
+
+std::string Cluster::peers() const {
+  std::string list;
+  for (const auto& node : nodes_) list += (list.empty() ? "" : ",") + node->peer_address();
+  return list;
 }
 
 std::vector<std::string> Cluster::founding_options() const {
-  std::string peers;
-  for (const auto& node : nodes_) peers += (peers.empty() ? "" : ",") + node->peer_address();
-  return {"--bootstrap-expect", std::to_string(size()), "--peers", peers};
+  return {"--bootstrap-expect", std::to_string(size()), "--peers", peers()};
 }
 
 bool Cluster::start(const std::vector<std::string>& more) {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,16 +16,23 @@ namespace anchor::cluster {
 // Options for a new cluster that stays at feature level 1 until a test raises the level.
 inline const std::vector<std::string> kAtFirstLevel{"--feature-level", "1"};
 
-// Servers "n1", "n2", ... with data directories in one temporary directory. None runs at first.
+// Servers with their data directories and logs in one directory. None runs at first.
 class Cluster {
  public:
+  // Has the servers "n1", "n2", ... in a temporary directory.
   explicit Cluster(std::size_t size = 3);
+  // Has no servers yet. Creates the directory, which remains afterwards.
+  explicit Cluster(std::string directory);
+
+  Node& add(const std::string& id, NodeSetup setup = {});
 
   std::size_t size() const { return nodes_.size(); }
   Node& operator[](std::size_t i) const { return *nodes_[i]; }
   const std::vector<std::unique_ptr<Node>>& nodes() const { return nodes_; }
-  std::string path_of(const std::string& name) const { return temporary_.path_of(name); }
+  std::string path_of(const std::string& name) const { return directory_ + "/" + name; }
 
+  // Returns the peer addresses of all servers, as a value for --peers.
+  std::string peers() const;
   // Returns the options with which the servers bootstrap one cluster.
   std::vector<std::string> founding_options() const;
   // Starts all servers, which bootstrap a cluster or continue with theirs. Returns false if they do
@@ -46,7 +54,8 @@ class Cluster {
   // Returns null if the servers do not agree at the moment.
   Node* agreed_leader() const;
 
-  io::TemporaryDirectory temporary_;
+  std::optional<io::TemporaryDirectory> temporary_;
+  std::string directory_;
   std::vector<std::unique_ptr<Node>> nodes_;
 };
 

@@ -11,11 +11,17 @@
 
 namespace anchor::cluster {
 
-Node::Node(std::string id, std::string directory)
-    : id_(std::move(id)),
+Node::Node(std::string id, std::string directory, NodeSetup setup)
+    : setup_(std::move(setup)),
+      id_(std::move(id)),
       directory_(std::move(directory)),
       output_path_(directory_ + ".log"),
       disk_(directory_ + ".disk") {}
+
+Endpoint Node::endpoint(const io::ReservedPort& reserved, std::uint16_t fixed) const {
+  if (setup_.host.empty()) return {.port = reserved.number()};
+  return {.port = fixed, .address = setup_.host};
+}
 
 void Node::wipe() const {
   ANCHOR_ASSERT(!runs());
@@ -25,15 +31,16 @@ void Node::wipe() const {
 std::vector<std::string> Node::arguments() const {
   return {"--id",        id_,
           "--dir",       directory_,
-          "--port",      std::to_string(peer_port_.number()),
-          "--http-port", std::to_string(http_port_.number())};
+          "--port",      std::to_string(peer().port),
+          "--http-port", std::to_string(http().port)};
 }
 
 void Node::start(const std::vector<std::string>& more) {
   std::vector<std::string> all = arguments();
   all.insert(all.end(), more.begin(), more.end());
+  if (!setup_.host.empty()) all.insert(all.end(), {"--listen", setup_.host});
   // Tests use many small data directories; the default reserve would fill the disk.
-  if (std::ranges::find(all, "--disk-reserve") == all.end()) {
+  if (setup_.test_options && std::ranges::find(all, "--disk-reserve") == all.end()) {
     all.insert(all.end(), {"--disk-reserve", "1MiB"});
   }
   start_with(all);
@@ -42,14 +49,15 @@ void Node::start(const std::vector<std::string>& more) {
 void Node::start_with(const std::vector<std::string>& arguments) {
   ANCHOR_ASSERT(!runs());
   // On any machine, clusters have servers with and without I/O threads.
-  auto environment = environment_.empty() ? disk_.environment() : environment_;
-  if (std::getenv("ANCHOR_IO_THREADS") == nullptr) {
+  auto environment = environment_.empty() && setup_.slow_disk ? disk_.environment() : environment_;
+  if (setup_.test_options && std::getenv("ANCHOR_IO_THREADS") == nullptr) {
     environment.emplace_back(id_ == "n2" ? "ANCHOR_IO_THREADS=2" : "ANCHOR_IO_THREADS=0");
   }
-  process_ = std::make_unique<Process>(
-      arguments, output_path_,
-      Surroundings{
-          .program = program_, .descriptor_limit = descriptor_limit_, .environment = environment});
+  process_ = std::make_unique<Process>(arguments, output_path_,
+                                       Surroundings{.program = program_,
+                                                    .descriptor_limit = descriptor_limit_,
+                                                    .network_namespace = setup_.network_namespace,
+                                                    .environment = environment});
 }
 
 void Node::pause() {
@@ -72,9 +80,9 @@ std::optional<Ended> Node::terminate() {
   return wait();
 }
 
-std::optional<Ended> Node::wait() {
-  const auto ended = process_->wait();
-  if (ended) process_.reset();
+std::optional<Ended> Node::wait(Duration patience) {
+  const auto ended = process_->wait(patience);
+  if (ended) kill();
   return ended;
 }
 
@@ -94,6 +102,10 @@ Result<HttpAnswer> Node::get(std::string_view target) const {
 
 Result<HttpAnswer> Node::put(std::string_view target, std::string body) const {
   return client().put(target, std::move(body));
+}
+
+Result<HttpAnswer> Node::post(std::string_view path, const nlohmann::json& body) const {
+  return post_json(client(), path, body);
 }
 
 std::optional<nlohmann::json> Node::status() const {

@@ -15,15 +15,28 @@
 
 namespace anchor::cluster {
 
+// Where and how a server runs.
+struct NodeSetup {
+  // An address of its own, with the ports 9001 and 8001. Empty: free ports of 127.0.0.1.
+  std::string host{};
+  int network_namespace = -1;     // for setns(2); -1: inherited
+  Duration patience = kPatience;  // for the answer to a request
+  bool test_options = true;       // a small disk reserve, and I/O threads only on "n2"
+  bool slow_disk = true;          // false: Node::disk() has no effect
+};
+
 // A server under test: its ID, ports and data directory, and its process while it runs.
 class Node {
  public:
   // `directory` need not exist yet. No other node may use it.
-  Node(std::string id, std::string directory);
+  Node(std::string id, std::string directory, NodeSetup setup = {});
 
   const std::string& id() const { return id_; }
-  std::string peer_address() const { return "127.0.0.1:" + std::to_string(peer_port_.number()); }
-  std::string http_address() const { return "127.0.0.1:" + std::to_string(http_port_.number()); }
+  Endpoint peer() const { return endpoint(peer_port_, 9001); }
+  Endpoint http() const { return endpoint(http_port_, 8001); }
+  std::string peer_address() const { return peer().address + ":" + std::to_string(peer().port); }
+  std::string http_address() const { return http().address + ":" + std::to_string(http().port); }
+  // A server with a host of its own does not use these two.
   const io::ReservedPort& peer_port() const { return peer_port_; }
   const io::ReservedPort& http_port() const { return http_port_; }
 
@@ -53,6 +66,7 @@ class Node {
   SlowDisk& disk() { return disk_; }
   // Returns whether the server runs and is not paused.
   bool serves() const { return runs() && !paused_; }
+  bool paused() const { return paused_; }
   // Suspends the process, as on a machine that hangs.
   void pause();
   void resume();
@@ -61,7 +75,7 @@ class Node {
   // Sends SIGTERM and waits for the end. Returns nullopt if the server does not end.
   std::optional<Ended> terminate();
   // Waits for the server to end. Returns nullopt if it does not.
-  std::optional<Ended> wait();
+  std::optional<Ended> wait(Duration patience = kPatience);
   // Returns everything that the server has printed and logged since its first start.
   std::string output() const;
   // Waits until output() contains `text` at or after the position `from`.
@@ -71,21 +85,25 @@ class Node {
 
   // Applies to all clients and requests below.
   ClientAccess& access() { return access_; }
-  HttpClient client() const { return HttpClient(http_port_.number(), access_); }
+  HttpClient client() const { return client_as(access_.authorization); }
   // Returns a client with another Authorization header, or with none if `authorization` is empty.
   HttpClient client_as(std::string authorization) const {
-    return HttpClient(http_port_.number(), {access_.tls, std::move(authorization)});
+    return HttpClient(http(), setup_.patience, {access_.tls, std::move(authorization)});
   }
   // Each request opens a new connection. Requires: serves().
   Result<HttpAnswer> request(io::HttpMethod method, std::string_view target,
                              const HttpExtra& extra = {}) const;
   Result<HttpAnswer> get(std::string_view target) const;
   Result<HttpAnswer> put(std::string_view target, std::string body) const;
+  Result<HttpAnswer> post(std::string_view path, const nlohmann::json& body) const;
   // Returns nullopt if the server does not answer.
   std::optional<nlohmann::json> status() const;
   bool is_ready() const;
 
  private:
+  Endpoint endpoint(const io::ReservedPort& reserved, std::uint16_t fixed) const;
+
+  NodeSetup setup_;
   std::string id_;
   std::string directory_;
   std::string output_path_;
