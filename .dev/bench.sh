@@ -12,15 +12,11 @@ bench_usage() {
                            measure a continuous backup of such objects; default: 2000 MB, into a
                            directory. --s3: into MinIO, as for s3
   bench cpu [OPTIONS]      measure CPU time and system calls per operation, for each thread
-  bench sim [SEEDS]        measure the speed of the simulator
   bench overload           measure a cluster under up to ten times the load that it can handle
   bench listing            measure how listing a million keys delays writes
   bench stalls [OPTIONS]   measure how long commands on a million keys stall the loop
   bench metrics            measure the cost of scraping /metrics every second
-  bench moving             measure import, export and restore of a million keys
-  bench security           measure the cost of TLS and tokens
-  bench WHAT [OPTIONS]     measure a cluster; WHAT is failover, transfer, snapshot, growth, join,
-                           replace, watchers or leases
+  bench failover [OPTIONS] measure the time without writes after the leader is killed
   bench build              only build the programs build/bench_*
 END
 }
@@ -36,10 +32,10 @@ cmd_bench() {
       configure release
       # Finds that library if it is new.
       cmake --preset release >/dev/null
-      build release bench_{cluster,history,snapshot,tree,watch_load}
+      build release bench_{cluster,history,watch_load}
       return
       ;;
-    failover | transfer | snapshot | growth | join | replace | watchers | leases)
+    failover)
       build release bench_cluster
       exec build/bench_cluster "$@"
       ;;
@@ -59,7 +55,7 @@ cmd_bench() {
       build release anchor anchorctl
       exec "tests/bench/$1.sh" "${@:2}"
       ;;
-    sim | overload | listing | stalls | metrics | moving | security)
+    overload | listing | stalls | metrics)
       install_missing time
       local script=tests/bench/$1.sh
       shift

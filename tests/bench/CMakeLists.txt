@@ -1,13 +1,9 @@
 # These are not part of a normal build. `./dev bench build` builds them.
 find_package(benchmark QUIET)
 if(benchmark_FOUND)
-  foreach(name history snapshot tree)
-    add_executable(bench_${name} EXCLUDE_FROM_ALL ${name}_bench.cc)
-    target_link_libraries(bench_${name}
-      PRIVATE anchor_core benchmark::benchmark_main anchor_warnings)
-  endforeach()
-  # Asks jemalloc how much memory is in use.
-  target_link_libraries(bench_history PRIVATE anchor_allocator)
+  add_executable(bench_history EXCLUDE_FROM_ALL history_bench.cc)
+  target_link_libraries(bench_history
+    PRIVATE anchor_core benchmark::benchmark_main anchor_warnings anchor_allocator)
 endif()
 
 find_package(CLI11 REQUIRED)
