@@ -17,53 +17,38 @@ bench_usage() {
   bench stalls [OPTIONS]   measure how long commands on a million keys stall the loop
   bench metrics            measure the cost of scraping /metrics every second
   bench failover [OPTIONS] measure the time without writes after the leader is killed
+  bench history            measure the memory and time that a long history costs
   bench build              only build the programs build/bench_*
+
+--help after a measurement explains it. Options for anchor's servers follow "--". BENCH_PROGRAMS
+names another directory with anchor and anchorctl, and BENCH_LEVEL a feature level.
 END
 }
 
 cmd_bench() {
-  case ${1:-} in
-    help)
-      bench_usage
-      return
-      ;;
-    build)
+  local targets=(anchor anchorctl launcher)
+  [[ ${1:--} != -* ]] || set -- compare "$@"
+  case $1 in
+    help) bench_usage && return ;;
+    build | history)
       install_missing libbenchmark-dev
       configure release
       # Finds that library if it is new.
       cmake --preset release >/dev/null
-      build release bench_{cluster,history,watch_load}
+      build release bench_{failover,history,watch_load}
+      [[ $1 == build ]] || build/bench_history "${@:2}"
       return
       ;;
-    failover)
-      build release bench_cluster
-      exec build/bench_cluster "$@"
-      ;;
-    cpu)
-      install_missing linux-perf time
-      build release anchor anchorctl
-      exec tests/bench/cpu.sh "${@:2}"
-      ;;
-    etcd)
-      install_missing "${bench_packages[@]}"
-      build release anchor anchorctl
-      exec tests/bench/etcd_api.sh "${@:2}"
-      ;;
-    objects | backup)
+    compare | etcd | objects | backup)
+      [[ $1 != compare ]] || targets+=(bench_watch_load)
       [[ ${2:-} != --s3 ]] || find_minio
       install_missing "${bench_packages[@]}" time
-      build release anchor anchorctl
-      exec "tests/bench/$1.sh" "${@:2}"
       ;;
-    overload | listing | stalls | metrics)
-      install_missing time
-      local script=tests/bench/$1.sh
-      shift
-      build release all
-      exec "$script" "$@"
-      ;;
+    cpu) install_missing linux-perf time ;;
+    failover) targets=(anchor bench_failover) ;;
+    overload | listing | stalls | metrics) ;;
+    *) fail "bench: unknown measurement '$1'; see ./dev bench help" ;;
   esac
-  install_missing "${bench_packages[@]}"
-  build release all bench_watch_load
-  exec tests/bench/run.sh "$@"
+  build release "${targets[@]}"
+  exec tests/bench/driver.sh "$@"
 }

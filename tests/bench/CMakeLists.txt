@@ -10,12 +10,5 @@ find_package(CLI11 REQUIRED)
 add_executable(bench_watch_load EXCLUDE_FROM_ALL watch_load.cc)
 target_link_libraries(bench_watch_load PRIVATE CLI11::CLI11 anchor_warnings)
 
-# Measures a cluster of real processes. Uses the harness of tests/cluster.
-file(GLOB sources CONFIGURE_DEPENDS cluster/*.cc)
-set(harness ${PROJECT_SOURCE_DIR}/tests/cluster/harness)
-add_executable(bench_cluster EXCLUDE_FROM_ALL ${sources}
-  ${harness}/connection.cc ${harness}/http_client.cc ${harness}/process.cc)
-target_link_libraries(bench_cluster
-  PRIVATE anchor_io anchor_test_paths nlohmann_json::nlohmann_json CLI11::CLI11 anchor_warnings)
-anchor_compile_together(bench_cluster)
-add_dependencies(bench_cluster anchor)
+add_executable(bench_failover EXCLUDE_FROM_ALL failover.cc)
+target_link_libraries(bench_failover PRIVATE anchor_cluster anchor_warnings)

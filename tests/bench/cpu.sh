@@ -1,29 +1,16 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash disable=SC2154  # driver.sh sets the options
+# ./dev bench cpu [--mode put] [--loads "1/1 64/16 256/16 256/256"] [--seconds 8]
+#
 # Measures the CPU time and the system calls of one operation, for each thread of three servers and
 # for the client. On a busy machine these figures vary less than throughput does.
 #
-#   tests/bench/cpu.sh [--mode put] [--loads "1/1 64/16 256/16 256/256"] [--seconds 8]
-#                      [-- SERVER_OPTION...]             after ./dev build; ./dev bench calls it
-#
 # A load is CLIENTS/CONNECTIONS. Threads with the same name share a row. System calls are counted
 # by perf, which needs root for that; without it the column is empty.
-set -euo pipefail
 
-here=$(cd "$(dirname "$0")" && pwd)
-source "$here/anchor_cluster.sh"
-mode=put
-loads="1/1 64/16 256/16 256/256"
-seconds=8
-while (($# > 0)); do
-  case $1 in
-    --mode) mode=${2:?--mode takes a mode of anchorctl bench} ;;
-    --loads) loads=${2:?--loads takes a list of CLIENTS/CONNECTIONS} ;;
-    --seconds) seconds=${2:?--seconds takes a number} ;;
-    --) server_options=("${@:2}") && break ;;
-    *) fail "usage: cpu.sh [--mode MODE] [--loads LIST] [--seconds N] [-- SERVER_OPTION...]" ;;
-  esac
-  shift 2
-done
+option mode put '[a-z]+'
+option loads '1/1 64/16 256/16 256/256' "($positive/$positive *)+"
+option seconds 8
+parse_options "$@"
 
 count_calls=(perf stat --field-separator ' ' --event raw_syscalls:sys_enter)
 
@@ -32,7 +19,7 @@ thread_times() {
   local number task process name nanoseconds
   for number in 1 2 3; do
     process=follower-n$number
-    [[ $leader != *$number ]] || process=leader
+    [[ $leader != "${addresses[number]}" ]] || process=leader
     for task in "/proc/${pids[$number]}/task/"*; do
       read -r name <"$task/comm" && read -r nanoseconds _ <"$task/schedstat" || continue
       [[ $name != anchor && $name != jemalloc* ]] || name=workers
@@ -91,10 +78,9 @@ print_table() {
     }' "$data/cpu.txt"
 }
 
-require_anchor
 start_anchor
 for load in $loads; do
-  leader=$(anchor_leader)
+  leader=$(find_leader)
   measure "${load%/*}" "${load#*/}" >"$data/cpu.txt"
   print_table "$mode, ${load%/*} clients over ${load#*/} connections"
 done

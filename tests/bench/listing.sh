@@ -1,4 +1,6 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash disable=SC2154  # driver.sh sets the options
+# ./dev bench listing [--keys 1000000] [--rate 200] [--seconds 15]
+#
 # Measures three servers with a million keys of 32 bytes and values of 256 bytes:
 #
 # 1. the memory of each server, and how long a server takes to start after kill -9;
@@ -6,32 +8,17 @@
 #    leader repeatedly, page by page at one revision, then alone again;
 # 3. the latency of the same puts while one request deletes all keys.
 #
-#   tests/bench/listing.sh [--keys 1000000] [--rate 200] [--seconds 15]
-#                                                        after ./dev build; ./dev bench calls it
-#
 # Also prints how many pages were read and how fast. curl reads one page at a time, so the client
 # needs little memory.
-set -euo pipefail
 
-here=$(cd "$(dirname "$0")" && pwd)
-source "$here/anchor_cluster.sh"
-keys=1000000
-rate=200
-seconds=15
-while (($# > 0)); do
-  case $1 in
-    --keys) keys=${2:-} ;;
-    --rate) rate=${2:-} ;;
-    --seconds) seconds=${2:-} ;;
-    *) echo "usage: listing.sh [--keys N] [--rate N] [--seconds N]" >&2 && exit 2 ;;
-  esac
-  [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || { echo "bench: $1 takes a number" >&2 && exit 2; }
-  shift 2
-done
+option keys 1000000
+option rate 200
+option seconds 15
+parse_options "$@"
 
 # Writes transactions of 125 puts each as configuration files for curl, 40 transactions in a file.
 write_loads() {
-  awk -v keys="$keys" -v url="http://$1/txn" -v files="$data/load" '
+  awk -v keys="$keys" -v url="http://$1/txn" -v files="$scratch/load" '
     BEGIN {
       for (i = 0; i < 252; ++i) value = value "v"
       for (first = 0; first < keys; first += 125) {
@@ -54,17 +41,13 @@ write_loads() {
 
 load_keys() {
   local file
-  rm -rf "$data/load" && mkdir -p "$data/load"
+  mkdir "$scratch/load"
   write_loads "$1"
-  for file in "$data/load"/*; do
+  for file in "$scratch/load"/*; do
     curl --silent --show-error --config "$file" || fail "a transaction failed"
   done
-  rm -rf "$data/load"
+  rm -rf "$scratch/load"
 }
-
-# Print the present and the maximum resident memory of a running process, in kilobytes.
-resident() { awk '/^VmRSS:/ { print $2 }' "/proc/$1/status"; }
-most_resident() { awk '/^VmHWM:/ { print $2 }' "/proc/$1/status"; }
 
 print_memory() {
   local i
@@ -111,7 +94,7 @@ list_again_and_again() {
 
 puts() {
   echo "puts, $1:"
-  "$anchorctl" --endpoints "$anchor_endpoints" bench put --rate "$rate" --clients 64 \
+  "$anchorctl" --endpoints "$endpoints" bench put --rate "$rate" --clients 64 \
     --connections 4 --duration "${seconds}s" --warmup 1s | sed 's/^/  /'
 }
 
@@ -119,13 +102,12 @@ puts() {
 restart_follower() {
   local number began
   for number in 1 2 3; do
-    [[ $leader == *$number ]] || break
+    [[ $leader == "${addresses[number]}" ]] || break
   done
-  kill -KILL "${pids[$number]}"
-  wait "${pids[$number]}" 2>/dev/null || true
+  kill_server "$number"
   began=$(date +%s%N)
-  start_node "$number"
-  until curl --silent --fail --output /dev/null "http://127.0.0.1:1920$number/readyz"; do
+  start_server "$number"
+  until curl --silent --fail --output /dev/null "http://${addresses[number]}/readyz"; do
     sleep 0.02
   done
   echo "n$number was killed and started again:" \
@@ -140,10 +122,9 @@ delete_all() {
     --write-out '%{time_total}' >"$data/deleted" || fail "the keys could not be deleted"
 }
 
-require_anchor
 start_anchor
-leader=$(anchor_leader)
-leader_pid=${pids[${leader: -1}]}
+leader=$(find_leader)
+leader_pid=${pids[$(cluster leader)]}
 echo "writing $keys keys to $leader"
 load_keys "$leader"
 
@@ -155,7 +136,6 @@ for _ in 1 2 3; do restart_follower; done
 puts "alone, before the lists"
 before=$(resident "$leader_pid")
 most_before=$(most_resident "$leader_pid")
-rm -f "$data/pages.end"
 list_again_and_again >"$data/pages.log" &
 lister=$!
 puts "while all keys are listed"

@@ -1,8 +1,8 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash disable=SC2154  # driver.sh sets the options
+# ./dev bench overload [--seconds 8]
+#
 # Measures three servers on the loopback interface under a tenth up to ten times of the load that
 # they can handle: throughput, latency and refusals. Clients put values of 256 bytes on all servers.
-#
-#   tests/bench/overload.sh [--seconds 8]          after ./dev build; ./dev bench overload calls it
 #
 # First, 4,096 clients in a closed loop measure the peak. Then requests are sent at multiples of
 # that rate, whether or not earlier ones have been answered. At most 100,000 are in flight, over 256
@@ -14,24 +14,13 @@
 #
 # Fails if the leader is deposed, if throughput falls below half of the peak at twice the load or
 # more, if a server uses more than 1 GiB of memory, or if a server is not ready at the end.
-set -euo pipefail
 
-here=$(cd "$(dirname "$0")" && pwd)
-source "$here/anchor_cluster.sh"
-load_seconds=8
-
-while (($# > 0)); do
-  case $1 in
-    --seconds) load_seconds=${2:-} ;;
-    *) echo "usage: overload.sh [--seconds N]" >&2 && exit 2 ;;
-  esac
-  [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || { echo "bench: $1 takes a number" >&2 && exit 2; }
-  shift 2
-done
+option seconds 8
+parse_options "$@"
 
 load() {
-  nice -n 10 "$anchorctl" bench put -q -o json --endpoints "$anchor_endpoints" --warmup 2s \
-    --duration "${load_seconds}s" "$@" 2>>"$data/overload.log" || true
+  nice -n 10 "$anchorctl" bench put -q -o json --endpoints "$endpoints" --warmup 2s \
+    --duration "${seconds}s" "$@" 2>>"$data/overload.log" || true
 }
 
 # Prints how many of the requests over new connections were refused ("3/20"), and the median and the
@@ -41,7 +30,7 @@ newcomers() {
   sleep 2
   for ((number = 1; number <= 20; ++number)); do
     curl --silent --max-time 10 --output /dev/null --write-out '%{http_code} %{time_total}\n' \
-      --request PUT --data x "http://${anchor_endpoints%%,*}/kv/newcomer" || true
+      --request PUT --data x "http://${addresses[1]}/kv/newcomer" || true
     sleep 0.2
   done | sort -n -k 2 | awk '
     { refused += $1 != 200; times[NR] = 1000 * $2 }
@@ -50,7 +39,7 @@ newcomers() {
 
 leader_and_term() {
   local url json
-  for url in ${anchor_endpoints//,/ }; do
+  for url in "${addresses[@]}"; do
     json=$(curl --silent --max-time 2 "http://$url/status")
     [[ $json =~ ^\{\"node_id\":\"[^\"]*\",\"role\":\"Leader\" ]] || continue
     echo "$url, term $(field term <<<"${json%%\"peers\"*}")"
@@ -60,13 +49,9 @@ leader_and_term() {
 # Prints the maximum memory that any server has used so far, in MiB.
 most_memory() {
   local pid
-  for pid in "${pids[@]}"; do awk '/^VmHWM/ { print int($2 / 1024) }' "/proc/$pid/status"; done |
-    sort -n | tail -1
+  for pid in "${pids[@]}"; do echo $(($(most_resident "$pid") / 1024)); done | sort -n | tail -1
 }
 
-require_anchor
-mkdir -p "$data"
-: >"$data/overload.log"
 start_anchor
 before=$(leader_and_term)
 [[ -n $before ]] || fail "the cluster has no leader"
@@ -88,7 +73,7 @@ for factor in 0.1 0.25 0.5 1 2 5 10; do
   served=$(field ops_per_second <<<"$json")
   # shellcheck disable=SC2059
   printf "$row" "${factor}x" "$rate" "${served%.*}" \
-    "$(($(field refused <<<"$json") / load_seconds))" "$(field unknown <<<"$json")" \
+    "$(($(field refused <<<"$json") / seconds))" "$(field unknown <<<"$json")" \
     "$(field p50_us <<<"$json") us" "$(field p99_us <<<"$json") us" \
     "$(field p999_us <<<"$json") us" "$memory MiB" "$refused" "$median ms" "$longest ms"
   if awk -v s="$served" -v p="$peak" -v f="$factor" 'BEGIN { exit !(f >= 2 && s < p / 2) }'; then
@@ -97,12 +82,11 @@ for factor in 0.1 0.25 0.5 1 2 5 10; do
   fi
   ((memory < 1024)) || { echo "WRONG: a server uses $memory MiB of memory" && failed=1; }
 done
-for url in ${anchor_endpoints//,/ }; do
+for url in "${addresses[@]}"; do
   wait_for "$url" curl --silent --fail --max-time 1 "http://$url/readyz"
 done
 after=$(leader_and_term)
 echo
 echo "leader before: $before; after: $after"
 [[ $before == "$after" ]] || { echo "WRONG: the leader was deposed" && failed=1; }
-stop_nodes
 exit "$failed"

@@ -1,59 +1,27 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash disable=SC2154  # driver.sh sets the options
+# ./dev bench stalls [--keys 1000000] [--io-threads 0] [CASE]...
+#
 # Measures how long commands on a million keys stall the loops of three servers.
 #
-#   tests/bench/stalls.sh [--keys 1000000] [--io-threads 0] [--port 19300] [CASE]...
-#                                                        after ./dev build; ./dev bench calls it
-#
 # The cases are scans, delete, session, revoke, expiry, watched, reader and backup; the default is
-# all of them. The servers use the ports from PORT + 1 to PORT + 13.
+# all of them.
 #
 # Each server is asked for /livez 200 times a second. Its main loop answers, so the slowest answer
 # is an upper bound for the loop's delay, give or take 5 ms. Meanwhile a client writes 20 times a
 # second. Each line has the time of the request, the slowest /livez, the slowest write, and the
 # number of elections.
-set -euo pipefail
 
-here=$(cd "$(dirname "$0")" && pwd)
-source "$here/anchor_cluster.sh"
-keys=1000000
-io_threads=0
-port=19300
-cases=()
-while (($# > 0)); do
-  case $1 in
-    --keys) keys=${2:-} ;;
-    --io-threads) io_threads=${2:-} ;;
-    --port) port=${2:-} ;;
-    scans | delete | session | revoke | expiry | watched | reader | backup)
-      cases+=("$1") && shift && continue
-      ;;
-    *) echo "usage: stalls.sh [--keys N] [--io-threads N] [--port N] [CASE]..." >&2 && exit 2 ;;
-  esac
-  [[ ${2:-} =~ ^[0-9]+$ ]] || { echo "bench: $1 takes a number" >&2 && exit 2; }
-  shift 2
-done
-((${#cases[@]} > 0)) || cases=(scans delete session revoke expiry watched reader backup)
-data=$data/stalls
-servers=(127.0.0.1:$((port + 11)) 127.0.0.1:$((port + 12)) 127.0.0.1:$((port + 13)))
-anchor_endpoints=${servers[0]},${servers[1]},${servers[2]}
+cases='scans delete session revoke expiry watched reader backup'
+option keys 1000000
+option io_threads 0 '[0-9]+'
+allow_operands "${cases// /|}"
+parse_options "$@"
+server_options+=(--io-threads "$io_threads")
+
 # The range of the keys, "key/" to "key0", as etcd's gateway takes it.
 range='"key":"a2V5Lw==","range_end":"a2V5MA=="'
 
 # --- The cluster ---
-
-start_cluster() {
-  local i
-  rm -rf "$data" && mkdir -p "$data"
-  for i in 1 2 3; do
-    "$anchor" --id "n$i" --listen 127.0.0.1 --port $((port + i)) --http-port $((port + 10 + i)) \
-      --dir "$data/n$i" --bootstrap-expect 3 --io-threads "$io_threads" \
-      --peers "127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2)),127.0.0.1:$((port + 3))" \
-      >"$data/n$i.log" 2>&1 &
-    pids+=($!)
-  done
-  wait_for anchor "$anchorctl" --endpoints "$anchor_endpoints" status
-  leader=$(anchor_leader)
-}
 
 # ask METHOD PATH [CURL OPTION]...
 ask() { curl --silent --show-error --fail --request "$1" "http://$leader$2" "${@:3}"; }
@@ -86,10 +54,10 @@ load_keys() {
 settle() {
   local server index
   index=$(status_field "$leader" commit_index)
-  for server in "${servers[@]}"; do
+  for server in "${addresses[@]}"; do
     until (($(status_field "$server" applied_index) >= index)); do sleep 0.1; done
   done
-  while compgen -G "$data/n*/snapshots/*.new" >/dev/null; do sleep 0.1; done
+  while compgen -G "$data/anchor/n*/snapshots/*.new" >/dev/null; do sleep 0.1; done
 }
 
 # --- Measuring ---
@@ -98,17 +66,7 @@ settle() {
 repeat() {
   curl --silent --rate "$1/s" --write-out '%{stderr}%{time_total}\n' "${@:4}" "$3#[1-1000000]" \
     >/dev/null 2>"$2" &
-  pids+=($!)
-}
-
-# Stops the clients that have been started in the background.
-stop_clients() {
-  local pid
-  for pid in "${pids[@]:3}"; do
-    kill "$pid" 2>/dev/null || true
-    wait "$pid" 2>/dev/null || true
-  done
-  pids=("${pids[@]:0:3}")
+  children+=($!)
 }
 
 slowest_ms() { awk '$1 > most { most = $1 } END { printf "%.0f", most * 1000 }' "$@"; }
@@ -117,18 +75,18 @@ slowest_ms() { awk '$1 > most { most = $1 } END { printf "%.0f", most * 1000 }' 
 measure() {
   local i term began took_ms
   term=$(status_field "$leader" term)
-  for i in 0 1 2; do repeat 200 "$data/livez$i" "http://${servers[$i]}/livez"; done
-  repeat 20 "$data/writes" "http://$leader/kv/other" --data value
+  for i in 1 2 3; do repeat 200 "$scratch/livez$i" "http://${addresses[$i]}/livez"; done
+  repeat 20 "$scratch/writes" "http://$leader/kv/other" --data value
   sleep 0.3
   began=$(date +%s%N)
-  "${@:2}" >"$data/answer" || echo "bench: a request has failed: $1" >&2
+  "${@:2}" >"$scratch/answer" || echo "bench: a request has failed: $1" >&2
   took_ms=$((($(date +%s%N) - began) / 1000000))
   settle
   sleep 2
-  stop_clients
-  printf '%-52s %7d ms %7d ms %7d ms %9d\n' "$1" "$took_ms" "$(slowest_ms "$data"/livez?)" \
-    "$(slowest_ms "$data/writes")" $(($(status_field "$leader" term) - term))
-  leader=$(anchor_leader)
+  stop_children
+  printf '%-52s %7d ms %7d ms %7d ms %9d\n' "$1" "$took_ms" "$(slowest_ms "$scratch"/livez?)" \
+    "$(slowest_ms "$scratch/writes")" $(($(status_field "$leader" term) - term))
+  leader=$(find_leader)
 }
 
 # sixteen TEXT: prints the text 16 times, with commas between.
@@ -160,7 +118,7 @@ case_delete() {
   load_keys
   ask POST '/lock/held?ttl=10m' >/dev/null
   curl --silent --output /dev/null --request POST "http://$leader/lock/held?ttl=1m&wait=1m" &
-  pids+=($!)
+  children+=($!)
   measure "range delete, while a client waits for a lock" ask DELETE '/kv/?prefix=key%2F'
   measure "compaction of that revision" compact
 }
@@ -188,21 +146,21 @@ case_expiry() {
   lease=$(ask POST '/lease?ttl=3s' | field id)
   repeat 2 /dev/null "http://$leader/lease/$lease/keepalive" --request POST
   load_keys "$lease"
-  stop_clients
+  stop_children
   measure "lease expiry (the time includes a TTL of 3 s)" await_expiry
 }
 
 # watch NAME CURL OPTION...: starts a watcher that writes what it gets to a file.
 watch() {
-  curl --silent --no-buffer --output "$data/watch-$1" "${@:2}" &
-  pids+=($!)
+  curl --silent --no-buffer --output "$scratch/watch-$1" "${@:2}" &
+  children+=($!)
 }
 
 # Waits until no watcher has got anything for a second.
 delete_watched() {
   local before='' now
   ask POST /v3/kv/deleterange --data "{$range,\"prev_kv\":true}" --output /dev/null
-  while now=$(stat --format %s "$data"/watch-*) && [[ $now != "$before" ]]; do
+  while now=$(stat --format %s "$scratch"/watch-*) && [[ $now != "$before" ]]; do
     before=$now
     sleep 1
   done
@@ -213,17 +171,17 @@ case_watched() {
     --header 'TE: trailers' "http://$leader/etcdserverpb.Watch/Watch")
   load_keys
   # WatchRequests for the range; the second allows fragments.
-  printf '\0\0\0\0\x0e\x0a\x0c\x0a\x04key/\x12\x04key0' >"$data/whole"
-  printf '\0\0\0\0\x10\x0a\x0e\x0a\x04key/\x12\x04key0\x40\x01' >"$data/fragments"
+  printf '\0\0\0\0\x0e\x0a\x0c\x0a\x04key/\x12\x04key0' >"$scratch/whole"
+  printf '\0\0\0\0\x10\x0a\x0e\x0a\x04key/\x12\x04key0\x40\x01' >"$scratch/fragments"
   watch native "http://$leader/watch?prefix=key%2F"
-  watch grpc "${grpc[@]}" --data-binary "@$data/whole"
-  watch fragments "${grpc[@]}" --data-binary "@$data/fragments"
+  watch grpc "${grpc[@]}" --data-binary "@$scratch/whole"
+  watch fragments "${grpc[@]}" --data-binary "@$scratch/fragments"
   watch json "http://$leader/v3/watch" --data "{\"create_request\":{$range}}"
   measure "etcd's range delete with prev_kv, and four watchers" delete_watched
   local name
   for name in native grpc fragments json; do
     # In JSON, the keys are in base64.
-    echo "  $name watcher: $(grep -aoE 'key/0|a2V5Lz' "$data/watch-$name" | wc -l) events"
+    echo "  $name watcher: $(grep -aoE 'key/0|a2V5Lz' "$scratch/watch-$name" | wc -l) events"
   done
   measure "compaction of that revision" compact
 }
@@ -238,19 +196,20 @@ case_reader() {
 
 case_backup() {
   load_keys
-  printf '\0\0\0\0\0' >"$data/empty"
+  printf '\0\0\0\0\0' >"$scratch/empty"
   measure "etcd's Snapshot" ask POST /etcdserverpb.Maintenance/Snapshot --http2-prior-knowledge \
-    --header 'Content-Type: application/grpc' --header 'TE: trailers' --data-binary "@$data/empty"
-  echo "  $(($(stat --format %s "$data/answer") >> 20)) MiB"
+    --header 'Content-Type: application/grpc' --header 'TE: trailers' \
+    --data-binary "@$scratch/empty"
+  echo "  $(($(stat --format %s "$scratch/answer") >> 20)) MiB"
   measure "etcd's HashKV" ask POST /v3/maintenance/hashkv --data '{}'
 }
 
-require_anchor
 printf '%-52s %10s %10s %10s %9s\n' "$keys keys, $io_threads I/O threads" \
   request loop write elections
-for name in "${cases[@]}"; do
-  start_cluster
+cases=${operands[*]:-$cases}
+for name in $cases; do
+  start_anchor
+  leader=$(find_leader)
   "case_$name"
-  stop_nodes
+  stop_all
 done
-rm -rf "$data"
