@@ -142,7 +142,7 @@ TEST_F(Compatibility, ServerJoinsByItselfAndInstallsFirstLevelSnapshotOfOtherVer
     std::vector<std::string> options{"--snapshot-bytes", "64KiB"};
     // The first release lacks this option.
     if (!released_sends || released_level() > 1) {
-      options.insert(options.end(), {"--feature-level", "1"});
+      std::ranges::copy(cluster::kAtFirstLevel, std::back_inserter(options));
     }
     cluster[0].start(options);
     ASSERT_TRUE(cluster.wait_until_ready()) << cluster[0].output();
@@ -167,7 +167,7 @@ TEST_F(Compatibility, NewMemberGetsNewestDataOfOtherVersion) {
     Node& receiver = cluster[1];
     (released_sends ? sender : receiver).set_program(released_program());
     std::vector<std::string> options = sample_options();
-    if (!released_sends) options.insert(options.end(), {"--feature-level", "1"});
+    if (!released_sends) std::ranges::copy(cluster::kAtFirstLevel, std::back_inserter(options));
     if (in_snapshot) options.insert(options.end(), {"--snapshot-bytes", "64KiB"});
     sender.start(options);
     ASSERT_TRUE(cluster.wait_until_ready()) << sender.output();
