@@ -20,8 +20,8 @@ bench_usage() {
   bench history            measure the memory and time that a long history costs
   bench build              only build the programs build/bench_*
 
---help after a measurement explains it. Options for anchor's servers follow "--". BENCH_PROGRAMS
-names another directory with anchor and anchorctl, and BENCH_LEVEL a feature level.
+--help after a measurement explains it. For those with servers, anchor's options follow "--",
+BENCH_PROGRAMS names another directory with anchor and anchorctl, and BENCH_LEVEL a feature level.
 END
 }
 

@@ -153,7 +153,7 @@ anchor_compile_together(anchor_cluster)
 find_package(CLI11 REQUIRED)
 add_executable(launcher cluster/harness/launcher.cc)
 target_link_libraries(launcher PRIVATE anchor_cluster CLI11::CLI11 anchor_test_options)
-add_dependencies(launcher anchor slow_disk)
+add_dependencies(launcher anchor anchorctl slow_disk)
 # The rest of the harness needs GoogleTest.
 find_package(yaml-cpp REQUIRED)
 file(GLOB harness CONFIGURE_DEPENDS cluster/harness/*.cc)

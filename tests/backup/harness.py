@@ -97,10 +97,10 @@ class Process:
 class Cluster:
     """The servers of the program `launcher`. They are not started yet, and end with the test."""
 
-    def __init__(self, test, name, count=1, options=()):
-        self.directory = test.path(name)
+    def __init__(self, test, name, count=1, options=(), prefix="node"):
+        self.directory, self.prefix = test.path(name), prefix
         self.launcher = subprocess.Popen(
-            [PROGRAMS / "launcher", self.directory, "--size", str(count), "--",
+            [PROGRAMS / "launcher", self.directory, "--size", str(count), "--prefix", prefix, "--",
              "--disk-reserve", "1MiB", "--digest-interval", "500ms", *options],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=ENVIRONMENT,
         )
@@ -122,7 +122,8 @@ class Cluster:
 class Server:
     def __init__(self, cluster, number):
         self.cluster, self.number = cluster, number
-        self.directory = cluster.directory / f"node{number}"
+        self.id = f"{cluster.prefix}{number}"
+        self.directory = cluster.directory / self.id
         self.port = int(self.tell("http").split(":")[1])
 
     def tell(self, command):
@@ -233,9 +234,11 @@ class BackupCase(unittest.TestCase):
 
     def restore(self, *options, server=None):
         """Returns the description of the restore, and the running server."""
-        server = server or Cluster(self, tempfile.mkdtemp(dir=self.directory)).servers[0]
+        if not server:
+            server = Cluster(self, tempfile.mkdtemp(dir=self.directory), prefix="r").servers[0]
         done = self.from_backup(
-            "backup", "restore", "--dir", server.directory, "--id", "node1", "-o", "json", *options,
+            "backup", "restore", "--dir", server.directory, "--id", server.id, "-o", "json",
+            *options,
             "--advertise", server.tell("peer"), "--http-advertise", server.tell("http"),
         )
         server.cluster.tell("up")

@@ -178,7 +178,7 @@ void measure(const std::vector<std::string>& arguments) {
   require(arguments.size() >= 4, "expected DIRECTORY PROGRAM KILLS CLIENTS [SERVER_OPTION...]");
   const std::vector<std::string> options(arguments.begin() + 4, arguments.end());
   std::vector<Kill> kills(std::stoul(arguments[2]));
-  std::vector<std::jthread> clients(std::stoul(arguments[3]));
+  require(!kills.empty(), "KILLS must be at least 1");
   Cluster cluster(arguments[0]);
   for (const char* id : {"n1", "n2", "n3"}) {
     cluster.add(id, {.test_options = false, .slow_disk = false}).set_program(arguments[1]);
@@ -186,6 +186,7 @@ void measure(const std::vector<std::string>& arguments) {
   require(cluster.start(options), "the servers did not start; the logs are in " + arguments[0]);
 
   Writer writer;
+  std::vector<std::jthread> clients(std::stoul(arguments[3]));
   for (std::size_t i = 0; i < clients.size(); ++i) {
     clients[i] =
         std::jthread([&, i](const std::stop_token& stop) { writer.run(cluster, i, stop); });

@@ -60,7 +60,7 @@ class Run {
       endpoints.push_back(cluster_.add("n" + std::to_string(i + 1), setup).http());
     }
     if (!cluster_.start({"--snapshot-bytes", "64KiB", "--feature-level", "1"})) {
-      violations_.push_back("the cluster did not start");
+      violations_.push_back("the cluster did not start: " + nemesis_.mend());
     }
     if (violations_.empty()) keep_little_of_the_past(endpoints.front());
     if (violations_.empty()) raise_feature_level(endpoints.front());

@@ -1,7 +1,8 @@
 // Runs real servers on free loopback ports. The script's first argument is the build directory.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -106,10 +107,12 @@ const named = (key) => ({ key: base64(key), key_encoding: 'base64' });
  * @param {number} size @param {...string} options
  */
 export async function openCluster(size, ...options) {
+  const directory = mkdtempSync(join(scratch, 'cluster'));
   const launcher = spawn(program('launcher'),
-    [mkdtempSync(join(scratch, 'cluster')), '--prefix', 'n', '--size', String(size), ...options,
+    [directory, '--prefix', 'n', '--size', String(size), ...options,
       '--', '--election-timeout', '1s', '--log-level', 'error'],
     { stdio: ['pipe', 'pipe', 'inherit'] });
+  const ended = once(launcher, 'exit');
   const answers = createInterface(launcher.stdout)[Symbol.asyncIterator]();
   /** @param {...(string | number)} words */
   async function tell(...words) {
@@ -120,7 +123,15 @@ export async function openCluster(size, ...options) {
   }
   const addresses = (await tell('endpoints')).split(',');
   const servers = addresses.map((address, index) => new Server(tell, index + 1, address));
-  return { servers, tell, close: () => launcher.stdin.end() };
+  /** Ends the servers, and shows the errors that they have logged. */
+  async function close() {
+    launcher.stdin.end();
+    await ended;
+    for (const name of readdirSync(directory).filter((each) => each.endsWith('.log'))) {
+      process.stderr.write(readFileSync(join(directory, name)));
+    }
+  }
+  return { servers, tell, close };
 }
 
 /**

@@ -50,7 +50,7 @@ kill_leader() {
   step kill-leader "${servers[@]}"
   killed=$(cluster ended | cut -d' ' -f1)
   [[ -n $killed ]] || fail "no server has ended"
-  expect '' cluster ended
+  [[ -z $(cluster ended 2>&1) ]] || fail "a server has ended by itself"
 }
 
 for program in kube-apiserver go openssl; do
@@ -78,5 +78,5 @@ echo "node$killed is ready $((SECONDS - restarted)) s after its restart"
 echo "With a new kube-apiserver that has no cache, and uses only node$killed"
 start_apiserver "$network.$killed:$http_port" --watch-cache=false
 step list
-expect '' cluster ended
+[[ -z $(cluster ended 2>&1) ]] || fail "a server has ended by itself"
 echo "passed in $SECONDS s"

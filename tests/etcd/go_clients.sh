@@ -93,7 +93,8 @@ run_fleet_tests() {
   run_tests TestFleet &
   fleet=$!
   while kill -0 "$fleet" 2>/dev/null; do
-    read -r n status <<<"$(cluster ended)"
+    status=$(cluster ended)
+    read -r n status <<<"$status"
     ((status == 0)) || fail "node$n ended with exit code $status"
     [[ -z $n ]] || cluster start "$n"
     sleep 0.1

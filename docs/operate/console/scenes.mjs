@@ -75,13 +75,14 @@ async function playScenes() {
 
 await tell('up');
 await eventually(() => n1.ctl('cluster', 'transfer', 'n1'));
-const load = spawn(program('anchorctl'), ['--endpoints', n1.address, '--quiet', 'bench', 'mixed',
+const load = spawn('setpriv', ['--pdeathsig', 'KILL', program('anchorctl'),
+  '--endpoints', n1.address, '--quiet', 'bench', 'mixed',
   '--clients', '16', '--rate', '600', '--ratio', '0.3', '--keys', '20000', '--value-bytes', '4000',
   '--duration', '10m'], { stdio: 'ignore' });
 try {
   await playScenes();
 } finally {
   load.kill('SIGKILL');
-  close();
+  await close();
   await browser.close();
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes the pictures of docs/operate/top.md: runs a cluster under load, causes the events that the
 # pictures show, and takes screenshots of `anchorctl top` in a terminal. Needs tmux, chromium,
-# pngquant and the font DejaVu Sans Mono.
+# pngquant, the font DejaVu Sans Mono, and all programs of `./dev build`.
 #
 #   docs/operate/top/pictures.sh build
 set -euo pipefail

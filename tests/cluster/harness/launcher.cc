@@ -8,9 +8,11 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <csignal>
+#include <fstream>
 #include <iostream>
 #include <sstream>
 
+#include "core/base/assert.h"
 #include "tests/cluster/harness/test_certificates.h"
 #include "tests/cluster/harness/test_cluster.h"
 
@@ -47,10 +49,7 @@ std::string exit_code_of(const Ended& ended) {
 class Launcher {
  public:
   explicit Launcher(const Options& options) : options_(options), cluster_(options.directory) {
-    if (options.tls) {
-      authority_ = io::issue_certificate({.name = "ca", .lifetime = std::chrono::years(9)}).value();
-      write_certified_key(cluster_.path_of("ca"), authority_);
-    }
+    if (options.tls) run_cert({"ca"});
     while (cluster_.size() < options.size) add();
     discovery_.assign(options.size, options.size == 1 ? Words() : cluster_.founding_options());
   }
@@ -81,6 +80,7 @@ class Launcher {
     if (command == "add") return add();
     if (command == "endpoints") return list(",", [](Node& node) { return node.http_address(); });
     if (command == "pids") return list(" ", pid_of);
+    if (command == "leader" && any_has_ended()) return failure("a server has ended");
     if (command == "leader") return number_of(cluster_.leader());
     if (command == "ended") return take_ended();
     if (command == "ready") return wait_until_ready();
@@ -131,13 +131,22 @@ class Launcher {
     return number;
   }
 
+  // Uses anchorctl, so that other programs' tests see the certificates that users have.
+  void run_cert(Words words) const {
+    words.insert(words.begin(), "cert");
+    words.insert(words.end(), {"--force", "--dir", options_.directory});
+    Process process(words, cluster_.path_of("cert.log"), {.program = program_path("anchorctl")});
+    const std::optional<Ended> ended = process.wait();
+    ANCHOR_ASSERT(ended && ended->exit_code == 0, "anchorctl cert has failed; see cert.log");
+  }
+
   void certify(Node& node) const {
     // The files in server/deploy/proxies expect the second name.
-    const io::CertificateRequest request{
-        io::CertificateRequest::Kind::kServer, node.id(), {node.http().address, "anchor.internal"}};
-    write_certified_key(node.data_directory(), io::issue_certificate(request, authority_).value());
-    replace_file(node.data_directory() + ".ca", authority_.certificate.text);
-    node.access().tls = client_context(authority_.certificate.text);
+    run_cert({"server", node.id(), "--host", node.http().address + ",anchor.internal"});
+    std::ostringstream authority;
+    authority << std::ifstream(cluster_.path_of("ca.crt")).rdbuf();
+    replace_file(node.data_directory() + ".ca", authority.str());
+    node.access().tls = client_context(authority.str());
   }
 
   void start(std::size_t i, Words all) {
@@ -146,13 +155,17 @@ class Launcher {
     cluster_[i].start(options_.tls ? tls_options(cluster_[i], all) : all);
   }
 
+  bool any_has_ended() const {
+    return std::ranges::any_of(cluster_.nodes(),
+                               [](const auto& node) { return node->runs() && !is_alive(*node); });
+  }
+
   // Unlike Cluster::wait_until_ready(), needs no credentials, and notices a server that has ended.
   Result<std::string> wait_until_ready() {
-    const auto has_ended = [](const auto& node) { return node->runs() && !is_alive(*node); };
     const auto is_ready = [](const auto& node) { return !node->runs() || node->is_ready(); };
     bool ready = false;
     eventually([&] {
-      if (std::ranges::any_of(cluster_.nodes(), has_ended)) return true;
+      if (any_has_ended()) return true;
       ready = std::ranges::all_of(cluster_.nodes(), is_ready);
       return ready;
     });
@@ -184,7 +197,6 @@ class Launcher {
   const Options options_;
   Cluster cluster_;
   std::vector<Words> discovery_;  // the options with which each server finds the others
-  io::CertifiedKey authority_;
 };
 
 }  // namespace
