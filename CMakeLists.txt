@@ -168,6 +168,7 @@ if(ANCHOR_PRECOMPILE)
     core/replica/replica.h)
   anchor_precompile("anchor_server;anchor_etcd;tests_server"
     server/node/node.h server/requests/request_parts.h)
-  anchor_precompile("anchor_cli;tests_cli" cli/verbs/verbs.h cli/http/answer.h core/kv/store/store.h)
+  anchor_precompile("anchor_cli;tests_cli"
+    cli/verbs/verbs.h cli/http/answer.h core/kv/store/store.h)
   anchor_precompile(tests_cluster <gtest/gtest.h> tests/cluster/harness/test_cluster.h)
 endif()

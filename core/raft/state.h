@@ -19,10 +19,10 @@
 #include "core/raft/types/read_requests.h"
 #include "core/raft/types/step.h"
 #include "core/raft/upkeep/disk_writes.h"
+#include "core/raft/upkeep/kept_snapshots.h"
 #include "core/raft/upkeep/member_records.h"
 #include "core/raft/upkeep/mending.h"
 #include "core/raft/upkeep/shortage.h"
-#include "core/raft/upkeep/snapshot_files.h"
 #include "core/raft/upkeep/trust.h"
 #include "core/raft/upkeep/vote_answers.h"
 
@@ -53,7 +53,7 @@ struct State {
   HardState hard_state;
   Log log;
   // Invariant: the newest one is not before the log's base.
-  SnapshotFiles snapshots;
+  KeptSnapshots snapshots;
   // Invariant: never falls; never above log.last().index.
   Index commit_index;
   // Which batches for the disk are durable.

@@ -30,7 +30,7 @@ struct Options {
   std::uint64_t snapshot_bytes_per_second = 128 << 20;
   // Maximum bytes of entries retained although a snapshot covers them, for slightly slow followers.
   std::uint64_t trailing_bytes = 8 << 20;
-  // Maximum size of the leader's log, without SnapshotFiles::extra_log_bytes. The log grows while a
+  // Maximum size of the leader's log, without KeptSnapshots::extra_log_bytes. The log grows while a
   // snapshot is not finished, or while it is kept for a follower that was sent a snapshot and has
   // yet to catch up. The leader delays writes above half of this limit, and refuses them above the
   // limit. The leader retains the entries that any responsive follower lacks, while they are within

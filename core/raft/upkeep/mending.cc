@@ -6,7 +6,7 @@
 namespace anchor::raft {
 
 void Mending::begin(const DiskDamage& damage, Index applied, const Log& log,
-                    SnapshotFiles& snapshots) {
+                    KeptSnapshots& snapshots) {
   snapshots.request_compaction();
   switch (damage.part) {
     case DiskDamage::Part::kRecord:
@@ -27,12 +27,12 @@ void Mending::begin(const DiskDamage& damage, Index applied, const Log& log,
   if (rewrite_due_ && !can_rewrite(log, snapshots)) snapshots.request_new();
 }
 
-void Mending::give_up_entry(Index index, SnapshotFiles& snapshots) {
+void Mending::give_up_entry(Index index, KeptSnapshots& snapshots) {
   unreadable_ = std::max(unreadable_, index);
   snapshots.request_compaction();
 }
 
-void Mending::rewrite(Log& log, const SnapshotFiles& snapshots, PersistBatch& batch) {
+void Mending::rewrite(Log& log, const KeptSnapshots& snapshots, PersistBatch& batch) {
   ANCHOR_ASSERT(can_rewrite(log, snapshots));
   rewrite_due_ = false;
   log.write_again();

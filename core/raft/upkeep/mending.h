@@ -4,7 +4,7 @@
 
 #include <utility>
 #include "core/raft/types/log.h"
-#include "core/raft/upkeep/snapshot_files.h"
+#include "core/raft/upkeep/kept_snapshots.h"
 
 namespace anchor::raft {
 
@@ -25,9 +25,9 @@ struct DiskDamage {
 class Mending {
  public:
   // Begins to mend the damage. `applied` is the last entry that a snapshot would cover now.
-  void begin(const DiskDamage& damage, Index applied, const Log& log, SnapshotFiles& snapshots);
+  void begin(const DiskDamage& damage, Index applied, const Log& log, KeptSnapshots& snapshots);
   // Requires: the entry is applied.
-  void give_up_entry(Index index, SnapshotFiles& snapshots);
+  void give_up_entry(Index index, KeptSnapshots& snapshots);
   // The last entry that could not be read from the disk. The log is cut after it as soon as a
   // snapshot covers it.
   Index unreadable() const { return unreadable_; }
@@ -36,11 +36,11 @@ class Mending {
   bool rewrite_due() const { return rewrite_due_; }
   // Returns whether that is due and possible now. A new file loses no acknowledged entry if a
   // durable snapshot covers all entries that have left the memory.
-  bool can_rewrite(const Log& log, const SnapshotFiles& snapshots) const {
+  bool can_rewrite(const Log& log, const KeptSnapshots& snapshots) const {
     return rewrite_due_ && !snapshots.empty() && snapshots.last_index() >= log.released_index();
   }
   // Makes the batch replace that file. Requires: the log is cut up to the entries in memory.
-  void rewrite(Log& log, const SnapshotFiles& snapshots, PersistBatch& batch);
+  void rewrite(Log& log, const KeptSnapshots& snapshots, PersistBatch& batch);
   // Makes the batch renew the small files if they are damaged. Returns whether they are.
   bool take_unwritten(PersistBatch& batch) {
     batch.renews_small_files = std::exchange(renewal_due_, false);

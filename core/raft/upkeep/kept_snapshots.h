@@ -12,10 +12,10 @@
 namespace anchor::raft {
 
 // The snapshots on this server's disk, and when to add or remove one.
-class SnapshotFiles {
+class KeptSnapshots {
  public:
   // The last process may have stopped before it cut the log.
-  explicit SnapshotFiles(std::vector<SnapshotFile> stored)
+  explicit KeptSnapshots(std::vector<SnapshotFile> stored)
       : files_(std::move(stored)), compaction_due_(!files_.empty()) {}
 
   // Ascending by index.
