@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <functional>
+#include <ranges>
 #include <utility>
 
 #include "cli/backup/typed_time.h"
@@ -16,8 +17,8 @@ constexpr const char* kListHint = "'anchorctl backup list' shows what can be res
 // A running agent is a few seconds behind.
 constexpr std::uint64_t kUsualLagMs = 10'000;
 
-std::uint64_t end_ms_of(const Catalog& catalog) {
-  const std::vector<Span> spans = catalog.spans();
+std::uint64_t end_ms_of(const SpansOfClusters& all, const Catalog& catalog) {
+  const std::vector<Span>& spans = all.at(catalog.cluster_id);
   return spans.empty() ? 0 : std::max(spans.back().end.time_ms, catalog.snapshots.back().time_ms);
 }
 
@@ -31,12 +32,12 @@ bool reaches(const Span& span, const Point& point) {
 }
 
 // Returns the catalog's last span that has the point, or begins before it.
-std::optional<Span> span_with(const Catalog& catalog, const Point& point) {
-  std::optional<Span> last;
-  for (Span& span : catalog.spans()) {
-    if (reaches(span, point)) last = std::move(span);
+std::optional<Span> span_with(const SpansOfClusters& all, const Catalog& catalog,
+                              const Point& point) {
+  for (const Span& span : std::views::reverse(all.at(catalog.cluster_id))) {
+    if (reaches(span, point)) return span;
   }
-  return last;
+  return std::nullopt;
 }
 
 // Returns the clusters that restores connect with this one, in any direction, and itself.
@@ -54,13 +55,14 @@ std::vector<raft::ClusterId> family_of(raft::ClusterId id, const std::vector<Cat
 }
 
 // Requires: both have a snapshot.
-bool ran_together(const Catalog& one, const Catalog& other) {
-  return end_ms_of(one) > other.snapshots.front().time_ms &&
-         end_ms_of(other) > one.snapshots.front().time_ms;
+bool ran_together(const SpansOfClusters& all, const Catalog& one, const Catalog& other) {
+  return end_ms_of(all, one) > other.snapshots.front().time_ms &&
+         end_ms_of(all, other) > one.snapshots.front().time_ms;
 }
 
-std::string describe_cluster(const Catalog& catalog) {
-  return hex16(catalog.cluster_id.value()) + " (until " + local_time_text(end_ms_of(catalog)) + ")";
+std::string describe_cluster(const SpansOfClusters& all, const Catalog& catalog) {
+  return hex16(catalog.cluster_id.value()) + " (until " + local_time_text(end_ms_of(all, catalog)) +
+         ")";
 }
 
 // The times in names are by an agent's clock, and those in the log by a leader's.
@@ -128,8 +130,9 @@ std::expected<Source, Failure> Source::open(const SourceFlags& flags, const Cont
   std::vector<std::pair<std::uint64_t, Catalog*>> by_end;
   for (Catalog& catalog : *catalogs) {
     source.highest_revision_ = std::max(source.highest_revision_, catalog.highest_revision());
-    if (catalog.cluster_id == flags.cluster_id.value_or(catalog.cluster_id))
-      by_end.emplace_back(end_ms_of(catalog), &catalog);
+    if (catalog.cluster_id != flags.cluster_id.value_or(catalog.cluster_id)) continue;
+    source.spans_[catalog.cluster_id] = catalog.spans();
+    by_end.emplace_back(end_ms_of(source.spans_, catalog), &catalog);
   }
   std::ranges::sort(by_end);
   for (const auto& [end_ms, catalog] : by_end) source.catalogs_.push_back(std::move(*catalog));
@@ -146,7 +149,7 @@ std::expected<Source, Failure> Source::open(const SourceFlags& flags, const Cont
 
 void Source::prefer(raft::ClusterId cluster_id, const Point& point) {
   const auto has_point = [&](const Catalog& catalog) {
-    return catalog.cluster_id == cluster_id && span_with(catalog, point);
+    return catalog.cluster_id == cluster_id && span_with(spans_, catalog, point);
   };
   if (std::ranges::any_of(catalogs_, has_point)) std::erase_if(catalogs_, std::not_fn(has_point));
 }
@@ -155,7 +158,7 @@ std::expected<Source::Place, Failure> Source::find(const Point& point) const {
   std::vector<const Catalog*> candidates;
   std::optional<Place> best;
   for (const Catalog& catalog : catalogs_) {
-    auto span = span_with(catalog, point);
+    auto span = span_with(spans_, catalog, point);
     if (!span) continue;
     candidates.push_back(&catalog);
     best = {&catalog, *std::move(span)};
@@ -170,12 +173,12 @@ std::expected<Source::Place, Failure> Source::find(const Point& point) const {
   for (const Catalog* other : candidates) {
     const bool was_replaced = std::ranges::count(family, other->cluster_id) > 0 &&
                               !is_successor(other->cluster_id, best->catalog->cluster_id) &&
-                              !ran_together(*other, *best->catalog);
+                              !ran_together(spans_, *other, *best->catalog);
     if (other == best->catalog || was_replaced) continue;
     return std::unexpected(
         Failure{ExitCode::kUsage,
-                "several clusters were backed up here: " + describe_cluster(*other) + " and " +
-                    describe_cluster(*best->catalog),
+                "several clusters were backed up here: " + describe_cluster(spans_, *other) +
+                    " and " + describe_cluster(spans_, *best->catalog),
                 "choose one with --cluster ID; 'anchorctl backup list' shows them"});
   }
   if (const Result<void> fits = best->catalog->check_key(*archive_); !fits)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <expected>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,6 +35,8 @@ struct SourceFlags {
 
 // Returns whether --from names a backup, and not a snapshot file or a data directory.
 bool names_backup(const std::string& url);
+
+using SpansOfClusters = std::map<raft::ClusterId, std::vector<Span>>;
 
 // The backups at a URL.
 class Source {
@@ -74,6 +77,7 @@ class Source {
   const Context* context_;
   std::shared_ptr<const Archive> archive_;
   std::vector<Catalog> catalogs_;
+  SpansOfClusters spans_;  // of the catalogs, as they were opened
   std::uint64_t highest_revision_ = 0;
 };
 

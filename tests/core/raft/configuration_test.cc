@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "core/raft/types/configuration.h"
 #include "tests/core/raft/members.h"
 #include "tests/core/raft/raft_generators.h"
 
