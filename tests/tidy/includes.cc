@@ -43,9 +43,10 @@ const std::vector<Part> kParts{
     {"cli", core_and({"proto", "io"})},
 };
 
-// The folders of the larger parts, each with the others of the same part that it may include. Each
-// names only earlier ones, so there is no cycle.
 const Folders kLayered{"core/raft", "core/kv", "sim", "io", "cli", "server"};
+
+// The folders of these larger parts, each with the others of the same part that it may include.
+// Each names only earlier ones, so there is no cycle.
 const std::vector<Part> kLayers{
     {"core/raft/types", {}},
     {"core/raft/upkeep", {"core/raft/types"}},
