@@ -8,6 +8,7 @@ namespace anchor::sim {
 Driver::Driver(const Setup& setup) : world_(setup) {
   world_.add_witness(*this);
   world_.add_witness(checks_);
+  world_.add_witness(repair_checks_);
 }
 
 Result<RequestId> Driver::ask(const Request& request, Answer answer) {

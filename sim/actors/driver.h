@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "sim/checks/all_checks.h"
+#include "sim/checks/repair_checks.h"
 #include "sim/world/choices.h"
 #include "sim/world/event_queue.h"
 #include "sim/world/world.h"
@@ -60,6 +61,7 @@ class Driver final : private Witness {
 
   World world_;
   AllChecks checks_{world_};
+  RepairChecks repair_checks_{world_, checks_.checker()};
   Instant limit_ = Instant::max();
   EventQueue alarms_;
   std::map<RequestId, Answer> answers_;

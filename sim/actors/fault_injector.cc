@@ -32,6 +32,7 @@ void FaultInjector::start() {
   repeat(faults_.damages,
          [this] { driver_.perform(Damage{any_node(), draw(2) == 0, up_to(500ms)}); });
   repeat(faults_.rots, [this] { rot(); });
+  repeat(faults_.torn_commits, [this] { tear_commits(); });
   repeat(faults_.copies, [this] {
     driver_.perform(CopyDisk{any_node()});
     driver_.after(up_to(faults_.copies.longest), [this] {
@@ -197,6 +198,28 @@ void FaultInjector::rot() {
   rot.decay.place = draw(draw(2) == 0 ? 3 : 50);
   if (!rot.running) rot.down = up_to(faults_.rots.longest);
   driver_.perform(rot);
+}
+
+void FaultInjector::tear_commit(Server server) {
+  const Decay decay{draw(4) == 0 ? Decay::Part::kTornCommit : Decay::Part::kLastCommit};
+  driver_.perform(Rot{server, decay, false, up_to(faults_.torn_commits.longest)});
+}
+
+// Often one server fails earlier, so that only a bare majority has the last entries.
+void FaultInjector::tear_commits() {
+  if (std::ranges::any_of(driver_.world().nodes(), &Node::needs_repair) && draw(8) != 0) return;
+  if (draw(3) == 0) return tear_commit(any_node());
+  const Duration longest = faults_.torn_commits.longest;
+  const Duration lead = up_to(300ms);
+  if (draw(2) == 0)
+    driver_.perform(Crash{.server = {Server::kFollower}, .down = lead + up_to(longest)});
+  driver_.after(lead, [this, longest] {
+    for (std::uint64_t left = draw(4) == 0 ? 3 : 1; left > 0; --left) tear_commit(any_node());
+    for (const Node& node : driver_.world().nodes()) {
+      if (node.up())
+        driver_.perform(Crash{.server = {node.number}, .power_lost = true, .down = up_to(longest)});
+    }
+  });
 }
 
 void FaultInjector::configure(std::size_t node) {

@@ -31,6 +31,8 @@ class FaultInjector {
   void crash_untimely();
   void shortage();
   void rot();
+  void tear_commits();
+  void tear_commit(Server server);
   void configure(std::size_t node);
   void vary_options();
 

@@ -28,11 +28,12 @@ void Operator::start() {
 }
 
 void Operator::later() {
-  // Changes matter most while a snapshot is on its way.
-  const bool sends_snapshot = std::ranges::any_of(driver_.world().nodes(), [&](const Node& node) {
+  // Changes matter most while a snapshot is on its way, or a leader refills a log.
+  const bool is_delicate = std::ranges::any_of(driver_.world().nodes(), [&](const Node& node) {
+    if (node.up() && node.needs_repair() && node.replica->raft().leader()) return true;
     return node.snapshot_begun != Instant() && driver_.now() - node.snapshot_begun < 300ms;
   });
-  const Duration every = sends_snapshot ? 50ms : mix_.faults.changes.every;
+  const Duration every = is_delicate ? 50ms : mix_.faults.changes.every;
   const Duration wait = choices_.between(0us, 2 * every, Stream::kOperator);
   driver_.after(wait, [this] {
     if (stopped_) return;

@@ -169,6 +169,11 @@ void add_copies(Mix& mix, Choices& choices) {
 void add_rot(Mix& mix, Choices& choices) {
   mix.faults.rots = {.every = choices.between(300ms, 3s, Stream::kRepair),
                      .longest = choices.below(2, Stream::kRepair) == 0 ? 20ms : 1000ms};
+  if (choices.below(2, Stream::kRepair) == 0) {
+    mix.faults.torn_commits = {.every = choices.between(1s, 5s, Stream::kRepair),
+                               .longest = choices.below(2, Stream::kRepair) == 0 ? 100ms : 2500ms};
+    mix.torn_commit_grace = choices.below(2, Stream::kRepair) == 0 ? 2s : 10s;
+  }
   // Most repairs need the newest feature level.
   if (choices.below(8, Stream::kRepair) == 0) return;
   mix.etcd_level_from = 0s;

@@ -37,7 +37,8 @@ struct Faults {
   Episodes disk_shortages;  // of disk space or of memory; on one server, or on all
   Episodes clock_jumps;
   Episodes damages;
-  Episodes rots;  // of one server's disk, or of a record on each
+  Episodes rots;          // of one server's disk, or of a record on each
+  Episodes torn_commits;  // on one server, or on some when all crash together
   Episodes copies;
   Episodes clones;
   // An operator changes the members, or moves leadership.

@@ -34,6 +34,7 @@ class RecoveryCheck {
   bool choose_core();
   bool decides() const;
   bool can_vote_soon(const Node& node) const;
+  bool can_end_doubt(const Node& node) const;
   void check_repaired() const;
   // Returns the nodes of the core that the leader lists as members.
   Servers core_members() const;
@@ -93,7 +94,11 @@ bool RecoveryCheck::run() {
   driver_.run_until(driver_.now() + 4 * timeout_ + setup_.background.straggler_most);
   const Duration pending =
       std::max(Duration(), driver_.world().desk().last_deadline() - driver_.now());
-  wait_until([&] { return settled(); }, 40 * timeout_ + 10s + pending + sending_time());
+  const bool doubts = std::ranges::any_of(driver_.world().nodes(), [](const Node& node) {
+    return node.disk && node.disk->doubted_end();
+  });
+  const Duration grace = doubts ? setup_.torn_commit_grace : Duration();
+  wait_until([&] { return settled(); }, 40 * timeout_ + 10s + pending + grace + sending_time());
   if (setup_.damaged_states && !most_states_are_right()) return false;
   // A new leader sends a snapshot to a server that is gone, and keeps its log for that server as
   // long as it may still answer.
@@ -243,6 +248,18 @@ Servers RecoveryCheck::core_members() const {
   return members;
 }
 
+// Returns whether the core has the committed entries of the node's incomplete commit. Otherwise a
+// member may know that they were acknowledged, and the node then waits for them.
+bool RecoveryCheck::can_end_doubt(const Node& node) const {
+  const DiskImage& image = node.disk->image();
+  const raft::Index needed = std::min(image.last_record(), driver_.checker().commit_index());
+  if (needed <= *node.disk->doubted_end()) return true;
+  return setup_.spares == 0 && std::ranges::any_of(driver_.world().nodes(), [&](const Node& other) {
+           return core_.has(other.number) && !other.needs_repair() &&
+                  other.disk->image().holds({needed, *image.term_at(needed)});
+         });
+}
+
 // Returns whether the node needs no leader to take part in an election. That holds with a damaged
 // record if another node of the core has that entry and the next one.
 bool RecoveryCheck::can_vote_soon(const Node& node) const {
@@ -253,6 +270,9 @@ bool RecoveryCheck::can_vote_soon(const Node& node) const {
             (damage->part == raft::DiskDamage::Part::kRecord && !each.disk->loses_end()));
   };
   if (!node.needs_repair()) return true;
+  if (node.disk->image().stable.hard_state.log_end_unknown) return false;
+  if (node.disk->doubted_end()) return can_end_doubt(node);
+  if (node.disk->damage()->part == raft::DiskDamage::Part::kSmallFiles) return true;
   if (!at_most_a_hole(node) || setup_.spares > 0) return false;
   const raft::Index hole = node.disk->damage()->index;
   const auto next = node.disk->image().term_at(hole.next());
@@ -264,31 +284,28 @@ bool RecoveryCheck::can_vote_soon(const Node& node) const {
          });
 }
 
-// Returns whether the core is a quorum of the newest committed configuration and of each that may
-// follow it, and has every learner: one may be promoted at the moment in which it fails.
+// Returns whether the core has a quorum that can vote, in the newest committed configuration and in
+// each that may follow it, and has every learner: one may be promoted at the moment in which it
+// fails.
 bool RecoveryCheck::decides() const {
-  const auto in_core = [&](const raft::Peer& peer) {
-    for (std::size_t node = 0; node < driver_.size(); ++node) {
-      if (core_.has(node) && driver_.node(node).disk->image().stable.self == peer)
-        return can_vote_soon(driver_.node(node));
-    }
-    return false;
-  };
-  const auto exists = [&](const raft::Peer& peer) {
-    for (std::size_t node = 0; node < driver_.size(); ++node) {
-      const auto& disk = driver_.node(node).disk;
-      if (disk && disk->image().stable.self == peer) return true;
-    }
-    return false;
-  };
+  const std::vector<Node>& nodes = driver_.world().nodes();
   return std::ranges::all_of(
       driver_.checker().configurations(), [&](const raft::Configuration* configuration) {
-        const auto peer = [&](const raft::ServerId& id) { return configuration->find(id)->peer(); };
-        return raft::is_quorum(*configuration,
-                               [&](const raft::ServerId& id) { return in_core(peer(id)); }) &&
-               std::ranges::all_of(configuration->learners, [&](const raft::ServerId& id) {
-                 return in_core(peer(id)) || !exists(peer(id));
-               });
+        const auto node_of = [&](const raft::ServerId& id) {
+          return std::ranges::find_if(nodes, [&](const Node& node) {
+            return node.disk && node.disk->image().stable.self == configuration->find(id)->peer();
+          });
+        };
+        const auto votes = [&](const raft::ServerId& id) {
+          const auto node = node_of(id);
+          return node != nodes.end() && core_.has(node->number) && can_vote_soon(*node);
+        };
+        const auto is_left_out = [&](const raft::ServerId& id) {
+          const auto node = node_of(id);
+          return node != nodes.end() && !core_.has(node->number);
+        };
+        return raft::is_quorum(*configuration, votes) &&
+               std::ranges::none_of(configuration->learners, is_left_out);
       });
 }
 

@@ -34,6 +34,7 @@ void Totals::add(const Totals& other) {
   unknown += other.unknown;
   searched += other.searched;
   without_quorum += other.without_quorum;
+  beyond_repair += other.beyond_repair;
 }
 
 void throw_on_assertions() {
@@ -50,12 +51,15 @@ SimulationResult run_world(const Setup& setup, const Observe& observe,
   Driver driver(setup);
   if (observe) observe(driver);
   std::optional<Violation> violation;
+  std::string excuse;
   try {
     driver.world().start();
     act_until_limit(driver, act);
     driver.checks().finish();
   } catch (const Violation& found) {
     violation = found;
+  } catch (const Excused& excused) {
+    excuse = excused.reason;
   }
   const World& world = driver.world();
   const AllChecks& checks = driver.checks();
@@ -69,10 +73,12 @@ SimulationResult run_world(const Setup& setup, const Observe& observe,
            .reads = checks.history().read_count(),
            .refused = checks.history().refused_count(),
            .unknown = checks.history().unknown_count(),
-           .searched = checks.searched_count()},
+           .searched = checks.searched_count(),
+           .beyond_repair = excuse.empty() ? 0U : 1U},
           std::move(violation),
           driver.size(),
-          world.timeline().hash()};
+          world.timeline().hash(),
+          excuse};
 }
 
 SimulationResult simulate(const SimulationOptions& options, const Observe& observe) {

@@ -41,12 +41,16 @@ struct Totals {
   std::uint64_t searched = 0;
   // Runs in which a quorum has lost its disks, so that liveness was not checked.
   std::uint64_t without_quorum = 0;
+  // Runs that ended early, because the faults had destroyed acknowledged entries.
+  std::uint64_t beyond_repair = 0;
 };
 
 struct SimulationResult : Totals {
   std::optional<Violation> violation{};
   std::size_t nodes = 0;
   std::uint64_t hash = 0;
+  // Why the run is beyond repair; else empty.
+  std::string excuse{};
 };
 
 // From now on a failed assertion in this process throws a Violation, so that the run can still be

@@ -55,6 +55,15 @@ constexpr auto kPromises = std::to_array<Promise>({
     {"repairs-with-own-entries repair-keeps-vote",
      "A repair restores exactly the entries that were damaged, and keeps the term and the vote.",
      "3.8"},
+    {"keeps-acknowledged-entries",
+     "A server gets the committed entries of a damaged last commit back, if a member that has them "
+     "answers within the grace period.",
+     "3.8"},
+    {"blames-no-sound-disk", "A commit that a crash has torn makes no server give up its log.", ""},
+    {"keeps-its-quorum",
+     "Unless it is forced, no change of the voters counts on a member whose repair the leader has "
+     "heard of.",
+     "4.2"},
     {"repairs-what-it-can", "A damaged server refuses to start only if no other voter can help it.",
      ""},
     {"refuses-no-newest-directory",

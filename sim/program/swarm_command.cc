@@ -58,6 +58,7 @@ OrderedJson swarm_json(const SwarmResult& result, const SimulationOptions& optio
             {"searched", totals.searched}}},
           {"elections", totals.elections},
           {"without_quorum", totals.without_quorum},
+          {"beyond_repair", totals.beyond_repair},
           {"faults", cases_json(totals.faults)},
           {"access", cases_json(totals.access)},
           {"etcd", cases_json(totals.etcd)},
@@ -73,7 +74,7 @@ void print_text(const OrderedJson& result) {
   std::cout << "seeds " << result["seeds"] << ", simulated " << result["simulated_seconds"]
             << " s, events " << result["events"] << " (" << result["events_per_second"]
             << " a second), elections " << result["elections"] << ", without a quorum's data "
-            << result["without_quorum"] << '\n';
+            << result["without_quorum"] << ", beyond repair " << result["beyond_repair"] << '\n';
   const auto list = [](const char* title, const OrderedJson& counts) {
     std::cout << title;
     for (const auto& [name, count] : counts.items()) std::cout << ' ' << name << '=' << count;

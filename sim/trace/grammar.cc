@@ -62,8 +62,8 @@ void describe_step(Syntax& syntax, Damage& damage) {
 }
 
 void describe_step(Syntax& syntax, Rot& rot) {
-  constexpr auto kParts =
-      std::to_array<std::string_view>({"record", "snapshot", "hard-state", "database"});
+  constexpr auto kParts = std::to_array<std::string_view>(
+      {"record", "snapshot", "hard-state", "database", "last-commit", "torn-commit"});
   syntax.operand(rot.server);
   if (syntax.at_operands()) syntax.choose(rot.decay.part, kParts);
   syntax.flag("cut", rot.decay.harm, Decay::Harm::kCut);
@@ -346,6 +346,7 @@ void visit_settings(const Visit& visit) {
   of_background("failed-saves", &Background::failed_save_ppm);
   of_background("clock-drift", &Background::drift_ppm);
   of_background("drift-at-bound", &Background::drift_at_bound);
+  of_setup("torn-commit-grace", &Setup::torn_commit_grace);
   of_setup("damaged-states", &Setup::damaged_states);
   of_setup("clock-jumps", &Setup::clock_jumps);
   of_setup("trusts-any-clock", &Setup::trusts_any_clock);

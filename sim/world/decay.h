@@ -6,11 +6,22 @@ namespace anchor::sim {
 
 // Damage to what a server has stored.
 struct Decay {
-  enum class Part : std::uint8_t { kRecord, kSnapshot, kHardState, kDatabase };
+  // The last commit of the write-ahead file was durable, and may have been acknowledged. A torn
+  // commit follows it, and never was. A start cannot tell them apart.
+  enum class Part : std::uint8_t {
+    kRecord,
+    kSnapshot,
+    kHardState,
+    kDatabase,
+    kLastCommit,
+    kTornCommit
+  };
   // A record that is cut is lost with all later ones, and one that is deleted leaves a gap, as a
   // damaged write-ahead file does. Only the two copies of the hard state can be swapped: an equal
   // snapshot of another server is no damage.
   enum class Harm : std::uint8_t { kFlipped, kCut, kDeleted, kSwapped };
+
+  bool is_of_commit() const { return part == Part::kLastCommit || part == Part::kTornCommit; }
 
   Part part{};
   Harm harm{};

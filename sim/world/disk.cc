@@ -57,6 +57,7 @@ void Disk::begin() {
 
 raft::WriteId Disk::complete(const std::function<void(const raft::PersistBatch&)>& before) {
   ANCHOR_ASSERT(busy());
+  note_commit();
   for (const raft::PersistBatch& batch : writing_) {
     if (before) before(batch);
     write(batch);
@@ -87,7 +88,8 @@ Disk Disk::durable_copy() const {
 
 void Disk::crash(Surviving surviving, bool power_lost, const VirtualFiles::Choose& choose) {
   if (surviving == Surviving::kEverything && busy()) complete();
-  if (surviving == Surviving::kDatabase) {
+  if (surviving == Surviving::kDatabase && busy()) {
+    note_commit();
     for (const raft::PersistBatch& batch : writing_) write(batch);
   }
   writing_.clear();
@@ -97,8 +99,32 @@ void Disk::crash(Surviving surviving, bool power_lost, const VirtualFiles::Choos
 
 // --- Damage -------------------------------------------------------------------------------------
 
+// Compactions count as writes to the database, because this disk begins to remove records at once.
+void Disk::note_commit() {
+  const auto needs_database = [](const raft::PersistBatch& batch) {
+    return may_change_stable_state(batch) || batch.truncate_from || batch.compact_to ||
+           batch.resets_log || batch.rewrites_log || batch.renews_small_files || batch.shrink;
+  };
+  before_last_commit_.reset();
+  if (std::ranges::any_of(writing_, needs_database)) return;
+  before_last_commit_ = {image_.last_record(), image_.commit_index, image_.commit_index_bytes};
+  if (std::ranges::any_of(writing_,
+                          [](const auto& each) { return each.member_records.has_value(); }))
+    before_last_commit_->member_records = image_.member_records;
+}
+
+std::optional<raft::Index> Disk::doubted_end() const {
+  if (!decay_ || !decay_->is_of_commit()) return std::nullopt;
+  return decay_->part == Decay::Part::kLastCommit ? before_last_commit_->last_record
+                                                  : image_.last_record();
+}
+
 bool Disk::can_rot(const Decay& decay) const {
   if (damage()) return false;
+  if (decay.is_of_commit()) {
+    return kv::level_has(image_.features.level, kv::Capability::kWriteAheadFile) &&
+           (decay.part == Decay::Part::kTornCommit || before_last_commit_);
+  }
   const bool swaps = decay.harm == Decay::Harm::kSwapped;
   if (decay.part == Decay::Part::kRecord)
     return !swaps &&
@@ -134,6 +160,7 @@ std::optional<raft::DiskDamage> Disk::damage() const {
   constexpr std::array kParts{Part::kRecord, Part::kSnapshot, Part::kSmallFiles, Part::kDatabase};
   if (!decay_ || (decay_->part == Decay::Part::kRecord && decayed_index_ <= compact_to_))
     return std::nullopt;
+  if (decay_->is_of_commit()) return raft::DiskDamage{Part::kSmallFiles};
   return raft::DiskDamage{kParts.at(static_cast<std::size_t>(decay_->part)), decayed_index_};
 }
 
@@ -161,6 +188,12 @@ storage::StoredMember Disk::stored() const {
                                .features = image_.features,
                                .discarded_index = image_.discarded,
                                .expected_id = image_.stable.self.id};
+  stored.last_commit_torn = doubted_end().has_value();
+  if (decay_ && decay_->part == Decay::Part::kLastCommit) {
+    stored.commit_index = before_last_commit_->commit_index_bytes;
+    if (const auto& records = before_last_commit_->member_records)
+      stored.member_records = codec::encode_member_records(image_.stable.cluster_id, *records);
+  }
   if (!decay_ || decay_->part != Decay::Part::kDatabase) {
     add_records(stored);
   } else if (decay_->harm == Decay::Harm::kSwapped) {
@@ -174,8 +207,8 @@ storage::StoredMember Disk::stored() const {
 void Disk::add_records(storage::StoredMember& stored) const {
   std::vector<storage::StoredRecord> records;
   records.reserve(image_.records.size());
-  for (raft::Index index = std::max(image_.base, image_.discarded).next();
-       index <= image_.last_record(); ++index) {
+  const raft::Index last = doubted_end().value_or(image_.last_record());
+  for (raft::Index index = std::max(image_.base, image_.discarded).next(); index <= last; ++index) {
     const Bytes& bytes = image_.records[index - image_.base - 1].bytes;
     if (!decay_ || decay_->part != Decay::Part::kRecord || index != decayed_index_) {
       records.push_back({index, bytes});
@@ -197,12 +230,16 @@ Result<storage::RecoveredMember> Disk::boot(std::uint64_t tail_bytes,
   remove_obsolete(image_.records.size());
   storage::StoredMember found = stored();
   if (mends) repair::add_mends(found, *mends);
+  if (repair::doubts_last_commit(found)) return failure("the last commit is incomplete");
   auto recovered = storage::recover(found, snapshots_.files(), {.tail_bytes = tail_bytes});
   ANCHOR_ASSERT(recovered || (decay_ && !mends), recovered.error().message);
   if (!recovered) return recovered;
+  if (decay_ && decay_->part == Decay::Part::kLastCommit) drop_last_commit();
   decay_.reset();
+  before_last_commit_.reset();
   if (mends) write({.id = {}, .compact_to = mends->discarded});
   remove_obsolete(image_.records.size());
+  if (mends) append_fetched(*mends);
   if (recovered->records_obsolete || image_.records.empty()) {
     image_.records.clear();
     image_.base = recovered->raft.base.index;
@@ -216,6 +253,23 @@ Result<storage::RecoveredMember> Disk::boot(std::uint64_t tail_bytes,
   image_.next_slot = slot.value_or(storage::kSecondHardStateSlot);
   slot ? store_second_copy() : renew_second_copy();
   return recovered;
+}
+
+void Disk::drop_last_commit() {
+  const Newest& before = *before_last_commit_;
+  image_.records.resize(before.last_record - image_.base);
+  image_.commit_index = before.commit_index;
+  image_.commit_index_bytes = before.commit_index_bytes;
+  if (before.member_records) image_.member_records = *before.member_records;
+}
+
+void Disk::append_fetched(const repair::Mends& mends) {
+  for (const auto& [index, bytes] : mends.records) {
+    if (index <= std::max(image_.last_record(), mends.discarded)) continue;
+    if (image_.records.empty()) image_.base = index.previous();
+    write({.id = {},
+           .entries = {codec::decode_log_record(image_.stable.cluster_id, index, bytes).value()}});
+  }
 }
 
 void Disk::give_up_log(const codec::StableState& state) {

@@ -111,6 +111,8 @@ class Disk {
   std::optional<raft::DiskDamage> damage() const;
   // Returns whether the damage is to a record and all later ones.
   bool loses_end() const { return decay_ && decay_->harm == Decay::Harm::kCut; }
+  // Returns the last record before an incomplete commit; nullopt if there is no such commit.
+  std::optional<raft::Index> doubted_end() const;
   // Returns the entries from `first` to `last`, up to the first that is missing or damaged.
   std::vector<raft::Entry> read_entries(raft::Index first, raft::Index last) const;
 
@@ -123,11 +125,22 @@ class Disk {
   void give_up_log(const codec::StableState& state);
 
  private:
+  // The part of an image that a commit to the write-ahead file can change.
+  struct Newest {
+    raft::Index last_record;
+    raft::Index commit_index;
+    std::optional<Bytes> commit_index_bytes;
+    std::optional<std::vector<raft::MemberRecord>> member_records{};  // if it does change them
+  };
+
   Disk(DiskImage image, SnapshotDisk snapshots)
       : image_(std::move(image)), snapshots_(std::move(snapshots)) {}
 
   storage::StoredMember stored() const;
   void add_records(storage::StoredMember& stored) const;
+  void note_commit();
+  void drop_last_commit();
+  void append_fetched(const repair::Mends& mends);
   void write(const raft::PersistBatch& batch);
   void renew_second_copy();
   void remove_obsolete(std::size_t most);
@@ -138,6 +151,8 @@ class Disk {
   // The damage, and the index of its record or snapshot.
   std::optional<Decay> decay_;
   raft::Index decayed_index_;
+  // Nullopt unless the last commit went to the write-ahead file.
+  std::optional<Newest> before_last_commit_;
   Bytes foreign_state_;  // of a swapped database
   // Obsolete records up to this index are being removed.
   raft::Index compact_to_;

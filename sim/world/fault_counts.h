@@ -49,6 +49,7 @@ struct FaultCounts {
     kScrubFindings,
     kLogsMended,
     kLogsShortened,
+    kCommitsDoubted,
     kKinds,
   };
   static constexpr std::array<const char*, kKinds> kNames = {"lost",
@@ -87,7 +88,8 @@ struct FaultCounts {
                                                              "rots",
                                                              "scrub_findings",
                                                              "logs_mended",
-                                                             "logs_shortened"};
+                                                             "logs_shortened",
+                                                             "commits_doubted"};
 
   void add(const FaultCounts& other) {
     for (std::size_t i = 0; i < of.size(); ++i) of[i] += other.of[i];

@@ -80,6 +80,9 @@ std::string Obstacles::to_kind(const Rot& rot) const {
       !missing.empty())
     return missing;
   if (!node.disk->can_rot(rot.decay)) return "the disk lacks that part, or is still damaged";
+  if (rot.decay.is_of_commit() &&
+      (rot.running || rot.decay.harm != Decay::Harm::kFlipped || rot.decay.place != 0))
+    return "damage to a commit takes no option but 'for'";
   const bool is_read = rot.decay.part <= Decay::Part::kSnapshot;
   if (rot.running && is_read && rot.decay.harm != Decay::Harm::kFlipped)
     return "a running server's records and snapshots can only have flipped bits";

@@ -25,6 +25,8 @@ void Repairs::begin(Node& node) {
   check(damage.has_value(), "repairs-what-it-can",
         [&] { return node.id.name() + ": " + damage.error().message; });
   state_.note(node, "finds its disk damaged, and asks for help");
+  if (damage->doubted_end) state_.count(FaultCounts::kCommitsDoubted);
+  state_.tell(&Witness::repairing, node);
   node.repair.emplace(*std::move(damage), node.disk->snapshots().files());
   step(node);
 }
@@ -60,6 +62,8 @@ void Repairs::ask(Node& node, const repair::Repair::Call& call) {
   Result<repair::Answer> reply = failure("no answer from " + call.address);
   if (asked != state_.nodes.end() && !lost && state_.network.connected(node.number, asked->number))
     reply = answer(*asked, repair::decode_question(repair::encode_question(call.question)).value());
+  if (asked != state_.nodes.end())
+    state_.tell(&Witness::asked_for_repair, node, *asked, reply ? &*reply : nullptr);
   state_.in_process(node, delay(node), [this, &node, reply] {
     state_.timeline.note(reply ? reply->entries.size() + reply->chunk.size() : UINT64_MAX);
     node.repair->answered(node.clock.at(state_.now()), reply);

@@ -62,6 +62,7 @@ struct Setup {
   std::uint64_t long_log_bytes = 0;
   std::uint64_t two_states_bytes = UINT64_MAX;
   Duration digest_interval = 10s;
+  Duration torn_commit_grace = 30s;
 
   Background background{};
   // Whether states may be damaged. Answers are not checked then, because those before the detection

@@ -25,6 +25,11 @@ struct Violation {
   std::string detail;
 };
 
+// Thrown to end a simulation in which the faults have destroyed more than a cluster must survive.
+struct Excused {
+  std::string reason;
+};
+
 [[noreturn]] inline void violated(ExitCode kind, std::string invariant, std::string detail) {
   throw Violation{kind, std::move(invariant), std::move(detail)};
 }

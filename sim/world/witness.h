@@ -49,6 +49,10 @@ class Witness {
   virtual void stopped(const Node& /*node*/) {}
   // Called while the node still has its disk.
   virtual void wiping(const Node& /*node*/) {}
+  virtual void repairing(const Node& /*node*/) {}
+  // Called for each question of a repair. `answer` is null if there is none.
+  virtual void asked_for_repair(const Node& /*node*/, const Node& /*asked*/,
+                                const repair::Answer* /*answer*/) {}
   // Called before the disk is changed as the outcome says.
   virtual void repaired(const Node& /*node*/, const repair::Outcome& /*outcome*/) {}
   virtual void stepping(const Node& /*node*/, const std::vector<Input>& /*inputs*/) {}

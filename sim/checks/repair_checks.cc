@@ -1,0 +1,142 @@
+#include "sim/checks/repair_checks.h"
+
+#include <algorithm>
+#include <string>
+
+#include "sim/world/violation.h"
+
+namespace anchor::sim {
+
+// --- The last commit ----------------------------------------------------------------------------
+
+void RepairChecks::repairing(const Node& node) {
+  const std::optional<raft::Index> end = node.disk->doubted_end();
+  if (!end) return;
+  const DiskImage& image = node.disk->image();
+  Doubt& doubt = doubts_[node.number] = {node.clock.at(world_.now())};
+  for (raft::Index index = end->next(); index <= image.last_record(); ++index)
+    doubt.lost.push_back({index, *image.term_at(index)});
+}
+
+void RepairChecks::asked_for_repair(const Node& node, const Node& asked,
+                                    const repair::Answer* answer) {
+  const auto doubt = doubts_.find(node.number);
+  if (doubt == doubts_.end()) return;
+  doubt->second.answers.erase(asked.number);
+  if (answer != nullptr && answer->refusal.empty() && asked.up() && !asked.needs_repair() &&
+      asked.replica->serves())
+    doubt->second.answers[asked.number] = asked.replica->raft().log().last();
+}
+
+void RepairChecks::repaired(const Node& node, const repair::Outcome& outcome) {
+  const auto doubt = doubts_.find(node.number);
+  if (doubt == doubts_.end() || std::holds_alternative<repair::Mended>(outcome)) return;
+  check(!doubt->second.lost.empty(), "blames-no-sound-disk",
+        node.id.name() + " gives up a log that has lost no entry");
+}
+
+bool RepairChecks::grace_is_over(const Node& node, const Doubt& doubt) const {
+  return node.clock.at(world_.now()) - doubt.began >= world_.setup().torn_commit_grace;
+}
+
+void RepairChecks::check_no_holder(const Node& node, const Doubt& doubt,
+                                   raft::LogPosition lost) const {
+  for (const Node& other : world_.nodes()) {
+    if (!other.disk || !other.disk->image().holds(lost) ||
+        !node.replica->raft().configuration().has(other.disk->image().stable.self))
+      continue;
+    const std::optional<raft::Index> end = other.disk->doubted_end();
+    if (end ? *end < lost.index : other.needs_repair()) continue;
+    const auto answer = doubt.answers.find(other.number);
+    const bool answers =
+        answer != doubt.answers.end() && raft::at_least_as_up_to_date(answer->second, lost);
+    check(grace_is_over(node, doubt) && !answers, "keeps-acknowledged-entries",
+          node.id.name() + " starts without the committed entry " +
+              std::to_string(lost.index.value()) + ", which it had stored and " + other.id.name() +
+              " has intact");
+  }
+}
+
+void RepairChecks::booted(const Node& node, const codec::StableState& stored) {
+  if (node.is_copy) return;
+  const auto found = doubts_.extract(node.number);
+  if (found.empty() || stored.hard_state.log_end_unknown) return;
+  const Doubt& doubt = found.mapped();
+  const auto lost = std::ranges::find_if(
+      doubt.lost, [&](raft::LogPosition each) { return !node.disk->image().holds(each); });
+  if (lost == doubt.lost.end()) return;
+  const bool is_decided = lost->index <= checker_.commit_index();
+  if (is_decided) {
+    // A leader of a later term has committed without this node.
+    const CommittedEntry& entry = checker_.committed_at(lost->index);
+    if (entry.term != lost->term || entry.commit_term > stored.hard_state.term) return;
+    check_no_holder(node, doubt, *lost);
+  }
+  // A leader that was silent may still count the acknowledgement.
+  if (is_decided || grace_is_over(node, doubt)) {
+    throw Excused{node.id.name() + " has lost entry " + std::to_string(lost->index.value()) +
+                  ", and no member that has it answered in time"};
+  }
+}
+
+// --- Changes of the members ---------------------------------------------------------------------
+
+void RepairChecks::requested(const Node& /*node*/, const ClientRequest& request) {
+  const auto* removal =
+      std::get_if<raft::RemoveServer>(std::get_if<raft::AdminRequest>(&request.body));
+  if (removal != nullptr && removal->force) forced_.emplace(request.id, removal->id);
+}
+
+void RepairChecks::answered(const Node& /*node*/, RequestId id, const Outcome* outcome) {
+  if (std::get_if<AdminDone>(outcome) != nullptr) forced_.erase(id);
+}
+
+bool RepairChecks::has_heard_of_repair(const Node& leader, const Node& member) const {
+  if (member.repair) return asked_.contains({leader.number, member.id});
+  if (!member.up() || !member.disk->image().stable.hard_state.log_end_unknown) return false;
+  const raft::Progress* progress =
+      std::get<raft::Leader>(leader.replica->raft().role()).follower(member.id);
+  return progress != nullptr && progress->peer == member.start->peer &&
+         progress->boot == member.start->boot;
+}
+
+void RepairChecks::check_change(const Node& leader) const {
+  const raft::Configuration& next = leader.replica->raft().configuration();
+  const auto stays = [&](const raft::ServerId& id) {
+    return std::ranges::count(next.voters, id) > 0;
+  };
+  const auto is_forced = [&](const auto& removal) {
+    return next.is_voter(removal.second) && !stays(removal.second);
+  };
+  if (!next.joint() || std::ranges::any_of(forced_, is_forced)) return;
+  std::vector<raft::ServerId> unable;
+  for (const Node& member : world_.nodes()) {
+    if (stays(member.id) && has_heard_of_repair(leader, member)) unable.push_back(member.id);
+  }
+  if (2 * unable.size() < next.voters.size()) return;
+  violated(ExitCode::kLiveness, "keeps-its-quorum",
+           leader.id.name() + " changes the voters to " + raft::names_of(next.voters) +
+               ", although it has heard of the repair of " + raft::names_of(unable));
+}
+
+// The leader may hear of a repair in the step of a change, but after it. So that step is not
+// judged.
+void RepairChecks::stepped(const Node& node, const std::vector<Input>& inputs,
+                           const Output& output) {
+  if (node.is_copy) return;
+  bool has_news = false;
+  for (const Input& input : inputs) {
+    has_news |= std::holds_alternative<PeerConnected>(input);
+    if (const auto* damaged = std::get_if<PeerDamaged>(&input))
+      has_news |= asked_.emplace(node.number, damaged->peer).second;
+    const auto* received = std::get_if<PeerMessage>(&input);
+    if (received != nullptr && !asked_.empty())
+      asked_.erase({node.number, received->message.from.id});
+  }
+  for (const raft::Event& event : output.events) {
+    if (std::holds_alternative<raft::ConfigurationAppended>(event) && node.leads() && !has_news)
+      check_change(node);
+  }
+}
+
+}  // namespace anchor::sim

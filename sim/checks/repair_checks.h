@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "sim/checks/cluster_checker.h"
+#include "sim/world/witness.h"
+#include "sim/world/world.h"
+
+namespace anchor::sim {
+
+// Checks that a repair loses no acknowledged entry, and that no leader relies on the vote of a
+// member that is being repaired. Throws Excused if entries are lost that no member could give back.
+class RepairChecks final : public Witness {
+ public:
+  RepairChecks(const World& world, const ClusterChecker& checker)
+      : world_(world), checker_(checker) {}
+
+  void repairing(const Node& node) override;
+  void asked_for_repair(const Node& node, const Node& asked, const repair::Answer* answer) override;
+  void repaired(const Node& node, const repair::Outcome& outcome) override;
+  void booted(const Node& node, const codec::StableState& stored) override;
+  void wiping(const Node& node) override { doubts_.erase(node.number); }
+  void stepped(const Node& node, const std::vector<Input>& inputs, const Output& output) override;
+  void requested(const Node& node, const ClientRequest& request) override;
+  void answered(const Node& node, RequestId id, const Outcome* outcome) override;
+
+ private:
+  // A start with an incomplete last commit.
+  struct Doubt {
+    Instant began;  // on the node's clock
+    std::vector<raft::LogPosition> lost{};
+    // By node: the end of its log, if it was sound when it answered the latest question.
+    std::map<std::size_t, raft::LogPosition> answers{};
+  };
+
+  bool grace_is_over(const Node& node, const Doubt& doubt) const;
+  void check_no_holder(const Node& node, const Doubt& doubt, raft::LogPosition lost) const;
+  bool has_heard_of_repair(const Node& leader, const Node& member) const;
+  void check_change(const Node& leader) const;
+
+  const World& world_;
+  const ClusterChecker& checker_;
+  std::map<std::size_t, Doubt> doubts_;  // by node
+  // Nodes, each with a member whose question is the last that it has heard of that member.
+  std::set<std::pair<std::size_t, raft::ServerId>> asked_;
+  // Removals with `force` that may still be carried out.
+  std::map<RequestId, raft::ServerId> forced_;
+};
+
+}  // namespace anchor::sim
