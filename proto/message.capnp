@@ -52,6 +52,8 @@ struct Message {
       snapshotWanted @63 :UInt64;
       shortOfDisk @64 :Bool;
       shortOfMemory @68 :Bool;
+      tellsLogEnd @71 :Bool;  # whether the next field is set
+      logEndUnknown @72 :Bool;
     }
     appendRejected :group {
       previousIndex @20 :UInt64;

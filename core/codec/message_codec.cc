@@ -89,6 +89,8 @@ struct Writer {
     to.setSnapshotWanted(reply.snapshot_wanted.value());
     to.setShortOfDisk(reply.short_of_disk);
     to.setShortOfMemory(reply.short_of_memory);
+    to.setTellsLogEnd(reply.log_end_unknown.has_value());
+    to.setLogEndUnknown(reply.log_end_unknown.value_or(false));
   }
   void operator()(const raft::AppendRejected& reply) {
     auto to = builder.initAppendRejected();
@@ -221,7 +223,9 @@ raft::AppendAccepted read_append_accepted(Body::AppendAccepted::Reader from) {
           .sent = Instant(duration_of(from.getSentUs())),
           .snapshot_wanted = raft::Index(from.getSnapshotWanted()),
           .short_of_disk = from.getShortOfDisk(),
-          .short_of_memory = from.getShortOfMemory()};
+          .short_of_memory = from.getShortOfMemory(),
+          .log_end_unknown =
+              from.getTellsLogEnd() ? std::optional(from.getLogEndUnknown()) : std::nullopt};
 }
 
 raft::AppendRejected read_append_rejected(Body::AppendRejected::Reader from) {

@@ -15,9 +15,16 @@ namespace {
 using Position = std::optional<LogPosition>;
 using Answer = std::expected<Position, AdminRefused>;
 
-// Returns whether the member answers and can help to commit new entries.
+bool is_being_repaired(const Leader& leader, const ServerId& id) {
+  const Progress* progress = leader.follower(id);
+  return progress != nullptr && progress->being_repaired;
+}
+
+// Returns whether the member answers, and can help to commit new entries and to elect the next
+// leader. A repair needs a leader, so no election may need a member that is being repaired.
 bool can_help(const State& state, const Leader& leader, const ServerId& id) {
   if (id == state.self.id) return true;
+  if (is_being_repaired(leader, id)) return false;
   const Progress* progress = leader.follower(id);
   if (progress == nullptr || progress->boot == Boot() ||
       !progress->heard_within(state.options.election_timeout, state.now)) {
@@ -38,10 +45,13 @@ std::optional<std::string> quorum_risk(const State& state, const Leader& leader,
                        [&](const ServerId& id) { return can_help(state, leader, id); });
   const std::size_t needed = majority(voters.size());
   if (answering.size() >= needed) return std::nullopt;
+  std::vector<ServerId> damaged = voters;
+  std::erase_if(damaged, [&](const ServerId& id) { return !is_being_repaired(leader, id); });
   return change + " would leave " + std::to_string(voters.size()) + " voters (" + names_of(voters) +
          "), of which " + std::to_string(needed) + " are needed and " +
          std::to_string(answering.size()) + (answering.size() == 1 ? " answers" : " answer") +
-         (answering.empty() ? "" : " (" + names_of(answering) + ")");
+         (answering.empty() ? "" : " (" + names_of(answering) + ")") +
+         (damaged.empty() ? "" : "; wait for the repair of " + names_of(damaged));
 }
 
 // Returns why no change can begin now; nullopt if one can.
@@ -220,6 +230,8 @@ struct Change {
     const Configuration& now = state.configuration();
     if (now.find(request.id) == nullptr) return unknown(request.id);
     if (now.is_voter(request.id)) return unchanged(state);
+    if (is_being_repaired(leader, request.id))
+      return refused(AdminRefusal::kNotReady, request.id.name() + " is being repaired");
     if (!caught_up(state, leader, request.id)) {
       const Progress* progress = leader.follower(request.id);
       const Index match = progress == nullptr ? Index() : progress->match;

@@ -134,7 +134,7 @@ void Raft::on_read_index_reply(const Message& message, const ReadIndexReply& rep
 void Raft::on_timeout_now(const Message& message) {
   const auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr || follower->leader != message.from || !state_.is_voter()) return;
-  if (state_.hard_state.log_end_unknown) return;
+  if (!state_.may_campaign()) return;
   start_election(state_, role_, true, message.from.id.name() + " transfers leadership");
 }
 
@@ -164,7 +164,11 @@ void Raft::on_follower_message(const Message& message, Leader& leader) {
     return add_read_request(leader.reads, {ReadRequester{message.from, message.from_boot},
                                            request->context, request->lease});
   }
-  if (message.from_boot > progress.boot) progress.restarted(message.from_boot);
+  if (message.from_boot > progress.boot) {
+    progress.restarted(message.from_boot);
+    const ServerStart* process = state_.member_records.connected(message.from);
+    progress.being_repaired = process != nullptr && process->log_end_unknown;
+  }
   progress.last_heard = state_.now;
   const auto heard_round = [&](const auto& reply) {
     hear_round(state_, leader, progress, reply.round, reply.promise, reply.sent);
@@ -349,6 +353,13 @@ void Raft::cluster_replaced() {
   if (!yields_to_successor()) return;
   state_.trust.mark_replaced();
   become_follower(state_, role_, state_.term(), std::nullopt, "");
+}
+
+void Raft::peer_is_damaged(const ServerId& peer, bool certainly) {
+  if (certainly) state_.vote_answers.note_damage(peer, state_.now);
+  auto* leader = std::get_if<Leader>(&role_);
+  if (leader == nullptr) return;
+  if (Progress* progress = leader->follower(peer)) progress->being_repaired = true;
 }
 
 // A contradicted server's disk may hold the only copy of acknowledged writes, so it is not mended.

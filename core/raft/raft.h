@@ -138,8 +138,8 @@ class Raft {
   }
   // Call when a file of this server is found damaged.
   void mend(const DiskDamage& damage, Index applied);
-  // Call when a member says that its data is damaged. This only explains why there is no leader.
-  void peer_is_damaged(const ServerId& peer) { state_.vote_answers.note_damage(peer, state_.now); }
+  // Call when a member asks for help with its data. Unless `certainly`, a crash may be the cause.
+  void peer_is_damaged(const ServerId& peer, bool certainly);
   // Takes the result of a read in Output::log_reads.
   void entries_read(const LogRead& read, std::vector<Entry> entries) {
     raft::entries_read(state_, role_, read, std::move(entries));

@@ -27,6 +27,8 @@ Index durable_match(const State& state, const Follower& follower) {
 void accept(State& state, const Follower& follower, Index match, Round round, WriteId after = {}) {
   const Duration promise = record_promise(state);
   const Index wanted = state.needs_snapshot() ? state.needed_snapshot_index() : Index();
+  std::optional<bool> end_unknown;
+  if (state.start.log_end_unknown) end_unknown = state.hard_state.log_end_unknown;
   state.send(*follower.leader,
              AppendAccepted{.match_index = match,
                             .round = round,
@@ -34,7 +36,8 @@ void accept(State& state, const Follower& follower, Index match, Round round, Wr
                             .sent = state.now,
                             .snapshot_wanted = wanted,
                             .short_of_disk = state.shortage.of_disk(),
-                            .short_of_memory = state.shortage.of_memory()},
+                            .short_of_memory = state.shortage.of_memory(),
+                            .log_end_unknown = end_unknown},
              after);
 }
 
@@ -137,6 +140,9 @@ void handle_append_accepted(State& state, Progress& progress, const AppendAccept
   progress.snapshot_wanted = reply.snapshot_wanted;
   progress.short_of_disk = reply.short_of_disk;
   progress.short_of_memory = reply.short_of_memory;
+  // A follower that does not say so counts as repaired when it has caught up.
+  progress.being_repaired = reply.log_end_unknown.value_or(progress.being_repaired &&
+                                                           progress.match < state.commit_index);
   if (auto* replicating = std::get_if<Replicate>(&progress.state)) {
     replicating->acknowledged(progress.match);
   } else if (!std::holds_alternative<SendSnapshot>(progress.state)) {

@@ -11,7 +11,7 @@ namespace {
 // Returns whether the follower answers, acknowledges entries promptly, and would be fit to lead.
 bool prepared(const State& state, const Progress& progress) {
   const Duration patience = state.options.election_timeout;
-  if (progress.snapshot_wanted > Index()) return false;
+  if (progress.snapshot_wanted > Index() || progress.being_repaired) return false;
   const auto* replicating = std::get_if<Replicate>(&progress.state);
   return replicating != nullptr && state.now - progress.last_heard < patience / 2 &&
          (replicating->in_flight.empty() ||
@@ -67,6 +67,8 @@ std::expected<ServerId, AdminRefused> begin_transfer(State& state, Leader& leade
     if (to->snapshot_wanted > Index()) {
       return refused(AdminRefusal::kNotReady, target->name() + " is waiting for a snapshot");
     }
+    if (to->being_repaired)
+      return refused(AdminRefusal::kNotReady, target->name() + " is being repaired");
     if (!prepared(state, *to)) {
       return refused(AdminRefusal::kNotReady, target->name() + " does not answer promptly");
     }

@@ -72,7 +72,7 @@ class Replica {
   void take(const PeerDisconnected& input) { state_.raft.disconnected(input.start); }
   void take(const RefusedAsOutdated& /*input*/) { state_.raft.refused_as_outdated(); }
   void take(const raft::DiskDamage& input) { state_.raft.mend(input, state_.applied_index); }
-  void take(const PeerDamaged& input) { state_.raft.peer_is_damaged(input.peer); }
+  void take(const PeerDamaged& input) { state_.raft.peer_is_damaged(input.peer, input.certainly); }
   void take(const ClusterReplaced& input);
   void take(const DiskRoom& input) { state_.raft.set_short_of_disk(input.short_of_disk); }
   void take(MemoryRoom input);

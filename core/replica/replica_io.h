@@ -129,6 +129,7 @@ struct EntriesRead {
 // A member asks for help with its damaged data (core/repair/repair.h).
 struct PeerDamaged {
   raft::ServerId peer;
+  bool certainly = true;  // false: it only doubts its last commit
 };
 
 // The process is about to stop. This step also stores data that would otherwise be stored later.

@@ -111,6 +111,9 @@ struct AppendAccepted {
   // The follower's disk, or its memory, is nearly full.
   bool short_of_disk = false;
   bool short_of_memory = false;
+  // Whether ServerStart::log_end_unknown still holds. Nullopt if it never did, and from the release
+  // 1ac75ca.
+  std::optional<bool> log_end_unknown{};
 
   friend bool operator==(const AppendAccepted&, const AppendAccepted&) = default;
 };
