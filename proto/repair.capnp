@@ -22,6 +22,19 @@ struct RepairHole {
   committed @2 :Bool;
   needsSnapshot @3 :Bool;
   later @4 :List(RepairPosition);
+  term @5 :UInt64;
+}
+
+struct RepairTail {
+  after @0 :RepairPosition;
+  term @1 :UInt64;
+}
+
+struct RepairTailReport {
+  serverId @0 :Text;
+  incarnation @1 :UInt64;
+  term @2 :UInt64;
+  end @3 :RepairPosition;
 }
 
 struct RepairQuestion {
@@ -32,6 +45,7 @@ struct RepairQuestion {
   keepsLog @4 :Bool;
   snapshot @5 :RepairSnapshot;
   offset @6 :UInt64;
+  tail @7 :RepairTail;
 }
 
 struct RepairAnswer {
@@ -43,4 +57,5 @@ struct RepairAnswer {
   snapshot @5 :RepairSnapshot;
   savesSnapshot @6 :Bool;
   chunk @7 :Data;
+  tail @8 :RepairTailReport;
 }

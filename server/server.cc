@@ -257,8 +257,10 @@ std::vector<monitor::Warning> Server::warnings() const {
 NodeStatus::Repairs Server::repairs() const {
   NodeStatus::Repairs known{.recent = history_.recent_count(unix_seconds())};
   if (const RepairHistory::Case* last = history_.last()) known.last = last->text;
-  if (const auto* phase = std::get_if<AsRepairer>(&phase_))
+  if (const auto* phase = std::get_if<AsRepairer>(&phase_)) {
     known.ongoing = phase->repairer->progress();
+    known.only_doubts = phase->repairer->only_doubts();
+  }
   if (node() != nullptr && node()->raft().state().hard_state.log_end_unknown)
     known.ongoing = kLogBeingReplaced;
   return known;

@@ -125,7 +125,7 @@ endfunction()
 
 # The core's storage is tested on the simulator's disk.
 anchor_tests(core FOLDERS core/base core/raft core/kv core/replica core/discovery core/codec
-  core/storage LIBRARIES anchor_sim_lib)
+  core/storage core/repair LIBRARIES anchor_sim_lib)
 target_sources(tests_core PRIVATE core/raft/raft_generators.cc core/replica/generators.cc)
 anchor_tests(sim FOLDERS sim LIBRARIES anchor_sim_tools)
 # The linker keeps the first copy of an inline function. With the tests' copies, which are not

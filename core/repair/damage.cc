@@ -70,7 +70,17 @@ class RecordSurvey {
   bool first_ = true;
 };
 
-void examine_log(const storage::StoredMember& stored, Damage& damage) {
+// Terms never fall within a log. So the entries after one of the member's term have that term too.
+void infer_terms(Damage& damage) {
+  const raft::Term term = damage.state.hard_state.term;
+  const auto run = std::ranges::find(damage.holdings.runs, term, &Run::term);
+  if (run == damage.holdings.runs.end()) return;
+  for (Hole& hole : damage.holes) {
+    if (hole.first > run->first) hole.term = term;
+  }
+}
+
+void examine_log(const storage::StoredMember& stored, raft::LogPosition snapshot, Damage& damage) {
   Holdings& holdings = damage.holdings;
   const raft::ClusterId cluster_id = damage.state.cluster_id;
   if (stored.member_records) {
@@ -90,6 +100,10 @@ void examine_log(const storage::StoredMember& stored, Damage& damage) {
   const Result<void> read = stored.records(std::bind_front(&RecordSurvey::take, &survey));
   for (Hole& hole : damage.holes)
     hole.committed = hole.last <= std::max(holdings.commit_index, stored.discarded_index);
+  infer_terms(damage);
+  const std::vector<Run>& runs = holdings.runs;
+  if (damage.holes.empty() && !runs.empty() && runs.front().first == snapshot.index.next())
+    holdings.base = snapshot;
   const raft::Index last = std::max(survey.last(), damage.snapshot_index);
   if (!read) {
     damage.end_unknown = storage::cause_of(read.error());
@@ -98,8 +112,10 @@ void examine_log(const storage::StoredMember& stored, Damage& damage) {
     damage.end_unknown = stored.write_ahead_damage;
   } else if (holdings.commit_index > last) {
     damage.end_unknown = "the log ends before entries that were committed";
-  } else if (stored.last_commit_torn) {
-    damage.doubted_end = last;
+  } else if (stored.last_commit_torn && !damage.state.hard_state.log_end_unknown) {
+    const bool has_more = !runs.empty() && runs.back().last > snapshot.index;
+    damage.doubted_end =
+        has_more ? raft::LogPosition{runs.back().last, runs.back().term} : snapshot;
   }
 }
 
@@ -133,8 +149,7 @@ bool Damage::alone() const {
 }
 
 bool doubts_last_commit(const storage::StoredMember& stored) {
-  return stored.last_commit_torn && stored.write_ahead_damage.empty() && !stored.contradicted &&
-         kv::level_has(stored.features.level, kv::Capability::kShortenedLog);
+  return stored.last_commit_torn && stored.write_ahead_damage.empty() && !stored.contradicted;
 }
 
 Result<Damage> examine(const storage::StoredMember& stored, storage::SnapshotFiles& snapshots) {
@@ -155,12 +170,17 @@ Result<Damage> examine(const storage::StoredMember& stored, storage::SnapshotFil
   }
   const raft::FeatureNote& features = has_database ? stored.features : state.notes.features;
   damage.has_access_control = features.access_index != raft::Index();
+  damage.feature_level = features.level;
   const auto snapshot = storage::newest_intact_snapshot(snapshots, state.cluster_id);
   if (!snapshot) return std::unexpected(snapshot.error());
-  damage.holdings = {.cluster_id = state.cluster_id, .members = state.notes.members};
-  if (*snapshot) damage.snapshot_index = (*snapshot)->position.index;
+  damage.holdings = {.cluster_id = state.cluster_id,
+                     .self = state.self,
+                     .term = state.hard_state.term,
+                     .members = state.notes.members};
+  const raft::LogPosition covered = snapshot->value_or(raft::SnapshotFile()).position;
+  damage.snapshot_index = covered.index;
   if (state.hard_state.distrusted <= damage.snapshot_index) damage.holdings.snapshot = *snapshot;
-  if (has_database) examine_log(stored, damage);
+  if (has_database) examine_log(stored, covered, damage);
   if (!damage.holdings.members)
     damage.holdings.members = stored_members(stored, snapshots, state.cluster_id);
   return damage;
@@ -173,7 +193,7 @@ void add_mends(storage::StoredMember& stored, const Mends& mends) {
   stored.records = [records = std::move(stored.records),
                     mends](const storage::TakeRecord& take) -> Result<void> {
     auto next = mends.records.upper_bound(mends.discarded);
-    return records([&](const storage::StoredRecord& record) -> Result<void> {
+    Result<void> read = records([&](const storage::StoredRecord& record) -> Result<void> {
       bool replaced = record.index <= mends.discarded;
       for (; next != mends.records.end() && next->first <= record.index; ++next) {
         replaced |= next->first == record.index;
@@ -181,6 +201,8 @@ void add_mends(storage::StoredMember& stored, const Mends& mends) {
       }
       return replaced ? Result<void>() : take(record);
     });
+    for (; read && next != mends.records.end(); ++next) read = take({next->first, next->second});
+    return read;
   };
 }
 

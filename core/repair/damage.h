@@ -20,12 +20,12 @@ struct Damage {
   // Says why entries after the last one may be lost. If it is empty, only the holes are missing.
   std::string end_unknown{};
   std::vector<Hole> holes{};  // ascending
-  // The log seems to end here, but its last commit is incomplete. That is harmless after a crash,
-  // and damage if another member knows that the commit was acknowledged.
-  std::optional<raft::Index> doubted_end{};
+  // The last commit is incomplete (doubt.h). This is the last intact entry, or else the snapshot's.
+  std::optional<raft::LogPosition> doubted_end{};
   raft::Index snapshot_index{};  // of the newest intact snapshot
   Holdings holdings{};
   bool has_access_control = false;
+  std::uint64_t feature_level = 1;
 
   // Returns whether the member may give up its log, and take the leader's.
   bool may_shorten() const { return state.notes.kept() && !alone(); }
@@ -34,7 +34,7 @@ struct Damage {
 };
 
 // Returns whether the only doubt about the write-ahead file is an incomplete last commit, and the
-// member could be repaired if that had been acknowledged.
+// member may be repaired.
 bool doubts_last_commit(const storage::StoredMember& stored);
 
 // Reads all of a member's data, and changes nothing. Returns an error if the member must not be

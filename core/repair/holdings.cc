@@ -29,16 +29,17 @@ bool holds(const Holdings& holdings, raft::LogPosition position) {
 raft::Index same_up_to(const Holdings& holdings, const Hole& hole) {
   if (std::ranges::any_of(hole.later, std::bind_front(holds, std::cref(holdings))))
     return hole.last;
+  if (holds(holdings, {hole.last, hole.term})) return hole.last;
   return hole.committed ? std::min(hole.last, holdings.commit_index) : raft::Index();
 }
 
-std::vector<raft::Entry> entries_for(const Holdings& holdings, const Hole& hole,
-                                     const ReadEntries& read) {
+// Returns some consecutive entries from `begin` to `end`, and prefers those in memory.
+std::vector<raft::Entry> entries_within(const Holdings& holdings, raft::Index begin,
+                                        raft::Index end, const ReadEntries& read) {
   // Entries have up to several megabytes, and are read together.
   constexpr std::uint64_t kEntriesMost = 32;
-  const raft::Index end = same_up_to(holdings, hole);
   for (const Run& run : holdings.runs) {
-    const raft::Index first = std::max(run.first, hole.first);
+    const raft::Index first = std::max(run.first, begin);
     const raft::Index last = std::min({run.last, end, first + (kEntriesMost - 1)});
     if (first > last) continue;
     std::vector<raft::Entry> entries = holdings.in_memory;
@@ -57,6 +58,41 @@ std::vector<raft::Entry> entries_for(const Holdings& holdings, const Hole& hole,
   return {};
 }
 
+// Returns TailReport::end.
+raft::LogPosition end_of_tail(const Holdings& holdings, const Tail& tail) {
+  const raft::Index index = tail.after.index;
+  raft::LogPosition end = holdings.base;
+  if (end.index == index && end != tail.after) return {};
+  // Where the entry is damaged or gone, only a snapshot can continue from it.
+  if (holdings.snapshot && !holds(holdings, tail.after) && end != tail.after)
+    end = holdings.snapshot->position;
+  // A committed entry of a later term leaves no room for a tail.
+  if (end.index <= index && end.term > tail.after.term) return {};
+  for (const Run& run : holdings.runs) {
+    const bool contradicts = (run.first <= index && run.term > tail.after.term) ||
+                             (run.last >= index && run.term < tail.after.term);
+    if (contradicts) return {};
+    if (run.term <= tail.term && run.last > end.index) end = {run.last, run.term};
+  }
+  return end;
+}
+
+void add_tail(const Holdings& holdings, const Tail& tail, const ReadEntries& read, Answer& reply) {
+  reply.tail = {holdings.self, holdings.term, end_of_tail(holdings, tail)};
+  const raft::Index first = tail.after.index.next();
+  raft::Index last = reply.tail->end.index;
+  if (last < first) return;
+  if (holds(holdings, tail.after) || holdings.base == tail.after) {
+    if (!holdings.in_memory.empty() && holdings.in_memory.front().index > first)
+      last = std::min(last, holdings.in_memory.front().index.previous());
+    reply.entries = entries_within(holdings, first, last, read);
+    if (!reply.entries.empty() && reply.entries.front().index == first) return;
+    reply.entries.clear();
+  }
+  if (holdings.snapshot && holdings.snapshot->position.index >= first)
+    reply.snapshot = holdings.snapshot;
+}
+
 std::string objection(const Holdings& holdings, const Question& question) {
   if (question.cluster_id != holdings.cluster_id) return "it belongs to another cluster";
   if (!holdings.refusal.empty()) return holdings.refusal;
@@ -71,9 +107,12 @@ Holdings holdings_of(const raft::Raft& raft, const Question& question) {
   const raft::Peer& peer = question.from;
   const raft::State& state = raft.state();
   Holdings holdings{.cluster_id = state.cluster_id,
+                    .self = state.self,
+                    .term = state.term(),
                     .members = state.log.configuration(),
                     .leads = raft.is_leader(),
                     .acknowledged = state.member_records.all(),
+                    .base = state.log.base(),
                     .runs = runs_of(state.log),
                     .commit_index = state.commit_index};
   // Under a leader, a member that may give up its log needs no new snapshot.
@@ -85,10 +124,11 @@ Holdings holdings_of(const raft::Raft& raft, const Question& question) {
     holdings.refusal =
         peer.id.name() + " was removed from the cluster: empty the directory to let it join again";
   }
-  if (const auto& hole = question.hole) {
-    const raft::Index first = std::max(hole->first, state.log.released_index().next());
-    if (first <= std::min(hole->last, state.log.last().index))
-      holdings.in_memory = state.log.from(first, kAnswerBytes);
+  if (!question.snapshot && (question.tail || question.hole)) {
+    const raft::Index wanted =
+        question.tail ? question.tail->after.index.next() : question.hole->first;
+    const raft::Index first = std::max(wanted, state.log.released_index().next());
+    if (first <= state.log.last().index) holdings.in_memory = state.log.from(first, kAnswerBytes);
   }
   const bool intact = !state.snapshots.is_damaged(state.snapshot_index());
   if (!state.snapshots.empty() && intact && state.trusts_state())
@@ -115,9 +155,12 @@ Answer answer(const Holdings& holdings, const Question& question, const ReadEntr
                                         kAnswerBytes);
     if (chunk && *chunk) reply.chunk = **std::move(chunk);
   }
-  if (question.snapshot || !question.hole) return reply;
+  if (question.snapshot) return reply;
+  if (question.tail) add_tail(holdings, *question.tail, read, reply);
+  if (question.tail || !question.hole) return reply;
   const Hole& hole = *question.hole;
-  if (!hole.needs_snapshot) reply.entries = entries_for(holdings, hole, read);
+  if (!hole.needs_snapshot)
+    reply.entries = entries_within(holdings, hole.first, same_up_to(holdings, hole), read);
   if (!reply.entries.empty()) return reply;
   if (holdings.snapshot && holdings.snapshot->position.index >= hole.snapshot_needed()) {
     reply.snapshot = holdings.snapshot;

@@ -22,11 +22,15 @@ struct Run {
 // What a server can give to a damaged member. The server may be damaged too.
 struct Holdings {
   raft::ClusterId cluster_id;
+  raft::Peer self{};
+  raft::Term term{};
   // If not empty, the server gives nothing.
   std::string refusal{};
   raft::SharedConfiguration members{};
   bool leads = false;
   std::vector<raft::MemberRecord> acknowledged{};
+  // The committed entry right before the runs; zero if there is none, or it is unknown.
+  raft::LogPosition base{};
   // Parts of one log, ascending. Its entries up to `commit_index` are committed.
   std::vector<Run> runs{};
   raft::Index commit_index{};

@@ -18,9 +18,8 @@ std::string describe(const Hole& hole) {
 
 }  // namespace
 
-Repair::Repair(Damage damage, storage::SnapshotFiles& snapshots)
-    : damage_(std::move(damage)), snapshots_(snapshots) {
-  if (!damage_.may_shorten()) damage_.doubted_end.reset();
+Repair::Repair(Damage damage, storage::SnapshotFiles& snapshots, Duration grace)
+    : damage_(std::move(damage)), snapshots_(snapshots), grace_(grace) {
   drop_covered_holes();
   conclude();
 }
@@ -28,12 +27,16 @@ Repair::Repair(Damage damage, storage::SnapshotFiles& snapshots)
 std::optional<Repair::Call> Repair::step(Instant now) {
   if (outcome_ || now < due_) return std::nullopt;
   Question question{.cluster_id = damage_.state.cluster_id, .from = damage_.state.self};
+  if (doubt_) doubt_->ask(question);
   if (receive_) {
     question.snapshot = round_.offer->file;
     question.offset = receive_->received_bytes();
     return Call{round_.offer->address, std::move(question)};
   }
-  if (round_.addresses.empty()) begin_round();
+  if (round_.addresses.empty()) {
+    begin_round();
+    if (doubt_) doubt_->begin_round(now);
+  }
   if (round_.addresses.empty()) {
     end_round(now);
     return std::nullopt;
@@ -72,6 +75,7 @@ void Repair::answered(Instant now, const Result<Answer>& answer) {
   } else {
     troubles_.erase(address);
     take(*answer);
+    if (doubt_ && doubt_->take(*answer)) return;
     if (fill(answer->entries)) {
       // All members are asked for the next hole, this one first.
       begin_round();
@@ -81,6 +85,9 @@ void Repair::answered(Instant now, const Result<Answer>& answer) {
     }
   }
   round_.addresses.erase(round_.addresses.begin());
+  if (doubt_) doubt_->end_visit();
+  conclude();
+  if (outcome_) return;
   if (round_.of_leader && !damage_.end_unknown.empty()) return give_up_log(damage_.end_unknown);
   if (round_.addresses.empty()) end_round(now);
 }
@@ -89,17 +96,14 @@ void Repair::take(const Answer& answer) {
   if (answer.members) heard_ = answer.members;
   if (answer.leads) round_.of_leader = answer.members;
   round_.saves_snapshot |= answer.leads && answer.saves_snapshot;
-  if (damage_.doubted_end && answer.acknowledged > *damage_.doubted_end) {
-    damage_.end_unknown = "the last commit in raft.wal is damaged, and was acknowledged";
-  }
-  if (!answer.snapshot || damage_.holes.empty()) return;
+  if (!answer.snapshot || (damage_.holes.empty() && !doubt_)) return;
   const Offer offer{round_.addresses.front(), *answer.snapshot};
   const raft::Index index = offer.file.position.index;
   const bool best = !round_.offer || index > round_.offer->file.position.index;
-  if (best && index >= damage_.holes.front().snapshot_needed() &&
-      std::ranges::count(damaged_offers_, offer) == 0) {
+  const raft::Index needed =
+      doubt_ ? damage_.doubted_end->index.next() : damage_.holes.front().snapshot_needed();
+  if (best && index >= needed && std::ranges::count(damaged_offers_, offer) == 0)
     round_.offer = offer;
-  }
 }
 
 // Returns whether the entries were a part of the first hole.
@@ -113,6 +117,7 @@ bool Repair::fill(const std::vector<raft::Entry>& entries) {
     mends_.records[entry.index] = codec::encode_log_record(damage_.state.cluster_id, entry);
     fetched_bytes_ += raft::entry_bytes(entry);
   }
+  reach({entries.back().index, entries.back().term});
   before.last = entries.front().index.previous();
   after.first = entries.back().index.next();
   holes.erase(holes.begin());
@@ -121,6 +126,12 @@ bool Repair::fill(const std::vector<raft::Entry>& entries) {
   }
   drop_covered_holes();
   return true;
+}
+
+// Notes that the log has this entry now.
+void Repair::reach(raft::LogPosition position) {
+  if (damage_.doubted_end && position.index >= damage_.doubted_end->index)
+    damage_.doubted_end = position;
 }
 
 void Repair::take_chunk(const Result<Answer>& answer) {
@@ -138,7 +149,10 @@ void Repair::take_chunk(const Result<Answer>& answer) {
   }
   fetch_failed_ = !*done;
   if (fetch_failed_) return;
-  damage_.snapshot_index = round_.offer->file.position.index;
+  const raft::LogPosition position = round_.offer->file.position;
+  damage_.snapshot_index = position.index;
+  reach(position);
+  if (doubt_) doubt_->continue_from(position);
   drop_covered_holes();
 }
 
@@ -160,29 +174,54 @@ void Repair::drop_covered_holes() {
 }
 
 void Repair::end_round(Instant now) {
-  damage_.doubted_end.reset();
-  conclude();
-  if (outcome_) return;
-  const bool shortens = round_.of_leader && damage_.may_shorten();
+  if (doubt_ && round_.offer &&
+      raft::at_least_as_up_to_date(doubt_->end(), round_.offer->file.position))
+    round_.offer.reset();
+  const bool shortens = !doubt_ && round_.of_leader && damage_.may_shorten();
   if (damage_.end_unknown.empty() && round_.offer && !(fetch_failed_ && shortens)) {
     receive_.emplace(snapshots_, damage_.state.cluster_id, round_.offer->file);
+    return;
+  }
+  due_ = now + kPauseBetweenRounds;
+  if (doubt_) {
+    doubt_->end_round();
+    conclude();
   } else if (round_.of_leader && !round_.saves_snapshot) {
     give_up_log("no member can replace " + describe(damage_.holes.front()) + " of the log");
-  } else {
-    due_ = now + kPauseBetweenRounds;
   }
 }
 
 // Ends the repair if no answer can change its outcome.
 void Repair::conclude() {
   if (outcome_) return;
+  if (damage_.doubted_end && damage_.holes.empty() && !doubt_) {
+    doubt_.emplace(damage_, grace_);
+    round_ = {};
+  }
+  if (doubt_ && doubt_->is_over()) end_doubt();
+  if (outcome_ || doubt_) return;
   if (!damage_.end_unknown.empty()) {
     if (!damage_.may_shorten()) give_up_log(damage_.end_unknown);
   } else if (damage_.holes.empty()) {
-    if (!damage_.doubted_end) outcome_ = Mended{std::move(mends_)};
+    outcome_ = Mended{std::move(mends_)};
   } else if (damage_.alone()) {
     give_up_log({});
   }
+}
+
+void Repair::end_doubt() {
+  if (doubt_->lacks_acknowledged()) {
+    damage_.end_unknown = "the last commit in raft.wal is damaged, and was acknowledged";
+  } else {
+    // The stored records may end before the snapshot.
+    if (damage_.doubted_end->index == damage_.snapshot_index && !doubt_->entries().empty())
+      mends_.discarded = damage_.snapshot_index;
+    for (const raft::Entry& entry : doubt_->entries())
+      mends_.records[entry.index] = codec::encode_log_record(damage_.state.cluster_id, entry);
+    outcome_ = Mended{std::move(mends_), doubt_->finding()};
+  }
+  damage_.doubted_end.reset();
+  doubt_.reset();
 }
 
 void Repair::give_up_log(const std::string& reason) {
@@ -198,20 +237,29 @@ void Repair::give_up_log(const std::string& reason) {
   }
 }
 
+std::string Repair::awaited() const {
+  if (only_doubts()) {
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(doubt_->time_left()).count();
+    const std::string names = raft::names_of(doubt_->finding().unheard);
+    return "waiting up to " + std::to_string(seconds) + " s for a leader" +
+           (names.empty() ? "" : ", or for " + names + ", which may have that commit's writes");
+  }
+  if (doubt_) return "it was acknowledged; waiting for a leader, or for a member that has it";
+  if (!damage_.end_unknown.empty() || damage_.holes.empty()) return "waiting for a leader";
+  return "waiting for a leader, or for a member that has " + describe(damage_.holes.front());
+}
+
 std::string Repair::progress() const {
   if (receive_) {
     return "fetching a snapshot from " + round_.offer->address + ": " +
            std::to_string(receive_->received_bytes()) + " of " +
            std::to_string(round_.offer->file.size_bytes) + " bytes";
   }
-  if (damage_.end_unknown.empty() && damage_.holes.empty()) return "asking the other members";
-  std::string text = "waiting for a leader";
-  if (damage_.end_unknown.empty())
-    text += ", or for a member that has " + describe(damage_.holes.front());
+  std::string text = awaited();
   if (!heard_ && !damage_.holdings.members && peers_.empty())
     text += "; the members are unknown: name them with --peers";
   for (const auto& [address, trouble] : troubles_) text += "; " + trouble;
-  return text + ". " + std::string(raft::kMajorityDamagedAdvice);
+  return only_doubts() ? text : text + ". " + std::string(raft::kMajorityDamagedAdvice);
 }
 
 }  // namespace anchor::repair

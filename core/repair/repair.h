@@ -9,6 +9,7 @@
 
 #include "core/base/time.h"
 #include "core/repair/damage.h"
+#include "core/repair/doubt.h"
 #include "core/storage/snapshot_receive.h"
 
 namespace anchor::repair {
@@ -16,6 +17,7 @@ namespace anchor::repair {
 // The log is whole again once these mends are written.
 struct Mended {
   Mends mends;
+  std::optional<Doubt::Finding> doubt{};  // if the last commit was incomplete
 };
 // The member must move its log aside, and start with this state, its snapshots and an empty log. A
 // leader then sends the rest (core/raft/election.h).
@@ -41,6 +43,7 @@ using Outcome = std::variant<Mended, Shortened, Refused>;
 //  2. It fetches a snapshot that covers them.
 //  3. It gives up its log, but only if there is a leader. Until then it could not vote either way,
 //     and its files may be the best that the cluster has left.
+// If the last commit is incomplete, it then fetches what that may have had (doubt.h).
 // It has no clock, and writes only that snapshot.
 class Repair {
  public:
@@ -50,7 +53,7 @@ class Repair {
   };
 
   // `snapshots` must outlive this object.
-  Repair(Damage damage, storage::SnapshotFiles& snapshots);
+  Repair(Damage damage, storage::SnapshotFiles& snapshots, Duration grace = kTornCommitGrace);
 
   // Sets addresses to ask besides those of the members, from the next round on.
   void set_peers(std::vector<std::string> peers) { peers_ = std::move(peers); }
@@ -64,6 +67,8 @@ class Repair {
   // Returns nullopt until the repair is over.
   const std::optional<Outcome>& outcome() const { return outcome_; }
   const Damage& damage() const { return damage_; }
+  // Returns whether no damage is known to be left, so that the repair ends without an operator.
+  bool only_doubts() const { return doubt_ && !doubt_->lacks_acknowledged(); }
   // Returns what this member is waiting for, and what the operator can do.
   std::string progress() const;
 
@@ -84,11 +89,14 @@ class Repair {
   void begin_round();
   void take(const Answer& answer);
   bool fill(const std::vector<raft::Entry>& entries);
+  void reach(raft::LogPosition position);
   void take_chunk(const Result<Answer>& answer);
   Result<bool> verify_snapshot();
   void drop_covered_holes();
   void end_round(Instant now);
   void conclude();
+  void end_doubt();
+  std::string awaited() const;
   void give_up_log(const std::string& reason);
 
   Damage damage_;
@@ -97,6 +105,8 @@ class Repair {
   // The members as another server knows them: some may have moved or joined.
   raft::SharedConfiguration heard_;
   Mends mends_;
+  Duration grace_;
+  std::optional<Doubt> doubt_;       // from when the holes are filled
   std::uint64_t fetched_bytes_ = 0;  // of entries
   Round round_;
   Instant due_{};

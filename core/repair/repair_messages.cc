@@ -33,6 +33,7 @@ void write_hole(proto::RepairHole::Builder to, const Hole& hole) {
   to.setLast(hole.last.value());
   to.setCommitted(hole.committed);
   to.setNeedsSnapshot(hole.needs_snapshot);
+  to.setTerm(hole.term.value());
   auto later = to.initLater(static_cast<unsigned>(hole.later.size()));
   for (unsigned i = 0; i < later.size(); ++i) write_position(later[i], hole.later[i]);
 }
@@ -40,6 +41,7 @@ void write_hole(proto::RepairHole::Builder to, const Hole& hole) {
 Result<Hole> read_hole(proto::RepairHole::Reader from) {
   Hole hole{raft::Index(from.getFirst()), raft::Index(from.getLast()), from.getCommitted(),
             from.getNeedsSnapshot()};
+  hole.term = raft::Term(from.getTerm());
   if (hole.first == raft::Index() || hole.first > hole.last || hole.last.value() == UINT64_MAX ||
       from.getLater().size() > Hole::kLaterMost) {
     return failure("the hole is invalid");
@@ -59,6 +61,11 @@ Result<Question> read_question(proto::RepairQuestion::Reader from) {
                     .keeps_log = from.getKeepsLog(),
                     .offset = from.getOffset()};
   if (from.hasSnapshot()) question.snapshot = read_file(from.getSnapshot());
+  if (from.hasTail()) {
+    question.tail = {read_position(from.getTail().getAfter()),
+                     raft::Term(from.getTail().getTerm())};
+    if (question.tail->after.index.value() == UINT64_MAX) return failure("the tail is invalid");
+  }
   if (!from.hasHole()) return question;
   auto hole = read_hole(from.getHole());
   if (!hole) return std::unexpected(hole.error());
@@ -77,6 +84,14 @@ Result<Answer> read_answer(proto::RepairAnswer::Reader from, const Bytes& buffer
     auto members = codec::read_configuration(from.getMembers());
     if (!members) return std::unexpected(members.error());
     answer.members = *std::move(members);
+  }
+  if (from.hasTail()) {
+    const auto tail = from.getTail();
+    auto id = codec::read_server_id(tail.getServerId());
+    if (!id) return std::unexpected(id.error());
+    answer.tail = {{*std::move(id), raft::Incarnation(tail.getIncarnation())},
+                   raft::Term(tail.getTerm()),
+                   read_position(tail.getEnd())};
   }
   if (answer.leads && !answer.members) return failure("a leader has no members");
   for (const auto each : from.getEntries()) {
@@ -100,6 +115,10 @@ Bytes encode_question(const Question& question) {
     to.setKeepsLog(question.keeps_log);
     if (question.snapshot) write_file(to.initSnapshot(), *question.snapshot);
     to.setOffset(question.offset);
+    if (!question.tail) return;
+    auto tail = to.initTail();
+    write_position(tail.initAfter(), question.tail->after);
+    tail.setTerm(question.tail->term.value());
   });
 }
 
@@ -120,6 +139,12 @@ Bytes encode_answer(const Answer& answer) {
     if (answer.snapshot) write_file(to.initSnapshot(), *answer.snapshot);
     to.setSavesSnapshot(answer.saves_snapshot);
     to.setChunk(wire::as_data(answer.chunk.view()));
+    if (!answer.tail) return;
+    auto tail = to.initTail();
+    tail.setServerId(wire::as_capnp(answer.tail->from.id.name()));
+    tail.setIncarnation(answer.tail->from.incarnation.value());
+    tail.setTerm(answer.tail->term.value());
+    write_position(tail.initEnd(), answer.tail->end);
   });
 }
 

@@ -28,6 +28,8 @@ struct Hole {
   bool needs_snapshot = false;
   // The next intact entries. A log that has one of them is the same up to there (dissertation 3.5).
   std::vector<raft::LogPosition> later{};
+  // The term of all of its entries; zero if that is unknown.
+  raft::Term term{};
 
   // Returns the oldest snapshot that makes the entries unnecessary. Unless they are committed, it
   // must include an entry after them: that shows whether the rest of the log continues it.
@@ -35,7 +37,25 @@ struct Hole {
   friend bool operator==(const Hole&, const Hole&) = default;
 };
 
-// Without a hole and a snapshot, it asks only for what every answer has.
+// The entries that continue a log, up to the last one of `term` (doubt.h).
+struct Tail {
+  raft::LogPosition after;
+  raft::Term term;
+
+  friend bool operator==(const Tail&, const Tail&) = default;
+};
+
+struct TailReport {
+  raft::Peer from;
+  raft::Term term;  // its current one
+  // Where the tail ends in its log, or the snapshot that has replaced the tail. Zero if its log
+  // contradicts Tail::after.
+  raft::LogPosition end;
+
+  friend bool operator==(const TailReport&, const TailReport&) = default;
+};
+
+// Without a hole, a tail and a snapshot, it asks only for what every answer has.
 struct Question {
   raft::ClusterId cluster_id;
   raft::Peer from;
@@ -45,6 +65,8 @@ struct Question {
   // Asks for the part of this snapshot that begins at `offset`.
   std::optional<raft::SnapshotFile> snapshot{};
   std::uint64_t offset = 0;
+  // Takes the place of the hole. The release 1ac75ca ignores it.
+  std::optional<Tail> tail{};
 
   friend bool operator==(const Question&, const Question&) = default;
 };
@@ -64,6 +86,8 @@ struct Answer {
   bool saves_snapshot = false;
   // For a snapshot: the part. Empty if the file is gone.
   Bytes chunk{};
+  // For a tail, beside its first entries or else a snapshot.
+  std::optional<TailReport> tail{};
 };
 
 // Frames (core/codec/frame.h) with messages of proto/repair.capnp. Decoding accepts untrusted

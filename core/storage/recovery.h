@@ -17,6 +17,9 @@
 
 namespace anchor::storage {
 
+// No incomplete commit (StoredMember::last_commit_torn) had more bytes of entries.
+inline constexpr std::uint64_t kTornBytesMost = 4 << 20;
+
 // The contents of a member's directory, as read from disk.
 struct StoredMember {
   std::optional<Bytes> stable_state;     // from the database

@@ -3549,6 +3549,7 @@ components:
             ongoing: {type: [string, 'null'], description: What a repair waits for.}
             recent: {type: integer, minimum: 0, description: The number of cases in 30 days.}
             last: {type: [string, 'null'], description: The last case.}
+            only_doubts: {type: boolean, description: The repair is for an incomplete last commit and ends by itself.}
         warnings:
           description: The lasting problems of which the server's log warns. Absent if there are none.
           type: array

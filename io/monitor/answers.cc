@@ -130,8 +130,10 @@ std::optional<Status> parse_status(std::string_view text) {
     status.warnings.push_back({text_in(warning, "text"), text_in(warning, "next"),
                                warning.value("chosen", Json()) == Json(true)});
   });
-  if (const auto repairs = json.find("repairs"); repairs != json.end())
+  if (const auto repairs = json.find("repairs"); repairs != json.end() && repairs->is_object()) {
     status.repair = text_in(*repairs, "ongoing");
+    status.only_doubts = repairs->value("only_doubts", Json()) == Json(true);
+  }
   if (const auto why = json.find("no_leader"); why != json.end()) {
     status.missing_votes = texts_in(*why, "missing_votes");
   }

@@ -80,6 +80,8 @@ struct Status {
   std::vector<Warning> warnings{};
   // What the repair of the node's damaged data waits for; empty if there is none.
   std::string repair{};
+  // The repair is for an incomplete last commit, and ends by itself.
+  bool only_doubts = false;
   // False if the node waits to create or join a cluster, or for the first step of a repair.
   bool has_cluster = true;
   // False for a peer of an older version, of which a server knows only the role and the term.

@@ -140,6 +140,12 @@ class Examination {
     int voters = 0;
     for (const Node& node : by_name_) {
       if (!node.answers() || node.status->repair.empty()) continue;
+      if (node.status->only_doubts) {
+        add(found_.leader_id.empty() ? Tone::kBad : Tone::kWarning,
+            node.id + " asks the other servers for the writes of an incomplete commit",
+            "start all other servers, or wait: it goes on by itself after --torn-commit-grace");
+        continue;
+      }
       damaged.push_back(node.id);
       voters += votes(cluster_, node) ? 1 : 0;
     }

@@ -60,8 +60,9 @@ Result<std::variant<Lmdb, std::string>> open_if_intact(const std::string& path) 
 
 }  // namespace
 
-Result<std::unique_ptr<DamagedDirectory>> DamagedDirectory::open(
-    const std::string& path, const raft::ServerId& expected_id) {
+Result<std::unique_ptr<DamagedDirectory>> DamagedDirectory::open(const std::string& path,
+                                                                 const raft::ServerId& expected_id,
+                                                                 Duration grace) {
   Result<SnapshotFiles> snapshots = SnapshotFiles::open(path);
   if (!snapshots) return std::unexpected(snapshots.error());
   std::unique_ptr<DamagedDirectory> opened(new DamagedDirectory(*std::move(snapshots)));
@@ -70,7 +71,7 @@ Result<std::unique_ptr<DamagedDirectory>> DamagedDirectory::open(
   stored->expected_id = expected_id;
   Result<repair::Damage> damage = repair::examine(*stored, opened->snapshots_);
   if (!damage) return std::unexpected(damage.error());
-  opened->repair_.emplace(*std::move(damage), opened->snapshots_);
+  opened->repair_.emplace(*std::move(damage), opened->snapshots_, grace);
   return opened;
 }
 

@@ -22,7 +22,8 @@ class DamagedDirectory {
   // Reads all that is left. Returns an error if the member cannot be repaired, or a file cannot be
   // read. `expected_id` is as in storage::StoredMember.
   static Result<std::unique_ptr<DamagedDirectory>> open(const std::string& path,
-                                                        const raft::ServerId& expected_id);
+                                                        const raft::ServerId& expected_id,
+                                                        Duration grace = repair::kTornCommitGrace);
 
   repair::Repair& repair() { return *repair_; }
   // Answers another damaged member.

@@ -16,6 +16,8 @@
 namespace anchor::io {
 namespace {
 
+static_assert(wal::kLargestFileBytes <= storage::kTornBytesMost);
+
 // Returns the last index of a log that ends at `last`, after the entries are appended.
 raft::Index last_index_after(raft::Index last, std::span<const raft::Entry> entries) {
   for (const raft::Entry& entry : entries) {

@@ -92,6 +92,7 @@ void add_disk_care(const NodeStatus& status, OrderedJson& json) {
   json["repairs"] = {{"ongoing", or_null(repairs.ongoing)},
                      {"recent", repairs.recent},
                      {"last", or_null(repairs.last)}};
+  if (repairs.only_doubts) json["repairs"]["only_doubts"] = true;
 }
 
 }  // namespace

@@ -32,9 +32,9 @@ Repairer::Repairer(uv_loop_t* loop, RepairMember beginning, const Options& optio
       timer_(loop, [this] { step(); }) {}
 
 void Repairer::start() {
-  const repair::Damage& damage = damaged_->repair().damage();
-  if (damage.end_unknown.empty() && damage.holes.empty()) {
-    log_.info(cause_ + ", as after a power failure; asking whether it was acknowledged");
+  is_damaged_ = !damaged_->repair().only_doubts();
+  if (!is_damaged_) {
+    log_.info(cause_ + ", as after a power failure; asking the other members for its writes");
   } else {
     log_.warn(cause_ + "; asking the other members for the data",
               Fields().add("event", log_event::kDiskDamaged));
@@ -53,6 +53,7 @@ void Repairer::step() {
   const auto call = repair.step(now);
   if (repair.outcome()) return finish(*repair.outcome());
   progress_ = repair.progress();
+  only_doubts_ = repair.only_doubts();
   if (now >= next_report_) {
     log_.warn("not repaired yet: " + progress_);
     next_report_ = now + 60s;
@@ -75,6 +76,13 @@ void Repairer::take_answer(Result<repair::Answer> answer) {
       [this] { step(); });
 }
 
+void Repairer::report(const repair::Doubt::Finding& finding) {
+  const std::string text = repair::describe(finding);
+  if (!finding.timed_out) return log_.info(text);
+  log_.warn(text, Fields().add("event", log_event::kCommitUnconfirmed));
+  history_.note_unconfirmed_commit(unix_seconds(), text);
+}
+
 void Repairer::finish(const repair::Outcome& outcome) {
   over_ = true;
   if (const auto* refused = std::get_if<repair::Refused>(&outcome))
@@ -84,9 +92,13 @@ void Repairer::finish(const repair::Outcome& outcome) {
   if (const auto* shortened = std::get_if<repair::Shortened>(&outcome)) {
     done = "moved the log to " + directory_.path_of(io::kGivenUpFolder) + " (" + shortened->reason +
            "); this server votes and serves again when it has the leader's log";
-  } else if (const auto& mends = std::get<repair::Mended>(outcome).mends; !mends.empty()) {
-    done = "repaired with " + std::to_string(mends.records.size()) + " entries of other members" +
-           (mends.discarded > raft::Index() ? " and a snapshot" : "");
+  } else {
+    const auto& [mends, doubt] = std::get<repair::Mended>(outcome);
+    if (doubt) report(*doubt);
+    if (is_damaged_ || (doubt && doubt->was_acknowledged)) {
+      done = "repaired with " + std::to_string(mends.records.size()) + " entries of other members" +
+             (mends.discarded > raft::Index() ? " and a snapshot" : "");
+    }
   }
   auto opened = std::make_shared<Result<io::OpenedLogStore>>(failure(""));
   lane_.run([this, opened] { *opened = damaged_->finish(directory_); },

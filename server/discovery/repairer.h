@@ -34,6 +34,8 @@ class Repairer {
   const raft::SharedConfiguration& members() const { return members_; }
   // Returns what is damaged, and what the repair waits for.
   std::string progress() const { return cause_ + "; " + progress_; }
+  // As in repair::Repair.
+  bool only_doubts() const { return only_doubts_; }
   // Returns the repaired member once it is open. This object may be destroyed then.
   std::optional<io::OpenedLogStore> take_opened();
   // Calls `closed` when no thread works for this object.
@@ -42,6 +44,7 @@ class Repairer {
  private:
   void step();
   void take_answer(Result<repair::Answer> answer);
+  void report(const repair::Doubt::Finding& finding);
   void finish(const repair::Outcome& outcome);
 
   // While a job that changes it runs, only the lane's thread uses it.
@@ -56,6 +59,8 @@ class Repairer {
   PeerNames names_;
   std::string progress_;
   Instant next_report_;
+  bool is_damaged_ = false;  // known at the start
+  bool only_doubts_ = false;
   bool over_ = false;
   std::optional<io::OpenedLogStore> opened_;
   io::WorkLane lane_;

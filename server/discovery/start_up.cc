@@ -210,7 +210,8 @@ std::expected<StartUp, Exit> resume_member(const Options& options, io::DataDirec
 // `error` says why the directory has not opened.
 std::expected<StartUp, Exit> begin_repair(const Options& options, io::DataDirectory directory,
                                           const Error& error) {
-  auto damaged = io::DamagedDirectory::open(directory.path(), raft::ServerId(options.id));
+  auto damaged = io::DamagedDirectory::open(directory.path(), raft::ServerId(options.id),
+                                            options.torn_commit_grace);
   const std::string cause = storage::cause_of(error);
   if (!damaged) {
     Error why = damaged.error();

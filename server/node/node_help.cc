@@ -19,7 +19,7 @@ void NodeHelp::answer(const repair::Question& question,
       },
       [this, answered, question, reply = std::move(reply)] {
         --waiting_;
-        if (answered->refusal.empty()) input_(PeerDamaged{question.from.id});
+        if (answered->refusal.empty()) input_(PeerDamaged{question.from.id, !question.tail});
         if (repair::must_save(raft_, question, *answered)) input_(SnapshotAsked{});
         reply(*answered);
       });

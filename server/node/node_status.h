@@ -84,6 +84,7 @@ struct NodeStatus {
     std::optional<std::string> ongoing{};
     std::uint64_t recent = 0;  // RepairHistory::recent_count()
     std::optional<std::string> last{};
+    bool only_doubts = false;  // as in repair::Repair
   };
 
   std::string node_id{};

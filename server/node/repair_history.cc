@@ -56,6 +56,11 @@ std::optional<monitor::Warning> RepairHistory::warning(std::uint64_t now) const 
         "its disk had damaged data " + std::to_string(count) + " times in 30 days",
         "replace this disk; " + path_ + " lists the cases, and must not move to the new one"};
   }
+  if (unconfirmed_ && unconfirmed_->at + kSecondsOfDay > now) {
+    return monitor::Warning{unconfirmed_->text,
+                            "that is usual after a power failure; otherwise check the kernel's log",
+                            true};
+  }
   if (cases_.empty() || cases_.back().at + kSecondsOfDay <= now) return std::nullopt;
   return monitor::Warning{"found damaged data on its disk: " + cases_.back().text,
                           "the server repairs that by itself; check the kernel's log", true};

@@ -24,6 +24,11 @@ class RepairHistory {
 
   void add(std::uint64_t now, std::string text);
   bool has(const std::string& text) const;
+  // Notes that the grace period has ended a doubt. That is no case, since the disk may be sound.
+  // The verdict shows it for a day, or until the process ends.
+  void note_unconfirmed_commit(std::uint64_t now, const std::string& text) {
+    unconfirmed_ = {now, text};
+  }
   // Returns the number of cases in the last 30 days.
   std::size_t recent_count(std::uint64_t now) const;
   // Returns null if there has been no case.
@@ -34,6 +39,7 @@ class RepairHistory {
  private:
   std::string path_;
   std::vector<Case> cases_;
+  std::optional<Case> unconfirmed_;
 };
 
 }  // namespace anchor::server

@@ -102,6 +102,7 @@ struct Options {
   Duration scrub_interval = std::chrono::minutes(10);
   // The pause between two passes over the files. Zero: they are not read.
   Duration disk_scrub_interval = std::chrono::hours(6);
+  Duration torn_commit_grace = 30s;
 
   // Disk space reserved for deletes and snapshots.
   std::uint64_t disk_reserve_bytes = 256 << 20;

@@ -261,7 +261,7 @@ bool RecoveryCheck::can_end_doubt(const Node& node) const {
 }
 
 // Returns whether the node needs no leader to take part in an election. That holds with a damaged
-// record if another node of the core has that entry and the next one.
+// record if another node of the core has that entry, and the next one unless the term is evident.
 bool RecoveryCheck::can_vote_soon(const Node& node) const {
   const auto at_most_a_hole = [](const Node& each) {
     const auto damage = each.disk->damage();
@@ -275,13 +275,16 @@ bool RecoveryCheck::can_vote_soon(const Node& node) const {
   if (node.disk->damage()->part == raft::DiskDamage::Part::kSmallFiles) return true;
   if (!at_most_a_hole(node) || setup_.spares > 0) return false;
   const raft::Index hole = node.disk->damage()->index;
-  const auto next = node.disk->image().term_at(hole.next());
-  return next && std::ranges::any_of(driver_.world().nodes(), [&](const Node& other) {
-           if (!core_.has(other.number) || !at_most_a_hole(other)) return false;
-           const std::vector<raft::Entry> two = other.disk->read_entries(hole, hole.next());
-           return hole > other.disk->image().snapshot.index && two.size() == 2 &&
-                  two[1].term == next;
-         });
+  const DiskImage& image = node.disk->image();
+  const bool knows_term = hole.previous() > image.discarded && !image.covers(hole.previous()) &&
+                          image.term_at(hole.previous()) == image.stable.hard_state.term;
+  const raft::Index proof = knows_term ? hole : hole.next();
+  return std::ranges::any_of(driver_.world().nodes(), [&](const Node& other) {
+    if (!core_.has(other.number) || !at_most_a_hole(other)) return false;
+    const std::vector<raft::Entry> read = other.disk->read_entries(hole, proof);
+    return hole > other.disk->image().snapshot.index && !read.empty() &&
+           read.back().index == proof && read.back().term == image.term_at(proof);
+  });
 }
 
 // Returns whether the core has a quorum that can vote, in the newest committed configuration and in

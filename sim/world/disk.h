@@ -110,7 +110,11 @@ class Disk {
   // Returns what a scrub would find, and a start would have to repair; nullopt if there is nothing.
   std::optional<raft::DiskDamage> damage() const;
   // Returns whether the damage is to a record and all later ones.
-  bool loses_end() const { return decay_ && decay_->harm == Decay::Harm::kCut; }
+  bool loses_end() const {
+    return decay_ &&
+           (decay_->harm == Decay::Harm::kCut ||
+            (decay_->harm == Decay::Harm::kDeleted && decayed_index_ == image_.last_record()));
+  }
   // Returns the last record before an incomplete commit; nullopt if there is no such commit.
   std::optional<raft::Index> doubted_end() const;
   // Returns the entries from `first` to `last`, up to the first that is missing or damaged.

@@ -27,7 +27,8 @@ void Repairs::begin(Node& node) {
   state_.note(node, "finds its disk damaged, and asks for help");
   if (damage->doubted_end) state_.count(FaultCounts::kCommitsDoubted);
   state_.tell(&Witness::repairing, node);
-  node.repair.emplace(*std::move(damage), node.disk->snapshots().files());
+  node.repair.emplace(*std::move(damage), node.disk->snapshots().files(),
+                      state_.setup.torn_commit_grace);
   step(node);
 }
 
@@ -78,7 +79,8 @@ Result<repair::Answer> Repairs::answer(Node& asked, const repair::Question& ques
                                 : asked.repair->damage().holdings,
                      question, std::bind_front(&Disk::read_entries, &*asked.disk),
                      asked.disk->snapshots().files());
-  if (asked.up() && reply.refusal.empty()) state_.give(asked, PeerDamaged{question.from.id});
+  if (asked.up() && reply.refusal.empty())
+    state_.give(asked, PeerDamaged{question.from.id, !question.tail});
   if (asked.up() && repair::must_save(asked.replica->raft(), question, reply))
     state_.give(asked, SnapshotAsked{});
   return repair::decode_answer(repair::encode_answer(reply));
@@ -90,7 +92,8 @@ void Repairs::finish(Node& node) {
   state_.tell(&Witness::repaired, node, outcome);
   if (const auto* mended = std::get_if<repair::Mended>(&outcome)) {
     state_.count(FaultCounts::kLogsMended);
-    state_.note(node, "has filled the holes in its log");
+    state_.note(
+        node, mended->doubt ? repair::describe(*mended->doubt) : "has filled the holes in its log");
     boot_(node, mended->mends);
   } else if (const auto* shortened = std::get_if<repair::Shortened>(&outcome)) {
     state_.count(FaultCounts::kLogsShortened);

@@ -5,6 +5,7 @@
 
 #include "core/base/result.h"
 #include "core/base/time.h"
+#include "core/repair/doubt.h"
 #include "core/replica/replica.h"
 
 namespace anchor::sim {
@@ -62,7 +63,7 @@ struct Setup {
   std::uint64_t long_log_bytes = 0;
   std::uint64_t two_states_bytes = UINT64_MAX;
   Duration digest_interval = 10s;
-  Duration torn_commit_grace = 30s;
+  Duration torn_commit_grace = repair::kTornCommitGrace;
 
   Background background{};
   // Whether states may be damaged. Answers are not checked then, because those before the detection

@@ -11,6 +11,7 @@
 
 #include "core/kv/types/capabilities.h"
 #include "tests/cluster/harness/data_sample.h"
+#include "tests/cluster/harness/lost_commit.h"
 #include "tests/cluster/harness/steady_clients.h"
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/cluster/harness/test_users.h"
@@ -63,6 +64,23 @@ void fill_log(const Node& node) {
   const nlohmann::json transaction{{"failure", {never_run}}};
   for (int i = 0; i < 40; ++i) expect_ok(node.client(), "POST /txn", transaction.dump());
 }
+
+class ReleasedPeers : public testing::TestWithParam<int> {};
+
+TEST_P(ReleasedPeers, WriteInDamagedLastCommitSurvives) {
+  Cluster cluster;
+  for (const auto& node : cluster.nodes()) node->set_program(released_program());
+  ASSERT_TRUE(cluster.start());
+  const cluster::LostCommit lost(cluster, "<acknowledged>");
+  lost.damaged.set_program(program_path("anchor"));
+  lost.start(GetParam());
+  ASSERT_TRUE(cluster.wait_until_ready()) << lost.damaged.output();
+  EXPECT_EQ(lost.damaged.get("/kv/last").value().body, "<acknowledged>");
+}
+
+// Each order of starts, if the release answers damaged members.
+INSTANTIATE_TEST_SUITE_P(Each, ReleasedPeers, testing::Range(0, released_level() < 5 ? 0 : 6));
+GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(ReleasedPeers);
 
 class Compatibility : public testing::Test {
  protected:

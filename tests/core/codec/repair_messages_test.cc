@@ -43,6 +43,22 @@ TEST(RepairMessages, RoundTripAndMatchGoldenFiles) {
   codec::expect_golden("repair_messages", "answer", encode_answer(reply()));
 }
 
+TEST(RepairMessages, ThoseOfReleaseAreRead) {
+  EXPECT_EQ(decode_question(codec::released_bytes("repair_messages", "question").at(0)),
+            question());
+  const auto answer = decode_answer(codec::released_bytes("repair_messages", "answer").at(0));
+  EXPECT_EQ(encode_answer(answer.value()), encode_answer(reply()));
+}
+
+TEST(RepairMessages, TailsRoundTrip) {
+  Question asked = question();
+  asked.hole->term = Term(2);
+  asked.tail = {kFile.position, Term(3)};
+  EXPECT_EQ(decode_question(encode_question(asked)), asked);
+  const TailReport report{asked.from, Term(4), kFile.position};
+  EXPECT_EQ(decode_answer(encode_answer({.tail = report})).value().tail, report);
+}
+
 TEST(RepairMessages, RefuseDamageAndImpossibleContents) {
   EXPECT_TRUE(codec::refuses_all_damage(encode_question(question()), decode_question));
   EXPECT_TRUE(codec::refuses_all_damage(encode_answer(reply()), decode_answer));

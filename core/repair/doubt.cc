@@ -1,0 +1,145 @@
+#include "core/repair/doubt.h"
+
+#include <algorithm>
+
+#include "core/base/assert.h"
+#include "core/kv/commands/command.h"
+
+namespace anchor::repair {
+
+Doubt::Doubt(const Damage& damage, Duration grace)
+    : term_(damage.state.hard_state.term),
+      feature_level_(damage.feature_level),
+      intact_end_(damage.doubted_end->index),
+      stored_end_(*damage.doubted_end),
+      time_left_(grace) {
+  ANCHOR_ASSERT(damage.holes.empty());
+  if (!damage.holdings.members) return;
+  for (const raft::Member& member : damage.holdings.members->members) {
+    if (member.id != damage.state.self.id && !member.is_unnamed()) others_.insert(member.peer());
+  }
+  unheard_ = others_;
+  if (others_.empty()) passes_left_ = 0;
+}
+
+raft::LogPosition Doubt::end_of(const Continuation& continuation) const {
+  if (continuation.entries.empty()) return stored_end_;
+  return {continuation.entries.back().index, continuation.entries.back().term};
+}
+
+void Doubt::begin_round(Instant now) {
+  counted_.reset();
+  if (!grace_end_) grace_end_ = now + time_left_;
+  time_left_ = std::max(Duration(), *grace_end_ - now);
+}
+
+void Doubt::ask(Question& question) const {
+  const raft::LogPosition after = end_of(visited_);
+  question.tail = {after, term_};
+  // For take_from_release(). Committed entries continue this log if its last entry is among them.
+  constexpr std::uint64_t kEntries = 32;
+  question.hole = {.first = is_committed() ? after.index.next() : after.index,
+                   .last = after.index + kEntries,
+                   .committed = true};
+}
+
+// Appends those entries that continue the log. Returns whether the commit may have had more.
+bool Doubt::extend(const std::vector<raft::Entry>& entries) {
+  for (const raft::Entry& entry : entries) {
+    if (entry.index != end_of(visited_).index.next()) continue;
+    // A new feature level is written to the database, and never to the write-ahead file.
+    const auto* command = std::get_if<raft::Command>(&entry.payload);
+    if (command != nullptr && kv::feature_level_set_by(command->payload) > feature_level_)
+      return false;
+    if (entry.term > term_ || visited_.bytes > storage::kTornBytesMost) return false;
+    visited_.bytes += raft::entry_bytes(entry);
+    visited_.entries.push_back(entry);
+  }
+  return true;
+}
+
+bool Doubt::take(const Answer& answer) {
+  // What an earlier leader counts may have been truncated since.
+  const bool decides = answer.leads && answer.tail && answer.tail->term >= term_;
+  if (decides || !answer.leads) acknowledged_ = std::max(acknowledged_, answer.acknowledged);
+  if (!answer.leads) committed_ = std::max(committed_, answer.acknowledged);
+  if (decides || (answer.leads && !answer.tail)) counted_ = answer.acknowledged;
+  if (!answer.tail) return take_from_release(answer);
+
+  const std::size_t before = visited_.entries.size();
+  if (!wanted_) wanted_ = answer.tail->end;
+  if (!extend(answer.entries)) wanted_ = end_of(visited_);
+  if (decides && (!enough_ || raft::at_least_as_up_to_date(*enough_, *wanted_))) enough_ = wanted_;
+  if (!raft::at_least_as_up_to_date(end_of(visited_), *wanted_))
+    return visited_.entries.size() > before;
+  heard_all_of(answer.tail->from);
+  return false;
+}
+
+// The release 1ac75ca gives only entries that it knows to be committed, so it never counts as
+// heard.
+bool Doubt::take_from_release(const Answer& answer) {
+  const raft::LogPosition after = end_of(visited_);
+  if (answer.entries.empty()) return false;
+  const raft::Entry& first = answer.entries.front();
+  const bool continues = is_committed() ? first.index == after.index.next()
+                                        : after == raft::LogPosition{first.index, first.term};
+  if (!continues) return false;
+  const bool wants_more = extend(answer.entries);
+  certain_end_ = end_of(visited_);
+  if (!wants_more) enough_ = certain_end_;
+  return wants_more;
+}
+
+void Doubt::heard_all_of(const raft::Peer& member) {
+  if (unheard_.erase(member) == 0 || !unheard_.empty()) return;
+  if (--passes_left_ > 0) unheard_ = others_;
+}
+
+// All logs with an entry of this term are parts of one log. Other continuations may be dead ends.
+void Doubt::end_visit() {
+  if (!raft::at_least_as_up_to_date(end(), end_of(visited_))) best_ = visited_;
+  if (end().term != term_) visited_ = {};
+  wanted_.reset();
+}
+
+void Doubt::continue_from(raft::LogPosition snapshot) {
+  stored_end_ = certain_end_ = snapshot;
+  best_ = visited_ = {};
+}
+
+// Only a round that began after the grace period ends the doubt, so that every member that has
+// started in time is asked. A loss that is certain waits for a leader, like other damage.
+void Doubt::end_round() {
+  if (is_over() || time_left_ > Duration()) return;
+  committed_ = std::max(committed_, counted_.value_or(raft::Index()));
+  timed_out_ = counted_ || !lacks_acknowledged();
+}
+
+bool Doubt::is_over() const {
+  // A snapshot of a later term has all that was committed in this one.
+  return timed_out_ || passes_left_ == 0 || stored_end_.term > term_ ||
+         (enough_ && raft::at_least_as_up_to_date(end(), *enough_));
+}
+
+Doubt::Finding Doubt::finding() const {
+  Finding found{.fetched = end().index - intact_end_,
+                .was_acknowledged = acknowledged_ > intact_end_,
+                .timed_out = timed_out_};
+  for (const raft::Peer& member : unheard_) found.unheard.push_back(member.id);
+  return found;
+}
+
+std::string describe(const Doubt::Finding& finding) {
+  const std::string fetched =
+      finding.fetched == 0
+          ? "has dropped an incomplete last commit"
+          : "has replaced an incomplete last commit by " + std::to_string(finding.fetched) +
+                (finding.fetched == 1 ? " entry" : " entries") + " of other members";
+  if (!finding.timed_out) return fetched;
+  return fetched + ", without a full answer from " +
+         (finding.unheard.empty() ? "the others" : raft::names_of(finding.unheard)) +
+         "; if the disk damaged that commit, acknowledged writes may be lost";
+}
+
+}  // namespace anchor::repair

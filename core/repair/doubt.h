@@ -1,0 +1,107 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/repair/damage.h"
+
+namespace anchor::repair {
+
+// How long a member with an incomplete last commit waits for silent members, by default.
+inline constexpr Duration kTornCommitGrace = 30s;
+
+// Finds the entries that an incomplete last commit may have had. A crash may have torn the commit,
+// or the member has acknowledged it and the disk has damaged it later. Both look alike.
+//
+// Such a commit only appended, and did so in the member's current term. A leader counts
+// acknowledgements only for entries of its own term. So the member keeps its promises if it gets
+// the longest part of that leader's log that anyone holds. Entries that it never had do no harm:
+// they could have arrived just before the crash.
+class Doubt {
+ public:
+  // What the doubt has come to.
+  struct Finding {
+    // Entries that the log has gained, also as a snapshot.
+    std::uint64_t fetched = 0;
+    // A member knows that the commit was acknowledged, so the disk has damaged it.
+    bool was_acknowledged = false;
+    // The grace period has ended it. These members may have more.
+    bool timed_out = false;
+    std::vector<raft::ServerId> unheard{};
+  };
+
+  // Requires: `damage` has a doubted end, and no holes.
+  Doubt(const Damage& damage, Duration grace);
+
+  void begin_round(Instant now);
+  void ask(Question& question) const;
+  // Returns whether to ask the same member again. Requires: the answer is no refusal.
+  bool take(const Answer& answer);
+  // Call after the last answer of a member, or its failure to answer.
+  void end_visit();
+  // Call when a snapshot is durable. Requires: it is after the stored log, and more up to date than
+  // end().
+  void continue_from(raft::LogPosition snapshot);
+  // Call when all members were asked, and none has offered a snapshot.
+  void end_round();
+
+  bool is_over() const;
+  // Returns the entries to append to the log.
+  const std::vector<raft::Entry>& entries() const { return best_.entries; }
+  raft::LogPosition end() const { return end_of(best_); }
+  // Returns whether the log still lacks a committed entry that this member has acknowledged.
+  bool lacks_acknowledged() const { return committed_ > end().index; }
+  Finding finding() const;
+  Duration time_left() const { return time_left_; }
+
+ private:
+  struct Continuation {
+    std::vector<raft::Entry> entries{};
+    std::uint64_t bytes = 0;
+  };
+
+  raft::LogPosition end_of(const Continuation& continuation) const;
+  bool is_committed() const { return end_of(visited_) == certain_end_; }
+  bool extend(const std::vector<raft::Entry>& entries);
+  bool take_from_release(const Answer& answer);
+  void heard_all_of(const raft::Peer& member);
+
+  raft::Term term_;
+  std::uint64_t feature_level_;
+  raft::Index intact_end_;
+  raft::LogPosition stored_end_;
+  // The most up-to-date continuation so far, and that of the member that is being asked.
+  Continuation best_;
+  Continuation visited_;
+  // Where that member's tail ended at its first answer. Later entries were not in the commit.
+  std::optional<raft::LogPosition> wanted_;
+  // The same for a leader of this term or a later one, which has all that can be committed.
+  std::optional<raft::LogPosition> enough_;
+  raft::LogPosition certain_end_;  // the last entry that was fetched as a committed one
+
+  // The highest entry that this member is known to have acknowledged, and the highest committed
+  // one.
+  raft::Index acknowledged_;
+  raft::Index committed_;
+  // The highest that a leader counts, if one has answered in this round.
+  std::optional<raft::Index> counted_;
+
+  std::set<raft::Peer> others_;
+  std::set<raft::Peer> unheard_;  // in this pass
+  // All members are heard twice. During the first pass, a leader may still have used this member's
+  // acknowledgement to commit an entry, and then lost its own copy in a crash.
+  int passes_left_ = 2;
+
+  std::optional<Instant> grace_end_;
+  Duration time_left_;  // at the beginning of the round
+  bool timed_out_ = false;
+};
+
+// Returns the rest of a sentence whose subject is the member.
+std::string describe(const Doubt::Finding& finding);
+
+}  // namespace anchor::repair

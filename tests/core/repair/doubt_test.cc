@@ -1,0 +1,159 @@
+#include "core/repair/doubt.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/repair/repair.h"
+#include "sim/world/virtual_files.h"
+
+namespace anchor::repair::doubt_test {
+namespace {
+
+using raft::Index;
+using raft::Term;
+using Terms = std::vector<std::uint64_t>;
+
+constexpr raft::ClusterId kCluster{7};
+
+raft::Peer peer(const std::string& id) {
+  return {raft::ServerId(id), {}};
+}
+
+raft::SharedConfiguration three_members() {
+  std::vector<raft::Member> members;
+  for (const char* id : {"n1", "n2", "n3"})
+    members.push_back({.id = raft::ServerId(id), .incarnation = {}, .address = id});
+  return std::make_shared<const raft::Configuration>(raft::founding_configuration(members));
+}
+
+struct Other {
+  Terms log{};
+  std::uint64_t term = 3;
+  bool leads = false;
+  std::uint64_t acknowledged = 0;
+  std::uint64_t committed = 0;
+  bool released = false;
+};
+
+// n1 is in term 3, and has two intact entries of term 1.
+class IncompleteCommit : public testing::Test {
+ protected:
+  static Damage damage() {
+    Damage damage{
+        .state = {.cluster_id = kCluster, .self = peer("n1"), .boot = {}, .hard_state = {}},
+        .doubted_end = raft::LogPosition{Index(2), Term(1)},
+        .holdings = {.cluster_id = kCluster, .members = three_members()}};
+    damage.state.hard_state.term = Term(3);
+    damage.state.notes.features.level = damage.feature_level = 5;
+    return damage;
+  }
+
+  Result<Answer> ask(Repair::Call call) {
+    before_question_(call.address);
+    if (!others_.contains(call.address)) return failure("down");
+    const Other& other = others_.at(call.address);
+    Holdings holdings{.cluster_id = kCluster,
+                      .self = peer(call.address),
+                      .term = Term(other.term),
+                      .members = three_members(),
+                      .leads = other.leads,
+                      .acknowledged = {{peer("n1"), {}, 0, {}, Index(other.acknowledged)}},
+                      .commit_index = Index(other.committed)};
+    Index index;
+    for (const std::uint64_t term : other.log) {
+      holdings.in_memory.push_back({++index, Term(term), raft::NoOp()});
+      if (holdings.runs.empty() || holdings.runs.back().term != Term(term))
+        holdings.runs.push_back({index, index, Term(term)});
+      holdings.runs.back().last = index;
+    }
+    if (other.released) call.question.tail.reset();
+    return answer(holdings, decode_question(encode_question(call.question)).value(), nullptr,
+                  files_);
+  }
+
+  // Returns whether the repair is over by then.
+  bool run_until(Duration end) {
+    for (; now_ < Instant(end) && !repair_.outcome(); now_ += 10ms) {
+      if (const auto call = repair_.step(now_)) repair_.answered(now_, ask(*call));
+    }
+    return repair_.outcome().has_value();
+  }
+  const Mended& mended() const { return std::get<Mended>(repair_.outcome().value()); }
+  Terms fetched() const {
+    Terms terms;
+    for (const auto& [index, record] : mended().mends.records)
+      terms.push_back(codec::decode_log_record(kCluster, index, record).value().term.value());
+    return terms;
+  }
+
+  std::map<std::string, Other> others_;
+  std::function<void(const std::string&)> before_question_ = [](const std::string&) {};
+  sim::VirtualFiles files_;
+  Repair repair_{damage(), files_};
+  Instant now_{};
+};
+
+TEST_F(IncompleteCommit, IsReplacedByMostUpToDateLogUpToOwnTerm) {
+  others_ = {{"n2", {{1, 1, 2, 2, 2, 2}}}, {"n3", {{1, 1, 1, 3, 4}, 4}}};
+  ASSERT_TRUE(run_until(1s));
+  EXPECT_EQ(fetched(), (Terms{1, 3}));
+  EXPECT_FALSE(mended().doubt->timed_out || mended().doubt->was_acknowledged);
+}
+
+TEST_F(IncompleteCommit, TakesNothingFromContradictingLog) {
+  others_ = {{"n2", {{1, 3, 3}}}, {"n3", {{1}}}};
+  ASSERT_TRUE(run_until(1s));
+  EXPECT_EQ(fetched(), Terms());
+}
+
+TEST_F(IncompleteCommit, KeepsEntriesOfMemberThatAnswersOnlyForMoment) {
+  EXPECT_FALSE(run_until(28s));
+  others_["n2"].log = {1, 1, 3};
+  EXPECT_FALSE(run_until(29s));
+  others_.clear();
+  ASSERT_TRUE(run_until(31s));
+  EXPECT_EQ(fetched(), Terms{3});
+  EXPECT_TRUE(describe(*mended().doubt).contains("without a full answer from n3;"));
+}
+
+TEST_F(IncompleteCommit, OnlyLeaderOfOwnTermOrLaterSpeaksForAll) {
+  others_["n2"] = {.log = {1, 1, 2}, .term = 2, .leads = true, .acknowledged = 3};
+  EXPECT_FALSE(run_until(5s));
+  others_["n2"] = {.log = {1, 1, 3, 4}, .term = 4, .leads = true};
+  ASSERT_TRUE(run_until(6s));
+  EXPECT_EQ(fetched(), Terms{3});
+  EXPECT_FALSE(mended().doubt->was_acknowledged);
+}
+
+TEST_F(IncompleteCommit, FindsEntryThatReachesMemberAfterItsFirstAnswer) {
+  others_ = {{"n2", {{1, 1}}}, {"n3", {{1, 1}}}};
+  before_question_ = [&](const std::string& id) {
+    if (id == "n3") others_["n2"].log = {1, 1, 3};
+  };
+  ASSERT_TRUE(run_until(1s));
+  EXPECT_EQ(fetched(), Terms{3});
+}
+
+TEST_F(IncompleteCommit, KnownLossOutlastsGracePeriod) {
+  others_["n2"] = {.log = {1, 1}, .acknowledged = 3};
+  EXPECT_FALSE(run_until(60s));
+  EXPECT_FALSE(repair_.only_doubts());
+  others_["n3"].log = {1, 1, 3};
+  ASSERT_TRUE(run_until(61s));
+  EXPECT_TRUE(mended().doubt->was_acknowledged);
+}
+
+TEST_F(IncompleteCommit, ReleasedMembersEndItOnlyByCommittingInLaterTerm) {
+  others_["n2"] = others_["n3"] = {.log = {1, 1, 3, 3}, .committed = 3, .released = true};
+  EXPECT_FALSE(run_until(20s));
+  others_["n2"] = {.log = {1, 1, 3, 3, 4}, .committed = 5, .released = true};
+  ASSERT_TRUE(run_until(21s));
+  EXPECT_EQ(fetched(), (Terms{3, 3}));
+}
+
+}  // namespace
+}  // namespace anchor::repair::doubt_test
