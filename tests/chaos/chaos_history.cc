@@ -27,9 +27,21 @@ bool observes(const Operation& operation) {
   return answered(operation) && !operation.effective;
 }
 
+std::string describe_call(Api api, std::uint32_t server, TimePoint begin, TimePoint end) {
+  const auto since = [](TimePoint at) { return std::to_string(at.time_since_epoch() / 1us); };
+  return " through " + describe(api) + " on n" + std::to_string(server + 1) + " in [" +
+         since(begin) + ", " + since(end) + "]";
+}
+
+std::string too_old(Revision revision, Revision latest) {
+  return "began after revision " + std::to_string(latest) + " was reported, but has revision " +
+         std::to_string(revision);
+}
+
 class Check {
  public:
-  explicit Check(const std::vector<Operation>& history) : history_(history) {}
+  Check(const std::vector<Operation>& history, const std::vector<ReportedRevision>& others)
+      : history_(history), others_(others) {}
 
   std::vector<std::string> run() {
     collect_writes();
@@ -142,6 +154,7 @@ class Check {
     for (const Operation& operation : history_) {
       if (answered(operation)) ended.emplace_back(operation.end, operation.revision);
     }
+    for (const ReportedRevision& other : others_) ended.emplace_back(other.end, other.revision);
     std::ranges::sort(ended);
     for (std::size_t i = 1; i < ended.size(); ++i) {
       ended[i].second = std::max(ended[i].second, ended[i - 1].second);
@@ -152,6 +165,12 @@ class Check {
       return at == ended.begin() ? 0 : std::prev(at)->second;
     };
     for (const Operation& operation : history_) check_real_time(operation, latest_before);
+    for (const ReportedRevision& other : others_) {
+      const Revision latest = latest_before(other.begin);
+      if (other.revision >= latest) continue;
+      found_.push_back(too_old(other.revision, latest) + ": " + other.call +
+                       describe_call(other.api, other.server, other.begin, other.end));
+    }
   }
 
   template <typename LatestBefore>
@@ -171,12 +190,11 @@ class Check {
     }
     const Revision latest = latest_before(begin);
     if (point > latest || (point == latest && !moves_on)) return;
-    report("began after revision " + std::to_string(latest) + " was reported, but has revision " +
-               std::to_string(point),
-           operation);
+    report(too_old(point, latest), operation);
   }
 
   const std::vector<Operation>& history_;
+  const std::vector<ReportedRevision>& others_;
   std::map<std::uint64_t, const Operation*> writers_;  // by value
   // By key: each revision that changed it, and whether that deleted it.
   std::map<std::uint32_t, std::map<Revision, bool>> deletions_;
@@ -196,15 +214,11 @@ bool answered(const Operation& operation) {
 std::string describe(const Operation& operation) {
   constexpr const char* kKinds[] = {"put", "delete", "read", "stale read"};
   constexpr const char* kOutcomes[] = {"done", "condition failed", "refused", "unknown"};
-  const auto since = [](TimePoint at) {
-    return std::to_string(
-        std::chrono::duration_cast<std::chrono::microseconds>(at.time_since_epoch()).count());
-  };
   std::string text =
       std::string(kKinds[static_cast<int>(operation.kind)]) + " of k" +
-      std::to_string(operation.key) + " by client " + std::to_string(operation.client) + " on n" +
-      std::to_string(operation.server + 1) + " in [" + since(operation.begin) + ", " +
-      since(operation.end) + "]: " + kOutcomes[static_cast<int>(operation.outcome)];
+      std::to_string(operation.key) + " by client " + std::to_string(operation.client) +
+      describe_call(api_of(operation.client), operation.server, operation.begin, operation.end) +
+      ": " + kOutcomes[static_cast<int>(operation.outcome)];
   if (operation.condition)
     text += ", expected key revision " + std::to_string(*operation.condition);
   if (operation.value != 0) text += ", value " + std::to_string(operation.value);
@@ -216,8 +230,9 @@ std::string describe(const Operation& operation) {
   return text;
 }
 
-std::vector<std::string> find_violations(const std::vector<Operation>& history) {
-  return Check(history).run();
+std::vector<std::string> find_violations(const std::vector<Operation>& history,
+                                         const std::vector<ReportedRevision>& others) {
+  return Check(history, others).run();
 }
 
 }  // namespace anchor::chaos

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "tests/chaos/client_api.h"
 
 // Records what clients requested from a cluster and were answered, and checks whether a single copy
 // of the data could have answered so. The check uses only what every client can see.
@@ -48,6 +49,17 @@ struct Operation {
   std::optional<Duration> age{};
 };
 
+// The store's revision in the answer to a write, grant or linearizable read that no Operation
+// holds.
+struct ReportedRevision {
+  const char* call = "";
+  Api api{};
+  std::uint32_t server = 0;
+  TimePoint begin{};
+  TimePoint end{};
+  Revision revision = 0;
+};
+
 // Returns whether the operation was done or its condition failed. In both cases it has a point in
 // the order of changes.
 bool answered(const Operation& operation);
@@ -57,7 +69,9 @@ std::string describe(const Operation& operation);
 // Returns what no linearizable store would have done (Herlihy and Wing, 1990), a line each.
 // Revisions are the witness: each operation has a point in their order, which must lie between its
 // beginning and its end, and explain its answer. A write without an answer has its point where a
-// read has seen it. A stale read may be as old as it reports. Takes n log n time.
-std::vector<std::string> find_violations(const std::vector<Operation>& history);
+// read has seen it. A stale read may be as old as it reports. `others` count in the order of time,
+// as reads do. Takes n log n time.
+std::vector<std::string> find_violations(const std::vector<Operation>& history,
+                                         const std::vector<ReportedRevision>& others = {});
 
 }  // namespace anchor::chaos

@@ -4,10 +4,12 @@
 #include <iterator>
 #include <utility>
 
+#include "tests/chaos/etcd_feed.h"
+#include "tests/chaos/native_feed.h"
+
 namespace anchor::chaos {
 namespace {
 
-constexpr Duration kConnectPatience = 1s;
 // How often a waiting watcher checks whether it is to stop.
 constexpr Duration kLookAround = 200ms;
 // Streams send a heartbeat within ten seconds. Less patient watchers change the server earlier.
@@ -80,72 +82,63 @@ Revision Watchers::choose_last_id(Watcher& watcher) {
 
 void Watchers::watch(Watcher& watcher) {
   const auto server = static_cast<std::uint32_t>(watcher.random() % servers_.size());
-  auto connection = cluster::Connection::open(servers_[server], kConnectPatience);
-  if (!connection) return;
-  // `from` only matters to a client that has no ID yet.
-  const Revision last = choose_last_id(watcher);
-  std::string request =
-      "GET /watch?prefix=k&prev=true&progress=true&from=1 HTTP/1.1\r\nHost: anchor\r\n";
-  if (last != 0) request += "Last-Event-ID: " + std::to_string(last) + "\r\n";
-  if (!connection->send(request + "\r\n")) return;
-  WatchConnection seen{.watcher = watcher.number, .server = server, .from = last + 1};
-  follow(watcher, *connection, seen);
+  const Revision from = choose_last_id(watcher) + 1;
+  WatchConnection seen{.watcher = watcher.number, .server = server, .from = from};
+  if (api_of(watcher.number) == Api::kEtcd) {
+    EtcdFeed feed(servers_[server], from, watcher.random());
+    follow(watcher, feed, seen);
+  } else {
+    NativeFeed feed(servers_[server], from);
+    follow(watcher, feed, seen);
+  }
   if (!seen.shown.empty()) watcher.connections.push_back(std::move(seen));
 }
 
-void Watchers::follow(Watcher& watcher, cluster::Connection& connection, WatchConnection& seen) {
+void Watchers::follow(Watcher& watcher, WatchFeed& feed, WatchConnection& seen) {
   const Duration silence = kSilence[watcher.random() % std::size(kSilence)];
   Stay stay{.events_most = 1 + watcher.random() % 300,
             .leaves_within = watcher.random() % 2 == 0,
             .silence_most = silence};
-  EventStream stream;
   auto heard_at = std::chrono::steady_clock::now();
   bool counted = false;
   while (!stopping_) {
-    const auto received = connection.receive(kLookAround);
-    if (received && received->empty()) return;
-    if (received) {
-      heard_at = std::chrono::steady_clock::now();
-      stream.take(*received);
+    if (feed.receive(kLookAround)) heard_at = std::chrono::steady_clock::now();
+    if (feed.accepted() && seen.from > 1 && !std::exchange(counted, true)) {
+      ++counts_[api_of(watcher.number)].resumptions;
     }
-    if (stream.status() == 200 && seen.from > 1 && !std::exchange(counted, true)) {
-      ++counts_.resumptions;
-    }
-    if (!take(watcher, stream, seen, stay)) return;
+    if (!take(watcher, feed, seen, stay)) return;
     const auto most = staying_ ? kLongestSilence : stay.silence_most;
     if (std::chrono::steady_clock::now() - heard_at > most) return;
   }
 }
 
 // Returns false if the watcher is to continue on another server.
-bool Watchers::take(Watcher& watcher, EventStream& stream, WatchConnection& seen, Stay& stay) {
-  while (const auto shown = stream.next()) {
+bool Watchers::take(Watcher& watcher, WatchFeed& feed, WatchConnection& seen, Stay& stay) {
+  while (const auto shown = feed.next()) {
     keep(watcher, *shown, seen);
     if (shown->kind != Shown::Kind::kEvent) continue;
     if (stay.events_most > 0) --stay.events_most;
     const bool within = !shown->last_of_revision;
+    if (!feed.fault().empty()) continue;
     if (staying_ || stay.events_most > 0 || (stay.leaves_within && !within)) continue;
-    counts_.within += within ? 1 : 0;
+    counts_[api_of(watcher.number)].within += within ? 1 : 0;
     return false;
   }
-  const bool refused = stream.status() == 503 || stream.status() == 504;
-  if (!stream.fault().empty() || (stream.status() != 0 && stream.status() != 200 && !refused)) {
-    watcher.violations.push_back(describe(seen) + ": status " + std::to_string(stream.status()) +
-                                 ", " + stream.fault());
-    return false;
-  }
-  return !refused && !stream.ended();
+  if (feed.fault().empty()) return !feed.ended();
+  watcher.violations.push_back(describe(seen) + ": " + feed.fault());
+  return false;
 }
 
 void Watchers::keep(Watcher& watcher, const Shown& shown, WatchConnection& seen) {
   const bool progress = shown.kind == Shown::Kind::kProgress;
   const bool resync = shown.kind == Shown::Kind::kResync;
-  if (progress) ++counts_.progress;
+  WatcherCounts& counts = counts_[api_of(watcher.number)];
+  if (progress) ++(shown.requested ? counts.requested_progress : counts.progress);
   if (resync) {
-    ++counts_.resyncs;
+    ++counts.resyncs;
     if (watcher.random() % 4 != 0) watcher.compacted = shown.previous_revision;
   }
-  if (!progress && !resync) ++counts_.events;
+  if (!progress && !resync) ++counts.events;
   if (progress || resync || shown.last_of_revision) {
     watcher.heard = std::max(watcher.heard.load(), shown.revision);
   }

@@ -9,8 +9,8 @@
 #include <thread>
 #include <vector>
 
-#include "tests/chaos/chaos_event_stream.h"
 #include "tests/chaos/host.h"
+#include "tests/chaos/watch_feed.h"
 #include "tests/chaos/watch_history.h"
 #include "tests/cluster/harness/connection.h"
 
@@ -19,6 +19,7 @@ namespace anchor::chaos {
 struct WatcherCounts {
   std::atomic<std::uint64_t> events = 0;
   std::atomic<std::uint64_t> progress = 0;
+  std::atomic<std::uint64_t> requested_progress = 0;
   std::atomic<std::uint64_t> resumptions = 0;
   std::atomic<std::uint64_t> within = 0;  // resumptions within a revision
   std::atomic<std::uint64_t> resyncs = 0;
@@ -44,7 +45,7 @@ class Watchers {
   const std::vector<WatchConnection>& connections() const { return connections_; }
   // Violations that the watchers noticed themselves. Others are found in the connections.
   const std::vector<std::string>& violations() const { return violations_; }
-  const WatcherCounts& counts() const { return counts_; }
+  const WatcherCounts& counts(Api api) const { return counts_[api]; }
 
  private:
   struct Watcher {
@@ -69,15 +70,15 @@ class Watchers {
   void run(Watcher& watcher);
   void watch(Watcher& watcher);
   Revision choose_last_id(Watcher& watcher);
-  void follow(Watcher& watcher, cluster::Connection& connection, WatchConnection& seen);
-  bool take(Watcher& watcher, EventStream& stream, WatchConnection& seen, Stay& stay);
+  void follow(Watcher& watcher, WatchFeed& feed, WatchConnection& seen);
+  bool take(Watcher& watcher, WatchFeed& feed, WatchConnection& seen, Stay& stay);
   void keep(Watcher& watcher, const Shown& shown, WatchConnection& seen);
 
   const Host& host_;
   const std::vector<cluster::Endpoint> servers_;
   std::atomic<bool> staying_ = false;
   std::atomic<bool> stopping_ = false;
-  WatcherCounts counts_;
+  ByApi<WatcherCounts> counts_;
   std::vector<std::unique_ptr<Watcher>> watchers_;
   std::vector<WatchConnection> connections_;
   std::vector<std::string> violations_;

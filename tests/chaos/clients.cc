@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "tests/chaos/etcd_requests.h"
+
 namespace anchor::chaos {
 namespace {
 
@@ -26,38 +28,61 @@ constexpr Revision kPast = 400;
 // How often a session's write is sent before the client gives up the write and the session.
 constexpr int kTries = 6;
 
+void count_served(const Request& request, ClientCounts& counts) {
+  if (request.form == Request::Form::kTransaction) ++counts.transactions;
+  if (request.form == Request::Form::kList) ++counts.lists;
+  if (request.form == Request::Form::kRange) ++counts.ranges;
+  if (request.at) ++counts.past;
+  if (request.in_session) ++counts.session_writes;
+  if (request.writes() && request.outcome() == Outcome::kDone) ++counts.writes;
+  if (request.parts.front().kind == Kind::kRead) ++counts.reads;
+}
+
 }  // namespace
 
 Clients::Clients(const ClientsOptions& options, const Host& host,
                  std::vector<cluster::Endpoint> servers)
     : options_(options), host_(host), endpoints_(std::move(servers)) {
   for (std::uint32_t number = 0; number < options_.clients; ++number) {
-    auto client = std::make_unique<Client>();
-    client->number = number;
-    client->random.seed(static_cast<std::uint32_t>(options_.seed + number));
-    client->seen.resize(options_.keys);
-    for (const auto& endpoint : endpoints_) client->servers.emplace_back(endpoint);
-    clients_.push_back(std::move(client));
+    clients_.push_back(make_client(number));
   }
   for (const auto& client : clients_)
     client->thread = std::thread([this, &client] { run(*client); });
+}
+
+std::unique_ptr<Clients::Client> Clients::make_client(std::uint32_t number) const {
+  auto client = std::make_unique<Client>();
+  client->number = number;
+  client->random.seed(static_cast<std::uint32_t>(options_.seed + number));
+  client->seen.resize(options_.keys);
+  for (const auto& endpoint : endpoints_) {
+    client->servers.emplace_back(endpoint);
+    client->etcd_servers.emplace_back(endpoint);
+  }
+  return client;
 }
 
 void Clients::stop() {
   if (stopping_.exchange(true)) return;
   for (const auto& client : clients_) {
     client->thread.join();
-    history_.insert(history_.end(), client->history.begin(), client->history.end());
-    violations_.insert(violations_.end(), client->violations.begin(), client->violations.end());
-    client->history.clear();
+    collect(*client);
   }
+}
+
+void Clients::collect(Client& client) {
+  history_.insert(history_.end(), client.history.begin(), client.history.end());
+  revisions_.insert(revisions_.end(), client.revisions.begin(), client.revisions.end());
+  violations_.insert(violations_.end(), client.violations.begin(), client.violations.end());
+  client.history.clear();
 }
 
 void Clients::run(Client& client) {
   host_.enter();
   while (!stopping_) {
     Request request = choose(client);
-    request.in_session = request.writes() && client.random() % 3 == 0 && open_session(client);
+    request.in_session = api_of(client.number) == Api::kNative && request.writes() &&
+                         client.random() % 3 == 0 && open_session(client);
     const bool served = request.in_session ? carry_out_in_session(client, request)
                                            : carry_out(client, request, any_server(client));
     keep(client, request);
@@ -156,18 +181,35 @@ std::optional<cluster::HttpAnswer> Clients::send(Client& client, const Request& 
   return *std::move(answer);
 }
 
+void Clients::call_etcd(Client& client, Request& request, std::uint32_t server) {
+  const Duration patience = kPatience[client.random() % std::size(kPatience)];
+  const GrpcRequest call = to_grpc(request);
+  const GrpcAnswer answer = client.etcd_servers[server].call(call, patience);
+  if (take(answer, request)) return;
+  client.violations.push_back("unexpected answer to " + call.path + " on n" +
+                              std::to_string(server + 1) + ": " +
+                              (answer.error ? answer.message : "it does not fit the request"));
+}
+
 // Returns whether the request was served.
 bool Clients::carry_out(Client& client, Request& request, std::uint32_t server) {
   for (Operation& part : request.parts) part.outcome = Outcome::kUnknown;
   const auto begin = std::chrono::steady_clock::now();
-  const auto answer = send(client, request, server);
-  if (answer) take(*answer, request);
-  if (answer && request.in_session) check_session(client, request, *answer);
+  if (api_of(client.number) == Api::kEtcd) {
+    call_etcd(client, request, server);
+  } else if (const auto answer = send(client, request, server)) {
+    take(*answer, request);
+    if (request.in_session) check_session(client, request, *answer);
+  }
   const auto end = std::chrono::steady_clock::now();
   for (Operation& part : request.parts) {
     part.server = server;
     if (part.begin == TimePoint()) part.begin = begin;
     part.end = end;
+  }
+  if (request.present) {
+    client.revisions.push_back(
+        {"a read of the past", Api::kEtcd, server, begin, end, *request.present});
   }
   return request.served();
 }
@@ -188,7 +230,7 @@ bool Clients::carry_out_in_session(Client& client, Request& request) {
   bool served = false;
   for (int tries = 0; !served && tries < kTries; ++tries) {
     if (tries > 0) {
-      ++counts_.retries;
+      ++counts_[Api::kNative].retries;
       std::this_thread::sleep_for(kClientPause);
     }
     served = carry_out(client, request, any_server(client));
@@ -226,7 +268,7 @@ void Clients::repeat(Client& client, const Request& request) {
   for (Operation& part : second.parts) part.outcome = Outcome::kUnknown;
   take(*again, second);
   if (!second.served()) return;
-  ++counts_.repeated;
+  ++counts_[Api::kNative].repeated;
   for (std::size_t i = 0; i < request.parts.size(); ++i) {
     const Operation& first = request.parts[i];
     const Operation& other = second.parts[i];
@@ -244,13 +286,7 @@ void Clients::repeat(Client& client, const Request& request) {
 
 void Clients::keep(Client& client, const Request& request) {
   const bool served = request.served();
-  if (request.form == Request::Form::kTransaction) ++counts_.transactions;
-  if (request.form == Request::Form::kList) ++counts_.lists;
-  if (request.form == Request::Form::kRange) ++counts_.ranges;
-  if (request.at && served) ++counts_.past;
-  if (request.in_session) ++counts_.session_writes;
-  if (served && request.writes() && request.outcome() == Outcome::kDone) ++write_count_;
-  if (served && request.parts.front().kind == Kind::kRead) ++read_count_;
+  if (served) count_served(request, counts_[api_of(client.number)]);
   for (const Operation& part : request.parts) {
     if (served && !request.at) client.seen[part.key] = part.key_revision;
     if (served) client.latest = std::max(client.latest, part.revision);
@@ -263,26 +299,30 @@ std::vector<std::string> Clients::read_everything() {
   std::vector<std::string> unread;
   std::thread([this, &unread] {
     host_.enter();
-    Client client;
-    client.number = static_cast<std::uint32_t>(options_.clients);
-    client.seen.resize(options_.keys);
-    for (const auto& endpoint : endpoints_) client.servers.emplace_back(endpoint);
-    for (std::uint32_t server = 0; server < endpoints_.size(); ++server) {
-      for (std::uint32_t key = 0; key < options_.keys; ++key) {
-        Request read{.parts = {{.kind = Kind::kRead, .client = client.number, .key = key}}};
-        bool served = false;
-        for (int tries = 0; !served && tries < kTries; ++tries) {
-          served = carry_out(client, read, server);
-        }
-        keep(client, read);
-        if (served) continue;
-        unread.push_back("k" + std::to_string(key) + " cannot be read on n" +
-                         std::to_string(server + 1) + " although all faults are repaired");
+    for (std::size_t i = 0; i < kApis.size(); ++i) {
+      const auto client = make_client(static_cast<std::uint32_t>(options_.clients + i));
+      for (std::uint32_t server = 0; server < endpoints_.size(); ++server) {
+        read_all_keys(*client, server, unread);
       }
+      collect(*client);
     }
-    history_.insert(history_.end(), client.history.begin(), client.history.end());
   }).join();
   return unread;
+}
+
+void Clients::read_all_keys(Client& client, std::uint32_t server,
+                            std::vector<std::string>& unread) {
+  for (std::uint32_t key = 0; key < options_.keys; ++key) {
+    Request read{.parts = {{.kind = Kind::kRead, .client = client.number, .key = key}}};
+    bool served = false;
+    for (int tries = 0; !served && tries < kTries; ++tries) {
+      served = carry_out(client, read, server);
+    }
+    keep(client, read);
+    if (served) continue;
+    unread.push_back("a read failed although all faults are repaired: " +
+                     describe(read.parts.front()));
+  }
 }
 
 }  // namespace anchor::chaos

@@ -1,6 +1,5 @@
 #include "tests/chaos/counts.h"
 
-#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <fstream>
@@ -35,13 +34,13 @@ void print_events(const std::string& directory) {
   for (const auto& [name, count] : counts) std::cout << "  " << count << " x " << name << '\n';
 }
 
-void print_operations(const std::vector<Operation>& history) {
+void print_operations(Api api, const std::vector<Operation>& history) {
   constexpr const char* kKinds[] = {"puts", "deletes", "reads", "stale reads"};
-  std::cout << "operations:\n";
+  std::cout << "operations through " << describe(api) << ":\n";
   for (std::size_t kind = 0; kind < std::size(kKinds); ++kind) {
     std::array<std::size_t, 4> outcomes{};
     for (const Operation& operation : history) {
-      if (static_cast<std::size_t>(operation.kind) == kind) {
+      if (api_of(operation.client) == api && static_cast<std::size_t>(operation.kind) == kind) {
         ++outcomes[static_cast<std::size_t>(operation.outcome)];
       }
     }
@@ -51,25 +50,30 @@ void print_operations(const std::vector<Operation>& history) {
   }
 }
 
-void print_counts(const ClientCounts& counts) {
-  std::cout << "  in " << counts.transactions << " transactions, " << counts.lists << " lists, "
-            << counts.ranges << " deletes of ranges, " << counts.past
-            << " reads of past revisions, " << counts.session_writes
-            << " writes in sessions: repeated " << counts.retries << " times without an answer, "
-            << counts.repeated << " times after an answer\n";
+NamedCounts counts_of(Api api, const ClientCounts& counts) {
+  return {{"writes done", counts.writes},
+          {"linearizable reads", counts.reads},
+          {"transactions", counts.transactions},
+          {"lists", counts.lists},
+          {"deletes of ranges", counts.ranges},
+          {"reads of past revisions", counts.past},
+          {"writes in sessions", counts.session_writes, api == Api::kNative},
+          {"writes repeated without an answer", counts.retries, false},
+          {"writes repeated after an answer", counts.repeated, false}};
 }
 
-NamedCounts counts_of(const WatcherCounts& counts) {
+NamedCounts counts_of(Api api, const WatcherCounts& counts) {
   return {{"events shown by watches", counts.events},
-          {"progress events", counts.progress, false},
+          {"unrequested progress notices", counts.progress, api == Api::kEtcd},
+          {"requested progress notices", counts.requested_progress, api == Api::kEtcd},
           {"watches resumed", counts.resumptions},
           {"watches interrupted within a revision", counts.within},
           {"resync events", counts.resyncs}};
 }
 
-NamedCounts counts_of(const LeaseCounts& leases, const LockCounts& locks) {
+NamedCounts counts_of(Api api, const LeaseCounts& leases, const LockCounts& locks) {
   return {{"leases granted", leases.granted},
-          {"leases granted with a key", leases.granted_with_key},
+          {"leases granted with a key", leases.granted_with_key, api == Api::kNative},
           {"leases kept alive", leases.kept_alive},
           {"reads of keys with a live lease", leases.reads},
           {"leases revoked", leases.revoked},
@@ -77,7 +81,7 @@ NamedCounts counts_of(const LeaseCounts& leases, const LockCounts& locks) {
           {"abandoned leases whose end was seen", leases.ended, false},
           {"requests for leases that were not served", leases.not_served, false},
           {"locks acquired", locks.acquired},
-          {"requests for locks held by others", locks.held_by_others},
+          {"waits for locks that timed out", locks.waits_ended},
           {"locks kept alive", locks.kept_alive},
           {"locks released", locks.released},
           {"locks abandoned", locks.left},
@@ -86,14 +90,20 @@ NamedCounts counts_of(const LeaseCounts& leases, const LockCounts& locks) {
 }
 
 void print_all(const NamedCounts& counts) {
-  std::cout << "watches, leases and locks:\n";
   for (const auto& [name, count, needed] : counts) {
-    std::cout << "  " << count << " x " << name << '\n';
+    if (needed || count != 0) std::cout << "  " << count << " x " << name << '\n';
   }
 }
 
-bool has_some_of_each(const NamedCounts& counts) {
-  return std::ranges::none_of(counts, [](const NamedCount& c) { return c.needed && c.count == 0; });
+std::vector<std::string> find_untested(const ByApi<NamedCounts>& counts) {
+  std::vector<std::string> found;
+  for (const Api api : kApis) {
+    for (const auto& [name, count, needed] : counts[api]) {
+      if (!needed || count != 0) continue;
+      found.push_back("tested too little: no " + std::string(name) + " through " + describe(api));
+    }
+  }
+  return found;
 }
 
 }  // namespace anchor::chaos

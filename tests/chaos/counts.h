@@ -18,8 +18,7 @@ namespace anchor::chaos {
 void print_faults(const std::map<std::string, std::uint64_t>& faults, const WireCounts& wire);
 // Prints the events that the servers have logged.
 void print_events(const std::string& directory);
-void print_operations(const std::vector<Operation>& history);
-void print_counts(const ClientCounts& counts);
+void print_operations(Api api, const std::vector<Operation>& history);
 
 struct NamedCount {
   const char* name = "";
@@ -29,10 +28,12 @@ struct NamedCount {
 };
 using NamedCounts = std::vector<NamedCount>;
 
-NamedCounts counts_of(const WatcherCounts& counts);
-NamedCounts counts_of(const LeaseCounts& leases, const LockCounts& locks);
+NamedCounts counts_of(Api api, const ClientCounts& counts);
+NamedCounts counts_of(Api api, const WatcherCounts& counts);
+NamedCounts counts_of(Api api, const LeaseCounts& leases, const LockCounts& locks);
+// Omits the zeros that are allowed.
 void print_all(const NamedCounts& counts);
-// Returns false if a count that is needed is zero.
-bool has_some_of_each(const NamedCounts& counts);
+// Returns a line for each count that is needed and zero.
+std::vector<std::string> find_untested(const ByApi<NamedCounts>& counts);
 
 }  // namespace anchor::chaos

@@ -204,5 +204,23 @@ TEST(ChaosHistory, AcceptsStaleReadWithinReportedAge) {
   EXPECT_EQ(with_read(50ms), "began after revision 3 was reported, but has revision 2");
 }
 
+ReportedRevision grant(int begin, Revision revision) {
+  return {"LeaseGrant", Api::kEtcd, 0, at(begin), at(begin + 1), revision};
+}
+
+TEST(ChaosHistory, ReportsGrantBelowAcknowledgedRevision) {
+  EXPECT_TRUE(find_violations({put(0, 7, 3)}, {grant(0, 2), grant(2, 3)}).empty());
+  const std::vector<std::string> expected{
+      "began after revision 3 was reported, but has revision 2: "
+      "LeaseGrant through etcd's API on n1 in [2000, 3000]"};
+  EXPECT_EQ(find_violations({put(0, 7, 3)}, {grant(2, 2)}), expected);
+  EXPECT_EQ(find_violations({}, {grant(0, 3), grant(2, 2)}), expected);
+}
+
+TEST(ChaosHistory, ReportsReadBelowRevisionOfGrant) {
+  EXPECT_TRUE(find_violations({read(2, 0, 0, 3)}, {grant(0, 3)}).empty());
+  EXPECT_EQ(find_violations({read(2, 0, 0, 2)}, {grant(0, 3)}).size(), 1U);
+}
+
 }  // namespace
 }  // namespace anchor::chaos::history_test

@@ -15,9 +15,9 @@
 namespace anchor::chaos {
 
 struct HoldersOptions {
-  std::size_t lease_holders = 4;
-  std::size_t lock_holders = 6;
-  std::uint32_t locks = 3;
+  std::size_t lease_holders = 8;
+  std::size_t lock_holders = 10;
+  std::uint32_t locks = 2;  // of each API
   std::uint64_t seed = 1;
 };
 
@@ -35,12 +35,14 @@ class Holders {
   std::vector<std::string> see_all_end();
   // Requires: stopped.
   const std::vector<Holding>& holdings() const { return holdings_; }
+  const std::vector<ReportedRevision>& revisions() const { return revisions_; }
   // Violations that the clients noticed themselves. Others are found in the holdings.
   const std::vector<std::string>& violations() const { return violations_; }
-  const LeaseCounts& lease_counts() const { return lease_counts_; }
-  const LockCounts& lock_counts() const { return lock_counts_; }
+  const LeaseCounts& lease_counts(Api api) const { return lease_counts_[api]; }
+  const LockCounts& lock_counts(Api api) const { return lock_counts_[api]; }
 
  private:
+  HolderCalls& add_calls(Api api);
   template <typename Holder>
   void start(Holder& holder);
 
@@ -48,12 +50,14 @@ class Holders {
   const Host& host_;
   const std::vector<cluster::Endpoint> servers_;
   std::atomic<bool> stopping_ = false;
-  LeaseCounts lease_counts_;
-  LockCounts lock_counts_;
+  ByApi<LeaseCounts> lease_counts_;
+  ByApi<LockCounts> lock_counts_;
+  std::vector<std::unique_ptr<HolderCalls>> calls_;
   std::vector<std::unique_ptr<LeaseHolder>> lease_holders_;
   std::vector<std::unique_ptr<LockHolder>> lock_holders_;
   std::vector<std::thread> threads_;
   std::vector<Holding> holdings_;
+  std::vector<ReportedRevision> revisions_;
   std::vector<std::string> violations_;
 };
 

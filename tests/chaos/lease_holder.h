@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tests/chaos/any_server.h"
+#include "tests/chaos/holder_calls.h"
 
 namespace anchor::chaos {
 
@@ -28,10 +28,9 @@ class LeaseHolder {
   // All keys begin with this.
   static constexpr std::string_view kPrefix = "held/";
 
-  // `counts` must outlive the holder.
-  LeaseHolder(std::uint32_t number, const std::vector<cluster::Endpoint>& servers,
-              std::uint64_t seed, LeaseCounts& counts)
-      : number_(number), servers_(servers, seed), counts_(counts) {}
+  // `calls` and `counts` must outlive the holder.
+  LeaseHolder(std::uint32_t number, HolderCalls& calls, LeaseCounts& counts)
+      : number_(number), calls_(calls), counts_(counts) {}
 
   // Takes one lease and uses it until the client revokes it or leaves it to end.
   void live(const std::atomic<bool>& stopping);
@@ -51,8 +50,8 @@ class LeaseHolder {
     bool gone = false;
   };
 
+  Duration any_patience();
   bool grant(Lease& lease);
-  bool grant_with_key(Lease& lease);
   void put(Lease& lease);
   void look_at(Lease& lease);
   void keep_alive(Lease& lease);
@@ -61,7 +60,7 @@ class LeaseHolder {
   void report(const std::string& what, const Told& told, const Lease& lease);
 
   std::uint32_t number_;
-  AnyServer servers_;
+  HolderCalls& calls_;
   LeaseCounts& counts_;
   std::uint64_t last_key_ = 0;
   std::vector<std::string> violations_;

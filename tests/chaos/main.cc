@@ -59,7 +59,7 @@ class Run {
                                      .test_options = false};
       endpoints.push_back(cluster_.add("n" + std::to_string(i + 1), setup).http());
     }
-    if (!cluster_.start({"--snapshot-bytes", "64KiB", "--feature-level", "1"})) {
+    if (!cluster_.start(server_options("--feature-level", "1"))) {
       violations_.push_back("the cluster did not start: " + nemesis_.mend());
     }
     if (violations_.empty()) keep_little_of_the_past(endpoints.front());
@@ -84,7 +84,7 @@ class Run {
       require_service(round);
     }
     for (int extra = 0; extra < kExtraRounds; ++extra) {
-      if (!violations_.empty() || has_some_of_each(joined_counts())) break;
+      if (!violations_.empty() || find_untested(joined_counts()).empty()) break;
       nemesis_.disturb(kRound);
       require_service(round + extra);
     }
@@ -95,17 +95,19 @@ class Run {
     add(clients_->violations());
     add(watchers_->violations());
     add(holders_->violations());
-    add(find_violations(clients_->history()));
+    std::vector<ReportedRevision> revisions = holders_->revisions();
+    revisions.insert(revisions.end(), clients_->revisions().begin(), clients_->revisions().end());
+    add(find_violations(clients_->history(), revisions));
     add(find_watch_violations(clients_->history(), watchers_->connections()));
     add(find_lock_violations(holders_->holdings()));
     print_faults(nemesis_.counts(), wire_.counts());
     print_events(options_.directory);
-    print_operations(clients_->history());
-    print_counts(clients_->counts());
-    print_all(joined_counts());
-    if (!has_some_of_each(joined_counts()) && violations_.empty()) {
-      violations_.push_back("tested too little, because some of the counts above are zero");
+    const ByApi<NamedCounts> counts = joined_counts();
+    for (const Api api : kApis) {
+      print_operations(api, clients_->history());
+      print_all(counts[api]);
     }
+    if (violations_.empty()) add(find_untested(counts));
     return report();
   }
 
@@ -115,15 +117,22 @@ class Run {
     const auto mended = Clock::now();
     if (std::string wrong = nemesis_.mend(); !wrong.empty()) return violations_.push_back(wrong);
     constexpr std::uint64_t kEnough = 20;
-    const auto writes = clients_->write_count() + kEnough;
-    const auto reads = clients_->read_count() + kEnough;
-    const bool served = cluster::eventually(
-        [&] { return clients_->write_count() >= writes && clients_->read_count() >= reads; }, 20s);
-    if (!served) violations_.push_back("clients are not served although all faults are repaired");
+    std::uint64_t all_writes = 0;
+    std::uint64_t all_reads = 0;
+    for (const Api api : kApis) {
+      const ClientCounts& counts = clients_->counts(api);
+      const auto writes = counts.writes + kEnough;
+      const auto reads = counts.reads + kEnough;
+      const auto served = [&] { return counts.writes >= writes && counts.reads >= reads; };
+      if (!cluster::eventually(served, 20s)) {
+        violations_.push_back(describe(api) + " is not served although all faults are repaired");
+      }
+      all_writes += counts.writes;
+      all_reads += counts.reads;
+    }
     const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - mended);
-    std::cout << "round " << round << ": " << clients_->write_count() << " writes and "
-              << clients_->read_count() << " reads served so far; recovered after " << took.count()
-              << " ms" << std::endl;
+    std::cout << "round " << round << ": " << all_writes << " writes and " << all_reads
+              << " reads served so far; recovered after " << took.count() << " ms" << std::endl;
   }
 
   void keep_little_of_the_past(const cluster::Endpoint& server) {
@@ -160,10 +169,15 @@ class Run {
     violations_.insert(violations_.end(), found.begin(), found.end());
   }
 
-  NamedCounts joined_counts() const {
-    NamedCounts all = counts_of(watchers_->counts());
-    const NamedCounts others = counts_of(holders_->lease_counts(), holders_->lock_counts());
-    all.insert(all.end(), others.begin(), others.end());
+  ByApi<NamedCounts> joined_counts() const {
+    ByApi<NamedCounts> all;
+    for (const Api api : kApis) {
+      for (const NamedCounts& some :
+           {counts_of(api, clients_->counts(api)), counts_of(api, watchers_->counts(api)),
+            counts_of(api, holders_->lease_counts(api), holders_->lock_counts(api))}) {
+        all[api].insert(all[api].end(), some.begin(), some.end());
+      }
+    }
     return all;
   }
 
@@ -196,10 +210,9 @@ int main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("--seed", options.seed, "selects the faults, but not their exact times");
   app.add_option("--servers", options.servers)->check(CLI::Range(1, 9))->capture_default_str();
-  app.add_option("--clients", options.clients.clients)
-      ->check(CLI::PositiveNumber)
-      ->capture_default_str();
-  app.add_option("--watchers", options.watchers)->check(CLI::PositiveNumber)->capture_default_str();
+  const CLI::Range for_both_apis(2, 10000);
+  app.add_option("--clients", options.clients.clients)->check(for_both_apis)->capture_default_str();
+  app.add_option("--watchers", options.watchers)->check(for_both_apis)->capture_default_str();
   app.add_option("--dir", options.directory, "directory for data and logs; its content is deleted")
       ->capture_default_str();
   CLI11_PARSE(app, argc, argv);

@@ -112,7 +112,7 @@ void Nemesis::start(Machine& machine) {
   for (const auto& other : machines_) {
     if (other.get() != &machine) peers += (peers.empty() ? "" : ",") + other->peer_address();
   }
-  machine.start({"--snapshot-bytes", "64KiB", "--peers", peers});
+  machine.start(server_options("--peers", peers));
 }
 
 void Nemesis::kill() {

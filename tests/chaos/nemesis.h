@@ -15,6 +15,11 @@
 
 namespace anchor::chaos {
 
+// Returns the options of every server, and one more. Snapshots and progress notices are frequent.
+inline std::vector<std::string> server_options(const std::string& name, const std::string& value) {
+  return {"--snapshot-bytes", "64KiB", "--watch-progress-interval", "20ms", name, value};
+}
+
 using Machine = cluster::Node;
 using Machines = std::vector<std::unique_ptr<Machine>>;
 

@@ -12,10 +12,6 @@ using Json = nlohmann::json;
 using Kind = Operation::Kind;
 using Outcome = Operation::Outcome;
 
-std::string name_of(std::uint32_t key) {
-  return "k" + std::to_string(key);
-}
-
 bool reads(const Operation& operation) {
   return operation.kind == Kind::kRead || operation.kind == Kind::kStaleRead;
 }
@@ -37,7 +33,7 @@ std::string options_of(const Request& request) {
 
 Sent key_request(const Request& request) {
   const Operation& operation = request.parts.front();
-  Sent sent{.target = "/kv/" + name_of(operation.key)};
+  Sent sent{.target = "/kv/" + key_name(operation.key)};
   std::string options = options_of(request);
   if (operation.condition) options = "cas=" + std::to_string(*operation.condition);
   if (!options.empty()) sent.target += "?" + options;
@@ -56,7 +52,7 @@ Sent key_request(const Request& request) {
 Sent transaction_request(const Request& request) {
   Json json{{"compare", Json::array()}, {"success", Json::array()}, {"failure", Json::array()}};
   for (const Operation& operation : request.parts) {
-    const std::string key = name_of(operation.key);
+    const std::string key = key_name(operation.key);
     if (operation.condition) {
       json["compare"].push_back(
           {{"key", key}, {"target", "mod_revision"}, {"op", "="}, {"value", *operation.condition}});
@@ -75,8 +71,8 @@ Sent transaction_request(const Request& request) {
 // Deletes keys that are neighbours by number and by name. If there are several, the answer must
 // show which ones existed.
 Sent range_request(const Request& request) {
-  const std::string start = name_of(request.parts.front().key);
-  const std::string end = name_of(request.parts.back().key) + "0";
+  const std::string start = key_name(request.parts.front().key);
+  const std::string end = key_name(request.parts.back().key) + "0";
   if (request.parts.size() == 1) {
     return {io::HttpMethod::kDelete, "/kv/?start=" + start + "&end=" + end, ""};
   }
@@ -146,7 +142,7 @@ void take_range(const Json& json, Request& request) {
     // The list is missing if no key existed. `effective` may still be set from the first answer.
     part.effective = false;
     for (const Json& deleted : json.at("results").at(0).value("prev", Json::array())) {
-      part.effective |= deleted.at("key") == name_of(part.key);
+      part.effective |= deleted.at("key") == key_name(part.key);
     }
   }
 }
@@ -156,12 +152,16 @@ void take_list(const Json& json, Request& request) {
     part.outcome = Outcome::kDone;
     part.revision = json.at("revision");
     for (const Json& key_value : json.at("kvs")) {
-      if (key_value.at("key") == name_of(part.key)) saw(key_value, part);
+      if (key_value.at("key") == key_name(part.key)) saw(key_value, part);
     }
   }
 }
 
 }  // namespace
+
+std::string key_name(std::uint32_t key) {
+  return "k" + std::to_string(key);
+}
 
 std::uint64_t number_in(std::string_view text) {
   std::uint64_t number = 0;

@@ -21,6 +21,8 @@ struct Request {
   bool by_lease = false;
   // For a read of one key: the past revision to read.
   std::optional<Revision> at{};
+  // The store's revision in etcd's answer to such a read.
+  std::optional<Revision> present{};
   // Whether the request has the next number of the client's session, so that it may be sent again.
   bool in_session = false;
 
@@ -40,6 +42,8 @@ Sent to_http(const Request& request);
 // Stores the answer in each part. An answer that does not fit the request leaves the outcome
 // unknown.
 void take(const cluster::HttpAnswer& answer, Request& request);
+
+std::string key_name(std::uint32_t key);
 
 // Returns the number at the beginning of the text; zero if there is none.
 std::uint64_t number_in(std::string_view text);

@@ -14,8 +14,11 @@ struct Shown {
   enum class Kind : std::uint8_t { kEvent, kProgress, kResync };
 
   Kind kind = Kind::kEvent;
-  // Whether the event has an ID, which marks it as the last of its revision.
+  // Whether the event is marked as the last of its revision: by an ID, or by its place in a
+  // response.
   bool last_of_revision = false;
+  // Whether a progress notice answers a request for one.
+  bool requested = false;
   std::uint32_t key = 0;
   Revision revision = 0;
   // Zero if the key was deleted.

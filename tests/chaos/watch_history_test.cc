@@ -103,7 +103,8 @@ TEST(ChaosWatchHistory, AcceptsWatchThatEndsAnywhere) {
 
 TEST(ChaosWatchHistory, ReportsRevisionsOutOfOrder) {
   EXPECT_EQ(first(kWrites, {from(1, {kFirst, kThird, kSecond})}), "revisions are out of order");
-  EXPECT_EQ(first(kWrites, {from(1, {kFirst, progress(5), kThird})}), "revisions are out of order");
+  EXPECT_EQ(first(kWrites, {from(1, {kFirst, progress(5), kThird})}),
+            "a progress notice overtook an event");
   EXPECT_EQ(first(kWrites, {from(1, {kFirst, kSecond, progress(2)})}),
             "a progress event is out of order");
 }

@@ -38,7 +38,9 @@ class Order {
   void take_event(const Shown& shown) {
     if (shown.revision < connection_.from) report("an event before the requested revision", shown);
     const bool same = shown.revision == open_;
-    if (shown.revision <= through_) {
+    if (shown.revision <= heard_) {
+      report("a progress notice overtook an event", shown);
+    } else if (shown.revision <= through_) {
       report(shown.revision == through_ ? "an event follows the last one of its revision"
                                         : "revisions are out of order",
              shown);
@@ -116,8 +118,9 @@ bool Covered::has(Revision from, Revision through) const {
 }
 
 std::string describe(const WatchConnection& connection) {
-  return "watcher " + std::to_string(connection.watcher) + " on n" +
-         std::to_string(connection.server + 1) + " from " + std::to_string(connection.from);
+  return "watcher " + std::to_string(connection.watcher) + " through " +
+         describe(api_of(connection.watcher)) + " on n" + std::to_string(connection.server + 1) +
+         " from " + std::to_string(connection.from);
 }
 
 std::string describe(const WatchConnection& connection, const Shown& shown) {
