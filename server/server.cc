@@ -199,6 +199,8 @@ bool Server::turn() {
 
 void Server::tick() {
   clients_.tick();
+  if (history_.mending() && node() != nullptr && !node()->mends() && directory_.is_at_its_path())
+    history_.set_mending(false);
   const Instant now = io::loop_time(loop_.get());
   if (node() != nullptr && node()->replica().data_age() &&
       quota_.follow(now, node()->settings().quota_bytes))
@@ -239,6 +241,7 @@ std::vector<monitor::Warning> Server::warnings() const {
     all.push_back({"gets no vote from " + raft::names_of(why->damaged) + ", whose data is damaged",
                    std::string(raft::kMajorityDamagedAdvice)});
   }
+  if (auto vanished = member->node->files().warning()) all.push_back(*std::move(vanished));
   if (quota_.warning()) all.push_back(*quota_.warning());
   if (auto doubt = admission_.doubt_about_cluster()) all.push_back({*std::move(doubt)});
   if (!member->addresses->refusal().empty()) {
@@ -311,7 +314,7 @@ void Server::become_repairer(RepairMember beginning) {
 
 Node::Handlers Server::node_handlers() {
   const auto disk_failed = [this](const Error& error) {
-    exit_with(log_, kExitStorage, error.message + kRestartAdvice);
+    exit_with(log_, kExitStorage, with_advice(error));
   };
   const auto memory_damaged = [this] {
     exit_with(
@@ -321,7 +324,11 @@ Node::Handlers Server::node_handlers() {
   return {.disk_failed = disk_failed,
           .memory_damaged = memory_damaged,
           .leader_for_answers = std::bind_front(&ClientPort::set_leader, &clients_.http()),
-          .damage_found = [this](const std::string& what) { history_.add(unix_seconds(), what); }};
+          .damage_found = [this](const std::string& what) {
+            if (!directory_.is_at_its_path()) return;
+            history_.add(unix_seconds(), what);
+            history_.set_mending(true);
+          }};
 }
 
 Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
@@ -334,9 +341,10 @@ Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
   // Never zero, which stands for an older version without start numbers.
   opened.recovered.start_number = fresh_seed() | 1;
   if (const auto stored = forget_other_histories(options_, opened, log_); !stored) {
-    exit_with(log_, kExitStorage, stored.error().message + kRestartAdvice);
+    exit_with(log_, kExitStorage, with_advice(stored.error()));
   }
   log_recovery(opened, history_, log_);
+  io::give_up_damaged_snapshots(directory_, opened);
   if (opened.recovered.features.access_index != raft::Index() && !options_.tls.for_peers()) {
     log_.warn(kAccessWithoutTls);
   }
@@ -349,8 +357,8 @@ Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
       .directory = options_.dir,
       .advertise = options_.advertise};
   auto& phase = phase_.emplace<AsMember>(AsMember{});
-  phase.node = std::make_unique<Node>(loop_.get(), options, std::move(opened), transport_, memory_,
-                                      log_, node_handlers());
+  phase.node = std::make_unique<Node>(loop_.get(), options, directory_, std::move(opened),
+                                      transport_, memory_, log_, node_handlers());
   Node& member = *phase.node;
   admission_.set_node(member);
   clients_.set_node(member, transport_);

@@ -30,6 +30,14 @@ struct Survivor {
   }
 };
 
+// A cluster that is made from a directory without any entry would be empty.
+Result<storage::Salvaged> read_usable(const std::string& path) {
+  Result<storage::Salvaged> data = io::read_data_directory(path);
+  if (!data || data->log.last().index > raft::Index()) return data;
+  return failure("no entry can be recovered" +
+                 (data->damage.empty() ? "" : ": " + data->damage.front()));
+}
+
 std::string entries_text(raft::Index after, raft::Index last) {
   if (last == after.next()) return "entry " + std::to_string(last.value());
   return "entries " + std::to_string(after.next().value()) + " to " + std::to_string(last.value());
@@ -230,7 +238,7 @@ std::expected<std::vector<Survivor>, Failure> RecoverVerb::read_survivors() cons
     // A mistyped, protected or busy directory may be the best one, so it is not skipped as damaged.
     if (const auto readable = io::check_accessible(path); !readable)
       return std::unexpected(Failure{ExitCode::kLocalFile, path + ": " + readable.error().message});
-    Survivor next{path, io::read_data_directory(path)};
+    Survivor next{path, read_usable(path)};
     for (const Survivor& known : survivors) {
       if (!next.data || !known.data || next.data->cluster_id == known.data->cluster_id) continue;
       return std::unexpected(Failure{ExitCode::kUsage,

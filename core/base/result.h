@@ -15,6 +15,8 @@ struct Error {
     kUnreadable,  // the same, while reading the contents of a file
     kDamaged,     // a member's stored state is damaged or incomplete
     kTornCommit,  // the last commit is incomplete, from damage or only from a crash
+    kMissing,     // a file or folder is not at its path
+    kLimit,       // a limit of the process or the system is reached; the disk may be sound
   };
   std::string message;
   Kind kind = Kind::kOther;

@@ -22,15 +22,20 @@ Result<void> move_aside(const std::filesystem::path& file, const std::filesystem
   return rename_durably(file, to);
 }
 
+Result<void> make_given_up_folder(const DataDirectory& directory) {
+  const std::string folder = directory.path_of(kGivenUpFolder);
+  if (::mkdir(folder.c_str(), kDirectoryMode) != 0 && errno != EEXIST)
+    return std::unexpected(system_error("cannot create the directory " + folder, errno));
+  return sync_directory(directory.path());
+}
+
 // After a crash at any moment, the next start finds the damage again, or the new database.
 Result<void> give_up_log(const DataDirectory& directory, const codec::StableState& state) {
   // Comes first, because the database may hold the only intact copy.
   if (const auto copy = HardStateCopy::create(directory.path(), state); !copy)
     return std::unexpected(copy.error());
   const std::string folder = directory.path_of(kGivenUpFolder);
-  if (::mkdir(folder.c_str(), kDirectoryMode) != 0 && errno != EEXIST)
-    return std::unexpected(system_error("cannot create the directory " + folder, errno));
-  Result<void> done = sync_directory(directory.path());
+  Result<void> done = make_given_up_folder(directory);
   if (done) done = move_aside(directory.path_of(db::kDatabaseFile), folder);
   if (done) done = move_aside(directory.path_of(wal::kFileName), folder);
   if (!done) return done;
@@ -123,7 +128,19 @@ Result<OpenedLogStore> DamagedDirectory::finish(const DataDirectory& directory) 
   auto opened = LogStore::open(directory, opening);
   if (!opened) return std::unexpected(opened.error());
   if (!*opened) return failure(directory.path() + " holds no member's state");
+  give_up_damaged_snapshots(directory, **opened);
   return **std::move(opened);
+}
+
+void give_up_damaged_snapshots(const DataDirectory& directory, const OpenedLogStore& opened) {
+  // A contradicted server's disk may hold the only copy of acknowledged writes.
+  if (opened.damaged_snapshots.empty() || opened.recovered.contradicted) return;
+  // A file that stays does no other harm, so errors are ignored.
+  if (!make_given_up_folder(directory)) return;
+  for (const storage::DamagedSnapshot& file : opened.damaged_snapshots) {
+    static_cast<void>(
+        move_aside(directory.path_of("snapshots/" + file.name), directory.path_of(kGivenUpFolder)));
+  }
 }
 
 Result<void> remove_damaged_files(const std::string& directory) {

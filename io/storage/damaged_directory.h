@@ -12,7 +12,7 @@
 
 namespace anchor::io {
 
-// Holds a log until its replacement is durable, and is then deleted.
+// Holds a log and damaged snapshots until their replacement is durable, and is then deleted.
 inline constexpr std::string_view kGivenUpFolder = "given-up-log";
 
 // A member's directory that LogStore::open() has refused, while it is repaired
@@ -43,6 +43,10 @@ class DamagedDirectory {
   wal::Items write_ahead_;
   std::optional<repair::Repair> repair_;
 };
+
+// Moves aside the snapshots that the start has done without, so that the next start does not count
+// their damage again.
+void give_up_damaged_snapshots(const DataDirectory& directory, const OpenedLogStore& opened);
 
 // Deletes the files that a repair has moved aside. Requires: the end of the log is known.
 Result<void> remove_damaged_files(const std::string& directory);

@@ -8,6 +8,8 @@
 #include <array>
 #include <cerrno>
 #include <filesystem>
+#include <tuple>
+#include <utility>
 
 namespace anchor::io {
 namespace {
@@ -50,7 +52,56 @@ std::expected<void, DataDirectoryFailure> make_directories(const std::filesystem
   return {};
 }
 
+// Returns where the volume is mounted on which the path is, or would be created.
+std::string mount_point_of(std::filesystem::path path) {
+  // Kernels before 5.8 leave the id of the mount zero. It tells bind mounts of one device apart.
+  const auto mount_of = [](const std::filesystem::path& at) {
+    struct statx status{};
+    ::statx(AT_FDCWD, at.c_str(), 0, STATX_MNT_ID, &status);
+    return std::tuple(status.stx_dev_major, status.stx_dev_minor, status.stx_mnt_id);
+  };
+  std::error_code error;
+  while (path.has_relative_path() && !is_directory(path, error)) path = path.parent_path();
+  path = canonical(path, error);
+  while (path.has_relative_path() && mount_of(path) == mount_of(path.parent_path()))
+    path = path.parent_path();
+  return path;
+}
+
+std::unexpected<DataDirectoryFailure> in_use(const std::string& directory) {
+  return std::unexpected<DataDirectoryFailure>(
+      DirectoryInUse{"the directory " + directory + " is in use by another process"});
+}
+
+std::expected<File, DataDirectoryFailure> lock_file_in(const std::string& directory) {
+  Result<File> lock = File::open(directory + "/LOCK", O_RDWR | O_CREAT);
+  if (!lock) return std::unexpected<DataDirectoryFailure>(std::move(lock.error()));
+  while (::flock(lock->descriptor(), LOCK_EX | LOCK_NB) != 0) {
+    if (errno == EWOULDBLOCK) return in_use(directory);
+    if (errno != EINTR) return failed("cannot lock " + directory, errno);
+  }
+  return *std::move(lock);
+}
+
+Result<void> check_no_server_files(const std::string& directory) {
+  for (const char* name : {"raft.db", "raft.wal", "hardstate", "founding", "joining"}) {
+    if (::access((directory + "/" + name).c_str(), F_OK) != 0) continue;
+    return failure(directory + " is now another directory, which has a server's " + name +
+                   ": move that directory away");
+  }
+  return {};
+}
+
+std::unexpected<Error> plain_error(const DataDirectoryFailure& why) {
+  return failure(std::visit([](const auto& each) { return each.message; }, why));
+}
+
 }  // namespace
+
+DataDirectory::DataDirectory(std::string path, File directory, File file)
+    : path_(std::move(path)),
+      mount_point_(mount_point_of(path_)),
+      lock_{std::move(directory), std::move(file)} {}
 
 std::expected<DataDirectory, DataDirectoryFailure> DataDirectory::open(const std::string& path) {
   std::error_code error;
@@ -63,20 +114,46 @@ std::expected<DataDirectory, DataDirectoryFailure> DataDirectory::open(const std
     return failed("cannot write in " + whole.string(), errno);
   }
 
-  Result<File> lock = File::open((whole / "LOCK").string(), O_RDWR | O_CREAT);
-  if (!lock) return std::unexpected<DataDirectoryFailure>(std::move(lock.error()));
-  while (::flock(lock->descriptor(), LOCK_EX | LOCK_NB) != 0) {
-    if (errno == EWOULDBLOCK) {
-      return std::unexpected<DataDirectoryFailure>(
-          DirectoryInUse{"the directory " + whole.string() + " is in use by another process"});
-    }
-    if (errno != EINTR) return failed("cannot lock " + whole.string(), errno);
-  }
+  Result<File> directory = File::open(whole.string(), O_RDONLY | O_DIRECTORY);
+  if (!directory) return std::unexpected<DataDirectoryFailure>(std::move(directory.error()));
+  // Other errors mean that the file system cannot lock directories.
+  if (::flock(directory->descriptor(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    return in_use(whole.string());
+  auto lock = lock_file_in(whole.string());
+  if (!lock) return std::unexpected(lock.error());
   // A killed process may have renamed a file without syncing, and this one will act on that file.
   if (auto synced = sync_directory(whole.string()); !synced) {
     return std::unexpected<DataDirectoryFailure>(std::move(synced.error()));
   }
-  return DataDirectory(whole.string(), *std::move(lock));
+  return DataDirectory(whole.string(), *std::move(directory), *std::move(lock));
+}
+
+bool DataDirectory::is_at_its_path() const {
+  const std::lock_guard guard(*mutex_);
+  return !lock_.of_directory.is_lost();
+}
+
+Result<void> DataDirectory::lock_again() {
+  if (is_at_its_path()) {
+    auto file = lock_file_in(path_);
+    if (!file) return plain_error(file.error());
+    lock_.file = *std::move(file);
+    lock_.of_file = FilePlace(lock_.file);
+    return {};
+  }
+  // Files below a mount point would be hidden when the volume returns with its older ones.
+  if (const std::string now = mount_point_of(path_); now != mount_point_) {
+    return failure(path_ + " was on a volume mounted at " + mount_point_ +
+                   ", and would now be on that at " + now + ": restore the mounts");
+  }
+  // The first check leaves another server's directory untouched, and the second has the lock.
+  if (Result<void> vacant = check_no_server_files(path_); !vacant) return vacant;
+  auto opened = open(path_);
+  if (!opened) return plain_error(opened.error());
+  if (Result<void> vacant = check_no_server_files(path_); !vacant) return vacant;
+  const std::lock_guard guard(*mutex_);
+  lock_ = std::move(opened->lock_);
+  return {};
 }
 
 std::string DataDirectory::path_of(std::string_view name) const {

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <expected>
+#include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -42,11 +44,31 @@ class DataDirectory {
   // Renames a file atomically and durably. Requires: the contents of `from` are durable.
   Result<void> rename_file(std::string_view from, std::string_view to) const;
 
+  // Returns whether the path still leads to the locked directory. If not, the files at the path may
+  // be another server's. Any thread may call this at any time.
+  bool is_at_its_path() const;
+  // Returns whether the file LOCK has vanished, alone or with the directory.
+  bool lock_is_lost() const { return lock_.of_file.is_lost(); }
+  // Creates and locks the directory again. Refuses a path that is on another volume now, and
+  // another directory that is in use or has a server's files.
+  Result<void> lock_again();
+
  private:
-  DataDirectory(std::string path, File lock) : path_(std::move(path)), lock_(std::move(lock)) {}
+  // Both are locked: the file for older versions and network file systems, and the directory so
+  // that deleting the file lets no second server in.
+  struct Lock {
+    File directory;
+    File file;
+    FilePlace of_directory{directory};
+    FilePlace of_file{file};
+  };
+
+  DataDirectory(std::string path, File directory, File file);
 
   std::string path_;
-  File lock_;  // closing it releases the lock
+  std::string mount_point_;
+  std::unique_ptr<std::mutex> mutex_ = std::make_unique<std::mutex>();  // for Lock::of_directory
+  Lock lock_;
 };
 
 }  // namespace anchor::io

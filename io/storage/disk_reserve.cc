@@ -70,6 +70,7 @@ DiskRoomFound DiskReserve::look(std::uint64_t needed_bytes, bool writing) {
   const Result<VolumeBytes> volume = volume_of(directory_);
   if (!volume) return {.short_of_disk = true, .problem = volume.error().message};
   DiskRoomFound found{.free_bytes = volume->free, .problem = problem_};
+  kept_ = kept_ && !FilePlace(path_).is_lost();
   if (kept_) {
     if (volume->free >=
         little(bytes_) + (writing ? unwritten_bytes(directory_, needed_bytes) : needed_bytes))
@@ -126,10 +127,12 @@ void DiskWatch::writing(std::uint64_t bytes) {
 void DiskWatch::look() {
   if (!lane_.idle()) return;
   written_bytes_ = 0;
-  auto seen = std::make_shared<DiskRoomFound>();
-  lane_.run([this, seen, needed = handlers_.needed_bytes(),
-             writing = handlers_.writing()] { *seen = reserve_.look(needed, writing); },
-            [this, seen] { found(*seen); });
+  auto seen = std::make_shared<DiskRoomFound>(latest_);
+  lane_.run(
+      [this, seen, needed = handlers_.needed_bytes(), writing = handlers_.writing()] {
+        if (handlers_.has_directory()) *seen = reserve_.look(needed, writing);
+      },
+      [this, seen] { found(*seen); });
 }
 
 void DiskWatch::found(const DiskRoomFound& found) {

@@ -59,6 +59,8 @@ class DiskWatch {
     // Called when the disk becomes short of space, when it has enough again, and when the problem
     // changes. The constructor may call it too.
     std::function<void(const DiskRoomFound&)> changed;
+    // Returns whether the directory is still this process's. Called on another thread.
+    std::function<bool()> has_directory = [] { return true; };
   };
   // Use this object on the loop's thread. The handlers are called on that thread too.
   DiskWatch(uv_loop_t* loop, const std::string& directory, std::uint64_t reserve_bytes,

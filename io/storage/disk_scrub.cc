@@ -87,7 +87,8 @@ std::optional<DiskScrub::Finding> DiskScrub::scan_snapshot() {
   snapshot_.reset();
   plan_.snapshots.pop_back();
   const raft::DiskDamage damage{Part::kSnapshot, position.index};
-  if (!scanned) return Finding{damage, scanned.error().message};
+  if (!scanned)
+    return Finding{damage, scanned.error().message, scanned.error().kind == Error::Kind::kMissing};
   const auto* damaged = std::get_if<storage::DamagedSnapshot>(&**scanned);
   if (damaged == nullptr) return std::nullopt;
   return Finding{damage, "the snapshot " + damaged->name + " is damaged: " + damaged->reason};

@@ -27,6 +27,7 @@ class DiskScrub {
   struct Finding {
     raft::DiskDamage damage;
     std::string text;
+    bool vanished = false;  // which says nothing about the disk
   };
 
   // `store` must outlive this object.

@@ -35,6 +35,7 @@ SnapshotFiles SnapshotFiles::for_reading(const std::string& data_directory) {
 }
 
 Result<std::optional<File>> SnapshotFiles::find(std::string_view name) const {
+  if (!check_directory() || FilePlace(path_of(name)).is_lost()) return std::nullopt;
   return File::open_if_exists(path_of(name), O_RDONLY);
 }
 
@@ -53,6 +54,7 @@ Result<std::vector<RemovedFile>> SnapshotFiles::prune(std::span<const raft::LogP
 }
 
 Result<std::vector<std::string>> SnapshotFiles::list() {
+  if (const Result<void> own = check_directory(); !own) return std::unexpected(own.error());
   std::vector<std::string> names;
   std::error_code error;
   for (std::filesystem::directory_iterator at(path_, error), end; !error && at != end;
@@ -89,6 +91,7 @@ Result<Bytes> SnapshotFiles::read(std::string_view name, std::uint64_t offset,
 }
 
 Result<void> SnapshotFiles::create(std::string_view name) {
+  if (const Result<void> own = check_directory(); !own) return std::unexpected(own.error());
   close(name);
   Result<File> file = File::open(path_of(name), O_WRONLY | O_CREAT | O_TRUNC);
   if (!file) return std::unexpected(file.error());
@@ -106,6 +109,7 @@ Result<void> SnapshotFiles::sync(std::string_view name) {
 }
 
 Result<void> SnapshotFiles::rename(std::string_view from, std::string_view to) {
+  if (const Result<void> own = check_directory(); !own) return std::unexpected(own.error());
   if (Result<void> flushed = flush(from); !flushed) return flushed;
   if (std::rename(path_of(from).c_str(), path_of(to).c_str()) != 0) {
     return std::unexpected(system_error("cannot rename " + path_of(from), errno));
@@ -116,16 +120,22 @@ Result<void> SnapshotFiles::rename(std::string_view from, std::string_view to) {
 
 Result<void> SnapshotFiles::remove(std::string_view name) {
   if (read_only_) return {};
+  close(name);
+  if (const Result<void> own = check_directory(); !own) return std::unexpected(own.error());
   if (::unlink(path_of(name).c_str()) != 0) {
     return std::unexpected(system_error("cannot remove " + path_of(name), errno));
   }
-  close(name);
   return {};
 }
 
 Result<void> SnapshotFiles::sync_directory() {
   if (read_only_) return {};
   return io::sync_directory(path_);
+}
+
+Result<void> SnapshotFiles::check_directory() const {
+  if (directory_ == nullptr || directory_->is_at_its_path()) return {};
+  return failure(directory_->path() + " has vanished", Error::Kind::kMissing);
 }
 
 std::string SnapshotFiles::path_of(std::string_view name) const {
@@ -144,6 +154,7 @@ Result<void> SnapshotFiles::flush(std::string_view name) {
 }
 
 Result<File> SnapshotFiles::open_to_read(std::string_view name) {
+  if (const Result<void> own = check_directory(); !own) return std::unexpected(own.error());
   if (const Result<void> flushed = flush(name); !flushed) return std::unexpected(flushed.error());
   return File::open(path_of(name), O_RDONLY);
 }

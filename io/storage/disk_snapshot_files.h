@@ -15,6 +15,7 @@
 #include "core/base/result.h"
 #include "core/raft/types/raft_types.h"
 #include "core/storage/snapshot_files.h"
+#include "io/storage/data_directory.h"
 #include "io/storage/file.h"
 #include "io/storage/removed_file.h"
 #include "io/storage/uncached_file.h"
@@ -33,7 +34,12 @@ class SnapshotFiles final : public storage::SnapshotFiles {
   static SnapshotFiles for_reading(const std::string& data_directory);
 
   // Returns another object for the same directory, with no open file.
-  SnapshotFiles of_the_same_directory() const { return SnapshotFiles(path_); }
+  SnapshotFiles of_the_same_directory() const { return SnapshotFiles(path_, directory_); }
+  // Does the same, but the files count as missing while `directory` is not at its path. It must
+  // outlive the result, and all objects that are made from it.
+  SnapshotFiles only_within(const DataDirectory& directory) const {
+    return SnapshotFiles(path_, &directory);
+  }
 
   // Opens a file, which stays readable if it is removed. Returns nullopt if it does not exist.
   Result<std::optional<File>> find(std::string_view name) const;
@@ -61,8 +67,10 @@ class SnapshotFiles final : public storage::SnapshotFiles {
     std::future<Result<Bytes>> bytes;
   };
 
-  explicit SnapshotFiles(std::string path) : path_(std::move(path)) {}
+  explicit SnapshotFiles(std::string path, const DataDirectory* directory = nullptr)
+      : path_(std::move(path)), directory_(directory) {}
 
+  Result<void> check_directory() const;
   std::string path_of(std::string_view name) const;
   UncachedWriter& written(std::string_view name);
   Result<void> flush(std::string_view name);
@@ -70,6 +78,7 @@ class SnapshotFiles final : public storage::SnapshotFiles {
   void close(std::string_view name);
 
   std::string path_;
+  const DataDirectory* directory_;  // may be null
   bool read_only_ = false;
   // These files stay open, because a sync reports only the errors since a file was opened.
   std::map<std::string, UncachedWriter, std::less<>> written_;

@@ -14,8 +14,16 @@
 
 namespace anchor::io {
 
+Error::Kind kind_of_errno(int error_number, Error::Kind other) {
+  if (error_number == ENOENT || error_number == ENOTDIR) return Error::Kind::kMissing;
+  const bool is_limit = error_number == ENOMEM || error_number == EMFILE ||
+                        error_number == ENFILE || error_number == EFBIG;
+  return is_limit ? Error::Kind::kLimit : other;
+}
+
 Error system_error(const std::string& what, int error_number, Error::Kind kind) {
-  return {what + ": " + std::generic_category().message(error_number), kind};
+  return {what + ": " + std::generic_category().message(error_number),
+          kind_of_errno(error_number, kind)};
 }
 
 Result<std::optional<File>> File::open_if_exists(const std::string& path, int flags) {
@@ -100,6 +108,27 @@ Result<void> File::lock_for_reading() const {
 Result<void> File::sync() const {
   if (::fdatasync(descriptor_) == 0) return {};
   return std::unexpected(system_error("cannot sync " + path_, errno));
+}
+
+FilePlace::FilePlace(const File& file, std::string path) : path_(std::move(path)) {
+  struct stat status{};
+  if (::fstat(file.descriptor(), &status) == 0) identity_ = {status.st_dev, status.st_ino};
+}
+
+bool FilePlace::is_lost() const {
+  struct stat status{};
+  if (::stat(path_.c_str(), &status) != 0) return kind_of_errno(errno) == Error::Kind::kMissing;
+  return identity_ && *identity_ != std::pair(status.st_dev, status.st_ino);
+}
+
+Result<void> copy_durably(const File& from, const File& to) {
+  Buffer piece(1 << 20);
+  for (std::uint64_t offset = 0;; offset += piece.size()) {
+    const Result<std::size_t> size = from.read_at(offset, piece.span());
+    if (!size) return std::unexpected(size.error());
+    if (Result<void> done = to.write_at(offset, piece.span().first(*size)); !done) return done;
+    if (*size < piece.size()) return to.sync();
+  }
 }
 
 void occupy_standard_streams() {

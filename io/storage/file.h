@@ -9,12 +9,15 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 
 namespace anchor::io {
 
+// Returns `other` unless the errno has a kind of its own.
+Error::Kind kind_of_errno(int error_number, Error::Kind other = Error::Kind::kSystem);
 // Returns the error "what: reason", with the system's text for `error_number` (an errno).
 Error system_error(const std::string& what, int error_number,
                    Error::Kind kind = Error::Kind::kSystem);
@@ -57,6 +60,28 @@ class File {
   int descriptor_;  // -1 after a move
   std::string path_;
 };
+
+// The path at which the next start must find an open file. Writes and syncs of a file that was
+// deleted or moved still succeed, but they are not durable.
+class FilePlace {
+ public:
+  // Expects any file at the path.
+  explicit FilePlace(std::string path) : path_(std::move(path)) {}
+  // Expects this file, which must stay open: another could get its inode otherwise.
+  FilePlace(const File& file, std::string path);
+  explicit FilePlace(const File& file) : FilePlace(file, file.path()) {}
+
+  const std::string& path() const { return path_; }
+  // Returns whether the path leads to no file, or to another one.
+  bool is_lost() const;
+
+ private:
+  std::string path_;
+  std::optional<std::pair<dev_t, ino_t>> identity_;
+};
+
+// Requires: `to` is empty.
+Result<void> copy_durably(const File& from, const File& to);
 
 // Opens /dev/null in place of each standard stream that was closed when the program started.
 // Otherwise the next file that is opened would become that stream and receive what is printed.

@@ -24,6 +24,7 @@ class HardStateCopy {
 
   // Writes `state` durably.
   Result<void> write(const codec::StableState& state);
+  const File& file() const { return file_; }
 
  private:
   HardStateCopy(File file, storage::HardStateSlot next) : file_(std::move(file)), next_(next) {}

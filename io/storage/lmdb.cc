@@ -1,10 +1,12 @@
 #include "io/storage/lmdb.h"
 
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdint>
 #include <fstream>
 #include <sstream>
@@ -28,7 +30,27 @@ std::unexpected<Error> lmdb_failure(std::string_view what, int code,
         " (the file has outgrown its reserved address space; restart the server, which then "
         "reserves more)";
   }
-  return failure(message, kind);
+  if (code == ENOMEM) message += " (too little address space or memory: see ulimit -v and LimitAS)";
+  return failure(message, code == MDB_MAP_FULL ? Error::Kind::kLimit : kind_of_errno(code, kind));
+}
+
+// Returns `bytes`, or less if the address space is limited. Most of that space is left for the
+// heap, and for a second database while one replaces the other.
+std::size_t fitting_map_bytes(std::size_t bytes) {
+  constexpr std::size_t kSmallestBytes = 256 << 20;
+  constexpr std::size_t kShare = 8;
+  struct rlimit limit{.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
+  ::getrlimit(RLIMIT_AS, &limit);
+  for (; bytes > kSmallestBytes; bytes /= 2) {
+    if (bytes > limit.rlim_cur / kShare) continue;
+    // Emulators and some kernels have limits that only an attempt shows.
+    void* trial =
+        ::mmap(nullptr, bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    if (trial == MAP_FAILED) continue;
+    ::munmap(trial, bytes);
+    break;
+  }
+  return bytes;
 }
 
 // Returns a hint if the disk is full: LMDB reports a write that was cut short only as an
@@ -173,7 +195,7 @@ Result<Lmdb> Lmdb::open(const std::string& path, Mode mode, const std::vector<st
   }
   Lmdb lmdb({created, {}}, path);
   mdb_env_set_maxdbs(created, kLargestBucketCount);
-  if (const int code = mdb_env_set_mapsize(created, map_bytes)) {
+  if (const int code = mdb_env_set_mapsize(created, fitting_map_bytes(map_bytes))) {
     return lmdb_failure("cannot set the size of the memory map of " + path, code);
   }
   // MDB_NOTLS: a read transaction belongs to its object and not to the thread, because one thread
@@ -193,14 +215,6 @@ Result<Lmdb> Lmdb::open(const std::string& path, Mode mode, const std::vector<st
     return std::unexpected(opened.error());
   }
   return lmdb;
-}
-
-bool Lmdb::has_its_path() const {
-  mdb_filehandle_t file = -1;
-  struct stat opened{};
-  struct stat named{};
-  return mdb_env_get_fd(environment_.get(), &file) == 0 && ::fstat(file, &opened) == 0 &&
-         ::stat(path_.c_str(), &named) == 0 && opened.st_ino == named.st_ino;
 }
 
 bool Lmdb::needs_larger_map() const {

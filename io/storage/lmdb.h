@@ -16,7 +16,8 @@
 
 namespace anchor::io {
 
-// Address space, not disk space. A file that fills half of it gets more.
+// Address space, not disk space; less if the process has little. A file that fills half of it gets
+// more.
 inline constexpr std::size_t kLmdbMapBytes = std::size_t{64} << 30;
 
 struct LmdbItem {
@@ -108,9 +109,6 @@ class Lmdb {
   Result<void> update(const Body& body);
   // Runs `body` on a snapshot. Keep it short: updates cannot reuse the pages that it holds.
   Result<void> view(const Body& body) const;
-
-  // Returns false if the open file was deleted, or another has taken its name.
-  bool has_its_path() const;
 
   // Returns whether the file has filled half of its address space.
   bool needs_larger_map() const;

@@ -59,7 +59,7 @@ Result<Lmdb> open_database(const std::filesystem::path& directory, std::string_v
 // Writes a complete database under a temporary name. `fill` adds all but the state.
 Result<void> write_new_database(const std::filesystem::path& directory,
                                 const codec::StableState& state, const Lmdb::Body& fill);
-// Gives that database its final name, durably. Requires: no other is open under that name.
+// Gives that database its final name, durably. Close the old one before the new one is opened.
 Result<void> install_new_database(const std::filesystem::path& directory);
 // Removes a database that was not completed.
 Result<void> remove_new_database(const std::filesystem::path& directory);

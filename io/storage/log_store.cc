@@ -45,6 +45,12 @@ bool skips_write_ahead(const ObsoleteRecords::Appended& appended) {
   return appended.bytes >= std::max(kLeastBytes, appended.count * kLeastEntryBytes);
 }
 
+// Returns whether the batch may make the store create, rename or remove a file.
+bool uses_paths(const raft::PersistBatch& batch) {
+  return batch.shrink || batch.compact_to || batch.features || batch.renews_small_files ||
+         batch.rewrites_log;
+}
+
 // Creates a member's files. The complete database is renamed into place last: if it exists,
 // everything else does too.
 Result<void> make_member(const DataDirectory& directory, const codec::StableState& initial,
@@ -78,11 +84,12 @@ Result<void> put_recovered(const LmdbTransaction& transaction,
 
 }  // namespace
 
-LogStore::LogStore(std::string directory, Lmdb database, HardStateCopy copy,
+LogStore::LogStore(std::string directory, Lmdb database, File database_file, HardStateCopy copy,
                    ObsoleteRecords obsolete, const raft::Recovered& recovered)
     : directory_(std::move(directory)),
       cluster_id_(recovered.cluster_id),
       database_(std::move(database)),
+      database_file_(std::move(database_file)),
       copy_(std::move(copy)),
       stable_(storage::stable_state_of(recovered)),
       last_index_(recovered.last_index()),
@@ -90,7 +97,7 @@ LogStore::LogStore(std::string directory, Lmdb database, HardStateCopy copy,
       format_(recovered.features.level) {}
 
 LogStore::~LogStore() {
-  if (!broken_) static_cast<void>(retire_write_ahead_file());
+  if (!broken_ && find_missing().empty()) static_cast<void>(retire_write_ahead_file());
 }
 
 Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& directory,
@@ -176,11 +183,15 @@ Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory,
   Result<HardStateCopy> copy = HardStateCopy::open(directory.path(), stable);
   if (!copy) return std::unexpected(copy.error());
 
+  Result<File> file = File::open(directory.path_of(db::kDatabaseFile), O_RDONLY);
+  if (!file) return std::unexpected(file.error());
   std::unique_ptr<LogStore> store(new LogStore(directory.path(), *std::move(database),
-                                               *std::move(copy), obsolete, member->raft));
+                                               *std::move(file), *std::move(copy), obsolete,
+                                               member->raft));
   Result<void> renewed = WriteAheadFile::remove(directory.path());
   if (renewed) renewed = store->fit_write_ahead_file();
   if (!renewed) return std::unexpected(renewed.error());
+  store->note_places();
   return OpenedLogStore{std::move(store),
                         std::move(member->raft),
                         std::move(member->store),
@@ -225,22 +236,47 @@ Result<OpenedLogStore> LogStore::create_joiner(const DataDirectory& directory,
 Result<void> LogStore::commit(std::span<const raft::PersistBatch> batches) {
   const std::lock_guard lock(commit_mutex_);
   if (broken_) return std::unexpected(*broken_);
+  ANCHOR_ASSERT(!interrupted_);
+  if (std::ranges::none_of(batches, uses_paths)) return break_on_error(write(batches));
+
+  // The paths may lead to another server's files by now.
+  const bool in_place = find_missing().empty();
+  const Result<void> vanished = failure("a file has vanished", Error::Kind::kMissing);
+  const bool rewrites = std::ranges::any_of(batches, &raft::PersistBatch::rewrites_log);
+  Result<void> done = rewrites && !in_place ? vanished : write_log(batches);
+  if (done) {
+    done = in_place ? tend_files(batches) : vanished;
+  } else if (rewrites) {
+    postponed_.assign(batches.begin(), batches.end());
+  }
+  note_places();
+  if (done || broken_ || done.error().kind != Error::Kind::kMissing) return break_on_error(done);
+  interrupted_ = true;
+  return {};
+}
+
+// Can be repeated if the rewriting has failed.
+Result<void> LogStore::write_log(std::span<const raft::PersistBatch> batches) {
   const auto rewriting = std::find_if(batches.rbegin(), batches.rend(),
                                       std::mem_fn(&raft::PersistBatch::rewrites_log));
   const auto replaced = static_cast<std::size_t>(batches.rend() - rewriting);
-  Result<void> written = replaced > 0 ? rewrite(batches.first(replaced)) : Result<void>();
-  if (written && (replaced == 0 || replaced < batches.size()))
-    written = write(batches.subspan(replaced));
-  if (written && std::ranges::any_of(batches, &raft::PersistBatch::shrink)) written = shrink();
-  if (written && std::ranges::any_of(batches, &raft::PersistBatch::renews_small_files))
-    written = renew_small_files();
-  const auto changes_space_or_format = [](const raft::PersistBatch& batch) {
-    return batch.shrink || batch.compact_to || batch.features || batch.renews_small_files;
-  };
-  if (written && std::ranges::any_of(batches, changes_space_or_format))
-    written = fit_write_ahead_file();
-  if (!written) broken_ = written.error();
-  return written;
+  Result<void> done = replaced > 0 ? rewrite(batches.first(replaced)) : Result<void>();
+  if (done && replaced < batches.size()) done = break_on_error(write(batches.subspan(replaced)));
+  return done;
+}
+
+Result<void> LogStore::tend_files(std::span<const raft::PersistBatch> batches) {
+  Result<void> done;
+  if (std::ranges::any_of(batches, &raft::PersistBatch::shrink)) done = shrink();
+  if (done && std::ranges::any_of(batches, &raft::PersistBatch::renews_small_files))
+    done = renew_small_files();
+  return done ? fit_write_ahead_file() : done;
+}
+
+// For writes to the files in use, which must never be retried (File::sync).
+Result<void> LogStore::break_on_error(Result<void> result) {
+  if (!result) broken_ = result.error();
+  return result;
 }
 
 std::vector<raft::Entry> LogStore::read_entries(raft::Index first, raft::Index last) const {
@@ -254,21 +290,21 @@ std::vector<raft::Entry> LogStore::read_entries(raft::Index first, raft::Index l
 std::string LogStore::check_small_files() const {
   const std::lock_guard lock(commit_mutex_);
   if (broken_) return {};
-  const std::string damage = HardStateCopy::check(directory_, stable_);
-  return damage.empty() && write_ahead_ ? write_ahead_->check() : damage;
+  std::string damage = HardStateCopy::check(directory_, stable_);
+  if (damage.empty() && write_ahead_) damage = write_ahead_->check();
+  return find_missing().empty() ? damage : "";
 }
 
 std::string LogStore::scan_database(LmdbScan& scan) const {
-  const std::string path = directory_ + "/" + std::string(db::kDatabaseFile);
+  const std::string path = database_path();
   const std::shared_lock lock(map_mutex_);
   if (!database_.is_open()) return {};
-  if (!database_.has_its_path()) return "raft.db was deleted or replaced";
   const Result<void> viewed = database_.view([&](const LmdbTransaction&) -> Result<void> {
     const auto scanned = scan_lmdb_file(path, scan);
     if (scanned) return {};
     return failure(std::visit([](const auto& each) { return each.message; }, scanned.error()));
   });
-  return viewed ? "" : viewed.error().message;
+  return viewed || FilePlace(database_file_, path).is_lost() ? "" : viewed.error().message;
 }
 
 Result<void> LogStore::update(const Lmdb::Body& body) {
@@ -389,8 +425,8 @@ Result<void> LogStore::rewrite(std::span<const raft::PersistBatch> batches) {
   for (const raft::PersistBatch& batch : batches) stable.update(batch);
   wal::Note note;
   if (write_ahead_) {
-    const Result<WriteAheadFile::Move> last = std::exchange(write_ahead_, nullptr)->drain();
-    if (!last) return std::unexpected(last.error());
+    const Result<WriteAheadFile::Move> last = write_ahead_->drain();
+    if (!last) return break_on_error(std::unexpected(last.error()));
     note = last->note.retired();
   }
   format_ = whole.features.value().level;
@@ -405,16 +441,24 @@ Result<void> LogStore::rewrite(std::span<const raft::PersistBatch> batches) {
     return put ? put_commit_index(transaction, batches) : put;
   });
   if (done) done = use_new_database();
-  if (done) done = copy_.write(stable);
+  if (done) done = break_on_error(copy_.write(stable));
+  if (done) done = WriteAheadFile::remove(directory_);
+  if (!done) return done;
   stable_ = std::move(stable);
-  return done ? WriteAheadFile::remove(directory_) : done;
+  write_ahead_.reset();
+  return {};
 }
 
 Result<void> LogStore::use_new_database() {
+  Result<File> file = File::open(directory_ + "/" + std::string(db::kNewDatabaseFile), O_RDONLY);
+  if (!file) return std::unexpected(file.error());
   const std::lock_guard lock(map_mutex_);
-  database_.close();
   if (Result<void> installed = db::install_new_database(directory_); !installed) return installed;
+  database_.close();
+  database_file_ = *std::move(file);
   Result<Lmdb> reopened = db::open_database(directory_, db::kDatabaseFile, Lmdb::Mode::kOpen);
+  if (FilePlace(database_file_, database_path()).is_lost())
+    return failure(database_path() + " has vanished", Error::Kind::kMissing);
   if (!reopened) return std::unexpected(reopened.error());
   database_ = *std::move(reopened);
   return {};
@@ -463,18 +507,87 @@ Result<void> LogStore::fit_write_ahead_file() {
   if (!file) return std::unexpected(file.error());
   const Result<WriteAheadFile::Move> first = (*file)->drain();
   if (!first) return std::unexpected(first.error());
-  if (Result<void> done = store_move(*first); !done) return done;
+  if (Result<void> done = break_on_error(store_move(*first)); !done) return done;
   write_ahead_ = *std::move(file);
   return {};
 }
 
-Result<void> LogStore::retire_write_ahead_file() {
+// Moves all items into the database, and closes the file.
+Result<void> LogStore::empty_write_ahead_file() {
   if (!write_ahead_) return {};
   Result<WriteAheadFile::Move> last = std::exchange(write_ahead_, nullptr)->drain();
-  if (!last) return std::unexpected(last.error());
+  if (!last) return break_on_error(std::unexpected(last.error()));
   last->note = last->note.retired();
-  if (Result<void> done = store_move(*last); !done) return done;
-  return WriteAheadFile::remove(directory_);
+  return break_on_error(store_move(*last));
+}
+
+Result<void> LogStore::retire_write_ahead_file() {
+  const Result<void> emptied = empty_write_ahead_file();
+  return emptied ? WriteAheadFile::remove(directory_) : emptied;
+}
+
+// --- Files that vanish --------------------------------------------------------------------------
+
+std::string LogStore::database_path() const {
+  return directory_ + "/" + std::string(db::kDatabaseFile);
+}
+
+void LogStore::note_places() {
+  places_ = {FilePlace(database_file_, database_path()), FilePlace(copy_.file())};
+  if (write_ahead_) places_.emplace_back(write_ahead_->file());
+}
+
+std::string LogStore::find_missing() const {
+  const auto lost = std::ranges::find_if(places_, &FilePlace::is_lost);
+  if (lost != places_.end()) return lost->path();
+  return interrupted_ ? database_path() : "";
+}
+
+std::string LogStore::missing_file() const {
+  const std::lock_guard lock(commit_mutex_);
+  return find_missing();
+}
+
+Result<void> LogStore::write_missing_files() {
+  const std::lock_guard lock(commit_mutex_);
+  if (!broken_ && find_missing().empty()) return {};
+  const Result<void> done = broken_ ? Result<void>() : renew_files();
+  if (broken_) return failure(broken_->message, Error::Kind::kSystem);
+  note_places();
+  interrupted_ = !done;
+  if (done) return {};
+  // The unfinished file may be what fills the disk.
+  static_cast<void>(db::remove_new_database(directory_));
+  return failure(done.error().message, Error::Kind::kMissing);
+}
+
+// The hard state comes first: after a crash it shows that the directory is a member's, which then
+// repairs itself.
+Result<void> LogStore::renew_files() {
+  Result<HardStateCopy> copy = HardStateCopy::create(directory_, stable_);
+  if (!copy) return std::unexpected(copy.error());
+  copy_ = *std::move(copy);
+  Result<void> done = write_log(postponed_);
+  if (!done) return done;
+  postponed_.clear();
+  // A closed database was being replaced, so the write-ahead file has nothing that it lacks.
+  if (database_.is_open()) done = empty_write_ahead_file();
+  if (done && (!database_.is_open() || FilePlace(database_file_, database_path()).is_lost()))
+    done = copy_database();
+  if (done) done = retire_write_ahead_file();
+  return done ? fit_write_ahead_file() : done;
+}
+
+Result<void> LogStore::copy_database() {
+  if (Result<void> removed = db::remove_new_database(directory_); !removed) return removed;
+  const std::uint64_t bytes = database_file_.size_bytes().value_or(0);
+  if (const auto volume = volume_of(directory_); volume && volume->free < bytes)
+    return failure("raft.db needs " + std::to_string(bytes) + " bytes of free disk space");
+  const Result<File> copy =
+      File::open(directory_ + "/" + std::string(db::kNewDatabaseFile), O_WRONLY | O_CREAT | O_EXCL);
+  if (!copy) return std::unexpected(copy.error());
+  const Result<void> copied = copy_durably(database_file_, *copy);
+  return copied ? use_new_database() : copied;
 }
 
 }  // namespace anchor::io

@@ -38,7 +38,8 @@ struct LogStoreOpening {
 
 // A member's log and hard state on disk: the database raft.db, the file "hardstate" with a
 // second copy of the hard state, and from feature level 3 on the write-ahead file raft.wal. Changes
-// are durable when `commit` has returned. Any thread may call it, but only one at a time.
+// are durable when `commit` has returned and no file is missing. Any thread may call it, but only
+// one at a time.
 class LogStore {
  public:
   // The newest entries, of this size, must stay in memory: read_entries() does not look into the
@@ -81,22 +82,31 @@ class LogStore {
   // error the contents of the disk are unknown, and the process must end.
   Result<void> commit(std::span<const raft::PersistBatch> batches);
 
+  // Returns the path of a file that has vanished, or was not completely written again; else empty.
+  std::string missing_file() const;
+  // Writes such files again, from memory and from the database, which is still open. After an error
+  // of the kind kMissing, call this again before the next commit. After any other, the process must
+  // end. Requires: the directory is locked and at its path.
+  Result<void> write_missing_files();
+
   // Returns the entries from `first` to `last`, up to the first that is missing or damaged. Another
   // thread may commit meanwhile.
   std::vector<raft::Entry> read_entries(raft::Index first, raft::Index last) const;
 
   // These two read from the disk while another thread may commit. They return what is damaged, or
-  // an empty text. The first delays commits.
+  // an empty text, which they also do for a missing file. The first delays commits.
   std::string check_small_files() const;
   std::string scan_database(LmdbScan& scan) const;
 
  private:
-  LogStore(std::string directory, Lmdb database, HardStateCopy copy, ObsoleteRecords obsolete,
-           const raft::Recovered& recovered);
+  LogStore(std::string directory, Lmdb database, File database_file, HardStateCopy copy,
+           ObsoleteRecords obsolete, const raft::Recovered& recovered);
 
   static Result<OpenedLogStore> open_member(const DataDirectory& directory,
                                             const LogStoreOpening& opening = {});
   Result<void> update(const Lmdb::Body& body);
+  Result<void> write_log(std::span<const raft::PersistBatch> batches);
+  Result<void> tend_files(std::span<const raft::PersistBatch> batches);
   Result<void> write(std::span<const raft::PersistBatch> batches);
   Result<void> write_to_database(std::span<const raft::PersistBatch> batches,
                                  const std::optional<WriteAheadFile::Move>& move);
@@ -113,7 +123,15 @@ class LogStore {
   Result<void> put_move(const LmdbTransaction& transaction, const WriteAheadFile::Move& move);
   Result<void> store_move(const WriteAheadFile::Move& move);
   Result<void> fit_write_ahead_file();
+  Result<void> empty_write_ahead_file();
   Result<void> retire_write_ahead_file();
+  Result<void> break_on_error(Result<void> result);
+
+  std::string database_path() const;
+  void note_places();
+  std::string find_missing() const;
+  Result<void> renew_files();
+  Result<void> copy_database();
 
   std::string directory_;
   const raft::ClusterId cluster_id_;
@@ -121,12 +139,17 @@ class LogStore {
   // Shared by read_entries(). Exclusive while `database_` is replaced or its map moves.
   mutable std::shared_mutex map_mutex_;
   Lmdb database_;
+  File database_file_;  // keeps the contents readable if the file is deleted
   HardStateCopy copy_;
   codec::StableState stable_;  // as stored in both copies
   raft::Index last_index_;
   ObsoleteRecords obsolete_;
   std::uint64_t format_;
   std::optional<Error> broken_;
+  std::vector<FilePlace> places_;  // of the open files
+  // Work on the files was skipped or interrupted, because one of them had vanished.
+  bool interrupted_ = false;
+  std::vector<raft::PersistBatch> postponed_;  // a commit that needs a new database
   // Null in older formats and on a nearly full disk. Its thread uses `database_` and `obsolete_`,
   // so drain it before using them.
   std::unique_ptr<WriteAheadFile> write_ahead_;

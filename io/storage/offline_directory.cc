@@ -68,6 +68,8 @@ Result<storage::StoredMember> read_database(const std::string& directory) {
   return LogStore::read(directory, copy);
 }
 
+}  // namespace
+
 Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta meta,
                            kv::Store store) {
   Result<SnapshotFiles> files = SnapshotFiles::open(directory);
@@ -79,8 +81,6 @@ Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta m
     if (*saved) return {};
   }
 }
-
-}  // namespace
 
 Result<void> check_accessible(const std::string& directory) {
   bool has_files = false;

@@ -16,6 +16,10 @@ Result<void> check_accessible(const std::string& directory);
 // Reads a stopped server's directory, and changes nothing in it.
 Result<storage::Salvaged> read_data_directory(const std::string& directory);
 
+// Returns when the snapshot is durable. Requires: the caller holds the directory.
+Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta meta,
+                           kv::Store store);
+
 // Fills an empty directory for the only member of a new cluster, whose state is `store`.
 Result<void> write_data_directory(const std::string& directory, raft::ClusterId cluster_id,
                                   const raft::Member& member, kv::Store store);

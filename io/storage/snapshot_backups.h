@@ -18,11 +18,12 @@
 
 namespace anchor::io {
 
-// A snapshot's file that was read to its end and is undamaged. It stays readable after its removal
+// A snapshot that was read to its end and is undamaged. A file stays readable after its removal
 // from the directory.
 struct Backup {
   storage::SnapshotSummary summary;
-  File file;
+  // Returns the next piece; an empty one at the end. Blocks, so use SnapshotBackups::read().
+  std::function<Result<std::string>()> next_piece;
 };
 struct NoSuchSnapshot {};
 
@@ -41,9 +42,12 @@ class SnapshotBackups {
 
   // Verifies the snapshot of this position, and opens it.
   void open(raft::LogPosition position, std::function<void(Result<Opened>)> opened);
-  // Reads `size` bytes from `offset` on, or up to the end of the file.
-  void read(std::shared_ptr<const Backup> backup, std::uint64_t offset, std::size_t size,
-            std::function<void(Result<std::string>)> done);
+  // Does the same for a state in memory, without the disk. The state is encoded twice, first for
+  // its size, so that only one frame is in memory.
+  void open(const storage::SnapshotMeta& meta, const kv::Store& store,
+            std::function<void(Result<Opened>)> opened);
+  // Reads the next piece.
+  void read(std::shared_ptr<const Backup> backup, std::function<void(Result<std::string>)> done);
 
   // Cancels all work. Calls `closed` when no thread works for this object.
   void close(std::function<void()> closed) { lane_.stop(std::move(closed)); }

@@ -111,7 +111,7 @@ void SnapshotWorker::read(raft::SnapshotChunk chunk) {
       },
       [this, message, read] {
         if (!*read) return handlers_.failed(read->error());
-        // The snapshot is no longer sent, and was pruned while this job waited.
+        // The snapshot has vanished, or was pruned while this job waited.
         if (!**read) return;
         std::get<raft::InstallSnapshot>(message->body).chunk = ***read;
         handlers_.chunk_read(std::move(*message));
@@ -132,7 +132,7 @@ void SnapshotWorker::receive(raft::InstallSnapshot request) {
         *taken = received_->receive.write(part->offset, part->chunk.view());
       },
       [this, part, taken] {
-        if (!*taken) return handlers_.failed(taken->error());
+        if (!*taken) return not_received(taken->error());
         handlers_.written(SnapshotWritten{part->file, received_->receive.received_bytes()});
         if (**taken && received_->receive.complete()) verify();
       });
@@ -147,9 +147,17 @@ void SnapshotWorker::verify() {
           *checked = carry_out(received_->receive, false);
       },
       [this, checked] {
-        if (!*checked) return handlers_.failed(checked->error());
+        if (!*checked) return not_received(checked->error());
         if (**checked) received(*std::move(**checked));
       });
+}
+
+// The leader sends the snapshot again, into a new file.
+void SnapshotWorker::not_received(const Error& error) {
+  const raft::SnapshotFile file = received_->file;
+  received_.reset();
+  handlers_.failed(error);
+  handlers_.written(SnapshotWritten{file, 0});
 }
 
 void SnapshotWorker::received(storage::CheckedSnapshot checked) {

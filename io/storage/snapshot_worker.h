@@ -32,7 +32,7 @@ class SnapshotWorker {
     std::function<void(raft::Message)> chunk_read;
     // A snapshot from a leader does not match its description, and was discarded.
     std::function<void(const storage::DamagedSnapshot&)> damaged;
-    // The disk failed: the process must end (exit code 10).
+    // A snapshot could not be sent, received or removed. The worker remains usable.
     std::function<void(const Error&)> failed;
     // The state does not match its digest: memory is damaged, and the process must end. No further
     // snapshot is saved.
@@ -80,6 +80,7 @@ class SnapshotWorker {
   void free(RemovedFile file);
 
   void verify();
+  void not_received(const Error& error);
   void received(storage::CheckedSnapshot checked);
 
   const raft::ClusterId cluster_id_;

@@ -42,6 +42,7 @@ class WriteAheadFile {
   static Result<std::unique_ptr<WriteAheadFile>> create(const std::string& directory,
                                                         std::size_t bytes, Store store);
 
+  const File& file() const { return file_; }
   std::size_t size_bytes() const { return 2 * half_bytes_; }
 
   // Writes the batches durably and atomically. Returns false and writes nothing if they are too

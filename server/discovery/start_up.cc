@@ -244,7 +244,9 @@ std::expected<StartUp, Exit> begin_repair(const Options& options, io::DataDirect
 
 std::string with_advice(const Error& error) {
   if (error.kind == Error::Kind::kUnreadable) return error.message + kUnreadableAdvice;
-  return error.message + (error.kind == Error::Kind::kSystem ? kRestartAdvice : "");
+  if (error.kind == Error::Kind::kLimit) return error.message + kLimitAdvice;
+  const bool of_system = error.kind == Error::Kind::kSystem || error.kind == Error::Kind::kMissing;
+  return error.message + (of_system ? kRestartAdvice : "");
 }
 
 std::string refusal_of_repair(const std::string& cause, const repair::Refused& refused) {
@@ -297,6 +299,8 @@ std::expected<StartUp, Exit> start_up(const Options& options) {
   }
   auto opened = io::LogStore::open(
       *directory, {.expected_id = raft::ServerId(options.id), .doubts_torn_commit = true});
+  if (!opened && opened.error().kind == Error::Kind::kLimit)
+    return std::unexpected(cannot_open(opened.error()));
   if (!opened) return begin_repair(options, std::move(*directory), opened.error());
   if (!*opened) {
     auto beginning = begin_empty(options, *directory);
@@ -384,15 +388,13 @@ void log_recovery(const io::OpenedLogStore& opened, RepairHistory& history, Log&
              Fields().add("event", log_event::kDiskDamaged));
     history.add(unix_seconds(), opened.mended);
   } else if (!opened.damaged_snapshots.empty()) {
-    // The file may stay until the next snapshot, and counts only once.
+    // A file that could not be moved aside counts only once.
     const std::string text =
         "the snapshot " + opened.damaged_snapshots.front().name + " is damaged";
     if (!history.has(text)) history.add(unix_seconds(), text);
   }
   if (opened.failed_commit) {
-    log.warn(
-        "the last write to raft.db before this start failed: check the disk; no acknowledged "
-        "write is lost");
+    log.warn("the last write to raft.db before this start failed: check the disk");
   }
   if (recovered.contradicted) {
     log.error(

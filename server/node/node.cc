@@ -1,5 +1,7 @@
 #include "server/node/node.h"
 
+#include <algorithm>
+
 #include "core/replica/deadlines.h"
 #include "io/storage/damaged_directory.h"
 #include "server/process/system.h"
@@ -16,8 +18,9 @@ Replica::Options seeded(Replica::Options options) {
 
 }  // namespace
 
-Node::Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
-           io::PeerTransport& transport, MemoryWatch& memory, Log& log, const Handlers& handlers)
+Node::Node(uv_loop_t* loop, const Options& options, io::DataDirectory& directory,
+           io::OpenedLogStore opened, io::PeerTransport& transport, MemoryWatch& memory, Log& log,
+           const Handlers& handlers)
     : options_(options),
       handlers_(handlers),
       log_(log),
@@ -25,7 +28,10 @@ Node::Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
       replica_(seeded(options.replica), std::move(opened.recovered), std::move(opened.state)),
       leader_known_at_(boottime_now()),
       memory_(replica_, memory),
-      disk_(loop, {.commit = [this](auto batches) { return store_->commit(batches); },
+      files_(loop, directory, *store_, replica_, log,
+             {.input = [this](Input input) { take(std::move(input)); },
+              .disk_failed = handlers.disk_failed}),
+      disk_(loop, {.commit = [this](auto batches) { return files_.commit(batches); },
                    .on_durable =
                        [this](raft::WriteId id) {
                          peers_.durable(id);
@@ -34,7 +40,7 @@ Node::Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
                    .on_failure = handlers.disk_failed}),
       log_reader_(loop, *store_, [this](EntriesRead read) { take(std::move(read)); }),
       snapshots_(
-          loop, opened.snapshots,
+          loop, opened.snapshots.only_within(directory),
           {.disk_reserve_bytes = io::fitting_reserve(options.directory, options.disk_reserve_bytes),
            .scrub_interval = options.scrub_interval},
           replica_, log, snapshot_handlers()),
@@ -57,7 +63,11 @@ NodeSnapshots::Handlers Node::snapshot_handlers() {
           .disk_room = [this]() -> const io::DiskRoomFound& { return disk_room(); },
           .begun = [this] { memory_.save_begun(); },
           .saved = [this] { meters_.snapshot_saved(boottime_now()); },
-          .disk_failed = handlers_.disk_failed,
+          .disk_failed =
+              [this](const Error& error) {
+                if (error.kind != Error::Kind::kMissing && !files_.are_missing())
+                  handlers_.disk_failed(error);
+              },
           .memory_damaged = handlers_.memory_damaged};
 }
 
@@ -68,7 +78,8 @@ io::DiskWatch::Handlers Node::disk_watch_handlers() {
               [this](const io::DiskRoomFound& found) {
                 take(DiskRoom{found.short_of_disk});
                 log_.report(found, options_.directory);
-              }};
+              },
+          .has_directory = [this] { return files_.directory().is_at_its_path(); }};
 }
 
 // --- Inputs -------------------------------------------------------------------------------------
@@ -132,6 +143,7 @@ void Node::step(Instant now) {
   if (had_leader || raft().leader()) leader_known_at_ = now;
   meters_.stepped(replica_, output, now, boottime_now());
   peers_.follow_configuration(now);
+  files_.follow_replica();
   carry_out(std::move(output), now);
 }
 
@@ -170,7 +182,7 @@ void Node::carry_out(Output output, Instant now) {
   for (raft::LogRead& read : output.log_reads) log_reader_.read(std::move(read));
   // Until a snapshot is saved, the log grows and the values that are overwritten stay in memory.
   snapshots_.hurry(memory_.room() != MemoryRoom::kAmple || raft().state().shortage.of_disk() ||
-                   raft::log_is_nearly_scarce(raft().state()));
+                   raft::log_is_nearly_scarce(raft().state()) || files_.are_missing());
   snapshots_.carry_out(output);
   for (const raft::Event& event : output.events) follow(event);
   if (output.replies.empty()) return;
@@ -186,18 +198,33 @@ void Node::follow(const raft::Event& event) {
 }
 
 void Node::mend(const io::DiskScrub::Finding& finding, bool first_of_pass) {
+  take(finding.damage);
+  if (finding.vanished) return;
   log_.report_damage(finding.text);
   if (first_of_pass) handlers_.damage_found(finding.text);
-  take(finding.damage);
+}
+
+bool Node::mends() const {
+  const raft::State& state = raft().state();
+  const auto is_damaged = [&](const raft::SnapshotFile& file) {
+    return state.snapshots.is_damaged(file.position.index);
+  };
+  return state.trust.contradicted() || state.mending.rewrite_due() ||
+         state.mending.unreadable() > state.log.base().index ||
+         std::ranges::any_of(state.snapshots.all(), is_damaged);
 }
 
 // Deleting gigabytes may take seconds.
 void Node::remove_damaged_files() {
   auto removed = std::make_shared<Result<void>>();
-  removals_.run([this, removed] { *removed = io::remove_damaged_files(options_.directory); },
-                [this, removed] {
-                  if (!*removed) log_.report(removed->error());
-                });
+  removals_.run(
+      [this, removed] {
+        if (files_.directory().is_at_its_path())
+          *removed = io::remove_damaged_files(options_.directory);
+      },
+      [this, removed] {
+        if (!*removed) log_.report(removed->error());
+      });
 }
 
 // Starts the timer with the time that remains, since libuv uses CLOCK_MONOTONIC and the core
@@ -221,13 +248,15 @@ void Node::close(std::function<void()> closed) {
   closing_ = true;
   deadline_timer_.stop();
   tick_timer_.stop();
-  io::close_parts({[this](auto done) { disk_.close(std::move(done)); },
-                   [this](auto done) { log_reader_.close(std::move(done)); },
+  // The last write may wait for files that have vanished.
+  const auto close_disk = [this](const std::function<void()>& done) {
+    snapshots_.close([this, done] { files_.close([this, done] { disk_.close(done); }); });
+  };
+  io::close_parts({close_disk, [this](auto done) { log_reader_.close(std::move(done)); },
                    [this](auto done) { scrub_.close(std::move(done)); },
                    [this](auto done) { help_.close(std::move(done)); },
                    [this](auto done) { removals_.stop(std::move(done)); },
-                   [this](auto done) { disk_watch_.close(std::move(done)); },
-                   [this](auto done) { snapshots_.close(std::move(done)); }},
+                   [this](auto done) { disk_watch_.close(std::move(done)); }},
                   std::move(closed));
 }
 

@@ -17,6 +17,7 @@
 #include "io/storage/disk_writer.h"
 #include "io/storage/log_reader.h"
 #include "io/storage/log_store.h"
+#include "server/node/node_files.h"
 #include "server/node/node_help.h"
 #include "server/node/node_log.h"
 #include "server/node/node_memory.h"
@@ -60,8 +61,9 @@ class Node {
   };
 
   // Joins the transport to the member's cluster. All references must outlive the node.
-  Node(uv_loop_t* loop, const Options& options, io::OpenedLogStore opened,
-       io::PeerTransport& transport, MemoryWatch& memory, Log& log, const Handlers& handlers);
+  Node(uv_loop_t* loop, const Options& options, io::DataDirectory& directory,
+       io::OpenedLogStore opened, io::PeerTransport& transport, MemoryWatch& memory, Log& log,
+       const Handlers& handlers);
   // Requires: close() has called `closed`.
   ~Node() = default;
   Node(const Node&) = delete;
@@ -101,6 +103,8 @@ class Node {
   bool serves() const { return replica_.serves(); }
   // Returns whether this server was removed from its cluster. That is final.
   bool removed() const { return raft().state().removed; }
+  // Returns whether damage that was found may still be on the disk.
+  bool mends() const;
   // Returns whether a client may have stored anything here, even if it was deleted since.
   bool held_data() const;
   // Returns the leader; nullopt if the leader or its address is unknown.
@@ -118,6 +122,7 @@ class Node {
   NodePeers& peers() { return peers_; }
   const NodePeers& peers() const { return peers_; }
   const NodeSnapshots& snapshots() const { return snapshots_; }
+  const NodeFiles& files() const { return files_; }
   const NodeScrub& scrub() const { return scrub_; }
   NodeHelp& help() { return help_; }
   const NodeMemory& memory() const { return memory_; }
@@ -152,6 +157,7 @@ class Node {
   StepMeters meters_{replica_};
   NodeRequests requests_{inputs_, options_.request_timeout};
   NodeMemory memory_;
+  NodeFiles files_;
   io::DiskWriter disk_;
   io::LogReader log_reader_;
   NodeSnapshots snapshots_;

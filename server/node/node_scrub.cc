@@ -44,7 +44,7 @@ void NodeScrub::step() {
 void NodeScrub::stepped() {
   if (closing_) return;
   if (finding_ && is_current(finding_->damage))
-    found_(*finding_, progress_.findings++ == before_pass_.findings);
+    found_(*finding_, !finding_->vanished && progress_.findings++ == before_pass_.findings);
   progress_.read_bytes = before_pass_.read_bytes + pass_->read_bytes();
   progress_.of_pass = std::min(
       0.99, static_cast<double>(pass_->read_bytes()) / static_cast<double>(expected_bytes_));

@@ -35,7 +35,7 @@ class NodeSnapshots {
     std::function<void()> begun;
     // A snapshot that the replica has requested is durable.
     std::function<void()> saved;
-    // A write to the disk failed. The process must end.
+    // A snapshot could not be sent, received or removed.
     std::function<void(const Error&)> disk_failed;
     // The state in memory does not match its digest. The process must end.
     std::function<void()> memory_damaged;

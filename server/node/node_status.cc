@@ -231,7 +231,9 @@ std::vector<HealthCheck> health_of(const Node& node) {
   }
   constexpr auto kStalled = 5s;
   const auto oldest = node.disk().oldest_pending_since();
-  if (oldest && io::DiskWriter::Clock::now() - *oldest > kStalled) {
+  if (const auto vanished = node.files().warning()) {
+    checks[2].failure = vanished->text;
+  } else if (oldest && io::DiskWriter::Clock::now() - *oldest > kStalled) {
     checks[2].failure = "the disk has not answered for more than 5 s";
   } else if (const io::DiskRoomFound& room = node.disk_room(); room.short_of_disk) {
     // Reads and deletes still work. If clients were sent elsewhere, they could not free space here.

@@ -12,6 +12,7 @@ namespace {
 constexpr std::uint64_t kSecondsOfDay = 86'400;
 constexpr std::size_t kCasesKept = 100;
 constexpr std::size_t kCaseBytesMost = 500;
+constexpr const char* kMendingLine = "mending";
 
 // Paths and ids in the text may have any bytes.
 std::string as_one_line(std::string text) {
@@ -25,6 +26,7 @@ std::string as_one_line(std::string text) {
 RepairHistory::RepairHistory(const std::string& directory) : path_(directory + "/repairs") {
   std::istringstream file(io::read_small_file(path_, 1 << 20).value_or(""));
   for (std::string line; std::getline(file, line);) {
+    mending_ = line == kMendingLine;
     std::istringstream words(line);
     Case found;
     if (words >> found.at >> std::ws && std::getline(words, found.text))
@@ -33,10 +35,20 @@ RepairHistory::RepairHistory(const std::string& directory) : path_(directory + "
 }
 
 void RepairHistory::add(std::uint64_t now, std::string text) {
+  if (mending_) return;
   cases_.push_back({now, as_one_line(std::move(text))});
   if (cases_.size() > kCasesKept) cases_.erase(cases_.begin(), cases_.end() - kCasesKept);
+  write_file();
+}
+
+void RepairHistory::set_mending(bool mending) {
+  if (std::exchange(mending_, mending) != mending) write_file();
+}
+
+void RepairHistory::write_file() const {
   std::string lines;
   for (const Case& each : cases_) lines += std::to_string(each.at) + " " + each.text + "\n";
+  if (mending_) lines += std::string(kMendingLine) + "\n";
   if (const auto file = io::File::open(path_, O_WRONLY | O_CREAT | O_TRUNC | O_NONBLOCK))
     static_cast<void>(file->write_at(0, as_bytes(lines)));
 }

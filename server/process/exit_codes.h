@@ -16,11 +16,12 @@ inline constexpr int kExitIdentity = 11;
 inline constexpr int kExitMemory = 12;
 inline constexpr int kExitOutOfMemory = 13;
 
-// These follow the message of a failed write, and of a failed read.
+// These follow the message of a failed write, of a reached limit, and of a failed read.
 inline constexpr const char* kRestartAdvice =
-    ". No acknowledged write is lost: check the disk and its free space, then start the server "
-    "again "
-    "with the same directory";
+    ". Check the disk and its free space, then start the server again with the same directory";
+inline constexpr const char* kLimitAdvice =
+    ". Check the limits of this process (ulimit -a), then start the server again with the same "
+    "directory";
 inline constexpr const char* kUnreadableAdvice =
     ". Start the server again. If the same file stays unreadable, move it out of the directory: "
     "the "

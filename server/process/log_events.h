@@ -15,6 +15,7 @@ inline constexpr std::string_view kQuorumShortOfMemory = "quorum_short_of_memory
 inline constexpr std::string_view kLogDamaged = "log_damaged";
 inline constexpr std::string_view kDiskDamaged = "disk_damaged";
 inline constexpr std::string_view kCommitUnconfirmed = "commit_unconfirmed";
+inline constexpr std::string_view kFilesVanished = "files_vanished";
 inline constexpr std::string_view kWritesDelayed = "writes_delayed";
 inline constexpr std::string_view kWritesRefused = "writes_refused";
 inline constexpr std::string_view kLeadershipLost = "leadership_lost";

@@ -21,12 +21,11 @@ std::optional<std::string> SnapshotRequests::Download::next() {
 }
 
 void SnapshotRequests::Download::read() {
-  constexpr std::size_t kPieceBytes = 256 << 10;
   if (offset_ == summary().file.size_bytes) return;
   reading_ = true;
-  owner_.backups_.read(
-      backup_, offset_, kPieceBytes,
-      [self = shared_from_this()](Result<std::string> piece) { self->take(std::move(piece)); });
+  owner_.backups_.read(backup_, [self = shared_from_this()](Result<std::string> piece) {
+    self->take(std::move(piece));
+  });
 }
 
 void SnapshotRequests::Download::take(Result<std::string> piece) {
@@ -55,12 +54,13 @@ void SnapshotRequests::take(Client client) {
 void SnapshotRequests::turn() {
   if (waiting_.empty()) return;
   if (!node_.replica().serves()) return refuse_all(state_distrusted());
+  if (node_.files().are_missing()) return serve_from_memory();
   const std::vector<raft::SnapshotFile>& files = node_.raft().state().snapshots.all();
   if (!files.empty()) {
     const raft::LogPosition newest = files.back().position;
     const auto served = std::ranges::partition(
         waiting_, [&](const Waiting& each) { return each.committed > newest.index; });
-    for (const Waiting& each : served) open(each, newest);
+    for (const Waiting& each : served) backups_.open(newest, when_opened(each));
     waiting_.erase(served.begin(), served.end());
   }
   if (waiting_.empty()) return;
@@ -72,13 +72,29 @@ void SnapshotRequests::turn() {
     node_.take(SnapshotAsked{});
 }
 
-void SnapshotRequests::open(const Waiting& waiting, raft::LogPosition position) {
-  backups_.open(position, [this, waiting](Result<io::SnapshotBackups::Opened> result) {
+// The memory may have the last copy of the data.
+void SnapshotRequests::serve_from_memory() {
+  const raft::Index applied = node_.replica().applied_index();
+  if (node_.raft().commit_index() == raft::Index()) return refuse_all(nothing_committed());
+  for (const Waiting& each : std::exchange(waiting_, {})) {
+    if (!each.request.wants_file) {
+      refuse(each, snapshot_not_saved());
+    } else if (applied < std::max(each.committed, raft::Index(1))) {
+      waiting_.push_back(each);
+    } else {
+      backups_.open(node_.files().meta_of_state(), node_.store(), when_opened(each));
+    }
+  }
+}
+
+std::function<void(Result<io::SnapshotBackups::Opened>)> SnapshotRequests::when_opened(
+    const Waiting& waiting) {
+  return [this, waiting](Result<io::SnapshotBackups::Opened> result) {
     if (result) return opened(waiting, *result);
     log_.error("cannot read a snapshot; taking a new one: " + result.error().message);
     node_.take(SnapshotAsked{});
     refuse(waiting, snapshot_unreadable());
-  });
+  };
 }
 
 void SnapshotRequests::opened(const Waiting& waiting, const io::SnapshotBackups::Opened& opened) {
@@ -91,7 +107,7 @@ void SnapshotRequests::opened(const Waiting& waiting, const io::SnapshotBackups:
     node_.take(SnapshotAsked{});
     return refuse(waiting, snapshot_unreadable());
   }
-  // A newer snapshot has replaced this one.
+  // A newer snapshot has replaced this one, or the node is about to notice that it has vanished.
   waiting_.push_back(waiting);
   turn();
 }

@@ -81,7 +81,8 @@ class SnapshotRequests {
     raft::Index committed;  // the commit index when the request came
   };
 
-  void open(const Waiting& waiting, raft::LogPosition position);
+  void serve_from_memory();
+  std::function<void(Result<io::SnapshotBackups::Opened>)> when_opened(const Waiting& waiting);
   void opened(const Waiting& waiting, const io::SnapshotBackups::Opened& opened);
   void answer(const Waiting& waiting, std::shared_ptr<const io::Backup> backup);
   // Returns why no new snapshot can be expected now; nullopt if one can.

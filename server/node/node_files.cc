@@ -1,0 +1,101 @@
+#include "server/node/node_files.h"
+
+#include <memory>
+#include <utility>
+
+#include "core/replica/needed_snapshot.h"
+#include "io/storage/offline_directory.h"
+#include "server/process/log_events.h"
+
+namespace anchor::server {
+
+NodeFiles::NodeFiles(uv_loop_t* loop, io::DataDirectory& directory, io::LogStore& store,
+                     const Replica& replica, Log& log, Handlers handlers)
+    : directory_(directory),
+      replica_(replica),
+      log_(log),
+      handlers_(std::move(handlers)),
+      keeper_(directory, store),
+      lane_(loop),
+      timer_(loop, [this] { look(); }) {
+  constexpr Duration kInterval = 250ms;
+  timer_.start(kInterval, kInterval);
+}
+
+void NodeFiles::follow_replica() {
+  const std::optional<raft::LogPosition> needed = needed_snapshot(replica_);
+  if (std::exchange(snapshot_, needed) != needed) keeper_.need_snapshot(needed);
+}
+
+void NodeFiles::look() {
+  if (!lane_.idle()) return report();
+  auto looked = std::make_shared<Result<void>>();
+  lane_.run([this, looked] { *looked = keeper_.look(); },
+            [this, looked] {
+              if (!*looked) return handlers_.disk_failed(looked->error());
+              report();
+              if (!loss_.snapshot) return;
+              if (const auto damage = replace_snapshot(replica_, *loss_.snapshot))
+                handlers_.input(*damage);
+            });
+}
+
+void NodeFiles::report() {
+  const io::FileKeeper::Loss before = std::exchange(loss_, keeper_.loss());
+  const bool is_new = loss_.number != before.number;
+  if (is_new) {
+    log_.warn(
+        loss_.path +
+            " has vanished; writing the missing files again; find out what deleted or moved it",
+        Fields().add("event", log_event::kFilesVanished));
+  }
+  if (!loss_.failure.empty() && (is_new || loss_.failure != before.failure)) {
+    log_.error(
+        "cannot write the vanished files; will retry: " + loss_.failure + "; " + warning()->next,
+        Fields().add("event", log_event::kFilesVanished));
+  }
+  if (!loss_.lasts && (is_new || before.lasts)) log_.info("the vanished files are written again");
+}
+
+std::optional<monitor::Warning> NodeFiles::warning() const {
+  if (!loss_.lasts) return std::nullopt;
+  return monitor::Warning{"stores no writes, because " + loss_.path + " has vanished" +
+                              (loss_.failure.empty() ? "" : ": " + loss_.failure),
+                          "do not stop this server, whose memory may have the last copy of the "
+                          "data; take a backup with "
+                          "'anchorctl snapshot save FILE'"};
+}
+
+storage::SnapshotMeta NodeFiles::meta_of_state() const {
+  const raft::Log& log = replica_.raft().log();
+  const raft::Index applied = replica_.applied_index();
+  const auto& members = log.configuration_at(applied);
+  return {.cluster_id = replica_.raft().state().cluster_id,
+          .position = {applied, log.term_at(applied).value()},
+          .configuration_index = members.index,
+          .configuration = members.configuration};
+}
+
+Result<raft::LogPosition> NodeFiles::save_state() const {
+  const kv::Store& store = replica_.store();
+  const storage::SnapshotMeta meta = meta_of_state();
+  const Result<void> saved = store.digest() == store.recomputed_digest()
+                                 ? io::save_snapshot(directory_.path(), meta, store)
+                                 : failure("the data in memory is damaged");
+  if (saved) return meta.position;
+  log_.error("cannot save a snapshot: " + saved.error().message);
+  return std::unexpected(saved.error());
+}
+
+void NodeFiles::close(std::function<void()> closed) {
+  timer_.stop();
+  follow_replica();
+  lane_.stop([this, closed = std::move(closed)] {
+    const Result<void> finished = keeper_.finish([this] { return save_state(); });
+    report();
+    if (!finished) handlers_.disk_failed(finished.error());
+    closed();
+  });
+}
+
+}  // namespace anchor::server
