@@ -167,7 +167,7 @@ void FaultInjector::crash_untimely() {
 
 void FaultInjector::shortage() {
   const Server first = any_node();
-  const Room room = draw(2) == 0 ? Room::kShortOfDisk : Room::kShortOfMemory;
+  const auto room = static_cast<Room>(1 + draw(3));
   const auto begin = [&](Server server) {
     driver_.perform(SetRoom{server, room, up_to(faults_.disk_shortages.longest)});
   };
@@ -193,6 +193,7 @@ void FaultInjector::rot() {
     }
     return;
   }
+  if (draw(5) == 0) return vanish();
   Rot rot{any_node(), {static_cast<Decay::Part>(draw(4))}, draw(3) == 0};
   if (draw(2) == 0) rot.decay.harm = static_cast<Decay::Harm>(draw(4));
   rot.decay.place = draw(draw(2) == 0 ? 3 : 50);
@@ -220,6 +221,18 @@ void FaultInjector::tear_commits() {
         driver_.perform(Crash{.server = {node.number}, .power_lost = true, .down = up_to(longest)});
     }
   });
+}
+
+void FaultInjector::vanish() {
+  Vanish vanish{any_node(), static_cast<Vanishing>(draw(3))};
+  if (draw(2) == 0) vanish.lasts = up_to(2s);
+  driver_.perform(vanish);
+  if (draw(4) != 0) return;
+  // The same cleanup job runs on every machine.
+  for (std::size_t node = 0; node < driver_.size(); ++node) {
+    vanish.server = {node};
+    driver_.perform(vanish);
+  }
 }
 
 void FaultInjector::configure(std::size_t node) {

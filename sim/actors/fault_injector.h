@@ -33,6 +33,7 @@ class FaultInjector {
   void rot();
   void tear_commits();
   void tear_commit(Server server);
+  void vanish();
   void configure(std::size_t node);
   void vary_options();
 

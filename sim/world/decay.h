@@ -29,4 +29,8 @@ struct Decay {
   std::uint64_t place = 0;
 };
 
+// The files that vanish under a running server. One copy of the hard state stays: without it, a
+// crash would be a Wipe.
+enum class Vanishing : std::uint8_t { kSnapshots, kLog, kBoth };
+
 }  // namespace anchor::sim

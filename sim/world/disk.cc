@@ -82,6 +82,20 @@ std::vector<SnapshotDisk::Done> Disk::step_snapshots() {
   return done;
 }
 
+void Disk::vanish(Vanishing what) {
+  files_ = Files::kUnwritable;
+  decay_ = {what == Vanishing::kSnapshots ? Decay::Part::kSnapshot : Decay::Part::kDatabase,
+            Decay::Harm::kDeleted};
+  decayed_index_ = what == Vanishing::kLog ? raft::Index() : image_.snapshot.index;
+  if (what != Vanishing::kLog) snapshots_.vanish();
+}
+
+void Disk::write_log_again() {
+  files_ = Files::kWritable;
+  decay_.reset();
+  if (decayed_index_ > raft::Index()) decay_ = {Decay::Part::kSnapshot, Decay::Harm::kDeleted};
+}
+
 Disk Disk::durable_copy() const {
   return {image_, snapshots_.durable_copy()};
 }
@@ -94,6 +108,7 @@ void Disk::crash(Surviving surviving, bool power_lost, const VirtualFiles::Choos
   }
   writing_.clear();
   waiting_.clear();
+  files_ = Files::kPresent;
   snapshots_.crash(power_lost, choose);
 }
 
@@ -120,7 +135,7 @@ std::optional<raft::Index> Disk::doubted_end() const {
 }
 
 bool Disk::can_rot(const Decay& decay) const {
-  if (damage()) return false;
+  if (damage() || files_ != Files::kPresent) return false;
   if (decay.is_of_commit()) {
     return kv::level_has(image_.features.level, kv::Capability::kWriteAheadFile) &&
            (decay.part == Decay::Part::kTornCommit || before_last_commit_);

@@ -98,6 +98,15 @@ class Disk {
   // Carries out the next operations on snapshots; see SnapshotDisk::step().
   std::vector<SnapshotDisk::Done> step_snapshots();
 
+  // How far the running process is with files that have vanished.
+  enum class Files : std::uint8_t { kPresent, kUnwritable, kWritable };
+  Files files() const { return files_; }
+  // Requires: these parts can rot.
+  void vanish(Vanishing what);
+  // Creates the folders, and copies the log from its open file.
+  void write_log_again();
+  void files_are_back() { files_ = Files::kPresent; }
+
   // Returns a copy of the durable data, as when a running machine is cloned.
   Disk durable_copy() const;
   // Ends the process. If power is lost, unsynced data of the snapshot files may be lost too.
@@ -160,6 +169,7 @@ class Disk {
   Bytes foreign_state_;  // of a swapped database
   // Obsolete records up to this index are being removed.
   raft::Index compact_to_;
+  Files files_ = Files::kPresent;
   SnapshotDisk snapshots_;
   std::vector<raft::PersistBatch> waiting_;
   std::vector<raft::PersistBatch> writing_;

@@ -3,9 +3,25 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/replica/needed_snapshot.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {
+namespace {
+
+constexpr Duration kBetweenLooksAtFiles = 200ms;
+
+// Returns whether writes wait, as in io::FileKeeper.
+bool waits_for_files(Node& node) {
+  if (node.disk->files() != Disk::Files::kWritable)
+    return node.disk->files() == Disk::Files::kUnwritable;
+  const auto needed = needed_snapshot(*node.replica);
+  if (needed && node.disk->snapshots().lacks(*needed)) return true;
+  check(!node.disk->damage() || !node.replica->serves(), "durable-without-files", node.id.name());
+  return false;
+}
+
+}  // namespace
 
 Duration DiskWork::latency(const Node& node, Stream stream) {
   const Background& background = state_.setup.background;
@@ -28,13 +44,52 @@ void DiskWork::write(Node& node, raft::PersistBatch batch) {
 void DiskWork::begin_write(Node& node) {
   if (!node.disk->idle_with_work()) return;
   node.disk->begin();
-  state_.in_process(node, latency(node, Stream::kDiskLatency), [this, &node] {
-    node.persisted = node.disk->complete(
-        [&](const raft::PersistBatch& batch) { state_.tell(&Witness::writing, node, batch); });
-    begin_write(node);
-    state_.wake_within_turn(node);
-    state_.reached(node, CrashMoment::kAfterWrite);
-  });
+  state_.in_process(node, latency(node, Stream::kDiskLatency),
+                    [this, &node] { finish_write(node); });
+}
+
+void DiskWork::finish_write(Node& node) {
+  if (waits_for_files(node)) {
+    state_.disks_busy_until =
+        std::max(state_.disks_busy_until, state_.now() + kBetweenLooksAtFiles);
+    return state_.in_process(node, kBetweenLooksAtFiles, [this, &node] { finish_write(node); });
+  }
+  node.persisted = node.disk->complete(
+      [&](const raft::PersistBatch& batch) { state_.tell(&Witness::writing, node, batch); });
+  begin_write(node);
+  state_.wake_within_turn(node);
+  state_.reached(node, CrashMoment::kAfterWrite);
+}
+
+void DiskWork::vanish(Node& node, const Vanish& vanish) {
+  state_.count(FaultCounts::kVanishings);
+  state_.note(node, "has files vanish");
+  node.disk->vanish(vanish.what);
+  write_again_later(node, state_.now() + vanish.lasts.value_or(Duration()), 0);
+}
+
+// `idle_looks` counts the looks in a row at which the server could have been saving a snapshot.
+void DiskWork::write_again_later(Node& node, Instant writable, int idle_looks) {
+  constexpr int kMostIdleLooks = 5;
+  if (idle_looks > kMostIdleLooks)
+    violated(ExitCode::kLiveness, "writes-files-again", node.id.name() + " saves no new snapshot");
+  state_.in_process(node, kBetweenLooksAtFiles,
+                    [this, &node, writable, idle_looks, calms = state_.calms] {
+                      const Instant from = state_.calms == calms ? writable : Instant();
+                      if (node.paused || state_.now() < from)
+                        return write_again_later(node, from, 0);
+                      Disk& disk = *node.disk;
+                      if (disk.files() == Disk::Files::kUnwritable) disk.write_log_again();
+                      if (!disk.damage()) {
+                        disk.files_are_back();
+                        return state_.note(node, "has written its files again");
+                      }
+                      const Replica& replica = *node.replica;
+                      if (const auto damage = replace_snapshot(replica, disk.image().snapshot))
+                        state_.give(node, *damage);
+                      const bool idle = replica.serves() && !replica.saves_snapshot();
+                      write_again_later(node, from, idle ? idle_looks + 1 : 0);
+                    });
 }
 
 // The records are read as late as possible, so that a compaction may have removed them.
@@ -61,21 +116,24 @@ void DiskWork::finish_read(Node& node, const raft::LogRead& read) {
 
 void DiskWork::work_on_snapshots(Node& node, Output& output) {
   SnapshotDisk& snapshots = node.disk->snapshots();
+  const bool unwritable = node.disk->files() == Disk::Files::kUnwritable;
   if (output.snapshot_save) {
     const bool failing = fails(state_.setup.background.failed_save_ppm, Stream::kFailedSaves, node);
-    snapshots.begin_save(
-        std::move(*output.snapshot_save),
-        failing ? state_.choices.below(10, Stream::kFailedSaves, node.number) : UINT64_MAX);
+    const std::uint64_t operations =
+        failing ? state_.choices.below(10, Stream::kFailedSaves, node.number) : UINT64_MAX;
+    snapshots.begin_save(std::move(*output.snapshot_save), unwritable ? 0 : operations);
     state_.count(FaultCounts::kSnapshotsSaved);
   }
   for (raft::SnapshotChunk& chunk : output.snapshot_chunks) {
     auto& part = std::get<raft::InstallSnapshot>(chunk.message.body);
-    part.chunk = snapshots.read(part, chunk.max_bytes);
+    std::optional<Bytes> bytes = snapshots.read(part, chunk.max_bytes);
+    if (!bytes) continue;
+    part.chunk = *std::move(bytes);
     transport_.send(node, {chunk.message});
   }
   for (const raft::InstallSnapshot& part : output.snapshot_parts) {
     if (part.offset == 0) node.snapshot_begun = state_.now();
-    state_.give(node, SnapshotWritten{part.file, snapshots.receive(part)});
+    state_.give(node, SnapshotWritten{part.file, unwritable ? 0 : snapshots.receive(part)});
   }
   if (output.snapshots_kept) snapshots.prune(*output.snapshots_kept);
   go_on_with_snapshots(node);

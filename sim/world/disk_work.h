@@ -13,11 +13,14 @@ class DiskWork {
   void write(Node& node, raft::PersistBatch batch);
   void read(Node& node, const raft::LogRead& read);
   void work_on_snapshots(Node& node, Output& output);
+  void vanish(Node& node, const Vanish& vanish);
 
  private:
   Duration latency(const Node& node, Stream stream);
   bool fails(std::uint32_t ppm, Stream stream, const Node& node);
   void begin_write(Node& node);
+  void finish_write(Node& node);
+  void write_again_later(Node& node, Instant writable, int idle_looks);
   void finish_read(Node& node, const raft::LogRead& read);
   void go_on_with_snapshots(Node& node);
   void step_snapshots(Node& node);

@@ -157,13 +157,16 @@ void Processes::set_room(Node& node, Room room) {
   if (std::exchange(node.room, room) == room) return;
   state_.note(node, room == Room::kAmple         ? "has free disk space and memory again"
                     : room == Room::kShortOfDisk ? "has little disk space left"
+                    : room == Room::kTightMemory ? "has tight memory"
                                                  : "has little memory left");
   if (node.up()) report_room(node);
 }
 
 void Processes::report_room(Node& node) {
   state_.give(node, DiskRoom{node.room == Room::kShortOfDisk});
-  state_.give(node, node.room == Room::kShortOfMemory ? MemoryRoom::kShort : MemoryRoom::kAmple);
+  state_.give(node, node.room == Room::kShortOfMemory ? MemoryRoom::kShort
+                    : node.room == Room::kTightMemory ? MemoryRoom::kTight
+                                                      : MemoryRoom::kAmple);
 }
 
 // --- Steps --------------------------------------------------------------------------------------

@@ -25,6 +25,7 @@ class Processes {
   void stop(Node& node, const Crash& how = {});
   void resume(Node& node);
   void rot(Node& node, const Rot& rot);
+  void vanish(Node& node, const Vanish& vanish) { disks_.vanish(node, vanish); }
   void set_room(Node& node, Room room);
 
   std::uint64_t step_count() const { return steps_; }

@@ -77,10 +77,11 @@ std::vector<SnapshotDisk::Done> SnapshotDisk::step() {
   return done;
 }
 
-Bytes SnapshotDisk::read(const raft::InstallSnapshot& part, std::uint64_t max_bytes) {
+std::optional<Bytes> SnapshotDisk::read(const raft::InstallSnapshot& part,
+                                        std::uint64_t max_bytes) {
   auto piece = certain(storage::read_snapshot(files_, part.file.position, part.offset, max_bytes));
-  ANCHOR_ASSERT(piece.has_value(), "a snapshot that is being sent must be kept");
-  return *std::move(piece);
+  ANCHOR_ASSERT(piece || lacks(part.file.position), "a snapshot that is being sent must be kept");
+  return piece;
 }
 
 std::uint64_t SnapshotDisk::digest() {
@@ -101,13 +102,23 @@ void SnapshotDisk::rot(const Decay& decay) {
   ANCHOR_ASSERT(files_.remove(name) && files_.sync_directory());
 }
 
+void SnapshotDisk::vanish() {
+  receiving_.reset();
+  for (const std::string& name : certain(files_.list())) {
+    if (const auto position = storage::parse_snapshot_name(name)) vanished_.insert(position->index);
+  }
+  files_ = {};
+}
+
 void SnapshotDisk::crash(bool power_lost, const VirtualFiles::Choose& choose) {
   saving_.reset();
   receiving_.reset();
+  vanished_.clear();
   if (power_lost) files_.crash(choose);
 }
 
 void SnapshotDisk::durable(raft::LogPosition position) {
+  vanished_.erase(position.index);
   if (position.index > newest_.index) newest_ = position;
 }
 

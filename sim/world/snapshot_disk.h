@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <variant>
 #include <vector>
 
@@ -39,7 +40,8 @@ class SnapshotDisk {
   // Carries out one operation for each file in progress. Returns what was completed.
   std::vector<Done> step();
 
-  Bytes read(const raft::InstallSnapshot& part, std::uint64_t max_bytes);
+  // Returns nullopt if the file has vanished.
+  std::optional<Bytes> read(const raft::InstallSnapshot& part, std::uint64_t max_bytes);
   // Returns the digest of the newest snapshot's state. Requires: no snapshot is being written.
   std::uint64_t digest();
   void prune(const std::vector<raft::LogPosition>& keep);
@@ -48,6 +50,10 @@ class SnapshotDisk {
   void found(raft::LogPosition position) { newest_ = position; }
   // Damages the newest snapshot. Requires: there is one, and !busy().
   void rot(const Decay& decay);
+  // Deletes all files. Requires: !busy().
+  void vanish();
+  // Returns whether the snapshot has vanished, and was not saved again.
+  bool lacks(raft::LogPosition position) const { return vanished_.contains(position.index); }
   SnapshotDisk durable_copy() const;
   // Ends the process. If power is lost, unsynced data may be lost too.
   void crash(bool power_lost, const VirtualFiles::Choose& choose);
@@ -68,6 +74,7 @@ class SnapshotDisk {
   std::uint64_t operations_left_ = 0;  // until the save fails
   std::optional<Receiving> receiving_;
   raft::LogPosition newest_;
+  std::set<raft::Index> vanished_;  // under the running process
 };
 
 }  // namespace anchor::sim

@@ -43,6 +43,7 @@ class DiskErrors : public testing::Test {
       const std::string said = node->output().substr(read_[node.get()]);
       EXPECT_EQ(ended, Ended{.exit_code = 10}) << said;
       EXPECT_TRUE(said.contains("tart the server again")) << said;
+      EXPECT_FALSE(said.contains("write is lost")) << said;
       read_[node.get()] += said.size();
       node->kill();
       node->start(kOptions);

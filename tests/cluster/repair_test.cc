@@ -121,6 +121,27 @@ TEST_F(Repair, DamagedMajorityChangesNothingAndNamesRecover) {
             kKeys);
 }
 
+TEST_F(Repair, DamagedSnapshotCountsOnce) {
+  start();
+  Node& node = cluster_[0];
+  node.terminate();
+  node.start({"--snapshot-bytes", "100KiB"});
+  ASSERT_TRUE(node.logs("the log begins after")) << node.output();
+  // The snapshot that it will fetch is older than the damaged one, and so does not replace it.
+  for (Node* other : cluster_.others(node)) expect_ok(other->client(), "POST /snapshot");
+  ASSERT_TRUE(cluster_.wait_until_ready());
+  expect_ok(node.client(), "PUT /kv/later", "1");
+  expect_ok(node.client(), "POST /snapshot");
+  node.terminate();
+  for (const std::string& file : snapshots_in(node.data_directory())) flip_bit(file, 8000);
+  for (int starts = 0; starts < 2; ++starts) {
+    node.start();
+    expect_all_values();
+    EXPECT_EQ(node.status().value().at("repairs").at("recent"), 1) << node.output();
+    node.terminate();
+  }
+}
+
 TEST_F(Repair, SecondRepairSaysToReplaceDisk) {
   start();
   Node& node = cluster_.follower();
@@ -201,10 +222,8 @@ TEST_F(Repair, ScrubMendsEachFileOfRunningServer) {
       },
       [&] { flip_in_text(node.database_path(), value_of(7).substr(0, 9)); },
       [&] { flip_bit(snapshots_in(directory).at(0), 8000); },
-      [&] { fs::remove(snapshots_in(directory).at(0)); },
       [&] { flip_bit(directory + "/hardstate", 8UL * 4096); },
-      [&] { flip_bit(node.database_path(), 8UL * 16); },
-      [&] { fs::remove(node.database_path()); }};
+      [&] { flip_bit(node.database_path(), 8UL * 16); }};
   EXPECT_TRUE(is_clean());
   EXPECT_EQ(scrubbed("findings"), 0);
   for (const auto& damage : damages) {

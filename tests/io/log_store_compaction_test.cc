@@ -52,6 +52,7 @@ class Member {
     batch.id = raft::WriteId(++last_id_);
     return opened_->store->commit(std::span(&batch, 1)).has_value();
   }
+  LogStore& store() { return *opened_->store; }
   void restart() {
     opened_.reset();
     auto opened = LogStore::open(directory_);
@@ -104,6 +105,28 @@ raft::LogPosition position(std::uint64_t index, std::uint64_t term) {
 
 raft::HardState term_of(std::uint64_t term) {
   return {.term = raft::Term(term), .vote = {}};
+}
+
+TEST(LogStoreVanishing, RewritingWaitsUntilDatabaseCanBeWritten) {
+  Member member;
+  const raft::FeatureNote newest{kv::kFeatureLevel};
+  ASSERT_TRUE(member.commit({.id = {}, .features = newest}));
+  ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(1, 3, 1)}));
+  std::filesystem::remove(member.path_of("raft.db"));
+  std::filesystem::create_directory(member.path_of("raft.db"));
+  ASSERT_TRUE(member.commit({.id = {},
+                             .compact_to = raft::Index(),
+                             .entries = entries_of(1, 5, 1),
+                             .features = newest,
+                             .rewrites_log = true}));
+  EXPECT_EQ(member.store().write_missing_files().error().kind, Error::Kind::kMissing);
+  EXPECT_EQ(member.store().missing_file(), member.path_of("raft.db"));
+  std::filesystem::remove(member.path_of("raft.db"));
+  ASSERT_TRUE(member.store().write_missing_files());
+  EXPECT_EQ(member.store().missing_file(), "");
+  ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(6, 6, 1)}));
+  member.restart();
+  EXPECT_EQ(member.recovered().entries, entries_of(1, 6, 1));
 }
 
 // At the snapshot's index the old log has an entry of another term. If that entry stayed, the next

@@ -2,6 +2,8 @@
 # Tests whether the simulator finds known bugs. Each bug is a small patch against the correct
 # sources. The script applies one patch at a time to a scratch copy, builds it, and simulates until
 # an invariant is violated. Patches named control-* break no guarantee, and must not be reported.
+# A bug outside the simulator names the tests of real servers that must fail, in its patch:
+# "Test: GTEST_FILTER". Such a patch is left out with --fuzz, --regressions and --chaos.
 #
 #   tests/mutants/run.sh [--only ID]... [--budget 120s]    searches on one core for that long
 #   tests/mutants/run.sh [--only ID]... --shrink           also shrinks the trace of each finding
@@ -104,6 +106,12 @@ build() { ninja -C "$build" "$target" >"$scratch/build.log" 2>&1; }
 # Each search prints "seeds N," and, for a finding, "violated seed=SEED invariant=ID".
 search_seeds() { "$build/anchor-sim" swarm --budget "${seconds}s" --jobs 1; }
 search_chaos() { "$build/chaos" "$chaos" --dir "$scratch/chaos-data"; }
+test_of() { sed -n 's/^Test: //p' "$root/tests/mutants/$1.patch"; }
+search_test() {
+  "$build/tests_cluster" --gtest_filter="$(test_of "$1")" |
+    sed -n 's/^\[=*\] Running \([1-9][0-9]*\) .*/seeds \1,/p
+      s/^\[  FAILED  \] \([^ ]*\) (.*/violated seed=0 invariant=\1/p'
+}
 search_fuzz() {
   "$build/fuzz_cluster" -max_total_time="$seconds" -max_len=1000000 -print_final_stats=1 \
     -exact_artifact_path="$scratch/traces/$1.fuzzed.trace" 2>&1 |
@@ -143,6 +151,14 @@ patch_source() { patch --directory="$scratch/source" --strip=1 --silent --fuzz=0
 try() {
   local id=$1 file=$2 expected=caught verdict=missed invariant=- seeds cpu seed more='' sound=true
   [[ $id == control-* ]] && expected=missed
+  if [[ -n $(test_of "$id") ]]; then
+    [[ $search == seeds ]] || return 0
+    local search=test target=tests_cluster
+    if ! build || ! search_test "$id" >"$scratch/run.log" 2>&1; then
+      printf '%s\tfails without the bug\t-\t-\t-\n' "$id"
+      return 1
+    fi
+  fi
   if ! patch_source <"$file" >"$scratch/patch.log" 2>&1; then
     printf '%s\tdoes not apply\t-\t-\t-\n' "$id"
     return 1

@@ -23,6 +23,19 @@ TEST(RepairHistory, OneCaseInformsForADayAndTwoWarnFor30Days) {
   EXPECT_FALSE(history.warning(130 * kDay));
 }
 
+TEST(RepairHistory, RestartDuringMendingAddsNoCase) {
+  const io::TemporaryDirectory directory;
+  RepairHistory before(directory.path());
+  before.add(1, "found by the scrub");
+  before.set_mending(true);
+  RepairHistory after(directory.path());
+  after.add(2, "found by the start");
+  EXPECT_EQ(after.recent_count(3), 1U);
+  after.set_mending(false);
+  RepairHistory(directory.path()).add(3, "other damage");
+  EXPECT_EQ(RepairHistory(directory.path()).recent_count(4), 2U);
+}
+
 TEST(RepairHistory, SkipsLinesThatItDoesNotUnderstand) {
   const io::TemporaryDirectory directory;
   std::ofstream(directory.path_of("repairs")) << "# a note\n5 damage\n\n7\n";
