@@ -101,6 +101,7 @@ Disk Disk::durable_copy() const {
 }
 
 void Disk::crash(Surviving surviving, bool power_lost, const VirtualFiles::Choose& choose) {
+  if (std::exchange(files_, Files::kPresent) == Files::kUnwritable) writing_.clear();
   if (surviving == Surviving::kEverything && busy()) complete();
   if (surviving == Surviving::kDatabase && busy()) {
     note_commit();
@@ -108,7 +109,6 @@ void Disk::crash(Surviving surviving, bool power_lost, const VirtualFiles::Choos
   }
   writing_.clear();
   waiting_.clear();
-  files_ = Files::kPresent;
   snapshots_.crash(power_lost, choose);
 }
 

@@ -73,23 +73,22 @@ void DiskWork::write_again_later(Node& node, Instant writable, int idle_looks) {
   constexpr int kMostIdleLooks = 5;
   if (idle_looks > kMostIdleLooks)
     violated(ExitCode::kLiveness, "writes-files-again", node.id.name() + " saves no new snapshot");
-  state_.in_process(node, kBetweenLooksAtFiles,
-                    [this, &node, writable, idle_looks, calms = state_.calms] {
-                      const Instant from = state_.calms == calms ? writable : Instant();
-                      if (node.paused || state_.now() < from)
-                        return write_again_later(node, from, 0);
-                      Disk& disk = *node.disk;
-                      if (disk.files() == Disk::Files::kUnwritable) disk.write_log_again();
-                      if (!disk.damage()) {
-                        disk.files_are_back();
-                        return state_.note(node, "has written its files again");
-                      }
-                      const Replica& replica = *node.replica;
-                      if (const auto damage = replace_snapshot(replica, disk.image().snapshot))
-                        state_.give(node, *damage);
-                      const bool idle = replica.serves() && !replica.saves_snapshot();
-                      write_again_later(node, from, idle ? idle_looks + 1 : 0);
-                    });
+  state_.in_process(
+      node, kBetweenLooksAtFiles, [this, &node, writable, idle_looks, calms = state_.calms] {
+        const Instant from = state_.calms == calms ? writable : Instant();
+        if (node.paused || state_.now() < from) return write_again_later(node, from, 0);
+        Disk& disk = *node.disk;
+        if (disk.files() == Disk::Files::kUnwritable) disk.write_log_again();
+        if (!disk.damage() && !waits_for_files(node)) {
+          disk.files_are_back();
+          return state_.note(node, "has written its files again");
+        }
+        const Replica& replica = *node.replica;
+        const raft::LogPosition newest = replica.raft().state().snapshots.newest().position;
+        if (const auto damage = replace_snapshot(replica, newest)) state_.give(node, *damage);
+        const bool idle = replica.serves() && !replica.saves_snapshot();
+        write_again_later(node, from, idle ? idle_looks + 1 : 0);
+      });
 }
 
 // The records are read as late as possible, so that a compaction may have removed them.
