@@ -7,6 +7,19 @@
 #include "sim/world/simulated_node.h"
 
 namespace anchor::sim {
+namespace {
+
+// As in a real bootstrap, every founder's second entry sets a feature level above 1.
+Disk at_feature_level(std::uint64_t level, Disk disk) {
+  if (level == 1) return disk;
+  const raft::Entry entry{raft::Index(2), raft::Term(1), raft::Command{first_level_command(level)}};
+  disk.submit({.id = {}, .entries = {entry}, .features = raft::FeatureNote{level, raft::Index()}});
+  disk.begin();
+  disk.complete();
+  return disk;
+}
+
+}  // namespace
 
 std::vector<kv::Command> Backup::commands(std::size_t keys) {
   std::vector<kv::Command> commands{kv::OpenSession{}, kv::GrantLease{2s}};
@@ -39,13 +52,20 @@ raft::SharedConfiguration founders_of(const Setup& setup) {
       raft::founding_configuration(std::move(founders)));
 }
 
+Bytes first_level_command(std::uint64_t level) {
+  const kv::Command raise(kv::ChangeSettings{{{"feature_level", level}}});
+  return kv::encode_command(raise, Caller::server());
+}
+
 Disk founder_disk(const Setup& setup, std::size_t number) {
   const codec::StableState stable{.cluster_id = kClusterId,
                                   .self = {.id = id_of(number), .incarnation = {}},
                                   .boot = {},
                                   .hard_state = {.term = raft::Term(1), .vote = {}}};
   if (setup.restored_keys == 0)
-    return Disk(stable, {raft::Entry{raft::Index(1), raft::Term(1), founders_of(setup)}});
+    return at_feature_level(
+        setup.first_level,
+        Disk(stable, {raft::Entry{raft::Index(1), raft::Term(1), founders_of(setup)}}));
   Disk disk(stable, std::vector<raft::Entry>());
   SnapshotSave save{Backup::kPosition, {}, Backup::restored(setup.restored_keys)};
   save.configuration = {Backup::kPosition.index, founders_of(setup)};

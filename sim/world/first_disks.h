@@ -23,6 +23,8 @@ struct Backup {
 };
 
 raft::SharedConfiguration founders_of(const Setup& setup);
+// Returns the command with which founders set a feature level above 1.
+Bytes first_level_command(std::uint64_t level);
 // Returns a founder's disk after the bootstrap, or after the restore.
 Disk founder_disk(const Setup& setup, std::size_t number);
 Disk joiner_disk(const raft::Peer& peer, const raft::Configuration& members);

@@ -51,6 +51,8 @@ struct Setup {
   std::size_t spares = 0;
   // If not zero, the first server starts from a backup with this many keys.
   std::size_t restored_keys = 0;
+  // The feature level with which the founders bootstrap the cluster.
+  std::uint64_t first_level = 1;
 
   raft::Options raft{};
   std::uint64_t apply_bytes = 1 << 20;

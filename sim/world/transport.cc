@@ -90,6 +90,7 @@ std::optional<Intercept> Transport::take_rule(const Node& from, const Node& to,
       continue;
     }
     --rule.left;
+    ++matches_[rule.number];
     return wanted;
   }
   return std::nullopt;
@@ -217,7 +218,9 @@ void Transport::cut(const Cut& cut) {
 
 void Transport::intercept(const Intercept& intercept) {
   rules_.push_back({intercept, intercept.count.value_or(intercept.lasts ? UINT64_MAX : 1),
-                    intercept.lasts ? state_.now() + *intercept.lasts : Instant::max()});
+                    intercept.lasts ? state_.now() + *intercept.lasts : Instant::max(),
+                    matches_.size()});
+  matches_.push_back(0);
 }
 
 void Transport::heal() {

@@ -27,6 +27,9 @@ class Transport {
   void calm(Servers servers);
   // Returns whether messages may be lost or late because of an action.
   bool disturbed() const;
+  bool has_rules() const { return !rules_.empty(); }
+  // Returns the number of messages that each Intercept so far has affected.
+  const std::vector<std::uint64_t>& matches() const { return matches_; }
 
  private:
   using Start = std::shared_ptr<const raft::ServerStart>;
@@ -34,6 +37,7 @@ class Transport {
     Intercept intercept;
     std::uint64_t left = 0;
     Instant until;
+    std::size_t number = 0;  // in `matches_`
   };
 
   bool reaches(Node& node, const raft::Message& message, const Node& receiver);
@@ -49,6 +53,7 @@ class Transport {
 
   WorldState& state_;
   std::list<Rule> rules_;
+  std::vector<std::uint64_t> matches_;
   Instant held_until_{};
 };
 

@@ -46,6 +46,12 @@ Result<std::size_t> World::number_of(Server server) const {
   return follower->number;
 }
 
+Action World::resolved(Action action) const {
+  const Result<void> found = resolve(action);
+  ANCHOR_ASSERT(found.has_value(), found.error().message);
+  return action;
+}
+
 Result<void> World::resolve(Server& server) const {
   const auto number = number_of(server);
   if (!number) return std::unexpected(number.error());
