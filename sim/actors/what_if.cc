@@ -2,106 +2,125 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <variant>
 
 namespace anchor::sim {
-namespace {
 
-class Prober {
- public:
-  Prober(const WhatIf& question, Driver& driver, Trial& trial)
-      : question_(question), driver_(driver), trial_(trial) {}
+Prober::Prober(Driver& driver, Duration interval, Instant end)
+    : driver_(driver), interval_(interval), end_(end) {
+  driver.world().add_witness(*this);
+  write_later();
+}
 
-  void run() {
-    const Instant end(question_.time);
+Trial Prober::finish() {
+  driver_.run_until(end_);
+  driver_.run_until(end_ + 2 * kTimeout, [&] { return waiting_.empty(); });
+  if (faults_.empty()) trial_.failover = longest_failover_;
+  if (elections_before_)
+    trial_.elections = driver_.world().processes().elections() - *elections_before_;
+  std::ranges::sort(latencies_);
+  if (!latencies_.empty()) trial_.usual_latency = latencies_[latencies_.size() / 2];
+  return trial_;
+}
+
+// --- Faults -------------------------------------------------------------------------------------
+
+void Prober::performing(const Action& action, RequestId /*first*/) {
+  if (is_of_client(action)) return;
+  if (const auto* crash = std::get_if<Crash>(&action); crash != nullptr && crash->power_lost)
+    power_lost_.insert(*driver_.world().number_of(crash->server));
+  if (!elections_before_) trial_.early_fault = true;
+  faults_.push_back(driver_.now());
+  if (!std::exchange(probing_, true)) driver_.after(0us, [this] { probe(); });
+}
+
+void Prober::booted(const Node& node, const codec::StableState& /*stored*/) {
+  power_lost_.erase(node.number);
+}
+
+bool Prober::lacks_power(std::size_t server) const {
+  return power_lost_.contains(server) && !driver_.node(server).up();
+}
+
+// --- Clients ------------------------------------------------------------------------------------
+
+void Prober::write_later() {
+  driver_.after(interval_, [this] {
+    if (driver_.now() >= end_) return;
+    begin(elections_before_.has_value(), next_for_client_);
     write_later();
-    for (const WhatIf::Fault& fault : question_.faults) {
-      driver_.run_until(fault.at);
-      if (driver_.perform(fault.action)) {
-        faults_.push_back(fault.at);
-        if (faults_.size() == 1) probe();
-      } else {
-        ++trial_.skipped_faults;
-      }
-    }
-    driver_.run_until(end);
-    driver_.run_until(end + 2 * question_.write_timeout, [&] { return waiting_ == 0; });
-    trial_.unknown += waiting_;
-    if (faults_.empty()) trial_.failover = longest_failover_;
-    if (elections_before_)
-      trial_.elections = driver_.world().processes().elections() - *elections_before_;
-    std::ranges::sort(latencies_);
-    if (!latencies_.empty()) trial_.usual_latency = latencies_[latencies_.size() / 2];
-  }
+  });
+}
 
- private:
-  void write_later() {
-    driver_.after(question_.write_interval, [this] {
-      if (driver_.now() >= Instant(question_.time)) return;
-      write(elections_before_.has_value());
-      write_later();
+// Measures the failover in the same way at any rate of the clients.
+void Prober::probe() {
+  probing_ = !faults_.empty() && driver_.now() < end_;
+  if (!probing_) return;
+  begin(false, next_for_probe_);
+  driver_.after(10ms, [this] { probe(); });
+}
+
+// A client whose connection is refused goes on to the next server.
+void Prober::begin(bool counts, std::size_t& next_server) {
+  // The server's own answer at the deadline still reaches the client.
+  constexpr Duration kGrace = 100ms;
+  const std::uint64_t number = ++begun_;
+  waiting_.emplace(number, Write{driver_.now(), counts});
+  for (std::size_t tries = 0; tries < driver_.size(); ++tries) {
+    if (send(number, next_server++ % driver_.size()))
+      return driver_.after(kTimeout + kGrace, [this, number] { settle(number, nullptr); });
+  }
+  settle(number, nullptr);
+}
+
+// A machine without power neither refuses nor closes a connection. TCP tries again to connect.
+bool Prober::send(std::uint64_t number, std::size_t server) {
+  Write& write = waiting_.at(number);
+  const Duration left = write.began + kTimeout - driver_.now();
+  if (left <= 0s) return false;
+  if (write.counts && lacks_power(server)) {
+    driver_.after(1s, [=, this] {
+      if (!send(number, server)) settle(number, nullptr);
     });
+    return true;
   }
+  const kv::Put put{"k", Bytes::copy_of(std::to_string(number)), {}};
+  const auto id = driver_.ask({.server = {server}, .body = kv::Command(put), .timeout = left},
+                              [=, this](const Outcome* outcome) {
+                                if (outcome != nullptr || !lacks_power(server))
+                                  settle(number, outcome);
+                              });
+  write.sent = id.has_value();
+  return write.sent;
+}
 
-  // Measures the failover in the same way at any rate of the clients.
-  void probe() {
-    if (faults_.empty() || driver_.now() >= Instant(question_.time)) return;
-    write(false);
-    driver_.after(10ms, [this] { probe(); });
+void Prober::acknowledged(Instant began) {
+  if (!elections_before_) {
+    elections_before_ = driver_.world().processes().elections();
+    // The first election is not part of a failover.
+    std::ranges::fill(faults_, driver_.now());
   }
+  for (; !faults_.empty() && faults_.front() <= began; faults_.erase(faults_.begin()))
+    longest_failover_ = std::max(longest_failover_, driver_.now() - faults_.front());
+}
 
-  // A client whose connection is refused goes on to the next server.
-  void write(bool counts) {
-    const Instant began = driver_.now();
-    const kv::Put put{"k", Bytes::copy_of(std::to_string(++sent_)), {}};
-    trial_.writes += counts ? 1 : 0;
-    for (std::size_t tries = 0; tries < driver_.size(); ++tries) {
-      const Request request{.server = {next_server_++ % driver_.size()},
-                            .body = kv::Command(put),
-                            .timeout = question_.write_timeout};
-      if (!driver_.ask(request,
-                       [=, this](const Outcome* outcome) { answered(began, counts, outcome); }))
-        continue;
-      waiting_ += counts ? 1 : 0;
-      return;
-    }
-    trial_.refused += counts ? 1 : 0;
-  }
-
-  void answered(Instant began, bool counts, const Outcome* outcome) {
-    const bool done = std::get_if<WriteApplied>(outcome) != nullptr;
-    if (done && !elections_before_) elections_before_ = driver_.world().processes().elections();
-    for (; done && !faults_.empty() && faults_.front() <= began; faults_.erase(faults_.begin()))
-      longest_failover_ = std::max(longest_failover_, driver_.now() - faults_.front());
-    if (!counts) return;
-    --waiting_;
-    if (done) return latencies_.push_back(driver_.now() - began);
-    ++(std::get_if<NotApplied>(outcome) != nullptr ? trial_.refused : trial_.unknown);
-  }
-
-  const WhatIf& question_;
-  Driver& driver_;
-  Trial& trial_;
-  std::vector<Instant> faults_;  // after which no write was acknowledged yet
-  std::vector<Duration> latencies_;
-  std::optional<std::uint64_t> elections_before_;
-  Duration longest_failover_{};
-  std::uint64_t sent_ = 0;
-  std::uint64_t waiting_ = 0;
-  std::size_t next_server_ = 0;
-};
-
-}  // namespace
-
-Trial try_seed(const WhatIf& question, std::uint64_t seed, const Observe& observe) {
-  Setup setup = question.setup;
-  setup.seed = seed;
-  Trial trial;
-  const SimulationResult result =
-      run_world(setup, observe, [&](Driver& driver) { Prober(question, driver, trial).run(); });
-  trial.simulated = result.simulated;
-  trial.violation = result.violation;
-  return trial;
+void Prober::settle(std::uint64_t number, const Outcome* outcome) {
+  const auto entry = waiting_.extract(number);
+  if (entry.empty()) return;
+  const Write& write = entry.mapped();
+  const auto* applied = std::get_if<WriteApplied>(outcome);
+  const bool done = applied != nullptr && std::holds_alternative<kv::PutDone>(applied->result);
+  if (done) acknowledged(write.began);
+  if (!write.counts) return;
+  const Duration waited = std::min(kTimeout, driver_.now() - write.began);
+  ++trial_.writes;
+  trial_.longest_wait = std::max(trial_.longest_wait.value_or(waited), waited);
+  if (waited > Trial::kSlow) ++trial_.slow;
+  if (done) return latencies_.push_back(waited);
+  const bool unknown =
+      outcome == nullptr ? write.sent : std::holds_alternative<OutcomeUnknown>(*outcome);
+  ++(unknown ? trial_.unknown : trial_.refused);
 }
 
 }  // namespace anchor::sim

@@ -19,7 +19,7 @@ namespace {
 // Replaces CLI11's names of C++ types in the help.
 void name_type(CLI::Option& option) {
   static const std::map<std::string, std::string> kOfTexts{
-      {"--profile", "NAME"},    {"--seeds", "FIRST..LAST"},
+      {"--profile", "NAME"},    {"--seeds", "N|FIRST..LAST"},
       {"--until", "LINE|TIME"}, {"--loss", "PERCENT"},
       {"-o", "FORMAT"},         {"--trace", "FILE"},
       {"--output", "FILE"},     {"file", "FILE"}};
@@ -65,14 +65,14 @@ class CommandLine {
   }
 
   std::vector<CLI::Option*> add_simulation_options(CLI::App& app, const char* time) {
-    return {
-        app.add_option("--nodes", arguments_.nodes, "number of nodes (default: chosen by the seed)")
-            ->check(CLI::Range(1, 9).description("")),
-        app.add_option("--time", arguments_.time, "simulated time during which faults occur")
-            ->default_str(time),
-        app.add_option("--profile", arguments_.profile,
-                       "profile of faults; 'anchor-sim profiles' lists them")
-            ->capture_default_str()};
+    return {app.add_option("--nodes,--servers", arguments_.nodes,
+                           "number of nodes (default: chosen by the seed)")
+                ->check(CLI::Range(1, 9).description("")),
+            app.add_option("--time", arguments_.time, "simulated time during which faults occur")
+                ->default_str(time),
+            app.add_option("--profile", arguments_.profile,
+                           "profile of faults; 'anchor-sim profiles' lists them")
+                ->capture_default_str()};
   }
 
   static void add_format(CLI::App& app, std::string& format) {
@@ -89,7 +89,7 @@ class CommandLine {
 
     CLI::App& many = add("swarm", "run many seeds and print totals", swarm_command);
     arguments_.jobs = std::max(1U, std::thread::hardware_concurrency());
-    many.add_option("--seeds", arguments_.seeds, "range of seeds to run, FIRST..LAST");
+    many.add_option("--seeds", arguments_.seeds, "number or range of seeds to run");
     many.add_option("--budget", arguments_.budget, "run new seeds for this long, for example 60s");
     many.add_option("--jobs", arguments_.jobs, "number of parallel processes")
         ->check(CLI::Range(1, 1024).description(""));
@@ -112,17 +112,21 @@ class CommandLine {
   void add_source(CLI::App& app) {
     CLI::Option* file = app.add_option("file", arguments_.file, "a trace; - is the standard input");
     CLI::Option* seed =
-        app.add_option("--seed", arguments_.seed, "run this seed instead of a trace")
-            ->excludes(file);
+        app.add_option("--seed", arguments_.seed, "run this seed, or the trace with this seed");
     add_until(app)->needs(file);
-    for (CLI::Option* option : add_simulation_options(app, "60s")) option->needs(seed);
+    for (CLI::Option* option : add_simulation_options(app, "60s"))
+      option->needs(seed)->excludes(file);
   }
 
   void add_trace_commands() {
     CLI::App& replay = add("replay", "run a trace and print one line", replay_command);
     replay.add_option("file", arguments_.file, "the trace; - is the standard input")->required();
-    add_until(replay);
-    replay.add_flag("-v", arguments_.verbose, "log all events to stderr");
+    CLI::Option* until = add_until(replay);
+    CLI::Option* verbose =
+        replay.add_flag("-v", arguments_.verbose, "log all events and answers to stderr");
+    CLI::Option* seed = replay.add_option("--seed", arguments_.seed, "replaces the trace's seed");
+    replay.add_option("--seeds", arguments_.seeds, "run with each of these seeds and print totals")
+        ->excludes(seed, until, verbose);
 
     CLI::App& shrink = add("shrink", "make a failing trace as short as possible", shrink_command);
     shrink.add_option("file", arguments_.file, "the trace")->required();
@@ -143,7 +147,8 @@ class CommandLine {
     const auto option = [&](const char* name, auto& value, const char* description) {
       return app.add_option(name, value, description)->capture_default_str();
     };
-    option("--nodes", try_.nodes, "number of servers")->check(CLI::Range(1, 9).description(""));
+    option("--nodes,--servers", try_.nodes, "number of servers")
+        ->check(CLI::Range(1, 9).description(""));
     option("--election-timeout", try_.election_timeout, "as the server's option");
     option("--heartbeat-interval", try_.heartbeat_interval, "as the server's option");
     option("--rtt", try_.rtt, "round-trip time between servers");
@@ -152,16 +157,21 @@ class CommandLine {
     option("--disk", try_.disk, "average time of a write with its sync");
     const auto fault = [&](const char* name, std::vector<std::string>& texts,
                            const char* description) {
-      app.add_option(name, texts, description)->type_name("SERVER@TIME[+FOR]");
+      app.add_option(name, texts, description)->type_name("SERVERS@TIME[+FOR]");
     };
-    fault("--kill", try_.kill, "end a process, such as leader@10s, follower@5s or n2@10s+3s");
+    fault("--kill,--crash", try_.kill,
+          "end a process, such as leader@10s, follower@5s or n1,n2@10s+3s");
     fault("--power-off", try_.power_off, "stop a machine, without closing its connections");
     fault("--pause", try_.pause, "freeze a process");
-    fault("--isolate", try_.isolate, "cut a server from the others, but not from its clients");
+    fault("--isolate,--cut", try_.isolate,
+          "cut a server from the others, but not from its clients");
+    app.add_option("--line", try_.lines,
+                   "a setting or step of a trace, such as '3s slow-disk n1 1s'")
+        ->type_name("LINE");
     app.add_option("--time", try_.time,
                    "simulated time (default: until well after the last fault)");
     option("--rate", try_.rate, "writes a second")->check(CLI::Range(1, 1000).description(""));
-    option("--seeds", try_.seeds, "number of seeds")->check(CLI::Range(1, 100'000).description(""));
+    option("--seeds", try_.seeds, "number or range of seeds");
     app.add_option("--trace", try_.trace, "write the worst seed's run to this file");
     add_format(app, try_.format);
   }

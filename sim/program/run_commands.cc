@@ -14,12 +14,14 @@
 
 #include "core/base/text.h"
 #include "sim/program/containment.h"
+#include "sim/program/many_seeds.h"
 #include "sim/program/sim_commands.h"
 #include "sim/program/swarm.h"
 #include "sim/report/explanation.h"
 #include "sim/report/journal.h"
 #include "sim/report/report_page.h"
 #include "sim/trace/grammar.h"
+#include "sim/trace/narrator.h"
 #include "sim/trace/recorder.h"
 #include "sim/trace/replay.h"
 
@@ -29,35 +31,21 @@ namespace {
 // A single seed runs for long. In a swarm each seed runs briefly, since each has other faults.
 constexpr const char* kRunTime = "60s";
 
-// Logs actions and what happens to the nodes, for -v.
-class Narrator final : public Witness {
- public:
-  void observe(Driver& driver) {
-    world_ = &driver.world();
-    driver.world().add_witness(*this);
-  }
-  void performing(const Action& action, RequestId /*first*/) override {
-    say("> " + join_words(write_step({action}).words));
-  }
-  void noted(const Node& node, std::string_view what) override {
-    say(node.id.name() + (node.is_copy ? " (a copy) " : " ") + harmless(what));
-  }
-  void stepped(const Node& node, const std::vector<Input>& /*inputs*/,
-               const Output& output) override {
-    for (const raft::Event& event : output.events)
-      noted(node,
-            "term " + std::to_string(raft::term_of(event).value()) + ": " + raft::describe(event));
-  }
+void print_error(const std::string& text) {
+  std::cerr << text;
+}
 
- private:
-  void say(const std::string& line) const {
-    std::string time = seconds_word(world_->now());
-    time.pop_back();
-    std::fprintf(stderr, "%13s %s\n", time.c_str(), line.c_str());
-  }
-
-  const World* world_ = nullptr;
-};
+// Prints the first few reports on lines of the file; with -v, all.
+LineReport line_printer(const Arguments& arguments, const char* label, const char* more) {
+  return [&arguments, label, more, count = 0](const TraceLine& line,
+                                              const std::string& reason) mutable {
+    constexpr int kMost = 10;
+    if (arguments.verbose || ++count <= kMost)
+      std::cerr << arguments.file << ':' << line.number << ": " << label << ": " << reason << '\n';
+    if (count == kMost + 1)
+      std::cerr << arguments.file << ": " << more << "; replay -v shows all\n";
+  };
+}
 
 Result<Trace> read_trace(const std::string& path) {
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(
@@ -76,33 +64,36 @@ Result<Trace> read_trace(const std::string& path) {
   return trace;
 }
 
-// Returns the function that replays the file, or else runs the seed.
-Result<std::function<SimulationResult(const Observe&)>> runner_of(const Arguments& arguments,
-                                                                  Trace& trace) {
-  if (arguments.file.empty() != arguments.seed.has_value())
-    return failure("give either a trace's file or --seed N");
-  if (arguments.seed) {
-    const auto options = simulation_options(arguments, kRunTime);
-    if (!options) return std::unexpected(options.error());
-    trace.setup.seed = options->seed;
-    return [options = *options](const Observe& observe) { return simulate(options, observe); };
-  }
+// Reads the file into `trace`, and returns the options for its replay.
+Result<ReplayOptions> prepare_replay(const Arguments& arguments, Trace& trace) {
   auto read = read_trace(arguments.file);
   if (!read) return std::unexpected(read.error());
   trace = *std::move(read);
-  ReplayOptions options{.last_line = parse_number(arguments.until)};
+  trace.setup.seed = arguments.seed.value_or(trace.setup.seed);
+  ReplayOptions options{.last_line = parse_number(arguments.until),
+                        .skipped = line_printer(arguments, "skipped", "more lines are skipped"),
+                        .noted = line_printer(arguments, "note", "more lines have notes")};
   if (!arguments.until.empty() && !options.last_line) {
     const auto time = parse_duration(arguments.until);
     if (!time) return failure("--until: expected the number of a line, or a time such as 2.5s");
     options.until = Instant(*time);
   }
-  options.skipped = [&arguments, count = 0](const TraceLine& line,
-                                            const std::string& reason) mutable {
-    constexpr int kMost = 10;
-    if (++count <= kMost)
-      std::cerr << arguments.file << ':' << line.number << ": skipped: " << reason << '\n';
-    if (count == kMost + 1) std::cerr << arguments.file << ": more lines are skipped\n";
-  };
+  return options;
+}
+
+// Returns the function that replays the file, or else runs the seed.
+Result<std::function<SimulationResult(const Observe&)>> runner_of(const Arguments& arguments,
+                                                                  Trace& trace) {
+  if (arguments.file.empty()) {
+    if (!arguments.seed) return failure("give a trace's file or --seed N");
+    const auto options = simulation_options(arguments, kRunTime);
+    if (!options) return std::unexpected(options.error());
+    trace.setup.seed = options->seed;
+    return [options = *options](const Observe& observe) { return simulate(options, observe); };
+  }
+  auto prepared = prepare_replay(arguments, trace);
+  if (!prepared) return std::unexpected(prepared.error());
+  ReplayOptions& options = *prepared;
   return [options, &trace](const Observe& observe) mutable {
     options.observe = observe;
     return replay(trace, options);
@@ -141,6 +132,15 @@ std::ostream& beside_output(const Arguments& arguments) {
   return arguments.output == "-" ? std::cerr : std::cout;
 }
 
+Exit replay_with_seeds(const Arguments& arguments, const Trace& trace) {
+  const auto seeds = parse_seeds(arguments.seeds);
+  if (!seeds) return std::unexpected(seeds.error());
+  const SeedsResult result = replay_seeds(trace, arguments.file, *seeds);
+  std::cerr << result.notes;
+  std::cout << result.summary;
+  return result.code;
+}
+
 }  // namespace
 
 Exit run_command(const Arguments& arguments) {
@@ -150,7 +150,7 @@ Exit run_command(const Arguments& arguments) {
   if (records && options->time > Syntax::kLongest / 2)
     return failure("--trace takes runs of at most 30m");
   Recorder recorder;
-  Narrator narrator;
+  Narrator narrator(print_error);
   const SimulationResult result = run_contained(
       [&](Driver& driver) {
         if (records) recorder.observe(driver);
@@ -168,14 +168,19 @@ Exit run_command(const Arguments& arguments) {
 
 Exit replay_command(const Arguments& arguments) {
   Trace trace;
-  const auto run = runner_of(arguments, trace);
-  if (!run) return std::unexpected(run.error());
-  Narrator narrator;
+  auto options = prepare_replay(arguments, trace);
+  if (!options) return std::unexpected(options.error());
+  if (!arguments.seeds.empty()) return replay_with_seeds(arguments, trace);
+  Narrator narrator(print_error);
+  if (arguments.verbose) options->begins = [&](const TraceLine& line) { narrator.begins(line); };
   SimulationResult result = run_contained(
       [&](Driver& driver) {
         if (arguments.verbose) narrator.observe(driver);
       },
-      *run);
+      [&](const Observe& observe) {
+        options->observe = observe;
+        return replay(trace, *options);
+      });
   if (arguments.until.empty()) judge_expected_violation(trace, result);
   return print_result(result, trace.setup.seed, seconds_word(Instant(result.simulated), 3),
                       std::cout);
@@ -235,9 +240,9 @@ Exit report_command(const Arguments& arguments) {
     return failure("-o names the trace itself; choose another file, such as report.html");
   const auto run = chronicle_of(arguments);
   if (!run) return std::unexpected(run.error());
-  const std::string source = arguments.seed
-                                 ? "seed " + std::to_string(*arguments.seed)
-                                 : std::filesystem::path(arguments.file).filename().string();
+  std::string source = std::filesystem::path(arguments.file).filename().string();
+  if (arguments.seed)
+    source += (source.empty() ? "seed " : ", seed ") + std::to_string(*arguments.seed);
   const auto written =
       write_output(arguments.output, report_page(run->journal, run->violation, source));
   if (!written) return std::unexpected(written.error());

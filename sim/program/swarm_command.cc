@@ -2,12 +2,12 @@
 
 #include <unistd.h>
 #include <algorithm>
-#include <charconv>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <random>
 #include <string>
 
+#include "sim/program/many_seeds.h"
 #include "sim/program/sim_commands.h"
 #include "sim/program/swarm.h"
 
@@ -15,18 +15,6 @@ namespace anchor::sim {
 namespace {
 
 using OrderedJson = nlohmann::ordered_json;
-
-// Parses a range of seeds such as "1..1000". Returns nullopt if it is invalid.
-std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_seeds(std::string_view text) {
-  std::uint64_t first = 0;
-  std::uint64_t last = 0;
-  const char* const whole = text.data() + text.size();
-  const auto from = std::from_chars(text.data(), whole, first);
-  if (from.ec != std::errc() || !std::string_view(from.ptr, whole).starts_with("..")) return {};
-  const auto to = std::from_chars(from.ptr + 2, whole, last);
-  if (to.ec != std::errc() || to.ptr != whole || last < first) return {};
-  return {{first, last}};
-}
 
 template <typename Counts>
 OrderedJson cases_json(const Counts& counts) {
@@ -99,9 +87,9 @@ Exit swarm_command(const Arguments& arguments) {
   }
   if (!arguments.seeds.empty()) {
     const auto seeds = parse_seeds(arguments.seeds);
-    if (!seeds) return failure("--seeds: expected a range such as 1..1000");
+    if (!seeds) return std::unexpected(seeds.error());
     options.first_seed = seeds->first;
-    options.last_seed = seeds->second;
+    options.last_seed = seeds->last;
   } else {
     const auto budget = parse_positive_duration("--budget", arguments.budget);
     if (!budget) return std::unexpected(budget.error());

@@ -8,38 +8,58 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/text.h"
-#include "sim/actors/what_if.h"
+#include "sim/program/many_seeds.h"
 #include "sim/trace/grammar.h"
 #include "sim/trace/recorder.h"
+#include "sim/trace/synonyms.h"
+#include "sim/trace/tried_seed.h"
 
 namespace anchor::sim {
 namespace {
 
-// Turns "leader@10s+2s" into the step "VERB leader REST for 2s" at 10 s.
-Result<WhatIf::Fault> fault_of(const std::string& text, const Words& step, std::size_t nodes) {
-  const std::size_t at = text.find('@');
-  if (at == std::string::npos)
-    return failure("expected SERVER@TIME, such as leader@10s or n2@10s+3s");
-  const std::size_t plus = std::min(text.find('+', at), text.size());
-  const auto time = parse_duration(text.substr(at + 1, plus - at - 1), 0s, Syntax::kLongest);
-  if (!time) return std::unexpected(time.error());
-  Words words = step;
-  words.insert(words.begin() + 1, text.substr(0, at));
-  if (plus < text.size()) words.insert(words.end(), {"for", text.substr(plus + 1)});
-  const auto phrase = read_step(words, nodes);
-  if (!phrase) return std::unexpected(phrase.error());
-  return WhatIf::Fault{Instant(*time), std::get<Action>(phrase->step.what)};
+// An option that stands for a line of a trace. The line's number is its place among these.
+struct LineOption {
+  std::string shown;
+  std::string line;
+};
+
+Result<std::vector<LineOption>> line_options_of(const TryArguments& arguments) {
+  std::vector<LineOption> options;
+  for (const std::string& line : arguments.lines)
+    options.push_back({"--line " + harmless(in_quotes(line)), line});
+  struct Kind {
+    std::string verb;
+    const std::vector<std::string>& texts;
+  };
+  for (const Kind& kind : {Kind{"kill", arguments.kill}, Kind{"power-off", arguments.power_off},
+                           Kind{"pause", arguments.pause}, Kind{"isolate", arguments.isolate}}) {
+    for (const std::string& text : kind.texts) {
+      if (!text.contains('@'))
+        return failure("--" + kind.verb +
+                       ": expected SERVER@TIME, such as leader@10s or n1,n2@10s+3s");
+      options.push_back({"--" + kind.verb + " " + harmless(text), kind.verb + " " + text});
+    }
+  }
+  return options;
 }
 
-// Returns zero for a fault without an end.
-Duration length_of(const Action& action) {
-  if (const auto* crash = std::get_if<Crash>(&action)) return crash->down.value_or(0s);
-  const auto* cut = std::get_if<Cut>(&action);
-  return (cut != nullptr ? cut->lasts : std::get<Pause>(action).lasts).value_or(0s);
+// Returns when the fault ends by itself, or else when it begins.
+Result<Instant> end_of_fault(const TraceLine& line, const Setup& setup) {
+  const auto phrase = read_step(line.words, setup.nodes + setup.spares);
+  if (!phrase) return std::unexpected(phrase.error());
+  const auto* action = std::get_if<Action>(&phrase->step.what);
+  if (action == nullptr || !line.at)
+    return failure("expected a setting, or a fault or request after its time, such as '3s heal'");
+  const auto length = [](const auto& kind) -> Lasting {
+    if constexpr (requires { kind.lasts; }) return kind.lasts;
+    if constexpr (requires { kind.down; }) return kind.down;
+    return {};
+  };
+  return *line.at + std::visit(length, *action).value_or(0s);
 }
 
 Result<Setup> setup_of(const TryArguments& arguments) {
-  Setup setup{.nodes = arguments.nodes};
+  Setup setup{.nodes = arguments.nodes, .first_level = kv::kFeatureLevel};
   Duration rtt{};
   Duration jitter{};
   Duration disk{};
@@ -65,47 +85,38 @@ Result<Setup> setup_of(const TryArguments& arguments) {
   if (!loss) return failure("--loss: " + loss.error().message);
   // TCP sends a lost packet again after its timeout, and later ones wait for it.
   const Duration resent = 200ms + 2 * (rtt + jitter);
-  setup.background = {.delay_least = rtt / 2,
-                      .delay_most = rtt / 2 + jitter,
-                      .straggler_ppm = *loss,
-                      .straggler_most = 2 * resent,
-                      .ordered_links = true,
-                      .disk_least = disk / 2,
-                      .disk_most = disk + disk / 2};
-  if (const auto valid = check_setup(setup); !valid) return std::unexpected(valid.error());
+  setup.background = {.straggler_ppm = *loss,
+                      .straggler_most = *loss != 0 ? 2 * resent : Duration(),
+                      .ordered_links = true};
+  set_round_trip(setup.background, rtt, jitter);
+  set_average_write(setup.background, disk);
   return setup;
 }
 
-Result<WhatIf> question_of(const TryArguments& arguments) {
+Result<WhatIf> question_of(const TryArguments& arguments, const std::vector<LineOption>& options) {
   const auto setup = setup_of(arguments);
   if (!setup) return std::unexpected(setup.error());
-  WhatIf question{.setup = *setup,
+  WhatIf question{.faults = {*setup},
                   .write_interval = Duration(1s) / static_cast<Duration::rep>(arguments.rate)};
-  struct Kind {
-    const char* option;
-    const std::vector<std::string>& texts;
-    Words step;
-  };
-  for (const Kind& kind : {Kind{"--kill", arguments.kill, {"crash"}},
-                           Kind{"--power-off", arguments.power_off, {"crash", "power"}},
-                           Kind{"--pause", arguments.pause, {"pause"}},
-                           Kind{"--isolate", arguments.isolate, {"cut", "from", "others"}}}) {
-    for (const std::string& text : kind.texts) {
-      const auto fault = fault_of(text, kind.step, arguments.nodes);
-      if (!fault) return failure(kind.option + (": " + fault.error().message));
-      question.faults.push_back(*fault);
-    }
+  Trace& faults = question.faults;
+  for (std::size_t i = 0; i < options.size(); ++i) {
+    if (const auto added = add_line(faults, options[i].line, i); !added)
+      return failure(options[i].shown + ": " + added.error().message);
   }
-  std::ranges::stable_sort(question.faults, {}, &WhatIf::Fault::at);
-  const Duration last = question.faults.empty() ? 5s : question.faults.back().at - Instant();
-  Duration over = last;
-  for (const auto& [at, action] : question.faults)
-    over = std::max(over, at - Instant() + length_of(action));
-  question.time = over + std::max<Duration>(5s, 8 * setup->raft.election_timeout);
+  if (const auto valid = check_setup(faults.setup); !valid) return std::unexpected(valid.error());
+  if (faults.setup.seed != setup->seed) return failure("--line: choose the seeds with --seeds");
+  std::ranges::stable_sort(faults.lines, {}, &TraceLine::at);
+  Instant over(faults.lines.empty() ? 5s : 0s);
+  for (const TraceLine& line : faults.lines) {
+    const auto end = end_of_fault(line, faults.setup);
+    if (!end) return failure(options[line.number].shown + ": " + end.error().message);
+    over = std::max(over, *end);
+  }
+  question.time = over - Instant() + std::max<Duration>(5s, 8 * faults.setup.raft.election_timeout);
   if (arguments.time.empty()) return question;
   const auto time = parse_duration(arguments.time, 1ms, Syntax::kLongest / 2);
   if (!time) return failure("--time: " + time.error().message);
-  if (!question.faults.empty() && *time <= last)
+  if (!faults.lines.empty() && Instant(*time) <= *faults.lines.back().at)
     return failure("--time: must be after the last fault");
   question.time = *time;
   return question;
@@ -151,7 +162,9 @@ std::vector<Row> rows_of(const std::vector<Trial>& trials, bool any_fault) {
   };
   if (any_fault) add("failover", "failover_us", &Trial::failover);
   add("usual write", "usual_write_us", &Trial::usual_latency);
+  add("longest wait", "longest_wait_us", &Trial::longest_wait);
   add("writes", "writes", &Trial::writes);
+  add("slow writes", "slow_writes", &Trial::slow);
   add("refused writes", "refused_writes", &Trial::refused);
   add("unknown outcomes", "unknown_outcomes", &Trial::unknown);
   add("elections", "elections", &Trial::elections);
@@ -178,57 +191,96 @@ void print_rows(const std::vector<Row>& rows, const std::string& format) {
     for (const auto& [name, percent] : Row::kColumns)
       std::cout << std::setw(11) << row.cell(percent);
   }
-  std::cout << '\n';
+  std::cout << "\nThe columns compare seeds, not writes. A slow write waits over "
+            << Trial::kSlow / 1ms << " ms.\n";
 }
 
 Result<void> write_trace_of(const WhatIf& question, std::uint64_t seed, const std::string& path) {
   Recorder recorder;
-  const Trial trial = try_seed(question, seed, [&](Driver& driver) { recorder.observe(driver); });
-  SimulationResult result;
-  result.simulated = trial.simulated;
-  return write_output(path, trace_text(recorder.finish(result)));
+  const TriedSeed tried =
+      try_seed(question, seed, {[&](Driver& driver) { recorder.observe(driver); }});
+  std::string comment;
+  if (!tried.result.violation && !question.faults.lines.empty())
+    comment = "# Failover: " + (tried.failover ? time_word(*tried.failover) : "never") + "\n";
+  return write_output(path, comment + trace_text(recorder.finish(tried.result)));
+}
+
+struct Series {
+  std::vector<Trial> trials;
+  std::uint64_t left_out = 0;  // seeds in which a step was skipped
+  std::uint64_t worst_seed = 0;
+  std::optional<Violation> violation;  // of that seed
+};
+
+Series try_seeds(const WhatIf& question, SeedRange seeds, LineTally& tally) {
+  const auto badness = [](const Trial& trial) {
+    return std::tuple(trial.failover.value_or(Duration::max()), trial.elections,
+                      trial.longest_wait);
+  };
+  const bool terminal = ::isatty(STDERR_FILENO) == 1;
+  const std::uint64_t count = seeds.last - seeds.first + 1;
+  Series series;
+  series.worst_seed = seeds.first;
+  Trial worst;
+  for (std::uint64_t i = 0; i < count && !series.violation; ++i) {
+    ReplayOptions options;
+    tally.begin_seed(seeds.first + i, options);
+    const TriedSeed tried = try_seed(question, seeds.first + i, std::move(options));
+    if (terminal) std::cerr << "\r" << i + 1 << " of " << count << " seeds" << std::flush;
+    series.violation = tried.result.violation;
+    if (!series.violation && tally.seed_has_skipped()) {
+      ++series.left_out;
+      continue;
+    }
+    if (series.violation || series.trials.empty() || badness(tried) > badness(worst)) {
+      worst = tried;
+      series.worst_seed = seeds.first + i;
+    }
+    series.trials.push_back(tried);
+  }
+  if (terminal) std::cerr << "\r\033[K";
+  return series;
 }
 
 }  // namespace
 
 Exit try_command(const TryArguments& arguments) {
-  const auto question = question_of(arguments);
+  const auto seeds = parse_seeds(arguments.seeds);
+  if (!seeds) return std::unexpected(seeds.error());
+  if (seeds->last - seeds->first >= 100'000) return failure("--seeds: at most 100,000 seeds");
+  const auto options = line_options_of(arguments);
+  if (!options) return std::unexpected(options.error());
+  const auto question = question_of(arguments, *options);
   if (!question) return std::unexpected(question.error());
-  const bool terminal = ::isatty(STDERR_FILENO) == 1;
-  std::vector<Trial> trials;
-  while (trials.size() < arguments.seeds && (trials.empty() || !trials.back().violation)) {
-    trials.push_back(try_seed(*question, trials.size() + 1));
-    if (terminal)
-      std::cerr << "\r" << trials.size() << " of " << arguments.seeds << " seeds" << std::flush;
-  }
-  if (terminal) std::cerr << "\r\033[K";
-  const auto worst = std::ranges::max_element(trials, {}, [](const Trial& trial) {
-    return std::tuple(trial.violation.has_value(), trial.failover.value_or(Duration::max()),
-                      trial.elections);
-  });
-  const auto seed = static_cast<std::uint64_t>(worst - trials.begin()) + 1;
+  LineTally tally;
+  const auto [trials, left_out, seed, violation] = try_seeds(*question, *seeds, tally);
+  std::cerr << tally.text(
+      [&](std::size_t line) { return "anchor-sim: " + options->at(line).shown; });
   if (!arguments.trace.empty()) {
     if (const auto written = write_trace_of(*question, seed, arguments.trace); !written)
       return std::unexpected(written.error());
   }
-  if (worst->violation) {
-    std::cout << "violated seed=" << seed << " invariant=" << worst->violation->invariant
+  if (violation) {
+    std::cout << "violated seed=" << seed << " invariant=" << violation->invariant
               << "\n--trace FILE writes this run\n";
-    return worst->violation->kind;
+    return violation->kind;
   }
+  if (trials.empty())
+    return failure(
+        "a fault was skipped in every seed; choose another server or a later time, and an "
+        "--election-timeout well above --rtt and --disk together");
+  if (const auto early = std::ranges::count(trials, true, &Trial::early_fault); early > 0)
+    std::cerr << "anchor-sim: in " << early
+              << " seeds a fault came before the first acknowledged write, where all counting "
+                 "begins; choose a later time\n";
   if (std::ranges::none_of(trials,
                            [](const Trial& trial) { return trial.usual_latency.has_value(); }))
     return failure(
         "no write was ever acknowledged: --election-timeout must be well above --rtt and --disk "
         "together, and --time well above that");
-  const std::size_t left_out =
-      std::erase_if(trials, [](const Trial& trial) { return trial.skipped_faults > 0; });
-  const std::string why =
-      "a fault found its server down, or no server with its role; choose a later time";
-  if (trials.empty()) return failure("in every seed " + why);
-  print_rows(rows_of(trials, !question->faults.empty()), arguments.format);
+  print_rows(rows_of(trials, !question->faults.lines.empty()), arguments.format);
   if (left_out > 0)
-    std::cerr << "anchor-sim: " << left_out << " seeds are left out, because " << why << '\n';
+    std::cerr << "anchor-sim: " << left_out << " seeds with a skipped fault are left out\n";
   return ExitCode::kHeld;
 }
 

@@ -17,14 +17,15 @@ struct TryArguments {
   std::string disk = "1ms";
   std::string election_timeout = "300ms";
   std::string heartbeat_interval = "50ms";
-  // Each is SERVER@TIME, perhaps with +DURATION.
+  // Each is SERVERS@TIME, perhaps with +DURATION.
   std::vector<std::string> kill;
   std::vector<std::string> power_off;
   std::vector<std::string> pause;
   std::vector<std::string> isolate;
+  std::vector<std::string> lines;  // of a trace
   std::string time;
   std::uint64_t rate = 20;
-  std::uint64_t seeds = 200;
+  std::string seeds = "200";
   std::string trace;
   std::string format = "text";
 };

@@ -56,6 +56,8 @@ std::string result_text(const kv::CommandResult& result) {
                                                       "failed: the state does not allow it"});
   static_assert(kTexts.size() == std::variant_size_v<kv::CommandResult>);
   std::string text = kTexts.at(result.index());
+  if (const auto* refused = std::get_if<kv::ChangeRefused>(&result))
+    return text + ": " + clipped(harmless(refused->message));
   if (text != "ok") return text;
   std::visit(
       [&](const auto& done) {
@@ -131,6 +133,24 @@ std::string request_text(const RequestBody& body) {
 std::string answer_text(const Outcome* outcome) {
   return outcome == nullptr ? "unknown: the server has crashed"
                             : std::visit(OutcomeText(), *outcome);
+}
+
+std::string answer_word(const Outcome* outcome) {
+  const std::string text = answer_text(outcome);
+  return text.substr(0, text.find_first_of(" :"));
+}
+
+std::string watch_text(const WatchRead& read) {
+  if (std::holds_alternative<kv::Denied>(read)) return "denied";
+  const auto* got = std::get_if<Watches::Events>(&read);
+  if (got == nullptr) return "its changes are compacted";
+  std::string text;
+  for (const Watches::Event& event : got->events) {
+    if (!text.empty()) text += ", ";
+    text += (event.change.after ? "put " : "delete ") + word_of(event.change.key()) +
+            " at revision " + number_text(event.change.revision);
+  }
+  return clipped(text);
 }
 
 std::string entry_text(const raft::Entry& entry) {

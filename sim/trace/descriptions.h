@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/replica/replica_io.h"
+#include "sim/world/witness.h"
 
 namespace anchor::sim {
 
@@ -12,6 +13,10 @@ std::string request_text(const RequestBody& body);
 // The first word is one of: ok, found, absent, failed, busy, denied, refused, unknown. `outcome` is
 // null if the connection broke.
 std::string answer_text(const Outcome* outcome);
+// Returns only that first word.
+std::string answer_word(const Outcome* outcome);
+// Returns an empty text if the read has no events.
+std::string watch_text(const WatchRead& read);
 std::string entry_text(const raft::Entry& entry);
 // Returns what a message says beyond its kind, term and index; often nothing.
 std::string message_detail(const raft::Message& message);

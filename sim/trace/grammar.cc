@@ -8,6 +8,7 @@
 #include "core/base/text.h"
 #include "sim/checks/promises.h"
 #include "sim/trace/request_grammar.h"
+#include "sim/trace/synonyms.h"
 
 namespace anchor::sim {
 namespace {
@@ -288,7 +289,9 @@ Phrase convert_step(Syntax syntax, TraceStep step) {
       syntax.option("named", step.name);
   });
   if (parse_number(step.name)) Syntax::fail("a number cannot be a name");
-  return {std::move(step), syntax.words(), syntax.optional_parts(), syntax.used_names()};
+  if (step.name == "latest") syntax.note("as a revision, 'latest' does not mean this request");
+  return {std::move(step), syntax.words(), syntax.optional_parts(), syntax.used_names(),
+          syntax.notes()};
 }
 
 // --- The head -----------------------------------------------------------------------------------
@@ -309,6 +312,7 @@ void visit_settings(const Visit& visit) {
   of_setup("servers", &Setup::nodes);
   of_setup("spares", &Setup::spares);
   of_setup("restored-keys", &Setup::restored_keys);
+  of_setup("feature-level", &Setup::first_level);
   of_raft("election-timeout", &raft::Options::election_timeout);
   of_raft("heartbeat-interval", &raft::Options::heartbeat_interval);
   of_raft("max-clock-drift", &raft::Options::max_clock_drift_ppm);
@@ -425,6 +429,7 @@ std::vector<Words> write_settings(Setup setup) {
 std::vector<std::string> all_verbs() {
   std::vector<std::string> verbs(prototypes().verbs.begin(), prototypes().verbs.end());
   visit_settings([&](const char* name, const auto& /*field*/) { verbs.emplace_back(name); });
+  for (std::string& synonym : all_synonyms()) verbs.push_back(std::move(synonym));
   return verbs;
 }
 

@@ -68,6 +68,7 @@ struct Phrase {
   Words words;
   std::vector<Syntax::Span> optional_parts;
   std::vector<std::string> used_names;
+  std::vector<std::string> notes;
 };
 
 // Without `names`, any name is accepted, and numbers are written.

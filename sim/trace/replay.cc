@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <utility>
 #include <variant>
 
@@ -9,6 +10,7 @@
 #include "sim/trace/descriptions.h"
 #include "sim/trace/grammar.h"
 #include "sim/trace/names.h"
+#include "sim/trace/step_audit.h"
 
 namespace anchor::sim {
 namespace {
@@ -21,32 +23,92 @@ std::string terms_of_log(const raft::Log& log) {
   return terms;
 }
 
+bool expects_violation(const TraceLine& line) {
+  return line.verb() == "expect" && line.words.at(1) == "violation";
+}
+
 class Replayer {
  public:
   Replayer(Driver& driver, const ReplayOptions& options)
       : driver_(driver), world_(driver.world()), options_(options) {
     driver.world().add_witness(names_);
+    if (options_.noted) driver.world().add_witness(audit_);
     if (options.until) driver.end_at(*options.until);
   }
 
   void run(const Trace& trace) {
-    for (const TraceLine& line : trace.lines) {
-      if (options_.last_line && line.number > *options_.last_line) return;
-      if (line.at) driver_.run_until(*line.at);
-      line_ = &line;
-      const auto phrase = read_step(line.words, driver_.size(), &names_);
-      // Only requests refer to answers.
-      if (!phrase) answer_.reset();
-      const Result<void> done = phrase ? take(phrase->step) : std::unexpected(phrase.error());
-      if (!done && options_.skipped) options_.skipped(line, done.error().message);
+    for (const LineNote& each : trace.notes) note(each.line, each.text);
+    note_ignored_words(trace);
+    try {
+      for (const TraceLine& line : trace.lines) {
+        if (options_.last_line && line.number > *options_.last_line) return;
+        await_time_of(line);
+        line_ = &line;
+        if (options_.begins) options_.begins(line);
+        run_line(line);
+      }
+      if (options_.after_steps) options_.after_steps();
+    } catch (const Violation&) {
+      note_unchecked(trace);
+      audit_.finish(true);
+      throw;
     }
+    if (last_unawaited_ && !options_.after_steps)
+      note(*line_, "the run ends with this step; add 'wait' or 'expect' to see its effect");
+    audit_.finish(line_ != nullptr && line_->verb() == "end");
   }
 
  private:
   struct Answered {
+    std::string word;
     std::string text;
     std::optional<Bytes> value;
   };
+
+  void note(const TraceLine& line, const std::string& text) const {
+    if (options_.noted) options_.noted(line, text);
+  }
+
+  void note_ignored_words(const Trace& trace) const {
+    bool expected = false;
+    for (const TraceLine& line : trace.lines) {
+      if (line.verb() == "end" && &line != &trace.lines.back())
+        note(line, "'end' does not stop the run; the later steps follow");
+      if (!expects_violation(line)) continue;
+      if (std::exchange(expected, true)) note(line, "only the first 'expect violation' counts");
+      if (line.words.size() > 3) note(line, "'within' and 'for' have no effect on a violation");
+    }
+  }
+
+  // An expected violation is a success, although it ends the run early.
+  void note_unchecked(const Trace& trace) const {
+    if (std::ranges::none_of(trace.lines, expects_violation)) return;
+    for (const TraceLine& line : std::span(trace.lines).subspan(lines_done_)) {
+      if (line.verb() == "expect" && !expects_violation(line))
+        note(line, "a violation ended the run before this expectation was met");
+    }
+  }
+
+  void await_time_of(const TraceLine& line) {
+    if (!line.at) return;
+    if (*line.at < driver_.now())
+      note(line, "earlier steps delay this one until " + time_word(driver_.now() - Instant()));
+    driver_.run_until(*line.at);
+  }
+
+  void run_line(const TraceLine& line) {
+    last_unawaited_ = false;
+    const auto phrase = read_step(line.words, driver_.size(), &names_);
+    if (phrase) {
+      for (const std::string& text : phrase->notes) note(line, text);
+    } else {
+      answer_.reset();  // only requests refer to answers
+    }
+    const Result<void> done = phrase ? take(phrase->step) : std::unexpected(phrase.error());
+    audit_.attribute(nullptr);
+    if (!done && options_.skipped) options_.skipped(line, done.error().message);
+    ++lines_done_;
+  }
 
   Instant in(Duration time) const { return driver_.now() + time; }
   // Returns how long a line without a time waits for what it expects.
@@ -56,8 +118,11 @@ class Replayer {
     if (const auto* action = std::get_if<Action>(&step.what)) {
       if (!line_->at)
         driver_.run_until(in(patience()), [&] { return world_.has_roles_of(*action); });
-      const auto* request = std::get_if<Request>(action);
-      return request != nullptr ? ask(*request, step.name) : driver_.world().perform(*action);
+      audit_.attribute(line_);
+      if (const auto* request = std::get_if<Request>(action)) return ask(*request, step.name);
+      auto performed = driver_.world().perform(*action);
+      last_unawaited_ = performed.has_value();
+      return performed;
     }
     if (const auto* wait = std::get_if<Wait>(&step.what)) driver_.run_until(in(wait->time));
     if (const auto* expected = std::get_if<Expect>(&step.what)) expect(*expected);
@@ -72,12 +137,15 @@ class Replayer {
     answer_ = std::make_shared<std::optional<Answered>>();
     const auto id = driver_.ask(request, [answer = answer_](const Outcome* outcome) {
       const auto* read = std::get_if<ReadDone>(outcome);
-      *answer = {answer_text(outcome),
+      *answer = {answer_word(outcome), answer_text(outcome),
                  read != nullptr && read->item
                      ? std::optional(Bytes::copy_of(as_text(read->item->value())))
                      : std::nullopt};
     });
     if (!id) return std::unexpected(id.error());
+    last_request_ = *id;
+    if (names_.number_of(Names::Subject::kRequest, name))
+      note(*line_, "an earlier request has this name, and keeps it for what this answer lacks");
     if (!name.empty()) names_.give(name, *id);
     if (!line_->at)
       driver_.run_until(in(2 * (world_.desk().last_deadline() - driver_.now())),
@@ -88,6 +156,8 @@ class Replayer {
   Result<void> elect(Server server) {
     const auto number = world_.number_of(server);
     if (!number) return std::unexpected(number.error());
+    if (const auto leader = world_.leader(); leader && server.number == Server::kLeader)
+      note(*line_, "there is no election: " + id_of(*leader).name() + " already leads");
     const Servers others{((1U << driver_.size()) - 1) & ~Servers::of(*number).bits};
     if (others != Servers()) {
       driver_.perform(Intercept{.kind = MessageKind::kPreVoteRequest,
@@ -101,18 +171,33 @@ class Replayer {
 
   void expect(const Expect& expected) {
     if (expected.kind == Expect::Kind::kViolation) return;
+    if (expected.kind == Expect::Kind::kAnswer) audit_.examined(last_request_);
     const auto holds = [&] { return objection(expected).empty(); };
     driver_.run_until(in(expected.within.value_or(line_->at ? Duration() : patience())), holds);
     require(expected);
     driver_.run_until(in(expected.lasts), [&] { return !holds(); });
     require(expected);
+    note_hollow_success(expected);
+  }
+
+  void note_hollow_success(const Expect& expected) const {
+    using enum Expect::Kind;
+    const Expect::Kind kind = expected.kind;
+    if (kind != kLeader && kind != kLeads && kind != kFollows && kind != kDown) return;
+    const Node& node =
+        driver_.node(kind == kLeader ? *world_.leader() : *world_.number_of(expected.server));
+    if (node.paused) note(*line_, node.id.name() + " is paused, and only keeps its earlier role");
+    if (kind == kDown && node.repair) note(*line_, node.id.name() + " runs, and repairs its disk");
   }
 
   void require(const Expect& expected) const {
     const std::string instead = objection(expected);
     check(instead.empty(), "expectation", [&] {
       return "line " + std::to_string(line_->number) + ": " + join_words(line_->words) + ", but " +
-             instead;
+             instead +
+             (line_->verb() == "elect" && world_.leader()
+                  ? "; 'elect' deposes no leader, 'transfer' does"
+                  : "");
     });
   }
 
@@ -130,9 +215,8 @@ class Replayer {
     }
     if (expected.kind == kAnswer) {
       if (!answer_ || !*answer_) return "there is no answer";
-      const auto& [text, value] = **answer_;
-      const bool same = text.substr(0, text.find_first_of(" :")) == expected.text &&
-                        (!expected.value || expected.value == value);
+      const auto& [word, text, value] = **answer_;
+      const bool same = word == expected.text && (!expected.value || expected.value == value);
       return same ? "" : "the answer is: " + text;
     }
     const auto number = world_.number_of(expected.server);
@@ -162,7 +246,11 @@ class Replayer {
   const World& world_;
   const ReplayOptions& options_;
   Names names_{driver_.checker()};
+  StepAudit audit_{driver_, std::cref(options_.noted)};
   const TraceLine* line_ = nullptr;
+  std::size_t lines_done_ = 0;
+  bool last_unawaited_ = false;  // the last step was an action without an answer
+  RequestId last_request_;
   std::shared_ptr<std::optional<Answered>> answer_;  // to the last request
 };
 
@@ -175,7 +263,7 @@ SimulationResult replay(const Trace& trace, const ReplayOptions& options) {
 
 void judge_expected_violation(const Trace& trace, SimulationResult& result) {
   for (const TraceLine& line : trace.lines) {
-    if (line.verb() != "expect" || line.words.at(1) != "violation") continue;
+    if (!expects_violation(line)) continue;
     if (!result.violation) {
       result.violation = {ExitCode::kSafety, "expectation",
                           "line " + std::to_string(line.number) + ": " + join_words(line.words) +

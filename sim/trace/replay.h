@@ -15,8 +15,15 @@ struct ReplayOptions {
   // The replay stops after this line of the file, or at this time.
   std::optional<std::size_t> last_line{};
   std::optional<Instant> until{};
-  // Called for each line that has no effect, with the reason.
-  std::function<void(const TraceLine&, const std::string&)> skipped{};
+  // Called for each line that cannot be performed.
+  LineReport skipped{};
+  // Called for each line that is performed, but does nothing or something else than it says; some
+  // calls come only at the end. The line may be a setting.
+  LineReport noted{};
+  // Called when a line is due.
+  std::function<void(const TraceLine&)> begins{};
+  // Called after the last step. It may let the world run on.
+  std::function<void()> after_steps{};
 };
 
 // Runs a trace. An `expect` line that does not hold violates the invariant "expectation". Requires:

@@ -59,6 +59,9 @@ void describe_condition(Syntax& syntax, kv::Condition& condition) {
   syntax.flag("if-absent", condition, kv::IfAbsent{});
   syntax.flag("if-present", condition, kv::IfPresent{});
   syntax.option_with("if-revision", std::holds_alternative<kv::IfModRevision>(condition), [&] {
+    if (std::holds_alternative<kv::IfAbsent>(condition) ||
+        std::holds_alternative<kv::IfPresent>(condition))
+      syntax.note_conflict("if-revision");
     if (syntax.reads()) condition = kv::IfModRevision{};
     kv::Revision& revision = std::get<kv::IfModRevision>(condition).revision;
     syntax.convert(revision);

@@ -51,6 +51,22 @@ const std::string& Syntax::take(std::string_view what) {
   return words_[next_++];
 }
 
+void Syntax::note_conflict(std::string_view name) {
+  note(shown(name) + " replaces an earlier option; they exclude each other");
+}
+
+void Syntax::note_mixed_up_options(Span operands, std::size_t first_option) {
+  const auto known = std::span(known_options_).subspan(first_option);
+  // As in "put k if-absent" and "put ttl 5s". The first operand is the verb.
+  for (std::size_t i = operands.begin + 1; i < operands.end; ++i) {
+    if (std::ranges::count(known, words_[i]) != 0)
+      note(shown(words_[i]) + " is a key, value or name here, and not the option");
+  }
+  std::ranges::sort(given_options_);
+  if (const auto twice = std::ranges::adjacent_find(given_options_); twice != given_options_.end())
+    note(shown(*twice) + " is given twice; only the last one counts");
+}
+
 void Syntax::expect_end(std::size_t first_option) {
   if (next_ < words_.size() && (depth_ == 0 || words_[next_] != ")"))
     fail(unknown_word(words_[next_],
@@ -138,6 +154,7 @@ void Syntax::convert(kv::KeyRange& range) {
   } else if (next_is("range", !one)) {
     convert(range.start);
     convert(reads_ ? range.end.emplace() : *range.end);
+    if (range.empty()) note("the range is empty");
   } else {
     convert(range.start);
     range = kv::KeyRange::of_key(range.start);
@@ -154,7 +171,10 @@ std::size_t Syntax::number_of_server(std::string_view word) const {
     fail("expected a server such as n1, leader or follower instead of " + shown(word));
   if (*number > servers_)
     fail(shown(word) + " does not exist; the servers and spares are n1 to n" +
-         std::to_string(servers_));
+         std::to_string(servers_) +
+         (*number > kMostServers ? ""
+                                 : "; a server to add needs a setting such as 'spares " +
+                                       std::to_string(*number - servers_) + "'"));
   return *number - 1;
 }
 
@@ -216,6 +236,8 @@ std::uint64_t Syntax::named(Names::Subject subject, std::uint64_t number) {
   if (counts_from_latest && (word.starts_with("latest-") || word.starts_with("latest+"))) {
     const std::uint64_t distance =
         or_mistake(parse_number(word.substr(kLatest.size() + 1), 0, UINT32_MAX), word);
+    if (word[kLatest.size()] == '-' && distance >= latest)
+      note(shown(word) + " is before the first revision, and stands for revision 1");
     return word[kLatest.size()] == '+' ? latest + distance
                                        : latest - std::min(latest - 1, distance);
   }

@@ -48,13 +48,21 @@ class Syntax {
   // The parts without which the line would still be valid, each after those within it.
   const std::vector<Span>& optional_parts() const { return optional_; }
   const std::vector<std::string>& used_names() const { return used_names_; }
+  // The ways in which a valid line may not mean what its writer meant.
+  const std::vector<std::string>& notes() const { return notes_; }
+  void note(std::string text) {
+    if (reads_) notes_.push_back(std::move(text));
+  }
   [[noreturn]] static void fail(std::string message) { throw Mistake{std::move(message)}; }
 
   template <typename Describe>
   void sentence(const Describe& describe) {
     const bool outer = std::exchange(at_operands_, true);
     const std::size_t outer_options = known_options_.size();
+    Words outer_given = std::exchange(given_options_, {});
+    const std::size_t begin = position();
     describe();
+    const Span operands{begin, position()};
     at_operands_ = false;
     for (std::size_t before = SIZE_MAX; before != position();) {
       before = position();
@@ -62,7 +70,9 @@ class Syntax {
       describe();
       if (!reads_) break;
     }
+    if (reads_) note_mixed_up_options(operands, outer_options);
     if (reads_) expect_end(outer_options);
+    given_options_ = std::move(outer_given);
     at_operands_ = outer;
   }
 
@@ -83,6 +93,7 @@ class Syntax {
     if (reads_) known_options_.emplace_back(name);
     const std::size_t begin = position();
     if (!next_is(name, present)) return false;
+    if (reads_) given_options_.emplace_back(name);
     rest();
     optional_.push_back({begin, position()});
     return true;
@@ -97,12 +108,20 @@ class Syntax {
   }
   template <typename T = bool>
   void flag(std::string_view name, T& value, const std::type_identity_t<T>& set = true) {
-    option_with(name, value == set, [&] { value = set; });
+    option_with(name, value == set, [&] {
+      if constexpr (!std::same_as<T, bool>) {
+        if (value != T() && value != set) note_conflict(name);
+      }
+      value = set;
+    });
   }
+  // Call when this option takes the place of another one of the sentence.
+  void note_conflict(std::string_view name);
   // Each element is a sentence in parentheses.
   template <typename T, typename Describe>
   void list(std::string_view name, std::vector<T>& elements, const Describe& describe) {
     option_with(name, !elements.empty(), [&] {
+      if (reads_) given_options_.pop_back();  // a second list continues the first
       for (std::size_t i = reads_ ? elements.size() : 0; next_is("(", i < elements.size()); ++i) {
         const std::size_t begin = position() - 1;
         if (++depth_ > kDeepest) fail("too many parentheses are open");
@@ -165,6 +184,7 @@ class Syntax {
   std::size_t position() const { return reads_ ? next_ : words_.size(); }
   // `what` names the expected word for an error.
   const std::string& take(std::string_view what);
+  void note_mixed_up_options(Span operands, std::size_t first_option);
   void expect_end(std::size_t first_option);
   std::size_t number_of_server(std::string_view word) const;
   void read_caller(Caller& caller);
@@ -179,7 +199,9 @@ class Syntax {
   std::size_t depth_ = 0;
   std::vector<Span> optional_;
   std::vector<std::string> known_options_;
+  Words given_options_;  // of the current sentence
   std::vector<std::string> used_names_;
+  std::vector<std::string> notes_;
 };
 
 }  // namespace anchor::sim

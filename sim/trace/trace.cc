@@ -1,11 +1,13 @@
 #include "sim/trace/trace.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
 #include "core/base/text.h"
 #include "sim/trace/grammar.h"
+#include "sim/trace/synonyms.h"
 
 namespace anchor::sim {
 namespace {
@@ -40,35 +42,26 @@ class StepReader {
 
 class TraceParser {
  public:
+  TraceParser() = default;
+  explicit TraceParser(Trace begun) : trace_(std::move(begun)), begun_(true) {}
+
   Result<void> take(std::string_view text, std::size_t number) {
     if (text.contains('\0'))
       return failure("this is not text in UTF-8; save a trace in that encoding");
-    auto words = split_words(text);
+    std::string note;
+    auto words = split_words(text, &note);
     if (!words) return std::unexpected(words.error());
     if (words->empty()) return {};
     if (!std::exchange(begun_, true)) return check_version(*words);
-    if (is_setting(words->front())) {
-      if (steps_)
-        return failure(in_quotes(words->front()) + " belongs to the head, before the first step");
-      last_setting_ = number;
-      return read_setting(*words, trace_.setup);
-    }
     TraceLine line{.words = *std::move(words), .number = number};
-    if (line.verb().front() >= '0' && line.verb().front() <= '9') {
-      const auto time = parse_duration(line.verb(), 0s, Syntax::kLongest);
-      if (!time)
-        return failure("the time " +
-                       harmless(in_quotes(line.verb()) + ": " + time.error().message));
-      line.at = Instant(*time);
-      line.words.erase(line.words.begin());
-    }
-    if (!steps_) steps_.emplace(trace_.setup);
-    if (auto valid = steps_->take(line); !valid) return valid;
-    if (line.verb() == "damage") trace_.setup.damaged_states = true;
-    if (line.verb() == "jump-clock") trace_.setup.clock_jumps = true;
-    trace_.lines.push_back(std::move(line));
-    return {};
+    if (!note.empty()) trace_.notes.push_back({line, note});
+    const bool of_head = is_setting(line.verb()) || SettingSynonyms::has(line.verb());
+    auto taken = of_head ? take_setting(line) : take_step(std::move(line));
+    if (!taken && !note.empty()) return failure(taken.error().message + " (" + note + ")");
+    return taken;
   }
+
+  const Trace& so_far() const { return trace_; }
 
   Result<void> check_head() const {
     const auto valid = check_setup(trace_.setup);
@@ -80,10 +73,58 @@ class TraceParser {
   Result<Trace> finish() {
     if (!begun_) return failure("1: " + check_version({}).error().message);
     if (const auto valid = check_head(); !valid) return std::unexpected(valid.error());
+    const Background& background = trace_.setup.background;
+    if (background.straggler_ppm == 0) note_if_set("longest-straggler", "stragglers");
+    if (background.drift_ppm == 0) note_if_set("drift-at-bound", "clock-drift");
     return std::move(trace_);
   }
 
  private:
+  Result<void> take_setting(const TraceLine& line) {
+    if (steps_)
+      return failure(in_quotes(line.verb()) + " belongs to the head, before the first step");
+    last_setting_ = line.number;
+    for (const std::string& word : line.words) {
+      if (!is_setting(word) && !SettingSynonyms::has(word)) continue;
+      for (const std::string& name : SettingSynonyms::meanings(word)) {
+        const auto [earlier, first] = settings_.try_emplace(name, line.number);
+        if (first) continue;
+        trace_.notes.push_back({{.words = {word}, .number = line.number},
+                                "this replaces the " + in_quotes(name) + " of line " +
+                                    std::to_string(earlier->second)});
+      }
+    }
+    return is_setting(line.verb()) ? read_setting(line.words, trace_.setup)
+                                   : synonyms_.read(line.words, trace_.setup);
+  }
+
+  void note_if_set(const std::string& setting, const std::string& missing) {
+    if (const auto found = settings_.find(setting); found != settings_.end())
+      trace_.notes.push_back({{.words = {setting}, .number = found->second},
+                              in_quotes(setting) + " needs " + in_quotes(missing)});
+  }
+
+  Result<void> take_step(TraceLine written) {
+    if (written.verb().front() >= '0' && written.verb().front() <= '9') {
+      const auto time = parse_duration(written.verb(), 0s, Syntax::kLongest);
+      if (!time)
+        return failure("the time " +
+                       harmless(in_quotes(written.verb()) + ": " + time.error().message));
+      written.at = Instant(*time);
+      written.words.erase(written.words.begin());
+    }
+    if (!steps_) steps_.emplace(trace_.setup);
+    auto lines = without_synonyms(std::move(written), trace_.setup.nodes);
+    if (!lines) return std::unexpected(lines.error());
+    for (TraceLine& line : *lines) {
+      if (auto valid = steps_->take(line); !valid) return valid;
+      if (line.verb() == "damage") trace_.setup.damaged_states = true;
+      if (line.verb() == "jump-clock") trace_.setup.clock_jumps = true;
+      trace_.lines.push_back(std::move(line));
+    }
+    return {};
+  }
+
   static Result<void> check_version(const Words& words) {
     if (words.size() != 2 || words[0] != kMagic)
       return failure("a trace begins with the line 'anchor-trace " + std::string(kVersion) + "'");
@@ -96,6 +137,8 @@ class TraceParser {
   Trace trace_;
   bool begun_ = false;
   std::size_t last_setting_ = 1;
+  std::map<std::string, std::size_t> settings_;  // their lines
+  SettingSynonyms synonyms_;
   std::optional<StepReader> steps_;
 };
 
@@ -115,6 +158,13 @@ Result<Trace> parse_trace(std::string_view text) {
     text.remove_prefix(std::min(text.size(), end + (text.substr(end).starts_with("\r\n") ? 2 : 1)));
   }
   return parser.finish();
+}
+
+Result<void> add_line(Trace& trace, std::string_view text, std::size_t number) {
+  TraceParser parser(trace);
+  auto taken = parser.take(text, number);
+  if (taken) trace = parser.so_far();
+  return taken;
 }
 
 std::string trace_text(const Trace& trace) {

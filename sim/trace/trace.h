@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,6 +22,14 @@ struct TraceLine {
   std::size_t number = 0;  // in its file; zero if it is from none
 };
 
+using LineReport = std::function<void(const TraceLine&, const std::string& reason)>;
+
+// Tells why a valid line may not mean what its writer meant.
+struct LineNote {
+  TraceLine line;
+  std::string text;
+};
+
 // A run as an explicit schedule (docs/internals/traces.md). The steps stay text until they are due,
 // since their names stand for what earlier answers bring.
 struct Trace {
@@ -31,10 +40,13 @@ struct Trace {
 
   Setup setup{};
   std::vector<TraceLine> lines{};
+  std::vector<LineNote> notes{};  // on its text; a replay reports them
 };
 
 // An error begins with the number of its line and a colon.
 Result<Trace> parse_trace(std::string_view text);
+// Applies a setting, or appends a step whatever its time. The step can use no name of another line.
+Result<void> add_line(Trace& trace, std::string_view text, std::size_t number);
 std::string trace_text(const Trace& trace);
 // Removes the lines that parse_trace() would refuse, such as those that use the name of a request
 // that is gone. A replay skips them anyway.

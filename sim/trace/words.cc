@@ -45,9 +45,25 @@ std::size_t visible_size(std::string_view text) {
   return invisible ? 0 : size;
 }
 
+// Returns why the word, which `rest` follows, may not be what its writer meant; or an empty text.
+std::string note_on_word(std::string_view word, std::string_view rest) {
+  const bool quoted = word.front() == '"';
+  if (!quoted && ends_word(word.front())) return {};
+  const auto about = [&](const char* before, const char* after) {
+    return before + harmless(in_quotes(word)) + after;
+  };
+  if (rest.starts_with('"') || (quoted && !rest.empty() && !ends_word(rest.front())))
+    return about("a new word begins after ", "; put quotes around a whole word");
+  if (quoted) return {};
+  if (rest.starts_with('#'))
+    return about("'#' begins a comment after ", "; put the word in quotes, or a space before '#'");
+  if (word.front() == '\'') return "single quotes are part of a word; use double quotes";
+  return word.contains('\\') ? about("the backslash in ", " is an escape only in quotes") : "";
+}
+
 }  // namespace
 
-Result<Words> split_words(std::string_view line) {
+Result<Words> split_words(std::string_view line, std::string* note) {
   Words words;
   while (!line.empty() && line.front() != '#') {
     Result<std::size_t> size =
@@ -55,6 +71,8 @@ Result<Words> split_words(std::string_view line) {
     if (line.front() == '"') size = quoted_size(line);
     if (!size) return std::unexpected(size.error());
     if (line.front() != ' ' && line.front() != '\t') words.emplace_back(line.substr(0, *size));
+    if (note != nullptr && note->empty())
+      *note = note_on_word(line.substr(0, *size), line.substr(*size));
     line.remove_prefix(*size);
   }
   return words;

@@ -12,8 +12,9 @@ namespace anchor::sim {
 // The words of a line in a trace. A word keeps its quotes, so that a text differs from a keyword.
 using Words = std::vector<std::string>;
 
-// Splits at white space, up to a comment. Each parenthesis is a word.
-Result<Words> split_words(std::string_view line);
+// Splits at white space, up to a comment. Each parenthesis is a word. If the line may
+// not split as its writer meant, `note` gets the reason.
+Result<Words> split_words(std::string_view line, std::string* note = nullptr);
 std::string join_words(const Words& words);
 
 // Returns a word for any bytes, in quotes if they are not plain or `always_quoted` is set.

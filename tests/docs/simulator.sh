@@ -36,15 +36,27 @@ grep -q '<canvas' report.html || fail "the report has no diagram"
 
 sed -n '/^```trace$/,/^```$/{/^```/!p}' "$docs/internals/traces.md" >example.trace
 exits 0 'held *' anchor-sim replay example.trace
+exits 0 'held in 20 of 20 seeds' anchor-sim replay example.trace --seeds 20
 exits 1 '*nothing to shrink' anchor-sim shrink example.trace -o other.trace
 exits 1 '*names the trace itself*' anchor-sim report example.trace -o ./example.trace
 exits 1 '*cannot write missing/report.html: No such file*' \
   anchor-sim report example.trace -o missing/report.html
 echo 'crash n9' >>example.trace
-exits 1 "anchor-sim: example.trace:6: 'n9' does not exist*" anchor-sim replay example.trace
+exits 1 "anchor-sim: example.trace:9: 'n9' does not exist*" anchor-sim replay example.trace
 
-# The manual's table takes ten times as many seeds.
+printf '%s\n' 'anchor-trace 1' 'heal' 'expect n1 leads within 1s' >luck.trace
+exits 2 'luck.trace:2: note in 9 of 9 seeds*invariant=expectation*held in [1-8] of 9 seeds' \
+  anchor-sim replay luck.trace --seeds 11..19
+again=$(anchor-sim replay luck.trace --seeds 11..19 2>&1 | sed -n 's/^ *replay: //p' || true)
+exits 2 'luck.trace:2: note: *violated seed=1? *' sh -c "$again"
+exits 1 '*--seeds: expected*' anchor-sim replay luck.trace --seeds 0
+
 question=$(sed -n 's/^\$ //p' "$docs/operate/what-if.md")
-exits 0 '20 seeds*median*failover * 1,??? ms*elections *' sh -c "$question --seeds 20 --trace worst"
-exits 0 '*led in term*until it crashed at 10.000s*' anchor-sim explain worst
+exits 0 '10 seeds*median*failover * 1,??? ms*longest wait*elections *' \
+  sh -c "${question% --seeds *} --seeds 10 --trace worst"
+exits 0 '*led in term*until it crashed at 4.000s*' anchor-sim explain worst
 exits 1 '*--kill: expected SERVER@TIME*' anchor-sim try --kill leader
+exits 0 '*failover * never*' anchor-sim try --seeds 1 --servers 4 --crash n1,n2@1s
+exits 0 '*drop snapshot*no message matched*' anchor-sim try --seeds 1 --line '1s drop snapshot'
+exits 1 '*expected a setting, or a fault*' anchor-sim try --line 'heal'
+exits 1 '*--kill leader@0s: skipped*no server leads*' anchor-sim try --seeds 1 --kill leader@0s

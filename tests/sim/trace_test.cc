@@ -7,6 +7,7 @@
 
 #include "core/base/random.h"
 #include "sim/trace/grammar.h"
+#include "sim/trace/narrator.h"
 #include "sim/trace/shrink.h"
 #include "tests/paths.h"
 #include "tests/sim/traces.h"
@@ -58,6 +59,53 @@ TEST(Trace, RegressionsHold) {
   EXPECT_GT(count, 5U);
 }
 
+// The files are those of a release, and must never be edited.
+TEST(Trace, ReleasedTracesKeepTheirResults) {
+  std::size_t count = 0;
+  for (const auto& file :
+       std::filesystem::directory_iterator(source_path("tests/sim/released_traces"))) {
+    EXPECT_EQ(verdict_of(parsed(file_text(file.path()))), "held") << file.path();
+    ++count;
+  }
+  EXPECT_EQ(count, 20U);
+}
+
+TEST(Trace, WordsOfTryAreTranslated) {
+  const auto expect = [](const std::string& lines, const std::string& meaning) {
+    EXPECT_EQ(trace_text(trace_of(lines)), trace_text(trace_of(meaning)));
+  };
+  expect("kill n1,leader for 1s", "crash n1 for 1s\ncrash leader for 1s");
+  expect("nodes 2\npower-off all", "servers 2\ncrash n1 power\ncrash n2 power");
+  expect("isolate n1,n2@2s+1s one-way", "2s cut n1,n2 from others one-way for 1s");
+  expect("jitter 5ms\nrtt 40ms", "shortest-delay 20ms\nlongest-delay 25ms");
+  expect("rtt 40ms\njitter 5ms", "shortest-delay 20ms\nlongest-delay 25ms");
+  expect("disk 2ms", "shortest-write 1ms\nlongest-write 3ms");
+  for (const std::string line : {"kill", "kill @1s", "kill n1,", "kill n1@", "kill n1@1s+",
+                                 "1s kill n1@2s", "rtt", "disk x", "nodes 99\nkill all"})
+    EXPECT_FALSE(parse_trace("anchor-trace 1\n" + line)) << line;
+}
+
+TEST(Trace, ClusterIsFoundedAtChosenFeatureLevel) {
+  for (const std::string step : {"user-add bob", "compact latest", "grant 5s id 77"})
+    EXPECT_EQ(verdict_of(trace_of("feature-level 5\nput k v\n" + step + "\nexpect answer ok")),
+              "held");
+  EXPECT_EQ(verdict_of(trace_of("feature-level 5\nelect n2\nwait 1s\nrot n1 database for "
+                                "1s\nexpect n1 follows\nrecover")),
+            "held");
+}
+
+TEST(Trace, NarratorTellsAnswersAndNoFaultForElection) {
+  std::string log;
+  Narrator narrator([&](const std::string& line) { log += line; });
+  replay(trace_of("elect n2\nput k v\nwatch k\nget k\nwait 1s"),
+         {.observe = [&](Driver& driver) { narrator.observe(driver); },
+          .begins = [&](const TraceLine& line) { narrator.begins(line); }});
+  for (const char* part : {"> elect n2", "> put k v", "< get k at n2, after ", ": found v at",
+                           "< watcher 0 at n2: put k at revision 2"})
+    EXPECT_TRUE(log.contains(part)) << part << " in: " << log;
+  EXPECT_FALSE(log.contains("drop"));
+}
+
 TEST(Trace, ManualNamesEveryVerbAndSetting) {
   const std::string manual = file_text(source_path("docs/internals/traces.md"));
   for (const std::string& verb : all_verbs())
@@ -72,6 +120,11 @@ TEST(Trace, MistakeIsReportedWithItsLine) {
   };
   expect("crahs n1", "4: unknown word 'crahs'; did you mean 'crash'?");
   expect("crash n4", "4: 'n4' does not exist");
+  expect("add n4",
+         "4: 'n4' does not exist; the servers and spares are n1 to n3; a server to add needs a "
+         "setting such as 'spares 1'");
+  expect("put k#1 v", "4: expected a value after 'k' ('#' begins a comment");
+  expect("feature-level 0", "4: in the head: the feature level");
   expect("crash", "4: expected a server after 'crash'");
   expect("crash n1 powr", "4: unexpected 'powr'; did you mean 'power'?");
   expect("cut n1 n2", "4: expected 'from' after 'n1'");
