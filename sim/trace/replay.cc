@@ -246,7 +246,7 @@ class Replayer {
   const World& world_;
   const ReplayOptions& options_;
   Names names_{driver_.checker()};
-  StepAudit audit_{driver_, std::cref(options_.noted)};
+  StepAudit audit_{driver_, options_.noted};
   const TraceLine* line_ = nullptr;
   std::size_t lines_done_ = 0;
   bool last_unawaited_ = false;  // the last step was an action without an answer

@@ -15,8 +15,9 @@ namespace anchor::sim {
 // only observes, so a run has the same hash with and without it.
 class StepAudit final : public Witness {
  public:
-  StepAudit(const Driver& driver, LineReport report)
-      : driver_(driver), world_(driver.world()), report_(std::move(report)) {}
+  // `report` must outlive the audit.
+  StepAudit(const Driver& driver, const LineReport& report)
+      : driver_(driver), world_(driver.world()), report_(report) {}
 
   // Attributes the next action to this line; with null, to none.
   void attribute(const TraceLine* line) { line_ = line; }
@@ -58,7 +59,7 @@ class StepAudit final : public Witness {
 
   const Driver& driver_;
   const World& world_;
-  LineReport report_;
+  const LineReport& report_;
   const TraceLine* line_ = nullptr;
   std::map<std::pair<Awaited, std::size_t>, const TraceLine*> awaited_;
   std::vector<Rule> rules_;
