@@ -47,6 +47,7 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   if (state_.options.check_invariants) invariants.emplace(state_.raft);
 
   state_.now = now;
+  own_transactions_.clear();
   revision_before_step_ = state_.store.revision();
   state_.raft.begin_step(now);
   state_.raft.release_entries(state_.applied_index);
@@ -311,6 +312,9 @@ void Replica::applied(const kv::Command& command, const kv::CommandResult& resul
   } else {
     digests_.applied(result);
   }
+  const auto* done = std::get_if<kv::TransactionDone>(&result);
+  if (done != nullptr && command.origin.process == state_.process() && serves())
+    own_transactions_.push_back({RequestId(command.origin.request), done->revision});
 }
 
 // Call after a change that may affect serves(). `served` is its value before the change.

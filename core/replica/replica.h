@@ -61,6 +61,8 @@ class Replica {
   bool rights_known() const { return features_.rights_known(state_); }
   // Returns whether a snapshot of this replica's state is being saved.
   bool saves_snapshot() const { return snapshots_.saving(); }
+  // Returns those that the last step has applied, even if their requests were answered before.
+  std::span<const OwnTransaction> own_transactions() const { return own_transactions_; }
 
  private:
   void take(const PeerMessage& input);
@@ -113,6 +115,7 @@ class Replica {
   SnapshotSchedule snapshots_;
   HistoryCompaction history_compaction_;
   kv::Revision revision_before_step_;
+  std::vector<OwnTransaction> own_transactions_;
 };
 
 }  // namespace anchor

@@ -246,6 +246,18 @@ inline const kv::Denied* denial_in(const Outcome& outcome) {
                             : std::get_if<kv::Denied>(&outcome);
 }
 
+// Returns whether the replica has refused the request, or does not know its outcome.
+inline bool has_no_result(const Outcome& outcome) {
+  return std::holds_alternative<NotApplied>(outcome) ||
+         std::holds_alternative<OutcomeUnknown>(outcome);
+}
+
+// A transaction whose kv::Origin names this process, and the store's revision after it.
+struct OwnTransaction {
+  RequestId id;
+  kv::Revision revision;
+};
+
 struct Reply {
   RequestId id;
   Outcome outcome;

@@ -17,8 +17,8 @@ struct Part {
   Folders may_include;
 };
 
-const Folders kCore{"core/base",      "core/wire",  "core/raft",    "core/kv",    "core/replica",
-                    "core/discovery", "core/codec", "core/storage", "core/repair"};
+const Folders kCore{"core/base",      "core/wire",  "core/raft",    "core/kv",     "core/replica",
+                    "core/discovery", "core/codec", "core/storage", "core/repair", "core/etcd"};
 
 Folders core_and(Folders others) {
   others.insert(others.end(), kCore.begin(), kCore.end());
@@ -31,6 +31,7 @@ const std::vector<Part> kParts{
     {"core/raft", {"core/base"}},
     {"core/kv", {"core/base", "core/wire", "proto"}},
     {"core/replica", {"core/base", "core/raft", "core/kv"}},
+    {"core/etcd", {"core/base", "core/kv", "core/replica"}},
     {"core/discovery", {"core/base", "core/raft"}},
     {"core/codec", {"core/base", "core/wire", "core/raft", "core/kv", "core/discovery", "proto"}},
     {"core/storage", {"core/base", "core/wire", "core/raft", "core/kv", "core/codec", "proto"}},
@@ -117,10 +118,10 @@ const std::vector<Part> kLayers{
       "server/requests"}},
     {"server/etcd/handlers",
      {"server/access", "server/etcd/calls", "server/etcd/messages", "server/node", "server/options",
-      "server/process", "server/streams"}},
+      "server/process"}},
     {"server/etcd/service",
      {"server/access", "server/etcd/handlers", "server/etcd/messages", "server/node",
-      "server/options", "server/requests", "server/streams"}},
+      "server/options", "server/requests"}},
     {"server/routes",
      {"server/access", "server/api", "server/etcd/handlers", "server/etcd/service",
       "server/options", "server/process", "server/requests"}},

@@ -14,6 +14,10 @@ std::uint64_t member_id_of(const server::Node& node, const raft::ServerId& id) {
 
 void Calls::set_node(server::Node& node) {
   node_ = &node;
+  backend_.emplace(node.replica(),
+                   [&node](RequestBody&& body, const Caller& caller, Backend::Answered&& answered) {
+                     return node.requests().submit(std::move(body), caller, std::move(answered));
+                   });
   member_id_ = member_id_of(node, node.raft().state().self.id);
 }
 
@@ -40,7 +44,7 @@ void Calls::release(std::shared_ptr<const void> object) {
 }
 
 pb::ResponseHeader Calls::header(kv::Revision revision) {
-  told_ = std::max(told_, revision);
+  backend_->tell(revision);
   pb::ResponseHeader header;
   header.set_cluster_id(node_->raft().state().cluster_id.value());
   header.set_member_id(member_id_);
@@ -99,7 +103,7 @@ void Calls::limit_time(const Call& call, Duration timeout) {
 }
 
 void Calls::tick() {
-  for (const auto& retry : std::exchange(retries_, {})) retry();
+  backend_->tick();
   const Instant now = server::boottime_now();
   // An answer may let the next request of its connection begin.
   std::vector<Call> late;

@@ -12,8 +12,8 @@
 #include <memory>
 #include <optional>
 #include <utility>
-#include <vector>
 
+#include "core/etcd/backend.h"
 #include "io/loop/work_lane.h"
 #include "server/etcd/messages/etcd_member_id.h"
 #include "server/etcd/messages/etcd_ranges.h"
@@ -52,15 +52,15 @@ class Calls {
   const kv::Store& store() const { return node_->store(); }
   server::Responder& http() const { return http_; }
   const server::EtcdLimits& limits() const { return limits_; }
+  Backend& backend() { return *backend_; }
 
-  // Returns the newest revision that this server has applied or told a client. A follower answers a
-  // write before it applies it, but etcd's clients expect to see their writes on the same server.
-  kv::Revision known_revision() const { return std::max(store().revision(), told_); }
-  // Call while the state may be wrong: the right one may have a lower revision.
-  void forget_told_revision() { told_ = {}; }
   // Returns the header of a response with this revision.
   pb::ResponseHeader header(kv::Revision revision);
-  pb::ResponseHeader header() { return header(known_revision()); }
+  pb::ResponseHeader header() { return header(backend_->known_revision()); }
+  template <typename Done>
+  pb::ResponseHeader header_for(const Done& done) {
+    return header(backend_->revision_for(done));
+  }
 
   // Moves the request's message into `message`, which must have its type. If the message is
   // malformed, answers the call and returns false.
@@ -92,8 +92,6 @@ class Calls {
 
   // Answers the call with an error if it has no answer after this time. It may still take effect.
   void limit_time(const Call& call, Duration timeout);
-  // Calls `retry` in the next tick().
-  void later(std::function<void()> retry) { retries_.push_back(std::move(retry)); }
   // Fails the calls whose time is over. Call about ten times a second.
   void tick();
 
@@ -131,7 +129,7 @@ class Calls {
   server::Node* node_ = nullptr;
   raft::SharedConfiguration configuration_;  // from which the next field follows
   std::uint64_t member_id_ = 0;
-  kv::Revision told_;
+  std::optional<Backend> backend_;
   std::map<io::HttpTicket, Timed> timed_;
   SortedCount sorted_ = 0;
   // Of answers, which the HTTP servers may not have counted yet.
@@ -139,24 +137,23 @@ class Calls {
   io::WorkLane lane_;
   io::WorkLane events_lane_;
   io::WorkLane scans_lane_;
-  std::vector<std::function<void()>> retries_;
   std::size_t waiting_for_lane_ = 0;
   bool stopped_ = false;
 };
 
 template <typename Wanted, typename Succeeded>
 void Calls::submit(const Call& call, RequestBody body, Succeeded succeeded) {
-  node_->submit(std::move(body), call.caller,
-                [this, call, succeeded = std::move(succeeded)](const Outcome& outcome) mutable {
-                  const Wanted* wanted = nullptr;
-                  if constexpr (std::is_constructible_v<Outcome, Wanted>) {
-                    wanted = std::get_if<Wanted>(&outcome);
-                  } else if (const auto* applied = std::get_if<WriteApplied>(&outcome)) {
-                    wanted = std::get_if<Wanted>(&applied->result);
-                  }
-                  if (wanted == nullptr) return fail(call, status_of(call, outcome));
-                  succeeded(*wanted);
-                });
+  backend_->call(std::move(body), call.caller,
+                 [this, call, succeeded = std::move(succeeded)](const Outcome& outcome) mutable {
+                   const Wanted* wanted = nullptr;
+                   if constexpr (std::is_constructible_v<Outcome, Wanted>) {
+                     wanted = std::get_if<Wanted>(&outcome);
+                   } else {
+                     wanted = result_in<Wanted>(outcome);
+                   }
+                   if (wanted == nullptr) return fail(call, status_of(call, outcome));
+                   succeeded(*wanted);
+                 });
 }
 
 }  // namespace anchor::etcd

@@ -39,7 +39,7 @@ void refuse_login(Calls& calls, const Call& call) {
                    ? Status{Code::kUnavailable, "access control was just switched on; try again"}
                    : etcd_error(Code::kFailedPrecondition, "authentication is not enabled"));
   };
-  calls.node().leader() ? calls.node().catch_up(answer) : answer(false);
+  calls.node().leader() ? calls.backend().catch_up(answer) : answer(false);
 }
 
 }  // namespace
@@ -72,7 +72,7 @@ void status(Calls& calls, const Call& call) {
 
 // anchor's files need no defragmentation.
 void defragment(Calls& calls, const Call& call) {
-  calls.answer(call, calls.known_revision());
+  calls.answer(call, calls.backend().known_revision());
 }
 
 // The alarm follows the state, so there is nothing to deactivate.
@@ -104,12 +104,10 @@ void authenticate(Calls& calls, const Call& call,
   const std::string secret = io::new_token();
   const std::uint64_t now = server::unix_seconds();
   const kv::LogIn login{io::sha256(secret), now, now + server::LoginToken::kLifetimeSeconds};
-  calls.node().submit(
+  calls.backend().call(
       kv::Command(login), call.caller,
       [&calls, &limit_reached, call, secret](const Outcome& outcome) {
-        const auto* applied = std::get_if<WriteApplied>(&outcome);
-        const auto* done =
-            applied != nullptr ? std::get_if<kv::LoggedIn>(&applied->result) : nullptr;
+        const auto* done = result_in<kv::LoggedIn>(outcome);
         if (done == nullptr) {
           const Status status = calls.status_of(call, outcome);
           return calls.fail(call, call.form == Form::kGrpc ? worth_repeating(status) : status);

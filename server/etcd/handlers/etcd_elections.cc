@@ -1,7 +1,7 @@
-#include <deque>
 #include <memory>
 #include <utility>
 
+#include "core/etcd/observer.h"
 #include "server/etcd/handlers/etcd_handlers.h"
 #include "server/etcd/handlers/etcd_queues.h"
 
@@ -16,81 +16,30 @@ pb::LeaderResponse leader_response(Calls& calls, const kv::Item& leader, kv::Rev
   return response;
 }
 
-// Sends each value that a leader proclaims. Follows the leader's key, or while there is none the
-// whole queue.
-class ObserveStream final : public Stream, private server::WatchPump::Reader {
+class ObserveStream final : public Stream {
  public:
-  ObserveStream(Streams& streams, server::WatchPump& pump, const Call& call, bool needs_leader,
+  ObserveStream(Streams& streams, WatchPump& pump, const Call& call, bool needs_leader,
                 std::string name)
-      : Stream(streams, call, needs_leader), pump_(pump), name_(std::move(name)) {}
-
-  void look() {
-    watch_.reset();
-    calls_.node().submit(Read{.of = queue_of(name_)}, call_.caller,
-                         [this, alive = weak_from_this()](const Outcome& outcome) {
-                           if (!alive.expired()) take_queue(outcome);
-                         });
-  }
+      : Stream(streams, call, needs_leader),
+        observer_(calls_.backend(), pump, {std::move(name), call.caller}, [this] { wake(); }) {}
 
  private:
-  void take_queue(const Outcome& outcome) {
-    if (const kv::Denied* denied = denial_in(outcome)) return deny(*denied);
-    const auto* read = std::get_if<RangeRead>(&outcome);
-    if (read == nullptr) {
-      return calls_.later([this, alive = weak_from_this()] {
-        if (!alive.expired() && !failed()) look();
-      });
-    }
-    const auto leader = find_in_queue(read->view);
-    if (!leader) return fail(leader.error());
-    has_leader_ = static_cast<bool>(*leader);
-    if (has_leader_) show(*leader);
-    const WatchedKeys keys{has_leader_ ? std::string((*leader)->key()) : name_ + "/", !has_leader_};
-    watch_.emplace(pump_, pump_.open({keys, read->revision.next(), call_.caller, true}, *this));
-    wake();
-  }
-
-  void take_events() {
-    const auto taken = pump_.take(watch_->id, io::kPartBytes, false);
-    if (const auto* denied = std::get_if<kv::Denied>(&taken)) return deny(*denied);
-    const auto* read = std::get_if<Watches::Events>(&taken);
-    if (read == nullptr) return look();
-    for (const Watches::Event& event : read->events) {
-      if (!has_leader_ || !event.change.after) return look();
-      show(event.change.after);
-    }
-  }
-
-  void show(const kv::ItemRef& leader) {
-    if (std::exchange(shown_, leader->mod_revision()) != leader->mod_revision())
-      unsent_.push_back(leader);
-  }
-
   std::optional<StreamResponse> next_response() override {
-    while (unsent_.empty() && watch_ && !failed() &&
-           pump_.state(watch_->id) == server::WatchPump::State::kReady) {
-      take_events();
+    const std::optional<Observer::Response> next = observer_.next();
+    if (!next) return std::nullopt;
+    if (!std::holds_alternative<kv::ItemRef>(*next)) {
+      const auto* denied = std::get_if<kv::Denied>(&*next);
+      denied != nullptr ? deny(*denied) : fail(queue_too_long());
+      return std::nullopt;
     }
-    if (unsent_.empty()) return std::nullopt;
-    const kv::ItemRef leader = std::move(unsent_.front());
-    unsent_.pop_front();
-    StreamResponse response = response_of(leader_response(calls_, *leader, leader->mod_revision()));
-    response.size_bytes += leader->value().size();
+    const kv::Item& leader = *std::get<kv::ItemRef>(*next);
+    StreamResponse response = response_of(leader_response(calls_, leader, leader.mod_revision()));
+    response.size_bytes += leader.value().size();
     return response;
   }
   bool done() const override { return false; }
 
-  void changed(WatchId /*id*/, server::WatchPump::State /*from*/,
-               server::WatchPump::State to) override {
-    if (to == server::WatchPump::State::kReady) wake();
-  }
-
-  server::WatchPump& pump_;
-  const std::string name_;
-  std::optional<ScopedWatch> watch_;
-  bool has_leader_ = false;
-  kv::Revision shown_;
-  std::deque<kv::ItemRef> unsent_;
+  Observer observer_;
 };
 
 }  // namespace
@@ -112,17 +61,10 @@ void act_as_leader(Calls& calls, const Call& call, const Request& request) {
     return calls.fail(call, {Code::kUnknown, R"("leader" field must be provided)"});
   if (asked.value().size() > kv::kValueBytes) return calls.fail(call, request_too_large());
   const bool resigns = request.method == Method::kResign;
-  kv::Transaction change;
-  change.compare.push_back({.key = leader.key(),
-                            .target = kv::CompareTarget::kCreateRevision,
-                            .with = static_cast<std::uint64_t>(leader.rev())});
-  if (resigns) {
-    change.success.emplace_back(kv::DeleteOperation{kv::KeyRange::of_key(leader.key())});
-  } else {
-    change.success.emplace_back(kv::PutOperation{leader.key(), Bytes::copy_of(asked.value()), false,
-                                                 kv::lease_of_etcd_id(leader.lease()), false,
-                                                 /*keeps_lease=*/leader.lease() == 0});
-  }
+  const LeaderKey key{leader.key(), kv::Revision(leader.rev()),
+                      kv::lease_of_etcd_id(leader.lease())};
+  kv::Transaction change =
+      resigns ? resignation(key) : proclamation(key, Bytes::copy_of(asked.value()));
   calls.submit<kv::TransactionDone>(call, kv::Command(std::move(change)),
                                     [&calls, call, resigns](const kv::TransactionDone& done) {
                                       if (done.succeeded || resigns)
@@ -136,22 +78,22 @@ void election_leader(Calls& calls, const Call& call, const Request& request) {
   if (!calls.take_message(call, request, asked)) return;
   calls.submit<RangeRead>(call, Read{.of = queue_of(asked.name())},
                           [&calls, call](const RangeRead& read) {
-                            const auto leader = find_in_queue(read.view);
-                            if (!leader) return calls.fail(call, leader.error());
-                            if (!*leader)
+                            if (read.view.count() > kQueueKeys)
+                              return calls.fail(call, queue_too_long());
+                            const kv::ItemRef leader = first_in(read.view);
+                            if (!leader)
                               return calls.fail(call, {Code::kUnknown, "election: no leader"});
-                            calls.answer(call, leader_response(calls, **leader, read.revision));
+                            calls.answer(call, leader_response(calls, *leader, read.revision));
                           });
 }
 
-void observe(Calls& calls, Streams& streams, server::WatchPump& pump, const Call& call,
+void observe(Calls& calls, Streams& streams, WatchPump& pump, const Call& call,
              const Request& request) {
   pb::CampaignRequest asked;
   if (!calls.take_message(call, request, asked)) return;
   if (asked.name().size() > kv::kKeyBytes) return calls.fail(call, request_too_large());
   const auto stream =
       std::make_shared<ObserveStream>(streams, pump, call, request.needs_leader, asked.name());
-  stream->look();
   streams.open(stream, request);
 }
 

@@ -1,22 +1,25 @@
 #pragma once
 
+#include "core/etcd/watch_pump.h"
+#include "core/etcd/watch_session.h"
 #include "server/access/passwords.h"
 #include "server/etcd/calls/etcd_streams.h"
-#include "server/streams/watch_pump.h"
 
 // The handlers that keep no state between calls. Each answers its call, now or later.
 namespace anchor::etcd {
 
 // --- etcd_keys.cc -------------------------------------------------------------------------------
 
-// Returns the read that sees at least what this server has told its clients.
-Read read_of(const Calls& calls, decltype(Read::of) what, bool serializable);
-
 void range(Calls& calls, const Call& call, const Request& request);
 void put(Calls& calls, const Call& call, const Request& request);
 void delete_range(Calls& calls, const Call& call, const Request& request);
 void txn(Calls& calls, const Call& call, const Request& request);
 void compact(Calls& calls, const Call& call, const Request& request);
+
+// --- etcd_watches.cc ----------------------------------------------------------------------------
+
+void open_watch_stream(Streams& streams, WatchSessions& sessions, const Call& call,
+                       const Request& request);
 
 // --- etcd_leases.cc -----------------------------------------------------------------------------
 
@@ -33,7 +36,7 @@ void unlock(Calls& calls, const Call& call, const Request& request);
 void act_as_leader(Calls& calls, const Call& call, const Request& request);
 void election_leader(Calls& calls, const Call& call, const Request& request);
 // `pump` must outlive the answer.
-void observe(Calls& calls, Streams& streams, server::WatchPump& pump, const Call& call,
+void observe(Calls& calls, Streams& streams, WatchPump& pump, const Call& call,
              const Request& request);
 
 // --- etcd_members.cc ----------------------------------------------------------------------------

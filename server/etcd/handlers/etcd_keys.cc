@@ -37,15 +37,15 @@ void run_transaction(Calls& calls, const Call& call,
   finished->uses_views = translated->uses_views;
   RequestBody body;
   if (kv::only_reads(transaction)) {
-    body = read_of(calls, std::make_shared<const kv::Transaction>(std::move(transaction)),
-                   is_serializable(finished->request, calls.store().revision()));
+    body = calls.backend().read_of(std::make_shared<const kv::Transaction>(std::move(transaction)),
+                                   is_serializable(finished->request, calls.store().revision()));
   } else {
     body = kv::Command(std::move(transaction));
   }
   calls.submit<kv::TransactionDone>(
       call, std::move(body), [&calls, call, finished](const kv::TransactionDone& done) {
         finished->done = done;
-        finished->header = calls.header(done.revision);
+        finished->header = calls.header_for(done);
         calls.answer(call, finished->effort().exceeds_limit(),
                      [finished, form = call.form](SortedCount& sorted) {
                        return finished->encode(form, sorted);
@@ -62,15 +62,6 @@ std::shared_ptr<FinishedTransaction> single_operation() {
 
 }  // namespace
 
-Read read_of(const Calls& calls, decltype(Read::of) what, bool serializable) {
-  if (!serializable) return {.of = std::move(what)};
-  // A revision would also declare a state trustworthy that has not heard from a leader yet.
-  const bool lags = calls.known_revision() > calls.store().revision();
-  return {.of = std::move(what),
-          .consistency = Consistency::kStale,
-          .min_revision = lags ? calls.known_revision() : kv::Revision()};
-}
-
 void range(Calls& calls, const Call& call, const Request& request) {
   const auto asked = std::make_shared<pb::RangeRequest>();
   if (!calls.take_message(call, request, *asked)) return;
@@ -78,13 +69,14 @@ void range(Calls& calls, const Call& call, const Request& request) {
   if (calls.http().crowded() && returns_many(*asked)) {
     return calls.fail(call, too_many_requests());
   }
-  Read read = read_of(calls, range_of(asked->key(), asked->range_end()), asked->serializable());
+  Read read =
+      calls.backend().read_of(range_of(asked->key(), asked->range_end()), asked->serializable());
   if (asked->revision() > 0) read.at_revision = kv::Revision(asked->revision());
   calls.submit<RangeRead>(call, std::move(read), [&calls, call, asked](const RangeRead& found) {
     Effort effort;
     if (!asked->range_end().empty()) effort.add(found.view, *asked);
     pb::Response head;
-    *head.mutable_header() = calls.header(found.revision);
+    *head.mutable_header() = calls.header_for(found);
     calls.answer(call, effort.exceeds_limit(),
                  [asked, view = found.view, head = std::move(head),
                   form = call.form](SortedCount& sorted) -> std::expected<Encoded, Status> {
@@ -116,7 +108,7 @@ void put(Calls& calls, const Call& call, const Request& request) {
   calls.submit<kv::PutDone>(call, kv::Command(std::move(command)),
                             [&calls, call](const kv::PutDone& done) {
                               pb::PutResponse response;
-                              *response.mutable_header() = calls.header(done.revision);
+                              *response.mutable_header() = calls.header_for(done);
                               if (done.previous)
                                 set_key_value(*response.mutable_prev_kv(), *done.previous);
                               calls.answer(call, std::move(response));
@@ -143,14 +135,7 @@ void compact(Calls& calls, const Call& call, const Request& request) {
   if (asked.revision() < 0) return calls.fail(call, revision_compacted());
   calls.submit<kv::CompactionDone>(
       call, kv::Command(kv::Compact{kv::Revision(asked.revision())}),
-      [&calls, call, compacted = kv::Revision(asked.revision())](const kv::CompactionDone& done) {
-        const auto answer = [&calls, call, done](bool /*caught_up*/) {
-          calls.answer(call, done.revision);
-        };
-        // The client's next watch on this server must find the history compacted.
-        if (calls.store().compaction() >= compacted) return answer(true);
-        calls.node().catch_up(answer);
-      });
+      [&calls, call](const kv::CompactionDone& done) { calls.answer(call, done.revision); });
 }
 
 }  // namespace anchor::etcd

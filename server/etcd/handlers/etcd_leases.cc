@@ -41,10 +41,10 @@ class KeepAliveStream final : public Stream {
     if (request == nullptr) return;
     Renewal& renewal = renewals_.emplace_back(kv::lease_of_etcd_id(request->id()));
     // The deque keeps the renewal in its place until it has a TTL.
-    calls_.node().submit(kv::LeaseQuery{renewal.id, true}, call_.caller,
-                         [this, &renewal, alive = weak_from_this()](const Outcome& outcome) {
-                           if (!alive.expired()) answered(renewal, outcome);
-                         });
+    calls_.backend().call(kv::LeaseQuery{renewal.id, true}, call_.caller,
+                          [this, &renewal, alive = weak_from_this()](const Outcome& outcome) {
+                            if (!alive.expired()) answered(renewal, outcome);
+                          });
   }
 
   void answered(Renewal& renewal, const Outcome& outcome) {
@@ -158,7 +158,7 @@ void lease_time_to_live(Calls& calls, const Call& call, const Request& request) 
 void lease_leases(Calls& calls, const Call& call) {
   calls.submit<LeasesRead>(call, Read{.of = AllLeases{}}, [&calls, call](const LeasesRead& read) {
     pb::Response head;
-    *head.mutable_header() = calls.header(read.revision);
+    *head.mutable_header() = calls.header_for(read);
     calls.answer(call, read.leases.size() > kFewElements,
                  [head, ids = ids_of(read), form = call.form](SortedCount& /*sorted*/) {
                    Encoder encoder(form, false);

@@ -100,15 +100,16 @@ void administer(Calls& calls, const Call& call, const raft::AdminRequest& reques
       // The client's next list on this server must show the change.
       const bool shown = calls.node().raft().log().configuration_index() >= changed->index ||
                          !changed->configuration->has(calls.node().raft().state().self);
-      return shown ? answer(true) : calls.node().catch_up(answer);
+      return shown ? answer(true) : calls.backend().catch_up(answer);
     }
     const auto* refused = std::get_if<raft::AdminRefused>(&done.answer);
-    if (refused == nullptr) return calls.answer(call, calls.known_revision());
+    if (refused == nullptr) return calls.answer(call, calls.backend().known_revision());
     const bool passing = refused->reason == raft::AdminRefusal::kChangeInProgress ||
                          refused->reason == raft::AdminRefusal::kNotReady;
     if (!passing || server::boottime_now() >= until)
       return calls.fail(call, status_of_refusal(request, *refused));
-    calls.later([&calls, call, request, until] { administer(calls, call, request, until); });
+    calls.backend().later(
+        [&calls, call, request, until] { administer(calls, call, request, until); });
   });
 }
 
@@ -116,7 +117,7 @@ void administer(Calls& calls, const Call& call, const raft::AdminRequest& reques
 void change_members(Calls& calls, const Call& call,
                     std::function<Chosen(const raft::Configuration&)> choose) {
   static constexpr Duration kPatience = 1s;
-  calls.node().catch_up([&calls, call, choose = std::move(choose)](bool caught_up) {
+  calls.backend().catch_up([&calls, call, choose = std::move(choose)](bool caught_up) {
     if (!caught_up) return calls.fail(call, no_leader());
     const Chosen request = choose(calls.node().raft().configuration());
     if (!request) return calls.fail(call, request.error());
@@ -174,7 +175,7 @@ void member_list(Calls& calls, const Call& call, const Request& request) {
     if (!current) return calls.fail(call, no_leader());
     answer_members(calls, call, calls.node().raft().configuration());
   };
-  asked.linearizable() ? calls.node().catch_up(answer) : answer(true);
+  asked.linearizable() ? calls.backend().catch_up(answer) : answer(true);
 }
 
 void member_add(Calls& calls, const Call& call, const Request& request) {

@@ -19,7 +19,7 @@ class RangeStream final : public Stream {
         asked_(std::move(asked)),
         view_(std::make_shared<const kv::RangeView>(found.view)),
         reader_(*view_, asked_.sort_order() == pb::RangeRequest::DESCEND),
-        header_(calls_.header(found.revision)),
+        header_(calls_.header_for(found)),
         left_(asked_.limit() > 0 ? asked_.limit() : INT64_MAX) {}
   ~RangeStream() override { calls_.release(std::move(view_)); }
 
@@ -152,7 +152,8 @@ void Scans::range_stream(const Call& call, const Request& request) {
   if (asked.sort_target() != pb::RangeRequest::KEY)
     return calls_.fail(call, {Code::kUnimplemented, "RangeStream sorts only by key"});
   if (calls_.http().crowded()) return calls_.fail(call, too_many_requests());
-  Read read = read_of(calls_, range_of(asked.key(), asked.range_end()), asked.serializable());
+  Read read =
+      calls_.backend().read_of(range_of(asked.key(), asked.range_end()), asked.serializable());
   if (asked.revision() > 0) read.at_revision = kv::Revision(asked.revision());
   calls_.submit<RangeRead>(
       call, std::move(read), [this, call, request, asked](const RangeRead& found) {
@@ -163,7 +164,7 @@ void Scans::range_stream(const Call& call, const Request& request) {
 void Scans::hash_kv(const Call& call, const Request& request) {
   pb::HashKVRequest asked;
   if (!calls_.take_message(call, request, asked)) return;
-  Read read = read_of(calls_, kv::KeyRange(), true);
+  Read read = calls_.backend().read_of(kv::KeyRange(), true);
   if (asked.revision() > 0) read.at_revision = kv::Revision(asked.revision());
   // The route has checked the right operate, which does not include the keys.
   const Call own{call.ticket, call.form, Caller::server()};
@@ -172,7 +173,7 @@ void Scans::hash_kv(const Call& call, const Request& request) {
     ++hash_count_;
     const auto response = std::make_shared<pb::HashKVResponse>();
     const auto compacted = static_cast<std::int64_t>(calls_.store().compaction().value());
-    *response->mutable_header() = calls_.header(found.revision);
+    *response->mutable_header() = calls_.header_for(found);
     response->set_compact_revision(compacted == 0 ? -1 : compacted);
     response->set_hash_revision(static_cast<std::int64_t>(found.view.revision().value()));
     const auto view = std::make_shared<std::optional<kv::RangeView>>(found.view);
@@ -196,7 +197,7 @@ void Scans::snapshot(const Call& call, const Request& request) {
     if (!warning.empty()) warn_("sending a snapshot in etcd's format; " + warning);
     streams_.open(std::make_shared<SnapshotStream>(*this, call, *meta), request);
   };
-  calls_.node().no_leader() ? begin(false) : calls_.node().catch_up(begin);
+  calls_.node().no_leader() ? begin(false) : calls_.backend().catch_up(begin);
 }
 
 }  // namespace anchor::etcd

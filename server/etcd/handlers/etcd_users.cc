@@ -191,7 +191,8 @@ void propose(Calls& calls, const Call& call, Method method, const kv::ChangeAcce
         if (std::get_if<kv::AccessChanged>(result) == nullptr)
           return calls.fail(call, calls.status_of(call, outcome));
         // The client's next request on this server must find the new rights.
-        calls.node().catch_up([&calls, call](bool) { calls.answer(call, calls.known_revision()); });
+        calls.backend().catch_up(
+            [&calls, call](bool) { calls.answer(call, calls.backend().known_revision()); });
       });
 }
 
@@ -249,10 +250,11 @@ void change_access(Calls& calls, server::Passwords& passwords, const Call& call,
     return calls.fail(call,
                       {Code::kInvalidArgument, "a password has at most 1024 bytes in anchor"});
   // A server that has just started may not know the level yet.
-  calls.node().catch_up([&calls, &passwords, call, method = request.method, change](bool current) {
-    if (!current) return calls.fail(call, no_leader());
-    hash_and_propose(calls, passwords, call, method, *change);
-  });
+  calls.backend().catch_up(
+      [&calls, &passwords, call, method = request.method, change](bool current) {
+        if (!current) return calls.fail(call, no_leader());
+        hash_and_propose(calls, passwords, call, method, *change);
+      });
 }
 
 }  // namespace anchor::etcd

@@ -10,7 +10,6 @@
 #include "server/etcd/handlers/etcd_probes.h"
 #include "server/etcd/handlers/etcd_queues.h"
 #include "server/etcd/handlers/etcd_scans.h"
-#include "server/etcd/handlers/etcd_watches.h"
 
 namespace anchor::etcd {
 namespace {
@@ -54,7 +53,7 @@ constexpr auto kRows = std::to_array<MethodRow>({
     {kCompact, "/etcdserverpb.KV/Compact", "/v3/kv/compaction", kOperate, kAuditsCall, kUnary,
      by<compact>, takes<pb::CompactionRequest>},
     {kWatch, "/etcdserverpb.Watch/Watch", "/v3/watch", kKeys, kNoAudit, kBothStream,
-     by<&WatchService::open>, takes<pb::WatchRequest>},
+     by<open_watch_stream>, takes<pb::WatchRequest>},
     {kLeaseGrant, "/etcdserverpb.Lease/LeaseGrant", "/v3/lease/grant", kUser, kNoAudit, kUnary,
      by<lease_grant>, takes<pb::LeaseGrantRequest>},
     {kLeaseKeepAlive, "/etcdserverpb.Lease/LeaseKeepAlive", "/v3/lease/keepalive", kOwner, kNoAudit,
@@ -123,12 +122,12 @@ constexpr auto kRows = std::to_array<MethodRow>({
      by<read_access>, takes<pb::NameRequest>},
     {kRoleGet, "/etcdserverpb.Auth/RoleGet", "/v3/auth/role/get", kUser, kNoAudit, kUnary,
      by<read_access>, takes<pb::RoleRequest>},
-    {kLock, "/v3lockpb.Lock/Lock", "/v3/lock/lock", kKeys, kNoAudit, kQueued, by<&Queues::enter>,
-     takes<pb::CampaignRequest>},
+    {kLock, "/v3lockpb.Lock/Lock", "/v3/lock/lock", kKeys, kNoAudit, kQueued,
+     by<&QueueService::enter>, takes<pb::CampaignRequest>},
     {kUnlock, "/v3lockpb.Lock/Unlock", "/v3/lock/unlock", kKeys, kNoAudit, kUnary, by<unlock>,
      takes<pb::UnlockRequest>},
     {kCampaign, "/v3electionpb.Election/Campaign", "/v3/election/campaign", kKeys, kNoAudit,
-     kQueued, by<&Queues::enter>, takes<pb::CampaignRequest>},
+     kQueued, by<&QueueService::enter>, takes<pb::CampaignRequest>},
     {kProclaim, "/v3electionpb.Election/Proclaim", "/v3/election/proclaim", kKeys, kNoAudit, kUnary,
      by<act_as_leader>, takes<pb::ProclaimRequest>},
     {kLeader, "/v3electionpb.Election/Leader", "/v3/election/leader", kKeys, kNoAudit, kUnary,

@@ -12,23 +12,26 @@
 #include "server/access/admission.h"
 #include "server/etcd/messages/etcd_request.h"
 
+namespace anchor {
+class WatchPump;
+}  // namespace anchor
+
 namespace anchor::server {
 class Passwords;
-class WatchPump;
 }  // namespace anchor::server
 
 namespace anchor::etcd {
 
 struct Call;
 class Calls;
-class Queues;
+class QueueService;
 class Scans;
 class Streams;
-class WatchService;
+class WatchSessions;
 // What a handler may take as its parameters. The function logs that clients have reached a limit.
-using HandlerArguments = std::tuple<const Call&, const Request&, Calls&, Streams&, Scans&, Queues&,
-                                    WatchService&, server::WatchPump&, server::Passwords&,
-                                    const std::function<void(const std::string&)>&>;
+using HandlerArguments =
+    std::tuple<const Call&, const Request&, Calls&, Streams&, Scans&, QueueService&, WatchSessions&,
+               WatchPump&, server::Passwords&, const std::function<void(const std::string&)>&>;
 
 enum class Audit : std::uint8_t {
   kNoAudit,

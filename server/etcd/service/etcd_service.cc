@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "core/etcd/watch_session.h"
 #include "server/etcd/handlers/etcd_probes.h"
 #include "server/etcd/handlers/etcd_queues.h"
 #include "server/etcd/handlers/etcd_scans.h"
-#include "server/etcd/handlers/etcd_watches.h"
 #include "server/etcd/service/auto_compaction.h"
 
 namespace anchor::etcd {
@@ -42,9 +42,9 @@ struct Service::Parts {
   Scans scans;
   AutoCompaction compaction{calls.limits()};
   // These exist together with the node.
-  server::WatchPump* pump = nullptr;
-  std::optional<WatchService> watches;
-  std::optional<Queues> queues;
+  WatchPump* pump = nullptr;
+  std::optional<WatchSessions> watches;
+  std::optional<QueueService> queues;
   bool draining = false;
   Instant next_check{};
 };
@@ -55,9 +55,10 @@ Service::Service(uv_loop_t* loop, server::Responder& http, server::Passwords& pa
 
 Service::~Service() = default;
 
-void Service::set_node(server::Node& node, server::WatchPump& pump) {
+void Service::set_node(server::Node& node, WatchPump& pump) {
   parts_->calls.set_node(node);
-  parts_->watches.emplace(parts_->streams, pump, parts_->calls.limits().progress_interval);
+  parts_->watches.emplace(parts_->calls.backend(), pump,
+                          WatchLimits{parts_->calls.limits().progress_interval});
   parts_->queues.emplace(parts_->calls, pump);
   parts_->pump = &pump;
 }
@@ -120,7 +121,7 @@ void Service::turn(Instant now) {
   parts.calls.turn();
   if (const auto status = parts.unavailable()) {
     parts.fail_waiting_calls(*status);
-    parts.calls.forget_told_revision();
+    parts.calls.backend().forget_told_revision();
   }
   if (now >= parts.next_check) {
     parts.next_check = now + 100ms;

@@ -6,12 +6,12 @@
 #include <memory>
 #include <vector>
 
+#include "core/etcd/watch_pump.h"
 #include "server/access/passwords.h"
 #include "server/etcd/service/etcd_methods.h"
 #include "server/node/node.h"
 #include "server/options/etcd_limits.h"
 #include "server/requests/responder.h"
-#include "server/streams/watch_pump.h"
 
 namespace anchor::etcd {
 
@@ -35,7 +35,7 @@ class Service {
   ~Service();
 
   // Both must outlive all calls, and `pump` also the answers.
-  void set_node(server::Node& node, server::WatchPump& pump);
+  void set_node(server::Node& node, WatchPump& pump);
   // Returns false while this server refuses all calls, for example because it is not a member.
   bool serves() const;
   // Answers a call, now or later.

@@ -1,26 +1,28 @@
-#include "server/streams/watch_pump.h"
+#include "core/etcd/watch_pump.h"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
-namespace anchor::server {
-namespace {
+#include "core/base/assert.h"
 
-// Approximate size of the events that a watch reads ahead.
-constexpr std::size_t kHeldEventBytes = 4 << 10;
+namespace anchor {
 
-}  // namespace
+WatchPump::Watch& WatchPump::at(WatchId id) const {
+  const auto* watch = watches_.find(id.value());
+  ANCHOR_ASSERT(watch != nullptr);
+  return **watch;
+}
 
 WatchId WatchPump::open(Wanted wanted, Reader& reader) {
   // Otherwise the new watch would be notified of earlier changes.
   notice_changes();
   const WatchId id = positions_.open(std::move(wanted.keys), wanted.from, wanted.caller);
-  Watch& watch = watches_[id.value()] = {.reader = &reader, .reads_ahead = wanted.reads_ahead};
+  Watch& watch = *watches_.insert(id.value(), std::make_unique<Watch>(&reader, wanted.reads_ahead));
   if (wanted.outdated) {
     watch.held = Watches::Resync{store_.history().compacted(), store_.revision()};
   } else if (watch.reads_ahead && wanted.from > store_.revision()) {
-    read(id, watch, kHeldEventBytes, false);  // finds nothing, and saves a turn
+    read(id, watch, limits_.held_bytes, false);  // finds nothing, and saves a turn
   }
   settle(id, watch);
   return id;
@@ -28,12 +30,12 @@ WatchId WatchPump::open(Wanted wanted, Reader& reader) {
 
 void WatchPump::close(WatchId id) {
   positions_.close(id);
-  watches_.erase(id.value());
+  if (watches_.find(id.value()) != nullptr) watches_.erase(id.value());
 }
 
 WatchPump::Taken WatchPump::take(WatchId id, std::size_t bytes_most, bool whole_revisions) {
   notice_changes();
-  Watch& watch = watches_.at(id.value());
+  Watch& watch = at(id);
   auto* held = std::get_if<Watches::Events>(&watch.held);
   if (held != nullptr && (held->more || held->events.empty())) {
     read(id, watch, bytes_most, whole_revisions);
@@ -46,29 +48,27 @@ WatchPump::Taken WatchPump::take(WatchId id, std::size_t bytes_most, bool whole_
 }
 
 void WatchPump::wake(WatchId id) {
-  Watch& watch = watches_.at(id.value());
+  Watch& watch = at(id);
   watch.reader->changed(id, std::exchange(watch.state, State::kReady), State::kReady);
 }
 
 void WatchPump::notice_changes() {
   for (const WatchId id : positions_.notice(store_)) {
-    Watch& watch = watches_.at(id.value());
+    Watch& watch = at(id);
     if (auto* held = std::get_if<Watches::Events>(&watch.held)) held->more = true;
     if (watch.state == State::kIdle) settle(id, watch);
   }
 }
 
 void WatchPump::turn() {
-  // In examined changes; a few milliseconds.
-  constexpr std::size_t kCostPerTurn = 64 << 10;
   notice_changes();
-  for (std::size_t cost = 0; cost < kCostPerTurn && !searching_.empty();) {
+  for (std::size_t cost = 0; cost < limits_.cost_per_turn && !searching_.empty();) {
     const WatchId id = searching_.front();
     searching_.pop_front();
-    const auto found = watches_.find(id.value());
-    if (found == watches_.end() || found->second.state != State::kSearching) continue;
-    cost += read(id, found->second, kHeldEventBytes, false);
-    settle(id, found->second);
+    const auto* found = watches_.find(id.value());
+    if (found == nullptr || (*found)->state != State::kSearching) continue;
+    cost += read(id, **found, limits_.held_bytes, false);
+    settle(id, **found);
   }
 }
 
@@ -80,7 +80,7 @@ std::size_t WatchPump::read(WatchId id, Watch& watch, std::size_t bytes_most,
   auto* found = std::get_if<Watches::Events>(&watch.held);
   if (found == nullptr) return kCostPerRead;
   const std::size_t cost =
-      found->more && found->events.empty() ? kChangesPerRead : found->events.size();
+      found->more && found->events.empty() ? limits_.changes_per_read : found->events.size();
   if (!earlier.empty()) {
     std::ranges::move(found->events, std::back_inserter(earlier));
     found->events = std::move(earlier);
@@ -99,4 +99,4 @@ void WatchPump::settle(WatchId id, Watch& watch) {
   watch.reader->changed(id, std::exchange(watch.state, state), state);
 }
 
-}  // namespace anchor::server
+}  // namespace anchor

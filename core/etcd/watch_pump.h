@@ -3,13 +3,23 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <unordered_map>
+#include <memory>
 #include <variant>
 
+#include "core/base/id_table.h"
 #include "core/kv/store/store.h"
 #include "core/replica/watches.h"
 
-namespace anchor::server {
+namespace anchor {
+
+struct PumpLimits {
+  // Maximum changes that one read examines.
+  std::size_t changes_per_read = 4096;
+  // Approximate size of the events that a watch reads ahead.
+  std::size_t held_bytes = 4 << 10;
+  // Approximate number of changes that a turn examines; a few milliseconds.
+  std::size_t cost_per_turn = 64 << 10;
+};
 
 // The watches of both APIs: finds those that have something to send, and tells their readers. A
 // reader takes the events when its client has room for them.
@@ -40,14 +50,15 @@ class WatchPump {
   using Taken = std::variant<Watches::Events, Watches::Resync, kv::Denied>;
 
   // `store` must outlive all calls but close().
-  explicit WatchPump(const kv::Store& store) : store_(store) {}
+  explicit WatchPump(const kv::Store& store, PumpLimits limits = {})
+      : store_(store), limits_(limits) {}
 
   const kv::Store& store() const { return store_; }
   // `reader` must live until close().
   WatchId open(Wanted wanted, Reader& reader);
   void close(WatchId id);
   std::size_t size() const { return watches_.size(); }
-  State state(WatchId id) const { return watches_.at(id.value()).state; }
+  State state(WatchId id) const { return at(id).state; }
 
   // Returns the next events, as Watches::read() does.
   Taken take(WatchId id, std::size_t bytes_most, bool whole_revisions);
@@ -71,16 +82,29 @@ class WatchPump {
     Taken held = Watches::Events{.more = true};
   };
 
+  // Requires: the watch is open.
+  Watch& at(WatchId id) const;
   // Adds the next events to those that the watch holds. Returns the cost.
   std::size_t read(WatchId id, Watch& watch, std::size_t bytes_most, bool whole_revisions);
   // Puts the watch into the state that fits what it holds.
   void settle(WatchId id, Watch& watch);
 
-  static constexpr std::size_t kChangesPerRead = 4096;
   const kv::Store& store_;
-  Watches positions_{kChangesPerRead};
-  std::unordered_map<std::uint64_t, Watch> watches_;  // by WatchId
+  const PumpLimits limits_;
+  Watches positions_{limits_.changes_per_read};
+  IdTable<std::unique_ptr<Watch>> watches_;  // by WatchId
   std::deque<WatchId> searching_;
 };
 
-}  // namespace anchor::server
+// A watch that is open while this object lives.
+struct ScopedWatch {
+  ScopedWatch(WatchPump& its_pump, WatchId opened) : pump(its_pump), id(opened) {}
+  ~ScopedWatch() { pump.close(id); }
+  ScopedWatch(const ScopedWatch&) = delete;
+  ScopedWatch& operator=(const ScopedWatch&) = delete;
+
+  WatchPump& pump;
+  const WatchId id;
+};
+
+}  // namespace anchor

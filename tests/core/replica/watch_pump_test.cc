@@ -1,10 +1,10 @@
-#include "server/streams/watch_pump.h"
+#include "core/etcd/watch_pump.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-namespace anchor::server::watch_pump_test {
+namespace anchor::watch_pump_test {
 namespace {
 
 using State = WatchPump::State;
@@ -63,4 +63,4 @@ TEST_F(Pump, OnlyWatchThatReadsAheadSurvivesCompactionOfUntakenEvent) {
 }
 
 }  // namespace
-}  // namespace anchor::server::watch_pump_test
+}  // namespace anchor::watch_pump_test

@@ -1,0 +1,72 @@
+#include "core/etcd/backend.h"
+
+#include <string>
+
+namespace anchor::etcd {
+namespace {
+
+// Returns whether the leader's answer has no revision, although the response needs a current one. A
+// renewal needs none: the lease must not expire because this server lags.
+bool lacks_revision(const RequestBody& body) {
+  if (const auto* query = std::get_if<kv::LeaseQuery>(&body)) return !query->keep_alive;
+  const auto* command = std::get_if<kv::Command>(&body);
+  return command != nullptr && (std::holds_alternative<kv::GrantLease>(command->body) ||
+                                std::holds_alternative<kv::LogIn>(command->body));
+}
+
+}  // namespace
+
+void Backend::call(RequestBody&& body, const Caller& caller, Answered&& answered) {
+  const auto* command = std::get_if<kv::Command>(&body);
+  const auto* compact = command != nullptr ? std::get_if<kv::Compact>(&command->body) : nullptr;
+  if (compact != nullptr) answered = when_compacted(compact->revision, std::move(answered));
+  if (lacks_revision(body)) answered = when_current(std::move(answered));
+  submit(std::move(body), caller, std::move(answered));
+}
+
+// A server that has led since the call has answered from its own state.
+Backend::Answered Backend::when_current(Answered answered) {
+  return [this, led = replica_.raft().is_leader(), term = replica_.raft().term(),
+          answered = std::move(answered)](Outcome&& outcome) mutable {
+    const bool succeeded = result_in<kv::LeaseGranted>(outcome) != nullptr ||
+                           result_in<kv::LoggedIn>(outcome) != nullptr ||
+                           std::holds_alternative<LeaseQueryDone>(outcome);
+    if (!succeeded || (led && replica_.raft().term() == term)) return answered(std::move(outcome));
+    catch_up([done = std::move(outcome), answer = std::move(answered)](bool current) mutable {
+      answer(current ? std::move(done) : Outcome(OutcomeUnknown{}));
+    });
+  };
+}
+
+// The client's next watch on this server must find the history compacted.
+Backend::Answered Backend::when_compacted(kv::Revision revision, Answered answered) {
+  return [this, revision, answered = std::move(answered)](Outcome&& outcome) mutable {
+    if (result_in<kv::CompactionDone>(outcome) == nullptr || store().compaction() >= revision)
+      return answered(std::move(outcome));
+    catch_up([done = std::move(outcome), answer = std::move(answered)](bool /*current*/) mutable {
+      answer(std::move(done));
+    });
+  };
+}
+
+void Backend::catch_up(std::move_only_function<void(bool)> done) {
+  submit(Read{.of = std::string()}, Caller::server(),
+         [done = std::move(done)](const Outcome& read) mutable {
+           done(std::holds_alternative<ReadDone>(read));
+         });
+}
+
+Read Backend::read_of(decltype(Read::of) what, bool serializable) const {
+  if (!serializable) return {.of = std::move(what)};
+  // A revision would also declare a state trustworthy that has not heard from a leader yet.
+  const bool lags = known_revision() > store().revision();
+  return {.of = std::move(what),
+          .consistency = Consistency::kStale,
+          .min_revision = lags ? known_revision() : kv::Revision()};
+}
+
+void Backend::tick() {
+  for (const auto& retry : std::exchange(retries_, {})) retry();
+}
+
+}  // namespace anchor::etcd
