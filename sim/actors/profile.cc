@@ -263,7 +263,28 @@ Mix draw_churn(Choices& choices) {
   return mix;
 }
 
+// Most requests come through etcd's API. Followers often lag, and lose the leader's answers.
+Mix draw_etcd(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  mix.nodes = one_of({3, 3, 3, 3, 5, 1}, choices);
+  mix.clients = 1;
+  mix.watchers = 0;
+  mix.keys = one_of({2, 8, 32}, choices);
+  mix.think_most = 200ms;
+  mix.etcd_calls_every = one_of({3ms, 10ms, 20ms}, choices);
+  if (choices.below(8, Stream::kMix) != 0) mix.etcd_level_from = 0s;
+  if (coin(choices) && coin(choices)) add_changes(mix, choices);
+  if (coin(choices)) add_snapshots(mix, choices);
+  if (coin(choices) || coin(choices)) add_network_faults(mix, choices);
+  if (coin(choices)) add_node_faults(mix, choices);
+  if (coin(choices) && coin(choices)) add_disk_faults(mix, choices);
+  mix.faults.late_repeats = {};
+  mix.faults.crowd = 0;
+  return with_sound_clocks(mix);
+}
+
 Mix draw_everything(Choices& choices) {
+  if (choices.below(6, Stream::kMix, 1) == 0) return draw_etcd(choices);
   const std::uint64_t special = choices.below(16, Stream::kMix);
   if (special >= 12) return draw_churn(choices);
   if (special == 0) return draw_damage(choices);
@@ -410,6 +431,8 @@ constexpr std::array kProfiles = {
             draw_damage},
     Profile{"repair", "damaged records, snapshots and files, which servers must repair",
             draw_repair},
+    Profile{"etcd", "locks, elections, watches and members without names, through etcd's API",
+            draw_etcd},
     Profile{"skew",
             "more clock drift than allowed: lease reads break, and the checks must detect it",
             draw_skew},

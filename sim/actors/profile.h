@@ -75,6 +75,8 @@ struct Mix : Setup, Load {
   // From this time on, the feature level is raised to the newest. If nullopt, it stays at 1, or at
   // 2 with access control.
   std::optional<Duration> etcd_level_from{};
+  // About how often a client calls etcd's API; never, if zero.
+  Duration etcd_calls_every{};
   Faults faults{};
 };
 

@@ -1,6 +1,7 @@
 #include "sim/actors/simulation.h"
 
 #include "core/base/assert.h"
+#include "sim/actors/etcd_clients.h"
 #include "sim/actors/fault_injector.h"
 #include "sim/actors/operator.h"
 #include "sim/actors/recovery_check.h"
@@ -93,6 +94,7 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
     Users users(mix, driver, choices);
     Workload workload(mix, driver, users, choices);
     Watchers watchers(mix, driver, users, choices);
+    EtcdClients etcd_clients(mix, driver, users, choices);
     FaultInjector injector(mix, driver, users, choices);
     Operator the_operator(mix, driver, users, choices);
     injector.start();
@@ -101,8 +103,10 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
     workload.start();
     if (mix.etcd_level_from) workload.reuse_lease_id();
     watchers.start();
+    etcd_clients.start();
     driver.run_until(Instant(options.time));
     the_operator.stop();
+    etcd_clients.stop();
     // The faults go on while the last changes of the members take effect.
     if (mix.faults.changes.every != Duration{}) driver.run_until(driver.now() + 12s);
     recovers = check_recovery(driver, mix);

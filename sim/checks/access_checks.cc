@@ -166,6 +166,9 @@ void AccessChecks::check_member_change(raft::Index index, const raft::Configurat
     if (members_->find(member.id) == nullptr) need(asks_for<raft::AddServer>, member.id);
   }
   for (const raft::Member& member : members_->members) {
+    if (member.is_unnamed() &&
+        std::ranges::count(to.members, member.number, &raft::Member::number) > 0)
+      continue;
     const bool votes = std::ranges::count(to.voters, member.id) > 0;
     if (!votes && !to.is_learner(member.id)) need(asks_for<raft::RemoveServer>, member.id);
     if (votes && members_->is_learner(member.id) && !member.awaits_promotion) {

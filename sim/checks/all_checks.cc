@@ -86,6 +86,7 @@ void AllChecks::stopped(const Node& node) {
   std::multiset<std::string>& lines = lines_[node.number];
   forsaken_.insert(lines.begin(), lines.end());
   lines.clear();
+  etcd_layers_.erase(node.number);
 }
 
 void AllChecks::wiping(const Node& node) {
@@ -164,6 +165,7 @@ void AllChecks::stepped(const Node& node, const std::vector<Input>& inputs, cons
   check(!world_.clone_runs() || node.replica->raft().leader().has_value(), "clone-has-no-effect",
         [&] { return node.id.name() + " has lost its leader"; });
   if (access_) access_->stepped(node.number, *node.replica, inputs, output);
+  if (queues_) queues_->follow_commits();
 }
 
 void AllChecks::writing(const Node& node, const raft::PersistBatch& batch) {
@@ -180,6 +182,10 @@ void AllChecks::requested(const Node& node, const ClientRequest& request) {
   checker_.set_time(world_.now());
   if (access_) access_->requested(request);
   if (keys_) keys_->requested(request);
+  if (queues_) {
+    const auto layer = etcd_layers_.find(node.number);
+    queues_->requested(request, layer != etcd_layers_.end() && layer->second.requested(request));
+  }
   if (const auto* lock = std::get_if<AcquireLock>(&request.body))
     lines_[node.number].insert(lock->name);
   std::visit(
@@ -201,6 +207,15 @@ void AllChecks::answered(const Node& node, RequestId id, const Outcome* outcome)
     lines_[node.number].erase(lines_[node.number].find(lock->name));
   }
   if (!setup_.damaged_states) history_.returned(operation.mapped(), *outcome, world_.now());
+  if (const auto layer = etcd_layers_.find(node.number); layer != etcd_layers_.end())
+    layer->second.answered(id, *outcome);
+}
+
+void AllChecks::etcd_event(const Node& node, const EtcdEvent& event) {
+  if (!queues_) queues_.emplace(checker_);
+  const EtcdLimits limits = EtcdLimits::of_seed(setup_.seed);
+  const auto layer = etcd_layers_.try_emplace(node.number, node, checker_, limits, *queues_).first;
+  layer->second.take(event, world_.now());
 }
 
 std::set<std::string> AllChecks::forsaken_locks(Servers nodes) const {

@@ -10,6 +10,7 @@
 #include "sim/checks/access_checks.h"
 #include "sim/checks/client_history.h"
 #include "sim/checks/cluster_checker.h"
+#include "sim/checks/etcd_layer_checks.h"
 #include "sim/checks/key_histories.h"
 #include "sim/checks/watch_checks.h"
 #include "sim/world/witness.h"
@@ -35,6 +36,8 @@ class AllChecks final : public Witness {
   EtcdCounts etcd_counts() const { return access_ ? access_->etcd_counts() : EtcdCounts(); }
   // Returns the number of operations that KeyHistories has explained. Requires: finish() was
   // called.
+  std::optional<QueueLedger> queues_;                   // from the first EtcdCall on
+  std::map<std::size_t, EtcdLayerChecks> etcd_layers_;  // by node
   std::uint64_t searched_count() const { return searched_; }
   // Returns the locks whose queues may hold entries that are deleted only when their leases end:
   // the node that would have deleted them has crashed or is not among `nodes`.
@@ -50,6 +53,7 @@ class AllChecks final : public Witness {
   void sending(const Node& node, const raft::Message& message) override;
   void requested(const Node& node, const ClientRequest& request) override;
   void answered(const Node& node, RequestId id, const Outcome* outcome) override;
+  void etcd_event(const Node& node, const EtcdEvent& event) override;
   void watch_opened(const Watch& watch) override { watches_.opened(watch); }
   void watch_read(const Node& node, const Watch& watch, const WatchRead& read) override;
 

@@ -57,6 +57,25 @@ bool changes_history_bytes(const kv::CommandBody& body) {
          change->values.front().name == "history_bytes";
 }
 
+// Checks that a member without a name never votes, and that a server which joins from its address
+// takes its place.
+void check_unnamed(const raft::Configuration& from, const raft::Configuration& to,
+                   const std::string& who) {
+  for (const raft::Member& member : to.members) {
+    bool right = !member.is_unnamed() || to.is_learner(member.id);
+    for (const raft::Member& old : from.members) {
+      if (old.id == member.id) right &= old.number == member.number;
+      if (old.address != member.address || from.find(member.id) != nullptr) continue;
+      right &= !member.is_unnamed();
+      if (!old.is_unnamed()) continue;
+      right &= to.find(old.id) == nullptr && member.number == old.number &&
+               member.urls == old.urls && member.awaits_promotion == old.awaits_promotion &&
+               member.incarnation > old.incarnation;
+    }
+    check(right, "unnamed-member-holds-place", [&] { return who + ", " + member.id.name(); });
+  }
+}
+
 }  // namespace
 
 std::uint64_t command_hash(const Bytes& command) {
@@ -374,7 +393,9 @@ void ClusterChecker::check_change(std::size_t node, const raft::Raft& raft,
                        : to.joint() ? to.outgoing_voters == from.voters
                                     : to.voters == from.voters;
   check(follows, "quorums-intersect", at(node, entry.index));
-  check_promotions(from, to, at(node, entry.index)());
+  const std::string who = at(node, entry.index)();
+  check_promotions(from, to, who);
+  check_unnamed(from, to, who);
 }
 
 // Checks that a learner that becomes a voter has started and holds what was committed before it was

@@ -32,6 +32,14 @@ void WatchChecks::read(const Watch& watch, const WatchRead& read) {
   check_shown_before(watch, place, got->revision.next());
 }
 
+bool WatchChecks::has_shown(const Watch& watch, kv::Revision revision) {
+  for (Place& place = places_.at(watch.watcher); place.next <= revision;
+       place = {place.next.next()}) {
+    if (place.seen != wanted(watch, place.next).size()) return false;
+  }
+  return true;
+}
+
 std::vector<std::string> WatchChecks::wanted(const Watch& watch, kv::Revision revision) const {
   std::vector<std::string> keys;
   for (const std::string& key : model_.changed_at(revision)) {

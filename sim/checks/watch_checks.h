@@ -20,6 +20,9 @@ class WatchChecks {
 
   void opened(const Watch& watch) { places_[watch.watcher] = {watch.from}; }
   void read(const Watch& watch, const WatchRead& read);
+  // Returns whether the watcher has seen all its events up to the revision. If so, it must not be
+  // shown another of these.
+  bool has_shown(const Watch& watch, kv::Revision revision);
 
  private:
   // The watcher has seen every revision before `next`, and `seen` changes of that one.

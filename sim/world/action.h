@@ -7,6 +7,7 @@
 
 #include "core/replica/replica_io.h"
 #include "sim/world/disk.h"
+#include "sim/world/etcd_action.h"
 #include "sim/world/message_kind.h"
 #include "sim/world/setup.h"
 
@@ -236,17 +237,27 @@ struct Watch {
   bool drains = false;  // reads until nothing is left
 };
 
+// A call of etcd's API. A client has one call or stream at a time.
+struct EtcdCall {
+  Server server{Server::kLeader};
+  std::uint64_t client = 0;
+  EtcdMethod method{};
+  // A stream keeps these two from its first call.
+  Caller caller{};
+  Duration every = 100us;  // between two responses that the client reads
+};
+
 // Everything that can be done to a world. Actors decide on actions, and traces list them.
 using Action = std::variant<Crash, Restart, Configure, Pause, Resume, JumpClock, Move, SlowDisk,
                             SetRoom, Wipe, Damage, CopyDisk, StartCopy, Clone, Cut, Heal, Reset,
-                            Connect, Intercept, Calm, Request, Abandon, Watch, Rot>;
+                            Connect, Intercept, Calm, Request, Abandon, Watch, Rot, EtcdCall>;
 
 // Returns whether the action is a client's, as opposed to a fault or an operator's request.
 inline bool is_of_client(const Action& action) {
   const auto* request = std::get_if<Request>(&action);
   if (request != nullptr) return !std::holds_alternative<raft::AdminRequest>(request->body);
   return std::holds_alternative<Abandon>(action) || std::holds_alternative<Watch>(action) ||
-         std::holds_alternative<Connect>(action);
+         std::holds_alternative<Connect>(action) || std::holds_alternative<EtcdCall>(action);
 }
 
 }  // namespace anchor::sim

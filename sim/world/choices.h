@@ -36,6 +36,7 @@ enum class Stream : std::uint8_t {
   kSlices,
   kFailedSaves,
   kRepair,
+  kEtcdClients,
   kCount,
 };
 

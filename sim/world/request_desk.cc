@@ -37,7 +37,8 @@ void RequestDesk::submit(Node& node, const Request& request) {
       last_change_ = state_.now();
     }
     const auto* add = std::get_if<raft::AddServer>(std::get_if<raft::AdminRequest>(&each.body));
-    if (add != nullptr && !request.never_starts) joiners_.emplace(each.id, *add);
+    if (add != nullptr && add->number == 0 && !request.never_starts)
+      joiners_.emplace(each.id, *add);
     node.requests.insert(each.id);
     state_.tell(&Witness::requested, node, each);
     state_.give(node, std::move(each));

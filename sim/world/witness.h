@@ -68,6 +68,7 @@ class Witness {
   virtual void requested(const Node& /*node*/, const ClientRequest& /*request*/) {}
   // Called once for each request. `outcome` is null if the process has ended first.
   virtual void answered(const Node& /*node*/, RequestId /*id*/, const Outcome* /*outcome*/) {}
+  virtual void etcd_event(const Node& /*node*/, const EtcdEvent& /*event*/) {}
   // `watch` has the revision at which it begins.
   virtual void watch_opened(const Watch& /*watch*/) {}
   virtual void watch_read(const Node& /*node*/, const Watch& /*watch*/, const WatchRead& /*read*/) {

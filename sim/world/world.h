@@ -6,6 +6,7 @@
 #include "core/base/result.h"
 #include "sim/world/action.h"
 #include "sim/world/disk_copies.h"
+#include "sim/world/etcd_servers.h"
 #include "sim/world/processes.h"
 #include "sim/world/request_desk.h"
 #include "sim/world/transport.h"
@@ -40,6 +41,7 @@ class World {
   const Processes& processes() const { return processes_; }
   const RequestDesk& desk() const { return desk_; }
   const WatchClients& watch_clients() const { return watch_clients_; }
+  const EtcdServers& etcd() const { return etcd_; }
   Instant disks_busy_until() const { return state_.disks_busy_until; }
   const FaultCounts& counts() const { return state_.counts; }
   std::optional<std::size_t> leader(Servers among = Servers::all()) const {
@@ -86,6 +88,7 @@ class World {
     state_.give(*desk_.node_of(abandon.request), ClientGone{abandon.request});
   }
   void carry_out(const Watch& watch) { watch_clients_.open(at(watch.server), watch); }
+  void carry_out(const EtcdCall& call) { etcd_.perform(call); }
 
   WorldState state_;
   Transport transport_{state_};
@@ -93,6 +96,7 @@ class World {
   Processes processes_{state_, transport_, desk_};
   DiskCopies copies_{state_, processes_};
   WatchClients watch_clients_{state_};
+  EtcdServers etcd_{state_, desk_};
   std::optional<Instant> last_wipe_;
 };
 
