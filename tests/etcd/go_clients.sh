@@ -66,6 +66,7 @@ restart_stopped_server() {
 }
 
 run_failure_tests() {
+  run_tests TestFailureOfFollower
   run_tests TestFailureOfQuorum
   cluster ready
   run_tests TestFailureByGracefulStop

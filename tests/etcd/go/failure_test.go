@@ -75,6 +75,30 @@ func TestFailureOfQuorumEndsOnlyRequestsThatNeedLeader(t *testing.T) {
 	equal(t, "next event", changes(key, patient.next().Events[:1]), "[PUT =3]")
 }
 
+func TestFailureOfFollowerGivesNoOldRevision(t *testing.T) {
+	all, value := dialAll(t), strings.Repeat("x", 300_000)
+	c, lagging := all[0], all[1]
+	lease := c.grant(600)
+	defer func() { check(t, lagging.signal(syscall.SIGCONT)) }()
+	for _, request := range []any{&pb.LeaseGrantRequest{TTL: 600}, &pb.LeaseTimeToLiveRequest{ID: lease}} {
+		check(t, lagging.signal(syscall.SIGSTOP))
+		var written int64
+		for i := 0; i < 50; i++ {
+			written = c.put(t.Name(), value)
+		}
+		check(t, lagging.signal(syscall.SIGCONT))
+		eventually(t, "the follower answers", func() bool {
+			answer, err := lagging.call(request)
+			if err == nil && answer.GetHeader().Revision < written {
+				t.Errorf("%T has revision %d after %d", answer, answer.GetHeader().Revision, written)
+			}
+			return err == nil
+		})
+		lagging.revision()
+	}
+	c.must(del(t.Name()))
+}
+
 func TestFailureByKillLosesNoEventOrLease(t *testing.T) { loseLeader(t, syscall.SIGKILL) }
 
 func TestFailureByGracefulStopLosesNoEventOrLease(t *testing.T) { loseLeader(t, syscall.SIGTERM) }
