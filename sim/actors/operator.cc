@@ -24,16 +24,34 @@ Operator::Operator(const Mix& mix, Driver& driver, Users& users, Choices& choice
       joining_(driver.size(), false) {}
 
 void Operator::start() {
-  if (mix_.faults.changes.every != Duration{}) later();
+  if (mix_.faults.changes.every == Duration{}) return;
+  later();
+  if (mix_.faults.rots.every != Duration{}) remove_during_repairs();
+}
+
+// Under a leader, a repair is so short that other changes hardly ever meet one.
+void Operator::remove_during_repairs() {
+  if (stopped_) return;
+  driver_.after(25ms, [this] { remove_during_repairs(); });
+  const auto leader = driver_.world().leader();
+  const auto is_repairing = [](const Node& node) {
+    return node.repair || (node.up() && node.disk->image().stable.hard_state.log_end_unknown);
+  };
+  if (!leader || std::ranges::none_of(driver_.world().nodes(), is_repairing) || draw(2) == 0)
+    return;
+  const raft::Configuration& members = driver_.node(*leader).replica->raft().configuration();
+  if (members.joint() || members.voters.size() < 3) return;
+  const raft::Member member = *members.find(members.voters[draw(members.voters.size())]);
+  ask(raft::RemoveServer{.id = member.id},
+      [this, member](const Outcome* outcome) { removed(member, outcome); });
 }
 
 void Operator::later() {
-  // Changes matter most while a snapshot is on its way, or a leader refills a log.
-  const bool is_delicate = std::ranges::any_of(driver_.world().nodes(), [&](const Node& node) {
-    if (node.up() && node.needs_repair() && node.replica->raft().leader()) return true;
+  // Changes matter most while a snapshot is on its way.
+  const bool sends_snapshot = std::ranges::any_of(driver_.world().nodes(), [&](const Node& node) {
     return node.snapshot_begun != Instant() && driver_.now() - node.snapshot_begun < 300ms;
   });
-  const Duration every = is_delicate ? 50ms : mix_.faults.changes.every;
+  const Duration every = sends_snapshot ? 50ms : mix_.faults.changes.every;
   const Duration wait = choices_.between(0us, 2 * every, Stream::kOperator);
   driver_.after(wait, [this] {
     if (stopped_) return;

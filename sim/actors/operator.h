@@ -49,6 +49,7 @@ class Operator {
   void hand_over_to(std::size_t number, Instant until);
   const raft::Member& choose_leaving(const raft::Configuration& configuration);
   void remove();
+  void remove_during_repairs();
   void removed(const raft::Member& member, const Outcome* outcome);
   void lose_disk();
   void promote();
