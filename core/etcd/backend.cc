@@ -6,12 +6,11 @@ namespace anchor::etcd {
 namespace {
 
 // Returns whether the leader's answer has no revision, although the response needs a current one. A
-// renewal needs none: the lease must not expire because this server lags.
+// renewal and the login before it need none: a lease must not expire because this server lags.
 bool lacks_revision(const RequestBody& body) {
   if (const auto* query = std::get_if<kv::LeaseQuery>(&body)) return !query->keep_alive;
   const auto* command = std::get_if<kv::Command>(&body);
-  return command != nullptr && (std::holds_alternative<kv::GrantLease>(command->body) ||
-                                std::holds_alternative<kv::LogIn>(command->body));
+  return command != nullptr && std::holds_alternative<kv::GrantLease>(command->body);
 }
 
 }  // namespace
@@ -29,7 +28,7 @@ Backend::Answered Backend::when_current(Answered answered) {
   return [this, led = replica_.raft().is_leader(), term = replica_.raft().term(),
           answered = std::move(answered)](Outcome&& outcome) mutable {
     const bool succeeded = result_in<kv::LeaseGranted>(outcome) != nullptr ||
-                           result_in<kv::LoggedIn>(outcome) != nullptr ||
+
                            std::holds_alternative<LeaseQueryDone>(outcome);
     if (!succeeded || (led && replica_.raft().term() == term)) return answered(std::move(outcome));
     catch_up([done = std::move(outcome), answer = std::move(answered)](bool current) mutable {

@@ -175,7 +175,7 @@ void EtcdClients::use_store() {
   if (kind < 14) return request(kv::Command(kv::Compact{any_revision()}), true);
   if (kind < 16) return request(kv::Command(kv::DeleteRange{kv::KeyRange::of_prefix("k")}));
   if (kind < 17)
-    return request(kv::Command(kv::LogIn{std::string(kv::kTokenHashBytes, 'e'), 1, 2}));
+    return request(kv::Command(kv::LogIn{std::string(kv::kTokenHashBytes, '\0'), 1, 2}));
   // The workload's small limits would refuse most calls.
   if (kind < 18)
     return request(

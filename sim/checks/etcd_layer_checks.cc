@@ -82,7 +82,8 @@ void EtcdLayerChecks::on(std::uint64_t client, const EtcdEvent::Answered& answer
   const RequestBody* body = request != nullptr ? &request->body : nullptr;
   const auto* read = std::get_if<Read>(body);
   const auto* query = std::get_if<kv::LeaseQuery>(body);
-  const bool local = (read != nullptr && read->consistency == Consistency::kStale) ||
+  const bool local = etcd::result_in<kv::LoggedIn>(answer.outcome) != nullptr ||
+                     (read != nullptr && read->consistency == Consistency::kStale) ||
                      (query != nullptr && query->keep_alive);
   process_.check_header(client, *answer.header,
                         local ? call.at.known : process_.model.revision(call.at.committed));
