@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# report_picture.sh BUILD_DIRECTORY: runs the commands of replaying.md, and takes its picture.
+# report_picture.sh BUILD_DIRECTORY: runs the commands of replaying.md, and takes its pictures.
 set -euo pipefail
 PATH=$(realpath "${1:?usage: report_picture.sh BUILD_DIRECTORY}"):$PATH
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
@@ -7,7 +7,10 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 sed -n 's/^\$ //p' "$here/replaying.md" | bash
-chromium --headless --no-sandbox --disable-gpu --disable-lcd-text --hide-scrollbars \
-  --log-level=3 --user-data-dir="$work/profile" --window-size=1280,800 \
-  --screenshot="$here/report.png" \
-  "file://$work/report.html"
+sed -n '/^```trace$/,/^```$/{/^```/!p}' "$here/replaying.md" >lost-write.trace
+anchor-sim report lost-write.trace -o lost-write.html
+for name in report lost-write; do
+  chromium --headless --no-sandbox --disable-gpu --disable-lcd-text --hide-scrollbars \
+    --log-level=3 --user-data-dir="$work/profile" --window-size=1280,850 \
+    --screenshot="$here/$name.png" "file://$work/$name.html"
+done

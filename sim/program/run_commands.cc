@@ -17,8 +17,8 @@
 #include "sim/program/many_seeds.h"
 #include "sim/program/sim_commands.h"
 #include "sim/program/swarm.h"
+#include "sim/report/chronicler.h"
 #include "sim/report/explanation.h"
-#include "sim/report/journal.h"
 #include "sim/report/report_page.h"
 #include "sim/trace/grammar.h"
 #include "sim/trace/narrator.h"
@@ -82,8 +82,8 @@ Result<ReplayOptions> prepare_replay(const Arguments& arguments, Trace& trace) {
 }
 
 // Returns the function that replays the file, or else runs the seed.
-Result<std::function<SimulationResult(const Observe&)>> runner_of(const Arguments& arguments,
-                                                                  Trace& trace) {
+Result<std::function<SimulationResult(const Observe&)>> runner_of(
+    const Arguments& arguments, Trace& trace, Chronicler* chronicler = nullptr) {
   if (arguments.file.empty()) {
     if (!arguments.seed) return failure("give a trace's file or --seed N");
     const auto options = simulation_options(arguments, kRunTime);
@@ -94,6 +94,7 @@ Result<std::function<SimulationResult(const Observe&)>> runner_of(const Argument
   auto prepared = prepare_replay(arguments, trace);
   if (!prepared) return std::unexpected(prepared.error());
   ReplayOptions& options = *prepared;
+  if (chronicler != nullptr) chronicler->read_along(trace, options);
   return [options, &trace](const Observe& observe) mutable {
     options.observe = observe;
     return replay(trace, options);
@@ -119,9 +120,9 @@ struct Chronicle {
 
 Result<Chronicle> chronicle_of(const Arguments& arguments) {
   Trace trace;
-  const auto run = runner_of(arguments, trace);
-  if (!run) return std::unexpected(run.error());
   Chronicler chronicler;
+  const auto run = runner_of(arguments, trace, &chronicler);
+  if (!run) return std::unexpected(run.error());
   const SimulationResult result =
       run_contained([&](Driver& driver) { chronicler.observe(driver); }, *run);
   return Chronicle{chronicler.finish(Instant(result.simulated)), result.violation};

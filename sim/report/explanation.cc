@@ -1,6 +1,7 @@
 #include "sim/report/explanation.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <map>
 #include <ranges>
@@ -15,8 +16,18 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-std::string when(Instant time) {
-  return seconds_word(time, 3);
+std::string when(Moment time) {
+  return seconds_word(instant_of(time), 3);
+}
+
+std::string how_long(Duration time) {
+  const auto micros = static_cast<std::uint64_t>(time.count());
+  return grouped(micros / 1000) + (time < 10ms ? "." + std::to_string(micros / 100 % 10) : "") +
+         " ms";
+}
+
+std::string how_many(std::uint64_t count, const std::string& noun) {
+  return grouped(count) + " " + noun + (count == 1 ? "" : "s");
 }
 
 std::string padded(std::string text, std::size_t width) {
@@ -71,9 +82,9 @@ std::string drift_text(const Journal& journal) {
 }
 
 Texts faults_in(const Journal& journal) {
-  std::multimap<Instant, std::string> faults;
+  std::multimap<Moment, std::string> faults;
   for (const Journal::Note& note : journal.notes) {
-    if (note.is_fault)
+    if (note.kind == Journal::NoteKind::kIncident || note.kind == Journal::NoteKind::kFault)
       faults.emplace(note.at, (note.node ? id_of(*note.node).name() + " " : "") + note.text);
   }
   for (const Journal::Links& links : journal.links)
@@ -97,11 +108,67 @@ Texts faults_in(const Journal& journal) {
 // With `unserved`, returns only requests that were refused or have no known outcome.
 Texts calls_in(const Journal& journal, bool unserved) {
   Texts lines;
-  const auto wanted = [&](const Journal::Call& call) { return !unserved || call.unserved; };
+  const auto wanted = [&](const Journal::Call& call) {
+    return !unserved || call.ending == Journal::Ending::kRefused ||
+           call.ending == Journal::Ending::kUnknown;
+  };
   for (const Journal::Call& call : journal.calls | std::views::filter(wanted))
     lines.push_back(padded(when(call.at), 9) + id_of(call.node).name() + ": " + call.text + " -> " +
-                    (call.answered ? call.answer : "no answer yet"));
+                    call.answer);
   return last_of(lines, 5);
+}
+
+// Requires: there is a request.
+std::string endings_text(const Journal& journal) {
+  constexpr std::array kEndings{" ok", " failed", " refused", " with an unknown outcome",
+                                " unanswered"};
+  std::array<std::uint64_t, kEndings.size()> counts{};
+  for (const Journal::Call& call : journal.calls)
+    ++counts.at(static_cast<std::size_t>(call.ending));
+  std::string text;
+  for (std::size_t i = 0; i < counts.size(); ++i) {
+    if (counts[i] > 0) text += (text.empty() ? ": " : ", ") + grouped(counts[i]) + kEndings[i];
+  }
+  const auto slowest = std::ranges::max_element(journal.calls, {}, &Journal::Call::latency);
+  return how_many(journal.calls.size(), "request") + text + ". The longest wait was " +
+         how_long(slowest->latency()) + ", at " + id_of(slowest->node).name() + " from " +
+         when(slowest->at) + ".";
+}
+
+std::string failover_text(const Failover& failover) {
+  const std::string time = how_long(instant_of(failover.ended) - instant_of(failover.began));
+  const std::string fault = "'" + failover.fault + "' at " + when(failover.began);
+  if (!failover.complete)
+    return "No new write was acknowledged in the " + time + " from " + fault + " to the end.";
+  return "The longest failover took " + time + ", from " + fault +
+         " until a new write was acknowledged.";
+}
+
+Texts watches_in(const Journal& journal) {
+  Texts lines;
+  for (const Journal::Watching& watch : journal.watches) {
+    lines.push_back(padded(when(watch.at), 9) + id_of(watch.node).name() + ": " + watch.text +
+                    " -> " + how_many(watch.changes, "change") +
+                    (watch.changes > 0 ? ", up to " + watch.last_change : "") + "; " + watch.state);
+  }
+  return last_of(lines, 3);
+}
+
+// The first skipped lines are listed, since the later ones often follow from them.
+void add_skipped_lines(const Journal& journal, Explanation& page) {
+  constexpr std::size_t kMost = 5;
+  Texts lines;
+  std::size_t count = 0;
+  for (const Journal::Step& step : journal.steps) {
+    if (step.skipped.empty()) continue;
+    if (++count <= kMost)
+      lines.push_back(padded("line " + std::to_string(step.line), 9) + step.text + ": " +
+                      step.skipped);
+  }
+  if (count == 0) return;
+  if (count > kMost) lines.push_back("(" + grouped(count - kMost) + " more)");
+  page.summary.push_back(how_many(count, "line") + " of the trace had no effect.");
+  page.sections.push_back({"Skipped lines", std::move(lines)});
 }
 
 std::string log_text(const Journal::State& state) {
@@ -130,8 +197,10 @@ Texts servers_in(const Journal& journal) {
   for (const auto& [node, state] : last) {
     const Journal::Status& status = state->status;
     if (status.role == Journal::Role::kAbsent) continue;
-    lines.push_back(padded(id_of(node).name(), 4) +
-                    padded(std::string(role_name(status.role)), 14) +
+    std::string role(role_name(status.role));
+    if (status.trouble != Journal::Trouble::kNone)
+      role += ", " + std::string(trouble_name(status.trouble));
+    lines.push_back(padded(id_of(node).name(), 4) + padded(role, 18) +
                     padded("term " + digits(status.term), 9) +
                     padded("commit " + digits(status.commit), 12) + "log: " + log_text(*state));
   }
@@ -203,6 +272,10 @@ Explanation explain(const Journal& journal, const std::optional<Violation>& viol
   }
   if (std::string drift = drift_text(journal); !drift.empty())
     page.summary.push_back(std::move(drift));
+  if (!violation) page.failover = longest_failover(journal);
+  if (page.failover) page.summary.push_back(failover_text(*page.failover));
+  if (!journal.calls.empty()) page.summary.push_back(endings_text(journal));
+  add_skipped_lines(journal, page);
   if (page.index)
     page.sections.push_back(
         {"The entry at index " + digits(*page.index), entries_at(journal, *page.index)});
@@ -211,6 +284,7 @@ Explanation explain(const Journal& journal, const std::optional<Violation>& viol
   const bool unserved = violation && violation->invariant == "healthy-core-serves";
   page.sections.push_back(
       {unserved ? "Requests that were not served" : "Requests", calls_in(journal, unserved)});
+  page.sections.push_back({"Watches", watches_in(journal)});
   page.sections.push_back({"Servers at the end", servers_in(journal)});
   std::erase_if(page.sections,
                 [](const Explanation::Section& section) { return section.lines.empty(); });

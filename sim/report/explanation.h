@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/report/failover.h"
 #include "sim/report/journal.h"
 #include "sim/world/violation.h"
 
@@ -17,13 +18,14 @@ struct Explanation {
   };
 
   std::string headline;
-  // What was promised, and what broke it.
+  // What was promised, what broke it, and what clients noticed.
   std::vector<std::string> summary{};
   std::vector<Section> sections{};
   // The index of the entry that the violation is about.
   std::optional<raft::Index> index{};
   // The server whose step has broken the promise.
   std::optional<std::size_t> culprit{};
+  std::optional<Failover> failover{};
 };
 
 Explanation explain(const Journal& journal, const std::optional<Violation>& violation);

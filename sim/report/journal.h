@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -7,14 +8,22 @@
 #include <utility>
 #include <vector>
 
-#include "sim/actors/driver.h"
 #include "sim/world/message_kind.h"
 #include "sim/world/witness.h"
 
 namespace anchor::sim {
 
+// A time in a journal. The world counts microseconds, and a server may answer within one. Such a
+// request gets a nanosecond, so that what happens before and after it stays in order.
+using Moment = std::chrono::time_point<Instant::clock, std::chrono::nanoseconds>;
+
+inline Instant instant_of(Moment moment) {
+  return std::chrono::floor<Duration>(moment);
+}
+
 // Everything that happened in a run, for people. It stays usable when the world is gone.
 struct Journal {
+  // page/run.js has the values of all these enumerations, in the same order.
   enum class Role : std::uint8_t {
     kAbsent,
     kDown,
@@ -25,6 +34,20 @@ struct Journal {
     kLeader
   };
   enum class Trouble : std::uint8_t { kNone, kPaused, kSlowDisk, kShortage };
+  enum class Ending : std::uint8_t {
+    kOk,
+    kFailed,   // the store has answered no, as to a condition that does not hold
+    kRefused,  // not served, and certainly without effect
+    kUnknown,
+    kWaiting,
+  };
+  enum class NoteKind : std::uint8_t {
+    kEvent,     // of a server's ordinary work
+    kIncident,  // a fault's effect on a server, or its end
+    kFault,     // an action
+    kCause,     // a fault whose effect follows as an incident or as a change of the links
+    kStep,      // an action that is no fault
+  };
   // The terms of a log: each term with the index of its first entry.
   using Terms = std::vector<std::pair<raft::Term, raft::Index>>;
 
@@ -38,14 +61,14 @@ struct Journal {
     friend bool operator==(const Status&, const Status&) = default;
   };
   struct State {
-    Instant at;
+    Moment at;
     std::size_t node;
     Status status;
     Terms terms;
   };
   struct Message {
-    Instant sent;
-    Instant ended;
+    Moment sent;
+    Moment ended;
     std::size_t from;
     std::size_t to;
     MessageKind kind;
@@ -53,31 +76,67 @@ struct Journal {
     raft::Term term;
     raft::Index index;
     std::string detail;
+    bool arranged;  // dropped for the step `elect`
   };
   // An action other than a request, or what happened to a node.
   struct Note {
-    Instant at;
+    Moment at;
     std::optional<std::size_t> node;  // nullopt for an action
     std::string text;
-    bool is_fault = true;  // listed among the run's faults
+    NoteKind kind;
+    std::optional<std::size_t> step{};  // of an action, in `steps`
+    bool outage = false;                // a crash, pause or cut
   };
   struct Call {
-    Instant at;
+    Moment at;
+    // Requests do not name their clients. Each goes to the first client that waits for no answer.
+    std::size_t client;
     std::size_t node;
     std::string text;
-    std::optional<Instant> answered{};
-    std::string answer{};
-    bool unserved = false;  // refused, or with an unknown outcome
+    bool writes;
+    std::optional<std::size_t> step;
+    Ending ending = Ending::kWaiting;
+    Moment ended{};  // without an answer, the end of the run
+    std::string answer = "no answer yet";
+
+    Duration latency() const { return instant_of(ended) - instant_of(at); }
+  };
+  // A watcher's connection to a server.
+  struct Watching {
+    Moment at;
+    std::uint64_t watcher;
+    std::size_t node;
+    std::string text;
+    std::optional<std::size_t> step;
+    std::optional<Moment> ended{};
+    std::string state = "still open";  // or why it has ended
+    std::uint64_t changes = 0;
+    std::string last_change{};
+  };
+  // Changes that a watcher has read.
+  struct Delivery {
+    Moment at;
+    std::uint64_t watcher;
+    std::size_t node;
+    std::string text;
+  };
+  // A line of the trace. The steps of a seed are its actions.
+  struct Step {
+    std::optional<Moment> at;  // nullopt if the run has ended before it
+    std::size_t line;          // zero without a file
+    std::string text;
+    std::string skipped{};  // the reason
   };
   struct Links {
-    Instant at;
+    Moment at;
     std::string cut;  // a description; empty if none is cut
+    Servers cut_off;  // the smaller side of each cut
   };
   struct Entry {
-    Instant at;
+    Moment at;
     std::size_t node;
     std::string text;
-    std::optional<Instant> committed{};
+    std::optional<Moment> committed{};
   };
   // What a node was doing when the run ended.
   struct Activity {
@@ -88,51 +147,23 @@ struct Journal {
 
   std::size_t nodes = 0;
   std::vector<std::int32_t> drifts_ppm;  // by node
-  Instant end{};
+  std::vector<std::string> settings;     // the head of the trace
+  Moment end{};
   // Each is in the order of time; messages by their ends.
   std::vector<State> states;
   std::vector<Message> messages;
   std::vector<Note> notes;
   std::vector<Call> calls;
+  std::vector<Watching> watches;
+  std::vector<Delivery> deliveries;
+  std::vector<Step> steps;
   std::vector<Links> links;
   std::map<std::pair<raft::Index, raft::Term>, Entry> entries;
   Activity activity;
 };
 
-// Writes a journal.
-class Chronicler final : private Witness {
- public:
-  // Call before the world starts.
-  void observe(Driver& driver);
-  // Does not use the driver.
-  Journal finish(Instant end);
-
- private:
-  void performing(const Action& action, RequestId first) override;
-  void noted(const Node& node, std::string_view what) override;
-  void booted(const Node& node, const codec::StableState& stored) override;
-  void stopped(const Node& node) override { follow(node); }
-  void stepping(const Node& node, const std::vector<Input>& inputs) override;
-  void stepped(const Node& node, const std::vector<Input>& inputs, const Output& output) override;
-  void writing(const Node& node, const raft::PersistBatch& batch) override;
-  void sending(const Node& node, const raft::Message& message) override;
-  void passed(const Passage& passage) override;
-  void links_changed() override;
-  void requested(const Node& node, const ClientRequest& request) override;
-  void answered(const Node& node, RequestId id, const Outcome* outcome) override;
-  void watch_read(const Node& node, const Watch& watch, const WatchRead& read) override;
-
-  void follow(const Node& node);
-  void begin(const Node& node, std::string what);
-
-  const World* world_ = nullptr;
-  Journal journal_;
-  std::vector<Journal::Status> statuses_;
-  std::map<RequestId, std::size_t> calls_;
-  raft::Index committed_;
-};
-
 std::string_view role_name(Journal::Role role);
+std::string_view trouble_name(Journal::Trouble trouble);
 std::string_view fate_text(Fate fate);
 
 }  // namespace anchor::sim

@@ -13,6 +13,10 @@ namespace {
 
 using Json = nlohmann::json;
 
+std::int64_t nanos(Moment time) {
+  return time.time_since_epoch().count();
+}
+
 // Numbers from -1 on, as text. Each digit of base64 has five bits of a number, the lowest first,
 // and a sixth that says whether more follow.
 class Numbers {
@@ -32,24 +36,34 @@ class Numbers {
 // a time counts from the record before, and a text is its place in `texts`.
 class PageData {
  public:
-  PageData(const Journal& journal, Instant begin) : journal_(journal), begin_(begin) {}
+  PageData(const Journal& journal, Moment begin) : journal_(journal), begin_(begin) {}
 
   Json take() {
-    Json data{{"servers", journal_.nodes}, {"begin", micros(begin_)}, {"end", micros(journal_.end)},
-              {"kinds", kMessageKinds},    {"states", states()},      {"messages", messages()},
-              {"notes", notes()},          {"calls", calls()},        {"links", links()},
-              {"entries", entries()}};
+    Json data{{"servers", journal_.nodes},  {"begin", nanos(begin_)},
+              {"end", nanos(journal_.end)}, {"kinds", kMessageKinds},
+              {"states", states()},         {"messages", messages()},
+              {"notes", notes()},           {"calls", calls()},
+              {"links", links()},           {"entries", entries()},
+              {"watches", watches()},       {"deliveries", deliveries()},
+              {"steps", steps()},           {"settings", journal_.settings}};
     data["texts"] = std::move(texts_);
     return data;
   }
 
  private:
-  static std::int64_t micros(Instant time) { return time.time_since_epoch().count(); }
-
   template <typename... Fields>
-  static void add(Numbers& numbers, Instant& previous, Instant at, Fields... fields) {
+  void add(Numbers& numbers, Moment& previous, Moment at, const Fields&... fields) {
     numbers.push_back((at - std::exchange(previous, at)).count());
-    (numbers.push_back(static_cast<std::int64_t>(fields)), ...);
+    (numbers.push_back(number_for(fields)), ...);
+  }
+
+  template <typename Field>
+  std::int64_t number_for(const Field& field) {
+    if constexpr (std::is_same_v<Field, std::string>) {
+      return static_cast<std::int64_t>(text(field));
+    } else {
+      return static_cast<std::int64_t>(field);
+    }
   }
 
   std::size_t text(const std::string& text) {
@@ -66,7 +80,7 @@ class PageData {
       (state.at < begin_ ? shown[state.node] : shown.emplace_back()) = &state;
     std::erase(shown, nullptr);
     Numbers numbers;
-    Instant previous;
+    Moment previous;
     for (const Journal::State* state : shown) {
       std::string terms;
       for (std::size_t i = state->terms.size() - std::min(state->terms.size(), kMostTerms);
@@ -75,52 +89,92 @@ class PageData {
                  std::to_string(state->terms[i].second.value()) + " ";
       const auto& [role, trouble, term, commit, base, last] = state->status;
       add(numbers, previous, std::max(begin_, state->at), state->node, role, trouble, term.value(),
-          commit.value(), base.value(), last.index.value(), text(terms));
+          commit.value(), base.value(), last.index.value(), terms);
     }
     return numbers.text;
   }
 
   std::string messages() {
     Numbers numbers;
-    Instant previous;
+    Moment previous;
     for (const Journal::Message& each : journal_.messages) {
       if (each.ended < begin_) continue;
       const std::string fate =
           each.fate == Fate::kDelivered ? "" : std::string(fate_text(each.fate));
       add(numbers, previous, each.ended, (each.ended - std::max(begin_, each.sent)).count(),
-          each.from, each.to, each.kind, text(fate), each.term.value(), each.index.value(),
-          text(each.detail));
+          each.from, each.to, each.kind, fate, each.term.value(), each.index.value(), each.detail,
+          each.arranged);
     }
     return numbers.text;
   }
 
   std::string notes() {
     Numbers numbers;
-    Instant previous;
+    Moment previous;
     for (const Journal::Note& note : journal_.notes) {
       if (note.at >= begin_)
-        add(numbers, previous, note.at, note.node.value_or(SIZE_MAX), text(note.text));
+        add(numbers, previous, note.at, note.node.value_or(SIZE_MAX), note.text, note.kind,
+            note.step.value_or(SIZE_MAX));
     }
     return numbers.text;
   }
 
   std::string calls() {
     Numbers numbers;
-    Instant previous;
+    Moment previous;
     for (const Journal::Call& call : journal_.calls) {
-      if (call.at >= begin_)
-        add(numbers, previous, call.at, call.node, text(call.text),
-            call.answered ? (*call.answered - call.at).count() : -1, text(call.answer));
+      if (call.ended > begin_ || call.at >= begin_)
+        add(numbers, previous, call.at, (call.ended - call.at).count(), call.client, call.node,
+            call.text, call.ending, call.answer, call.step.value_or(SIZE_MAX));
+    }
+    return numbers.text;
+  }
+
+  std::string watches() {
+    Numbers numbers;
+    Moment previous;
+    for (const Journal::Watching& watch : journal_.watches) {
+      if (watch.ended.value_or(journal_.end) >= begin_)
+        add(numbers, previous, watch.at, watch.ended ? (*watch.ended - watch.at).count() : -1,
+            watch.watcher, watch.node, watch.text, watch.state, watch.step.value_or(SIZE_MAX));
+    }
+    return numbers.text;
+  }
+
+  std::string deliveries() {
+    Numbers numbers;
+    Moment previous;
+    for (const Journal::Delivery& each : journal_.deliveries) {
+      if (each.at >= begin_) add(numbers, previous, each.at, each.watcher, each.node, each.text);
+    }
+    return numbers.text;
+  }
+
+  // Includes some steps before the beginning, and some that the run has not reached.
+  std::string steps() {
+    constexpr std::ptrdiff_t kAround = 50;
+    const auto& all = journal_.steps;
+    const auto count_before = [&](Moment time) {
+      return std::ranges::count_if(
+          all, [&](const Journal::Step& step) { return step.at && *step.at < time; });
+    };
+    const std::ptrdiff_t end = std::min(std::ssize(all), count_before(Moment::max()) + kAround);
+    Numbers numbers;
+    Moment previous;
+    for (std::ptrdiff_t i = std::max(count_before(begin_), kAround) - kAround; i < end; ++i) {
+      add(numbers, previous, all[i].at.value_or(journal_.end), i, all[i].at.has_value(),
+          all[i].line, all[i].text, all[i].skipped);
     }
     return numbers.text;
   }
 
   std::string links() {
     Numbers numbers;
-    Instant previous;
+    Moment previous;
     for (std::size_t i = 0; i < journal_.links.size(); ++i) {
       if (i + 1 < journal_.links.size() && journal_.links[i + 1].at <= begin_) continue;
-      add(numbers, previous, std::max(begin_, journal_.links[i].at), text(journal_.links[i].cut));
+      add(numbers, previous, std::max(begin_, journal_.links[i].at), journal_.links[i].cut,
+          journal_.links[i].cut_off.bits);
     }
     return numbers.text;
   }
@@ -137,18 +191,22 @@ class PageData {
   }
 
   const Journal& journal_;
-  Instant begin_;
+  Moment begin_;
   std::vector<std::string> texts_{""};
   std::map<std::string, std::size_t> places_{{"", 0}};
 };
 
 // Returns the times of all events, the latest first.
-std::vector<Instant> event_times(const Journal& journal) {
-  std::vector<Instant> times;
+std::vector<Moment> event_times(const Journal& journal) {
+  std::vector<Moment> times;
   for (const auto& state : journal.states) times.push_back(state.at);
   for (const auto& message : journal.messages) times.push_back(message.ended);
   for (const auto& note : journal.notes) times.push_back(note.at);
   for (const auto& call : journal.calls) times.push_back(call.at);
+  for (const auto& delivery : journal.deliveries) times.push_back(delivery.at);
+  for (const auto& step : journal.steps) {
+    if (step.at) times.push_back(*step.at);
+  }
   std::ranges::sort(times, std::ranges::greater());
   return times;
 }
@@ -173,7 +231,8 @@ std::string filled_page(const Json& data) {
   };
   // The modules become one script, since a page that is a file cannot import others.
   std::string script;
-  for (const char* name : {"run.js", "axis.js", "diagram.js", "panels.js", "main.js"}) {
+  for (const char* name : {"run.js", "axis.js", "sheet.js", "clients.js", "diagram.js",
+                           "latency.js", "panels.js", "main.js"}) {
     std::string_view module = page_file(name);
     while (!module.empty()) {
       std::string_view line = module.substr(0, module.find('\n') + 1);
@@ -194,7 +253,7 @@ std::string report_page(const Journal& journal, const std::optional<Violation>& 
                         std::string_view source) {
   constexpr std::size_t kMostBytes = 5'000'000;
   const Explanation explanation = explain(journal, violation);
-  const std::vector<Instant> times = event_times(journal);
+  const std::vector<Moment> times = event_times(journal);
   Json about{{"source", harmless(source)},
              {"headline", explanation.headline},
              {"summary", explanation.summary},
@@ -203,11 +262,14 @@ std::string report_page(const Journal& journal, const std::optional<Violation>& 
              {"index", explanation.index.value_or(raft::Index()).value()},
              {"allEvents", times.size()},
              {"culprit", explanation.culprit ? static_cast<int>(*explanation.culprit) : -1}};
+  if (const auto& failover = explanation.failover)
+    about["failover"] = {{"at", nanos(failover->began)},
+                         {"end", nanos(failover->ended)},
+                         {"complete", failover->complete}};
   for (std::size_t shown = 120'000;; shown = shown * 9 / 10) {
-    const Instant begin = shown < times.size() ? times[shown] + 1us : Instant();
+    const Moment begin = shown < times.size() ? times[shown] + 1us : Moment();
     Json data = PageData(journal, std::min(begin, journal.end)).take();
-    about["shownEvents"] =
-        std::ranges::count_if(times, [&](Instant time) { return time >= begin; });
+    about["shownEvents"] = std::ranges::count_if(times, [&](Moment time) { return time >= begin; });
     data["about"] = about;
     std::string page = filled_page(data);
     if (page.size() < kMostBytes || shown == 0) return page;

@@ -7,15 +7,95 @@ import { pathToFileURL } from 'node:url';
 import { assertAccessible, browser, press, shows } from './browser.js';
 import { program, run, scratch } from './servers.js';
 
+/** @import {Page} from 'playwright-core' */
+/** @import {TestContext} from 'node:test' */
+/** @typedef {{text: string, left: number, right: number, top: number, bottom: number}} Label */
+
+const TRACE = join(scratch, 'run.trace');
+
+/** Runs in the page: keeps the texts of each canvas with the boxes that their glyphs cover. */
+function recordLabels() {
+  const { prototype } = CanvasRenderingContext2D;
+  const { fillText, scale } = prototype;
+  // Each drawing begins with this call.
+  prototype.scale = function (x, y) {
+    Reflect.set(this.canvas, 'labels', []);
+    scale.call(this, x, y);
+  };
+  prototype.fillText = function (text, x, y) {
+    const size = this.measureText(text);
+    const [top, bottom] = [y - size.actualBoundingBoxAscent, y + size.actualBoundingBoxDescent];
+    Reflect.get(this.canvas, 'labels').push({ text, left: x, right: x + size.width, top, bottom });
+    fillText.call(this, text, x, y);
+  };
+}
+
+/** @param {Page} page @returns {Promise<Label[]>} */
+const labelsOf = (page, selector = '#diagram') =>
+  page.locator(selector).evaluate((canvas) => Reflect.get(canvas, 'labels'));
+
+/** Returns the diagram's first label that matches. @param {Page} page @param {RegExp} pattern */
+async function labelOf(page, pattern) {
+  const labels = await labelsOf(page);
+  const found = labels.find(({ text }) => pattern.test(text));
+  return found ?? assert.fail(`${pattern} is not in: ${labels.map(({ text }) => text)}`);
+}
+
+/** @param {Page} page @param {number} x @param {number} y */
+const colourAt = (page, x, y) =>
+  page.locator('#diagram').evaluate(
+    (/** @type {HTMLCanvasElement} */ canvas, [left, top]) => {
+      const pen = new OffscreenCanvas(1, 1).getContext('2d');
+      pen?.drawImage(canvas, -left, -top);
+      return `rgb(${pen?.getImageData(0, 0, 1, 1).data.slice(0, 3).join(', ')})`;
+    },
+    [x, y].map(Math.round),
+  );
+
+/** Returns the colour that the legend gives. @param {Page} page @param {RegExp} hasText */
+const keyColour = (page, hasText) =>
+  page
+    .locator('.legend .key', { hasText })
+    .evaluate((key) => getComputedStyle(key).backgroundColor);
+
+/** Checks a wide and a narrow window, each at three zooms. @param {Page} page */
+async function assertLabelsApart(page) {
+  for (const width of [1280, 390]) {
+    await page.setViewportSize({ width, height: 800 });
+    for (const button of ['Zoom in', 'Zoom in', 'Whole run']) {
+      await press(page, button);
+      for (const selector of ['#diagram', '#chart']) {
+        const labels = await labelsOf(page, selector);
+        assert(labels.length > 3);
+        const covered = labels.flatMap((a, i) =>
+          labels
+            .slice(0, i)
+            .filter((b) => a.left < b.right && b.left < a.right)
+            .filter((b) => a.top < b.bottom && b.top < a.bottom)
+            .map((b) => `'${a.text}' covers '${b.text}'`),
+        );
+        assert.deepEqual(covered, []);
+      }
+    }
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width);
+  }
+}
+
+/** @param {TestContext} context @param {string[]} steps */
+function openReport(context, steps) {
+  writeFileSync(TRACE, ['anchor-trace 1', ...steps].join('\n'));
+  return openReportOf(context, [TRACE]);
+}
+
 /**
- * Opens the report of a trace. The test fails on a script error and on any request.
- * @param {import('node:test').TestContext} context @param {string[]} steps
+ * Opens a report. The test fails on a script error and on any request.
+ * @param {TestContext} context @param {string[]} source the arguments that name the run
  */
-async function openReport(context, steps) {
-  const [trace, file] = ['run.trace', 'report.html'].map((name) => join(scratch, name));
-  writeFileSync(trace, ['anchor-trace 1', ...steps].join('\n'));
-  await run(program('anchor-sim'), ['report', trace, '-o', file]);
+async function openReportOf(context, source) {
+  const file = join(scratch, 'report.html');
+  await run(program('anchor-sim'), ['report', ...source, '-o', file]);
   const page = await browser.newPage();
+  await page.addInitScript(recordLabels);
   const url = pathToFileURL(file).href;
   /** @type {string[]} */
   const faults = [];
@@ -31,6 +111,7 @@ async function openReport(context, steps) {
 }
 
 const SELECTED = '#events [aria-current="true"]';
+const CURRENT_STEP = '#steps [aria-current="true"]';
 
 test('the report shows a violation with its causes, and searches its events', async (context) => {
   const markup = '<img/src=x></script>';
@@ -52,12 +133,72 @@ test('the report shows a violation with its causes, and searches its events', as
   await page.getByRole('searchbox').fill('ASKS img');
   await shows(page, '#matches', '1 found');
   await press(page, 'Next match');
-  await shows(page, SELECTED, new RegExp(`A client asks n1: put ${markup} v$`));
+  await shows(page, SELECTED, new RegExp(`Client 1 asks n1: put ${markup} v$`));
+  await shows(page, CURRENT_STEP, `put ${markup} v ok`);
   await shows(page, '#logs', /n1 leader12n2/);
   await page.getByRole('slider').fill('0');
   await shows(page, '#time', '0.000000s');
   await page.locator(SELECTED).press('ArrowRight');
   await shows(page, SELECTED, /n2 starts/);
+});
+
+test('the report joins a lost write to its own answer and line', async (context) => {
+  const page = await openReport(context, [
+    'servers 5',
+    'elect n1',
+    'put k red',
+    'cut n1,n2 from others',
+    'put k blue at n1 timeout 100ms',
+    'elect n3',
+    'put k green at n3',
+  ]);
+  const [red, blue] = [await labelOf(page, /^put k red/), await labelOf(page, /^put k blue/)];
+  assert.equal((await labelOf(page, /^n1: ok/)).left, red.left);
+  assert.equal((await labelOf(page, /^n1: unknown/)).left, blue.left);
+  assert.equal(await colourAt(page, red.right + 3, red.bottom), await keyColour(page, /^ok/));
+  assert.equal(await colourAt(page, blue.right + 3, blue.bottom), await keyColour(page, /^unk/));
+  await labelOf(page, /^elect n3/);
+  const edge = (await page.locator('#diagram').evaluate((canvas) => canvas.clientWidth)) - 2;
+  for (const server of [1, 2, 3, 4, 5]) {
+    const { bottom } = await labelOf(page, new RegExp(`^n${server}$`));
+    const shaded = (await colourAt(page, edge, bottom + 8)) === (await keyColour(page, /^cut/));
+    assert.equal(shaded, server <= 2);
+  }
+
+  await page.locator('#diagram').click({ position: { x: blue.right, y: blue.bottom } });
+  await shows(page, CURRENT_STEP, /^put k blue .* unknown$/);
+  await page.locator('#steps').getByText('put k green').click();
+  await shows(page, SELECTED, /asks n3: put k green/);
+  // The slowest request is the highest.
+  await page.locator('#chart').click({ position: { x: edge / 2, y: 10 } });
+  await shows(page, SELECTED, /answers 'put k blue': unknown \(after 100 ms/);
+  await assertLabelsApart(page);
+});
+
+test('the report of try states its failover, and opens on all of it', async (context) => {
+  const question = ['try', '--kill', 'leader@3s', '--time', '7s', '--seeds', '1'];
+  const { stdout } = await run(program('anchor-sim'), [...question, '--trace', TRACE]);
+  const figure = /failover +([\d,]+) ms/.exec(stdout)?.[1] ?? assert.fail(stdout);
+  const page = await openReportOf(context, [TRACE]);
+  await shows(page, '#summary', new RegExp(`failover took ${figure} ms`));
+  const labels = [new RegExp(`^failover: ${figure} ms`), /^crashes/, /^leader, term [3-9]/];
+  for (const label of labels) await labelOf(page, label);
+  await assertLabelsApart(page);
+});
+
+test('the report shows watches and skipped lines', async (context) => {
+  const page = await openReport(context, ['put k v', 'watch k', 'restart n1', 'wait 1s']);
+  await labelOf(page, /^watcher 0/);
+  await shows(page, '#events', /shows watcher 0: put k at revision 2/);
+  await shows(page, '#steps', /restart n1skipped: /);
+});
+
+test('the report of a trace without steps opens', async (context) => {
+  await labelOf(await openReport(context, []), /^n3$/);
+});
+
+test('the report of a busy seed has no label that covers another', async (context) => {
+  await assertLabelsApart(await openReportOf(context, ['--seed', '2', '--time', '4s']));
 });
 
 test('the report of 100,000 events lists only a few, and reaches all', async (context) => {
@@ -67,5 +208,5 @@ test('the report of 100,000 events lists only a few, and reaches all', async (co
   await page.getByRole('searchbox').fill('answers key-1234');
   await press(page, 'Previous match');
   await shows(page, SELECTED, /n2 answers 'put key-1234 value': ok/);
-  assert((await page.locator('*').count()) < 400);
+  assert((await page.locator('*').count()) < 700);
 });

@@ -5,7 +5,9 @@
 #include <regex>
 #include <string>
 
+#include "sim/actors/what_if.h"
 #include "sim/checks/promises.h"
+#include "sim/report/chronicler.h"
 #include "sim/report/explanation.h"
 #include "tests/paths.h"
 #include "tests/sim/traces.h"
@@ -20,8 +22,9 @@ struct Chronicled {
 
 Chronicled chronicle(const Trace& trace) {
   Chronicler chronicler;
-  const SimulationResult result =
-      replay(trace, {[&](Driver& driver) { chronicler.observe(driver); }});
+  ReplayOptions options{[&](Driver& driver) { chronicler.observe(driver); }};
+  chronicler.read_along(trace, options);
+  const SimulationResult result = replay(trace, options);
   EXPECT_EQ(result.hash, replay(trace).hash);
   return {chronicler.finish(Instant(result.simulated)), result.violation};
 }
@@ -37,6 +40,71 @@ TEST(Explanation, TellsWhoLedWhatWasCutAndWhatBrokeWhichPromise) {
         "n1: put k old -> ok at revision 2", "log: 1 of term 1, 2-3 of term 2"}) {
     EXPECT_TRUE(text.contains(part)) << part << " in: " << text;
   }
+}
+
+TEST(Explanation, ShowsSkippedLinesWatchesAndPausedServersButNoElectionAsFault) {
+  const auto [journal, violation] = chronicle(trace_of(
+      "elect n1\nput k v\nwatch k at n1\nwait 1s\nrestart n2\ndrop append\npause n3\ncrash n1\n"));
+  const std::string text =
+      std::regex_replace(explanation_text(explain(journal, violation)), std::regex("\\s+"), " ");
+  for (const char* part :
+       {"Skipped lines line 6 restart n2: ", "s drop append", "n3 follower, paused",
+        "1 change, up to put k at revision 2; ended: the server has stopped"}) {
+    EXPECT_TRUE(text.contains(part)) << part << " in: " << text;
+  }
+  for (const char* part : {"pre-vote", "elect", "pause n3"})
+    EXPECT_FALSE(text.contains(part)) << part;
+}
+
+TEST(Journal, GivesEachRequestItsEndingAndAnIdleClient) {
+  using enum Journal::Ending;
+  const Journal journal =
+      chronicle(trace_of("elect n1\nput k v\nput k w if-absent\nget k stale\ncut n1 from others\n"
+                         "put k x at n1 timeout 10ms\nwait 2s\nput k y at n1 timeout 10ms\n9s put "
+                         "k z at n1 clients 2\n"))
+          .journal;
+  std::vector<Journal::Ending> endings;
+  for (const Journal::Call& call : journal.calls) {
+    endings.push_back(call.ending);
+    EXPECT_EQ(call.client, &call == &journal.calls.back() ? 1U : 0U);
+  }
+  ASSERT_EQ(endings, (std::vector{kOk, kFailed, kOk, kUnknown, kRefused, kWaiting, kWaiting}));
+}
+
+TEST(Journal, KeepsTheOrderOfRequestsThatTakeNoTime) {
+  std::string lines = "elect n1\n";
+  for (int get = 0; get < 500; ++get) lines += "get k stale\n";
+  const Journal journal = chronicle(trace_of(lines)).journal;
+  EXPECT_GT(std::ranges::count(journal.calls, 0us, &Journal::Call::latency), 0);
+  Moment last;
+  for (const Journal::Call& call : journal.calls) {
+    ASSERT_TRUE(last <= call.at && call.at < call.ended);
+    last = call.ended;
+  }
+}
+
+TEST(Journal, MarksOneSideOfACut) {
+  const Journal journal =
+      chronicle(trace_of("servers 4\ncut n1,n3 from others\nheal\ncut n1,n2,n3 from n4 one-way\n"))
+          .journal;
+  EXPECT_EQ(journal.links.at(0).cut_off, Servers{0b0101});
+  EXPECT_EQ(journal.links.at(1).cut_off, Servers{});
+  EXPECT_EQ(journal.links.at(2).cut_off, Servers{0b1000});
+}
+
+TEST(LongestFailover, IsTheFigureOfTry) {
+  Chronicler chronicler;
+  const Trial trial =
+      try_seed({.faults = {{Instant(1s), Crash{.server = {Server::kLeader}}}}, .time = 3s}, 1,
+               [&](Driver& driver) { chronicler.observe(driver); });
+  const auto failover = longest_failover(chronicler.finish(Instant(trial.simulated)));
+  ASSERT_TRUE(failover && failover->complete);
+  EXPECT_EQ(instant_of(failover->ended) - instant_of(failover->began), trial.failover);
+}
+
+TEST(LongestFailover, IsNeitherAPauseOfClientsNorTheFirstElection) {
+  for (const char* lines : {"elect n1\ncrash n1\nwait 3s\nput k v\n", "crash n1\nput k v at n2\n"})
+    EXPECT_FALSE(longest_failover(chronicle(trace_of(lines)).journal)) << lines;
 }
 
 TEST(Explanation, OfLongRunFitsOnePage) {

@@ -4,6 +4,9 @@ import { countWhile } from './run.js';
 
 /** @import {Run, RunEvent} from './run.js' */
 
+// Of a run with few requests, each gets room for its text: this share of the rest of the axis.
+const [FEW_CALLS, CALL_SHARE, MOST_CALL_PLACES] = [40, 0.3, 90];
+
 export class Axis {
   /** @param {Run} run @param {RunEvent[]} events those that are shown */
   constructor(run, events) {
@@ -13,9 +16,26 @@ export class Axis {
     this.places = new Float64Array(this.times.length);
     for (let i = 1; i < this.times.length; i++) {
       const gap = this.times[i] - this.times[i - 1];
-      this.places[i] = this.places[i - 1] + 1 + 2.5 * Math.log10(1 + gap / 2000);
+      this.places[i] = this.places[i - 1] + 1 + 2.5 * Math.log10(1 + gap / 2e6);
     }
-    this.length = this.places[this.places.length - 1];
+    if (run.calls.length <= FEW_CALLS) {
+      const least = Math.min(MOST_CALL_PLACES, CALL_SHARE * this.length);
+      for (const { at, end } of run.calls) this.widen(at, end, least);
+    }
+  }
+
+  get length() {
+    return this.places[this.places.length - 1];
+  }
+
+  /** @param {number} begin @param {number} end @param {number} least places between these times */
+  widen(begin, end, least) {
+    const first = this.placeOf(begin);
+    const room = this.placeOf(end) - first;
+    if (room === 0 || room >= least) return;
+    this.places = this.places.map(
+      (place) => place + (least - room) * Math.max(0, Math.min(1, (place - first) / room)),
+    );
   }
 
   /** @param {number} time */

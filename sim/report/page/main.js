@@ -1,29 +1,41 @@
 // Connects the controls of the page to what it shows.
 import { Axis } from './axis.js';
 import { Diagram } from './diagram.js';
-import { append, byId, showEvents, showLogs } from './panels.js';
+import { LatencyChart } from './latency.js';
+import { append, appendKey, byId, showEvents, showLogs, showTrace } from './panels.js';
 import { countWhile, Run, secondsOf } from './run.js';
+import { GUTTER } from './sheet.js';
 
 /** @import {View} from './diagram.js' */
-/** @import {RunEvent} from './run.js' */
+/** @import {RunEvent, Step} from './run.js' */
 
 const [FEWEST_PLACES, FIRST_PLACES] = [12, 150];
 const inputOf = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (byId(id));
 const run = new Run(JSON.parse(byId('data').textContent ?? ''));
 const canvas = /** @type {HTMLCanvasElement} */ (byId('diagram'));
-// Without a violation, the last fault is what a reader came for.
-const opening = run.events.filter(({ type }) => type === 'violation' || type === 'fault').at(-1);
 /** @type {View} */
 const view = {
   axis: new Axis(run, []),
   events: [],
   left: 0,
   span: FIRST_PLACES,
-  selected: opening ?? run.events.at(-1) ?? { type: 'note', at: run.end, server: -1, text: '' },
+  selected: openingEvent() ?? run.events.at(-1) ?? { type: 'note', at: run.end, server: -1, text: '' },
   horizon: [],
   matches: new Set(),
 };
 const diagram = new Diagram(canvas, run, view);
+const chart = new LatencyChart(/** @type {HTMLCanvasElement} */ (byId('chart')), run);
+
+/** Returns the violation, or the fault of the longest failover, or the last fault. */
+function openingEvent() {
+  const causes = run.events.filter(({ type }) => ['violation', 'fault', 'cause'].includes(type));
+  return causes.find(({ at }) => at === run.about.failover?.at) ?? causes.at(-1);
+}
+
+function draw() {
+  diagram.draw();
+  if (run.calls.length > 0) chart.draw(diagram.timeAt(GUTTER), diagram.timeAt(canvas.clientWidth));
+}
 
 /** Returns the place of the selected event among those shown, or of the one before it. */
 function position() {
@@ -36,11 +48,11 @@ function position() {
 function look(left, span = view.span) {
   view.span = Math.max(FEWEST_PLACES, Math.min(span, view.axis.length));
   view.left = Math.max(0, Math.min(left, view.axis.length - view.span));
-  diagram.draw();
+  draw();
 }
 
-/** @param {RunEvent | undefined} event */
-function select(event) {
+/** @param {RunEvent | undefined} event @param {Step} [step] by default that of the event */
+function select(event, step) {
   if (!event) return;
   view.selected = event;
   view.horizon = inputOf('causes').checked ? run.causalPast(event) : [];
@@ -49,8 +61,34 @@ function select(event) {
   byId('time').textContent = secondsOf(event.at);
   showLogs(run, event.at);
   showEvents(view, position(), select);
+  showTrace(run, step ?? run.stepOf(event), selectStep);
   const place = view.axis.placeOf(event.at);
   look(place < view.left || place > view.left + view.span ? place - view.span / 2 : view.left);
+}
+
+/** Selects the step's own event, or else the last one before it. @param {Step} step */
+function selectStep(step) {
+  const { events } = view;
+  const before = events.filter((event) => event.at <= step.at && (event.step ?? -1) < step.id);
+  select(events.find((event) => event.step === step.id) ?? before.at(-1) ?? events[0], step);
+}
+
+/** Shows all of a short run, or else the whole failover, or else the selected event. */
+function lookFirst() {
+  const { axis, events, selected } = view;
+  const { failover } = run.about;
+  const width = canvas.clientWidth;
+  if (events.length < width / 3 && run.calls.length < width / 100) return look(0, axis.length);
+  let end = selected.at;
+  if (failover?.at === selected.at) {
+    // Clients of a paused or isolated server wait for longer than the failover takes.
+    const affected = run.calls.filter(({ at }) => at >= failover.at && at <= failover.end + 5e8);
+    const slow = affected.filter((call) => call.end - call.at > failover.end - failover.at);
+    end = slow.reduce((latest, call) => Math.max(latest, call.end), failover.end);
+  }
+  const [first, last] = [axis.placeOf(selected.at), axis.placeOf(end)];
+  const span = Math.max(FIRST_PLACES, 1.3 * (last - first));
+  look((first + last - span) / 2, span);
 }
 
 /** @param {number} factor @param {number} place that stays where it is */
@@ -70,7 +108,7 @@ function search() {
         });
   view.matches = new Set(found);
   byId('matches').textContent = words.length === 0 ? '' : `${found.length} found`;
-  diagram.draw();
+  draw();
 }
 
 /** @param {1 | -1} direction */
@@ -92,7 +130,7 @@ function filterEvents() {
   select(view.selected);
 }
 
-function showHeader() {
+function showTexts() {
   const { about } = run;
   const count = (/** @type {number} */ number) => number.toLocaleString('en');
   document.title = `${about.headline} - anchor-sim`;
@@ -106,6 +144,11 @@ function showHeader() {
         ' (--until shows earlier ones)');
   byId('explanation').textContent = about.explanation;
   for (const line of about.summary) append(byId('summary'), 'p', line);
+  byId('settings').textContent = run.settings.join(', ');
+  byId('latency').hidden = run.calls.length === 0;
+  const kinds = new Set([...run.calls, ...run.watches].map(({ kind }) => kind));
+  byId('bar-keys').hidden = kinds.size === 0;
+  for (const kind of kinds) appendKey(byId('bar-keys'), kind);
 }
 
 function followPointer() {
@@ -122,6 +165,7 @@ function followPointer() {
     lastX = event.clientX;
   };
   canvas.onclick = (event) => dragged < 4 && select(diagram.eventAt(event.offsetX, event.offsetY));
+  byId('chart').onclick = ({ offsetX, offsetY }) => select(chart.eventAt(offsetX, offsetY));
   canvas.onwheel = (event) => {
     if (!event.ctrlKey && Math.abs(event.deltaY) > Math.abs(event.deltaX)) return;
     event.preventDefault();
@@ -144,7 +188,7 @@ function followControls() {
   byId('closer').onclick = () => zoom(0.5);
   byId('farther').onclick = () => zoom(2);
   byId('whole').onclick = () => look(0, view.axis.length);
-  onresize = () => diagram.draw();
+  onresize = draw;
   onkeydown = (event) => {
     const step = { ArrowLeft: -1, ArrowUp: -1, ArrowRight: 1, ArrowDown: 1 }[event.key];
     const scrolls = /Up|Down/.test(event.key) && !byId('events').contains(document.activeElement);
@@ -154,9 +198,10 @@ function followControls() {
   };
 }
 
-showHeader();
+showTexts();
 inputOf('causes').checked = run.about.violated;
+draw(); // The trace's list gets its height from the picture.
 filterEvents();
-if (view.axis.length < 2 * FIRST_PLACES) look(0, view.axis.length);
+lookFirst();
 followPointer();
 followControls();

@@ -1,12 +1,14 @@
-// The logs at one time, and the list of events around the selected one.
+// The logs at one time, and the events and the lines of the trace around the selected one.
+import { BAR_STYLES } from './clients.js';
 import { colourOf } from './diagram.js';
 import { isInPast, nameOf, secondsOf } from './run.js';
 
 /** @import {View} from './diagram.js' */
-/** @import {Run, RunEvent, State} from './run.js' */
+/** @import {Bar, Run, RunEvent, State, Step} from './run.js' */
 
 const LOG_CELLS = 14;
 const LISTED_EVENTS = 12;
+const LISTED_STEPS = 60;
 
 /** @param {string} id */
 export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
@@ -62,13 +64,14 @@ export function showLogs(run, time) {
     const state = run.stateAt(server, time);
     if (!state || state.role === 'absent') continue;
     const row = append(table, 'tr');
-    append(row, 'th', `${nameOf(server)} ${state.role}`).setAttribute('scope', 'row');
+    const trouble = state.trouble && `, ${state.trouble}`;
+    append(row, 'th', `${nameOf(server)} ${state.role}${trouble}`).setAttribute('scope', 'row');
     for (const index of indexes) {
       const term = termAt(state, index);
       const cell = append(
         row,
         'td',
-        term ? String(term) : '',
+        term ? String(term) : index <= state.base ? 's' : '',
         index <= state.base ? 'snapshot' : '',
       );
       cell.classList.toggle('blamed', index === blamed && server === run.about.culprit);
@@ -102,4 +105,49 @@ export function showEvents({ events, selected, horizon }, position, select) {
     button.onclick = () => select(event);
     if (focused && event === selected) button.focus({ preventScroll: true });
   }
+}
+
+/**
+ * Lists the steps around the current one.
+ * @param {Run} run @param {Step} current @param {(step: Step) => void} choose
+ */
+export function showTrace(run, current, choose) {
+  const { steps } = run;
+  const list = byId('steps');
+  const focused = list.contains(document.activeElement);
+  const around = steps.indexOf(current) - LISTED_STEPS / 2;
+  const first = Math.max(0, Math.min(steps.length - LISTED_STEPS, around));
+  /** @param {Step} step @param {string} line @param {string} text */
+  const add = (step, line, text) => {
+    const button = append(append(list, 'li'), 'button', '', step.reached ? '' : 'unreached');
+    button.dataset.line = line;
+    button.onclick = () => choose(step);
+    return { button, words: append(button, 'span', text) };
+  };
+  list.replaceChildren();
+  if (first > 0) add(steps[first - 1], '\u2026', 'earlier lines');
+  let shown = list;
+  for (const step of steps.slice(first, first + LISTED_STEPS)) {
+    const { button, words } = add(step, step.line ? String(step.line) : '', step.text);
+    for (const kind of run.endings.get(step.id) ?? []) appendKey(words, kind, kind);
+    if (step.skipped) append(words, 'em', `skipped: ${step.skipped}`);
+    if (!step.reached) append(words, 'small', ' (not reached)');
+    button.setAttribute('aria-current', String(step === current));
+    if (step === current) shown = button;
+  }
+  const next = steps.at(first + LISTED_STEPS);
+  if (next) add(next, '\u2026', 'later lines');
+  list.scrollTop = shown.offsetTop - list.clientHeight / 2;
+  if (focused) shown.focus({ preventScroll: true });
+}
+
+/**
+ * Appends a text in the colours of a kind of bar.
+ * @param {Element} parent @param {Bar['kind']} kind @param {string} text
+ */
+export function appendKey(parent, kind, text = BAR_STYLES[kind].meaning) {
+  parent.append(' ');
+  const { style } = append(parent, 'span', text, 'key');
+  style.background = BAR_STYLES[kind].pale;
+  style.borderColor = BAR_STYLES[kind].strong;
 }

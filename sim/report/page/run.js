@@ -1,4 +1,5 @@
 // Decodes the data of sim/report/report_page.cc, and answers questions about the run.
+// All times are in nanoseconds.
 
 /**
  * @typedef {object} About
@@ -11,20 +12,35 @@
  * @property {number} culprit the server whose step broke the promise, or -1
  * @property {number} allEvents
  * @property {number} shownEvents
+ * @property {{at: number, end: number, complete: boolean}} [failover] the longest
  *
  * @typedef {{about: About, servers: number, begin: number, end: number, kinds: string[],
  *            texts: string[], states: string, messages: string, notes: string,
- *            calls: string, links: string, entries: string}} Data
+ *            calls: string, links: string, entries: string, watches: string,
+ *            deliveries: string, steps: string, settings: string[]}} Data
  *
  * @typedef {{at: number, role: string, trouble: string, term: number, commit: number,
  *            base: number, last: number, terms: string}} State
  *
+ * @typedef {{at: number, id: number, reached: boolean, line: number, text: string,
+ *            skipped: string}} Step
+ *
+ * @typedef {object} Bar a request from its call to its answer, or a watch
+ * @property {number} at
+ * @property {number} end
+ * @property {number} lane the number of its client or watcher
+ * @property {typeof ENDINGS[number] | 'watch'} kind
+ * @property {string} asked
+ * @property {string} told
+ * @property {RunEvent[]} events its beginning, and its end if it has one
+ *
  * @typedef {object} RunEvent
- * @property {'message' | 'note' | 'fault' | 'request' | 'answer' | 'violation'} type
- * @property {number} at in microseconds; of a message, when its way ended
+ * @property {typeof TYPES[number]} type
+ * @property {number} at of a message, when its way ended
  * @property {number} server where it happened, or -1
  * @property {string} text
  * @property {string} [label] for the diagram
+ * @property {number} [step] the ID of the step that it belongs to
  * @property {boolean} [routine]
  * @property {boolean} [failed]
  * @property {number} [sent]
@@ -33,14 +49,37 @@
  * @property {number} [term]
  */
 
+// The enumerations of journal.h.
 const ROLES = ['absent', 'down', 'follower', 'learner', 'pre-candidate', 'candidate', 'leader'];
 const TROUBLES = ['', 'paused', 'slow disk', 'short of space'];
+const ENDINGS = /** @type {const} */ (['ok', 'failed', 'refused', 'unknown', 'waiting']);
+const NOTE_KINDS = /** @type {const} */ (['note', 'incident', 'fault', 'cause', 'step']);
+// Events of one time are listed in this order.
+const TYPES = /** @type {const} */ ([
+  'message',
+  'note',
+  'delivery',
+  'answer',
+  'fault',
+  'cause',
+  'step',
+  'incident',
+  'request',
+  'violation',
+]);
 
 /** @param {number} server */
 export const nameOf = (server) => `n${server + 1}`;
 
-/** @param {number} micros */
-export const secondsOf = (micros, decimals = 6) => `${(micros / 1e6).toFixed(decimals)}s`;
+/** @param {number} time */
+export const secondsOf = (time, decimals = 6) =>
+  `${(Math.floor(time / 10 ** (9 - decimals)) / 10 ** decimals).toFixed(decimals)}s`;
+
+/** @param {number} time */
+export function millisOf(time) {
+  const unit = time < 1e6 ? 1e3 : time < 1e7 ? 1e5 : 1e6;
+  return `${((time - (time % unit)) / 1e6).toLocaleString('en')} ms`;
+}
 
 /**
  * Returns the number of elements, from the first on, for which `holds` is true.
@@ -85,7 +124,8 @@ function* records(packed, size) {
 function* messagesOf({ messages, kinds, texts }) {
   /** The last message of each kind on each link that was not routine. */
   const said = new Map();
-  for (const [at, took, from, to, kind, fate, term, index, detail] of records(messages, 9)) {
+  for (const record of records(messages, 10)) {
+    const [at, took, from, to, kind, fate, term, index, detail, arranged] = record;
     const name = kinds[kind];
     const label = [name, index ? `#${index}` : '', texts[detail]].filter(Boolean).join(' ');
     const link = `${from} ${to} ${name}`;
@@ -93,7 +133,7 @@ function* messagesOf({ messages, kinds, texts }) {
     const again = last?.term === term && last.fate === fate;
     const nothingNew =
       name === 'heartbeat' || (name === 'accept' ? index <= last?.index : fate !== 0);
-    const routine = name === 'digest' || (again && nothingNew);
+    const routine = arranged !== 0 || name === 'digest' || (again && nothingNew);
     if (!routine) said.set(link, { term, fate, index });
     yield {
       type: 'message',
@@ -101,7 +141,7 @@ function* messagesOf({ messages, kinds, texts }) {
       server: fate ? from : to,
       text:
         `${nameOf(from)} to ${nameOf(to)}: ${label}, term ${term}` +
-        (fate ? ` (${texts[fate]})` : took > 1e5 ? ` (sent ${secondsOf(took, 3)} earlier)` : ''),
+        (fate ? ` (${texts[fate]})` : took > 1e8 ? ` (sent ${secondsOf(took, 3)} earlier)` : ''),
       label,
       routine,
       failed: fate !== 0,
@@ -114,43 +154,58 @@ function* messagesOf({ messages, kinds, texts }) {
 }
 
 /** @param {Data} data @returns {Generator<RunEvent>} */
-function* othersOf({ notes, calls, texts, about, end }) {
-  for (const [at, server, text] of records(notes, 3)) {
-    const label = texts[text];
-    if (server < 0) {
-      yield { type: 'fault', at, server, text: `The trace says: ${label}`, label };
-    } else {
-      const usual = label.includes('in term ') || label.startsWith('starts');
-      yield {
-        type: usual ? 'note' : 'fault',
-        at,
-        server,
-        text: `${nameOf(server)} ${label}`,
-        label,
-      };
-    }
-  }
-  for (const [at, server, request, took, answer] of records(calls, 5)) {
-    const [asked, told] = [texts[request], texts[answer]];
-    yield {
-      type: 'request',
-      at,
-      server,
-      text: `A client asks ${nameOf(server)}: ${asked}`,
-      label: asked,
-    };
-    if (took < 0) continue;
-    yield {
-      type: 'answer',
-      at: at + took,
-      server,
-      text: `${nameOf(server)} answers '${asked}': ${told}`,
-      label: told.replace(/ at revision.*/, ''),
-      failed: /^(refused|unknown)/.test(told),
-    };
+function* notesOf({ notes, texts, about, end }) {
+  for (const [at, server, text, kind, step] of records(notes, 5)) {
+    const [type, label] = [NOTE_KINDS[kind], texts[text]];
+    const subject = server < 0 ? 'The trace says:' : nameOf(server);
+    yield { type, at, server, text: `${subject} ${label}`, label, step };
   }
   if (about.violated)
     yield { type: 'violation', at: end, server: about.culprit, text: about.headline };
+}
+
+/** @param {Data} data @returns {Generator<Bar>} */
+function* callsOf({ calls, texts }) {
+  for (const [at, took, client, server, request, ending, answer, step] of records(calls, 8)) {
+    const [asked, told, name] = [texts[request], texts[answer], nameOf(server)];
+    const [lane, end, kind] = [client + 1, at + took, ENDINGS[ending]];
+    /** @type {RunEvent[]} */
+    const events = [
+      { type: 'request', at, server, step, text: `Client ${lane} asks ${name}: ${asked}` },
+    ];
+    const text = `${name} answers '${asked}': ${told} (after ${millisOf(took)})`;
+    if (kind !== 'waiting') events.push({ type: 'answer', at: end, server, step, text });
+    yield { at, end, lane, kind, asked, told: `${name}: ${told}`, events };
+  }
+}
+
+/** @param {Data} data @returns {Generator<Bar>} */
+function* watchesOf({ watches, texts, end: last }) {
+  for (const [at, took, lane, server, request, state, step] of records(watches, 7)) {
+    const [asked, told, name] = [texts[request], texts[state], nameOf(server)];
+    const end = took < 0 ? last : at + took;
+    /** @type {RunEvent[]} */
+    const events = [
+      { type: 'request', at, server, step, text: `Watcher ${lane} asks ${name}: ${asked}` },
+    ];
+    const text = `'${asked}' at ${name} is ${told}`;
+    if (took >= 0) events.push({ type: 'answer', at: end, server, step, text });
+    yield { at, end, lane, kind: 'watch', asked, told: `${name}: ${told}`, events };
+  }
+}
+
+/** @param {Data} data @returns {Generator<RunEvent & {lane: number}>} */
+function* deliveriesOf({ deliveries, texts }) {
+  for (const [at, lane, server, changes] of records(deliveries, 4)) {
+    const text = `${nameOf(server)} shows watcher ${lane}: ${texts[changes]}`;
+    yield { type: 'delivery', at, server, lane, text };
+  }
+}
+
+/** @param {Data} data @returns {Generator<Step>} */
+function* stepsOf({ steps, texts }) {
+  for (const [at, id, reached, line, text, skipped] of records(steps, 6))
+    yield { at, id, reached: reached !== 0, line, text: texts[text], skipped: texts[skipped] };
 }
 
 export class Run {
@@ -159,7 +214,20 @@ export class Run {
     this.about = data.about;
     this.begin = data.begin;
     this.end = data.end;
-    this.events = [...messagesOf(data), ...othersOf(data)].sort((a, b) => a.at - b.at);
+    this.settings = data.settings;
+    this.steps = [...stepsOf(data)];
+    this.calls = [...callsOf(data)];
+    /** @type {Map<number | undefined, Set<Bar['kind']>>} of each step's requests */
+    this.endings = new Map();
+    for (const { kind, events } of this.calls)
+      this.endings.set(events[0].step, (this.endings.get(events[0].step) ?? new Set()).add(kind));
+    this.watches = [...watchesOf(data)];
+    this.deliveries = [...deliveriesOf(data)];
+    const ofBars = [...this.calls, ...this.watches].flatMap(({ events }) => events);
+    /** @type {RunEvent[]} */
+    this.events = [...messagesOf(data), ...notesOf(data), ...this.deliveries, ...ofBars]
+      .filter(({ at }) => at >= data.begin)
+      .sort((a, b) => a.at - b.at || TYPES.indexOf(a.type) - TYPES.indexOf(b.type));
     /** @type {State[][]} by server */
     this.states = Array.from({ length: data.servers }, () => []);
     for (const [at, server, role, trouble, term, commit, base, last, terms] of records(
@@ -181,7 +249,11 @@ export class Run {
     this.servers = [...this.states.keys()].filter((server) =>
       this.states[server].some(({ role }) => role !== 'absent'),
     );
-    this.cuts = [...records(data.links, 2)].map(([at, text]) => ({ at, text: data.texts[text] }));
+    this.cuts = [...records(data.links, 3)].map(([at, text, bits]) => ({
+      at,
+      text: data.texts[text],
+      cutOff: this.servers.filter((server) => (bits >> server) & 1),
+    }));
     /** @type {Map<string, string>} by "INDEX TERM" */
     this.entries = new Map();
     const entries = numbersIn(data.entries);
@@ -194,6 +266,12 @@ export class Run {
   stateAt(server, time) {
     const states = this.states[server];
     return states[countWhile(states, ({ at }) => at <= time) - 1];
+  }
+
+  /** Returns the step that the event belongs to, or else the last one. @param {RunEvent} event */
+  stepOf(event) {
+    const begun = countWhile(this.steps, ({ at, reached }) => reached && at <= event.at);
+    return this.steps.find(({ id }) => id === event.step) ?? this.steps[Math.max(0, begun - 1)];
   }
 
   /**
