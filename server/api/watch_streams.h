@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "core/etcd/watch_pump.h"
 #include "io/loop/loop_handles.h"
 #include "io/serving/http_server.h"
 #include "server/api/watch_routes.h"
-#include "server/streams/watch_pump.h"
 
 namespace anchor::server {
 

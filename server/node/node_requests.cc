@@ -6,11 +6,6 @@
 
 namespace anchor::server {
 
-bool has_no_result(const Outcome& outcome) {
-  return std::holds_alternative<NotApplied>(outcome) ||
-         std::holds_alternative<OutcomeUnknown>(outcome);
-}
-
 RequestId NodeRequests::submit(RequestBody&& body, const Caller& caller, OutcomeCallback&& answered,
                                bool counts_as_write) {
   if (!deadline_) deadline_ = boottime_now() + timeout_;

@@ -14,9 +14,6 @@ namespace anchor::server {
 
 using OutcomeCallback = std::move_only_function<void(Outcome&&)>;
 
-// Returns whether the replica has refused the request, or does not know its outcome.
-bool has_no_result(const Outcome& outcome);
-
 // The requests that a node has passed to its replica, until they are answered.
 class NodeRequests {
  public:

@@ -38,6 +38,8 @@ AllChecks::AllChecks(const World& world)
     keys_.emplace().exclude(kv::KeyRange::of_prefix("lock/"));
     if (setup_.restored_keys != 0) keys_->exclude(kv::KeyRange::of_prefix("k"));
   }
+  if (setup_.first_level > 1)
+    checker_.issued(command_hash(first_level_command(setup_.first_level)));
   kv::Store first;
   if (setup_.restored_keys != 0) {
     Model old;

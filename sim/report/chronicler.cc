@@ -139,6 +139,15 @@ void Chronicler::read_along(const Trace& trace, ReplayOptions& options) {
     step_ = place_of(line);
     journal_.steps.at(*step_).at = now();
   };
+  options.noted = [this, also = std::move(options.noted)](const TraceLine& line,
+                                                          const std::string& reason) {
+    // A setting has no step.
+    const auto step =
+        std::ranges::lower_bound(journal_.steps, line.number, {}, &Journal::Step::line);
+    if (step != journal_.steps.end() && step->line == line.number)
+      step->notes += (step->notes.empty() ? "" : "; ") + harmless(reason);
+    if (also) also(line, reason);
+  };
   options.skipped = [this, place_of, also = std::move(options.skipped)](const TraceLine& line,
                                                                         const std::string& reason) {
     journal_.steps.at(place_of(line)).skipped = harmless(reason);

@@ -154,21 +154,22 @@ Texts watches_in(const Journal& journal) {
   return last_of(lines, 3);
 }
 
-// The first skipped lines are listed, since the later ones often follow from them.
-void add_skipped_lines(const Journal& journal, Explanation& page) {
+// The first such lines are listed, since the later ones often follow from them.
+void add_reported_lines(const Journal& journal, std::string Journal::Step::* reason,
+                        const char* title, const char* verdict, Explanation& page) {
   constexpr std::size_t kMost = 5;
   Texts lines;
   std::size_t count = 0;
   for (const Journal::Step& step : journal.steps) {
-    if (step.skipped.empty()) continue;
+    if ((step.*reason).empty()) continue;
     if (++count <= kMost)
       lines.push_back(padded("line " + std::to_string(step.line), 9) + step.text + ": " +
-                      step.skipped);
+                      step.*reason);
   }
   if (count == 0) return;
   if (count > kMost) lines.push_back("(" + grouped(count - kMost) + " more)");
-  page.summary.push_back(how_many(count, "line") + " of the trace had no effect.");
-  page.sections.push_back({"Skipped lines", std::move(lines)});
+  page.summary.push_back(how_many(count, "line") + " of the trace " + verdict);
+  page.sections.push_back({title, std::move(lines)});
 }
 
 std::string log_text(const Journal::State& state) {
@@ -275,7 +276,9 @@ Explanation explain(const Journal& journal, const std::optional<Violation>& viol
   if (!violation) page.failover = longest_failover(journal);
   if (page.failover) page.summary.push_back(failover_text(*page.failover));
   if (!journal.calls.empty()) page.summary.push_back(endings_text(journal));
-  add_skipped_lines(journal, page);
+  add_reported_lines(journal, &Journal::Step::skipped, "Skipped lines", "had no effect.", page);
+  add_reported_lines(journal, &Journal::Step::notes, "Notes on lines", "may not work as meant.",
+                     page);
   if (page.index)
     page.sections.push_back(
         {"The entry at index " + digits(*page.index), entries_at(journal, *page.index)});

@@ -126,6 +126,7 @@ struct Journal {
     std::size_t line;          // zero without a file
     std::string text;
     std::string skipped{};  // the reason
+    std::string notes{};    // why it did not do what it says
   };
   struct Links {
     Moment at;

@@ -163,7 +163,7 @@ class PageData {
     Moment previous;
     for (std::ptrdiff_t i = std::max(count_before(begin_), kAround) - kAround; i < end; ++i) {
       add(numbers, previous, all[i].at.value_or(journal_.end), i, all[i].at.has_value(),
-          all[i].line, all[i].text, all[i].skipped);
+          all[i].line, all[i].text, all[i].skipped, all[i].notes);
     }
     return numbers.text;
   }

@@ -7,6 +7,7 @@
 #include "core/base/similar_word.h"
 #include "core/base/text.h"
 #include "sim/checks/promises.h"
+#include "sim/trace/etcd_grammar.h"
 #include "sim/trace/request_grammar.h"
 #include "sim/trace/synonyms.h"
 
@@ -49,8 +50,8 @@ void describe_step(Syntax& syntax, SlowDisk& slow) {
 }
 
 void describe_step(Syntax& syntax, SetRoom& room) {
-  constexpr auto kRooms =
-      std::to_array<std::string_view>({"ample", "short-of-disk", "short-of-memory"});
+  constexpr auto kRooms = std::to_array<std::string_view>(
+      {"ample", "short-of-disk", "short-of-memory", "tight-memory"});
   syntax.operand(room.server);
   if (syntax.at_operands()) syntax.choose(room.room, kRooms);
   syntax.option("for", room.lasts);
@@ -74,6 +75,13 @@ void describe_step(Syntax& syntax, Rot& rot) {
                      [&] { syntax.convert(rot.decay.place, 0, UINT32_MAX); });
   syntax.flag("running", rot.running);
   syntax.option("for", rot.down);
+}
+
+void describe_step(Syntax& syntax, Vanish& vanish) {
+  constexpr auto kFiles = std::to_array<std::string_view>({"snapshots", "log", "both"});
+  syntax.operand(vanish.server);
+  if (syntax.at_operands()) syntax.choose(vanish.what, kFiles);
+  syntax.option("for", vanish.lasts);
 }
 
 void describe_step(Syntax& syntax, StartCopy& start) {
@@ -141,6 +149,10 @@ void describe_step(Syntax& syntax, Watch& watch) {
                      [&] { syntax.convert(watch.bytes, 1); });
   syntax.flag("whole-revisions", watch.whole_revisions);
   syntax.flag("drains", watch.drains);
+}
+
+void describe_step(Syntax& syntax, EtcdCall& call) {
+  describe_etcd(syntax, call);
 }
 
 // --- Steps of the replay ------------------------------------------------------------------------
@@ -223,10 +235,10 @@ std::string_view verb_of_step(const TraceStep& step) {
   constexpr auto kSteps =
       std::to_array<std::string_view>({"", "wait", "end", "elect", "recover", "expect"});
   constexpr auto kActions = std::to_array<std::string_view>(
-      {"crash",      "restart",   "configure", "pause",   "resume", "jump-clock",
-       "move",       "slow-disk", "room",      "wipe",    "damage", "copy-disk",
-       "start-copy", "clone",     "cut",       "heal",    "reset",  "connect",
-       "",           "calm",      "",          "abandon", "watch",  "rot"});
+      {"crash",     "restart", "configure", "pause",   "resume",    "jump-clock", "move",
+       "slow-disk", "room",    "wipe",      "damage",  "copy-disk", "start-copy", "clone",
+       "cut",       "heal",    "reset",     "connect", "",          "calm",       "",
+       "abandon",   "watch",   "rot",       "etcd",    "vanish"});
   constexpr auto kEffects = std::to_array<std::string_view>({"drop", "delay", "repeat"});
   static_assert(kActions.size() == std::variant_size_v<Action>);
   const auto* action = std::get_if<Action>(&step.what);
@@ -264,8 +276,10 @@ struct Prototypes {
                                                     Intercept{kRepeat},
                                                     Calm(),
                                                     Abandon(),
+                                                    EtcdCall(),
                                                     Watch(),
-                                                    Rot()}) {
+                                                    Rot(),
+                                                    Vanish()}) {
       steps.push_back({action});
     }
     for (const RequestBody& body : request_prototypes()) steps.push_back({Request{.body = body}});

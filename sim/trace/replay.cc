@@ -45,7 +45,6 @@ class Replayer {
         await_time_of(line);
         line_ = &line;
         if (options_.begins) options_.begins(line);
-        if (options_.begins) options_.begins(line);
         run_line(line);
       }
       if (options_.after_steps) options_.after_steps();

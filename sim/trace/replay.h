@@ -17,8 +17,6 @@ struct ReplayOptions {
   std::optional<Instant> until{};
   // Called for each line that cannot be performed.
   LineReport skipped{};
-  // Called when a line is due.
-  std::function<void(const TraceLine&)> begins{};
   // Called for each line that is performed, but does nothing or something else than it says; some
   // calls come only at the end. The line may be a setting.
   LineReport noted{};

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "core/kv/tables/numbered_table.h"
+#include "sim/world/unnamed_members.h"
 
 namespace anchor::sim {
 namespace {
@@ -360,6 +361,10 @@ void describe_part(Syntax& syntax, ReleaseLock& release) {
 
 void describe_part(Syntax& syntax, raft::AddServer& add) {
   syntax.operand(add.id);
+  if (is_unnamed(add.id)) {
+    add = addition_of_unnamed(add.id, add.learner);
+    return syntax.flag("learner", add.learner);
+  }
   add.address = first_address_of(add.id);
   add.http_address = http_address_of(add.id);
   syntax.option_with("token", add.join_token != 1, [&] { syntax.convert(add.join_token, 1); });

@@ -6,6 +6,7 @@
 
 #include "core/base/similar_word.h"
 #include "core/base/text.h"
+#include "sim/world/unnamed_members.h"
 
 namespace anchor::sim {
 namespace {
@@ -186,9 +187,11 @@ void Syntax::convert(Server& server) {
 
 void Syntax::convert(raft::ServerId& id) {
   if (!reads_) return words_.push_back(id.name());
-  const std::size_t number = number_of_server(take("a server"));
+  const std::string_view word = take("a server");
+  const bool unnamed = word.starts_with(kUnnamed);
+  const std::size_t number = number_of_server(word.substr(unnamed ? kUnnamed.size() : 0));
   if (number >= kMostServers) fail("expected a server's name, such as n1, instead of a role");
-  id = id_of(number);
+  id = unnamed ? unnamed_id_of(number) : id_of(number);
 }
 
 void Syntax::convert(Servers& servers) {

@@ -105,7 +105,7 @@ struct SlowDisk {
   Lasting lasts{};
 };
 
-enum class Room : std::uint8_t { kAmple, kShortOfDisk, kShortOfMemory };
+enum class Room : std::uint8_t { kAmple, kShortOfDisk, kShortOfMemory, kTightMemory };
 
 struct SetRoom {
   Server server{};
@@ -133,6 +133,13 @@ struct Rot {
   // The server goes on, and its scrub finds the damage within two seconds.
   bool running = false;
   Lasting down{};
+};
+
+// Deletes files under the running server, which writes them again.
+struct Vanish {
+  Server server{};
+  Vanishing what{};
+  std::optional<Duration> lasts{};  // for this time, writing them fails
 };
 
 // Copies the server's disk, and drops an earlier copy.
@@ -248,9 +255,10 @@ struct EtcdCall {
 };
 
 // Everything that can be done to a world. Actors decide on actions, and traces list them.
-using Action = std::variant<Crash, Restart, Configure, Pause, Resume, JumpClock, Move, SlowDisk,
-                            SetRoom, Wipe, Damage, CopyDisk, StartCopy, Clone, Cut, Heal, Reset,
-                            Connect, Intercept, Calm, Request, Abandon, Watch, Rot, EtcdCall>;
+using Action =
+    std::variant<Crash, Restart, Configure, Pause, Resume, JumpClock, Move, SlowDisk, SetRoom, Wipe,
+                 Damage, CopyDisk, StartCopy, Clone, Cut, Heal, Reset, Connect, Intercept, Calm,
+                 Request, Abandon, Watch, Rot, EtcdCall, Vanish>;
 
 // Returns whether the action is a client's, as opposed to a fault or an operator's request.
 inline bool is_of_client(const Action& action) {

@@ -89,6 +89,17 @@ std::string Obstacles::to_kind(const Rot& rot) const {
   return {};
 }
 
+// A crash turns vanished files into rot.
+std::string Obstacles::to_kind(const Vanish& vanish) const {
+  const bool of_log = vanish.what == Vanishing::kLog;
+  const Decay decay{of_log ? Decay::Part::kDatabase : Decay::Part::kSnapshot};
+  std::string obstacle = to_kind(Rot{vanish.server, decay, true});
+  if (!obstacle.empty() || of_log) return obstacle;
+  const Node& node = state_.nodes[vanish.server.number];
+  const raft::Index known = node.replica->raft().state().snapshot_index();
+  return known == node.disk->image().snapshot.index ? "" : "its newest snapshot is not in use yet";
+}
+
 std::string Obstacles::to_kind(const Wipe& wipe) const {
   if (state_.setup.damaged_states) return "a damaged state needs all other servers for its repair";
   return unless_stored(wipe.server);

@@ -27,6 +27,7 @@ class Obstacles {
   std::string to_kind(const JumpClock& jump) const;
   std::string to_kind(const Move& move) const;
   std::string to_kind(const Damage& damage) const;
+  std::string to_kind(const Vanish& vanish) const;
   std::string to_kind(const Rot& rot) const;
   std::string to_kind(const Wipe& wipe) const;
   std::string to_kind(const CopyDisk& copy) const;

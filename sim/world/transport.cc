@@ -6,6 +6,7 @@
 
 #include "core/codec/message_codec.h"
 #include "core/raft/inspect/peer_checks.h"
+#include "sim/world/unnamed_members.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {
@@ -19,7 +20,7 @@ void Transport::send(Node& node, const std::vector<raft::Message>& messages) {
     std::uint64_t header = 0;
     std::memcpy(&header, frame.data(), sizeof header);
     state_.timeline.note(header);
-    post(node, route(node, message.to), message, frame);
+    if (!is_unnamed(message.to.id)) post(node, route(node, message.to), message, frame);
   }
 }
 

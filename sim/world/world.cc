@@ -20,6 +20,7 @@ Result<void> World::perform(const Action& action) {
   Action resolved = action;
   if (auto found = resolve(resolved); !found) return found;
   std::string obstacle = Obstacles(state_, transport_, desk_, copies_).to(resolved);
+  if (const auto* call = std::get_if<EtcdCall>(&resolved)) obstacle = etcd_.obstacle_to(*call);
   if (!obstacle.empty()) return failure(std::move(obstacle));
   state_.tell(&Witness::performing, action, desk_.next_id());
   state_.timeline.count_event();

@@ -38,6 +38,7 @@ class World {
   const Timeline& timeline() const { return state_.timeline; }
   const std::vector<Node>& nodes() const { return state_.nodes; }
   const Network& network() const { return state_.network; }
+  const Transport& transport() const { return transport_; }
   const Processes& processes() const { return processes_; }
   const RequestDesk& desk() const { return desk_; }
   const WatchClients& watch_clients() const { return watch_clients_; }
@@ -51,6 +52,8 @@ class World {
   Result<std::size_t> number_of(Server server) const;
   // Returns whether some server has each role that the action names.
   bool has_roles_of(Action action) const { return resolve(action).has_value(); }
+  // Returns the action with the servers that have its roles now. Requires: has_roles_of(action).
+  Action resolved(Action action) const;
   // Returns when the members were last asked to change, or a server lost its disk.
   std::optional<Instant> last_change() const { return std::max(desk_.last_change(), last_wipe_); }
   bool clone_runs() const { return copies_.clone_runs(); }
@@ -73,6 +76,7 @@ class World {
   void carry_out(const SetRoom& room);
   void carry_out(const Wipe& wipe);
   void carry_out(const Damage& damage);
+  void carry_out(const Vanish& vanish) { processes_.vanish(at(vanish.server), vanish); }
   void carry_out(const Rot& rot) { processes_.rot(at(rot.server), rot); }
   void carry_out(const CopyDisk& copy) { copies_.copy(at(copy.server)); }
   void carry_out(const StartCopy& start) { copies_.start_copy(start); }

@@ -5,10 +5,10 @@
 #include <regex>
 #include <string>
 
-#include "sim/actors/what_if.h"
 #include "sim/checks/promises.h"
 #include "sim/report/chronicler.h"
 #include "sim/report/explanation.h"
+#include "sim/trace/tried_seed.h"
 #include "tests/paths.h"
 #include "tests/sim/traces.h"
 
@@ -48,7 +48,8 @@ TEST(Explanation, ShowsSkippedLinesWatchesAndPausedServersButNoElectionAsFault) 
   const std::string text =
       std::regex_replace(explanation_text(explain(journal, violation)), std::regex("\\s+"), " ");
   for (const char* part :
-       {"Skipped lines line 6 restart n2: ", "s drop append", "n3 follower, paused",
+       {"Skipped lines line 6 restart n2: ", "line 7 drop append: no message matched",
+        "s drop append", "n3 follower, paused",
         "1 change, up to put k at revision 2; ended: the server has stopped"}) {
     EXPECT_TRUE(text.contains(part)) << part << " in: " << text;
   }
@@ -94,10 +95,9 @@ TEST(Journal, MarksOneSideOfACut) {
 
 TEST(LongestFailover, IsTheFigureOfTry) {
   Chronicler chronicler;
-  const Trial trial =
-      try_seed({.faults = {{Instant(1s), Crash{.server = {Server::kLeader}}}}, .time = 3s}, 1,
-               [&](Driver& driver) { chronicler.observe(driver); });
-  const auto failover = longest_failover(chronicler.finish(Instant(trial.simulated)));
+  const TriedSeed trial = try_seed({.faults = trace_of("1s crash leader"), .time = 3s}, 1,
+                                   {[&](Driver& driver) { chronicler.observe(driver); }});
+  const auto failover = longest_failover(chronicler.finish(Instant(trial.result.simulated)));
   ASSERT_TRUE(failover && failover->complete);
   EXPECT_EQ(instant_of(failover->ended) - instant_of(failover->began), trial.failover);
 }

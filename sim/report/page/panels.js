@@ -131,6 +131,7 @@ export function showTrace(run, current, choose) {
     const { button, words } = add(step, step.line ? String(step.line) : '', step.text);
     for (const kind of run.endings.get(step.id) ?? []) appendKey(words, kind, kind);
     if (step.skipped) append(words, 'em', `skipped: ${step.skipped}`);
+    if (step.notes) append(words, 'em', `note: ${step.notes}`);
     if (!step.reached) append(words, 'small', ' (not reached)');
     button.setAttribute('aria-current', String(step === current));
     if (step === current) shown = button;

@@ -23,7 +23,7 @@
  *            base: number, last: number, terms: string}} State
  *
  * @typedef {{at: number, id: number, reached: boolean, line: number, text: string,
- *            skipped: string}} Step
+ *            skipped: string, notes: string}} Step
  *
  * @typedef {object} Bar a request from its call to its answer, or a watch
  * @property {number} at
@@ -204,8 +204,10 @@ function* deliveriesOf({ deliveries, texts }) {
 
 /** @param {Data} data @returns {Generator<Step>} */
 function* stepsOf({ steps, texts }) {
-  for (const [at, id, reached, line, text, skipped] of records(steps, 6))
-    yield { at, id, reached: reached !== 0, line, text: texts[text], skipped: texts[skipped] };
+  for (const [at, id, reached, line, ...words] of records(steps, 7)) {
+    const [text, skipped, notes] = words.map((number) => texts[number]);
+    yield { at, id, reached: reached !== 0, line, text, skipped, notes };
+  }
 }
 
 export class Run {
