@@ -108,6 +108,7 @@ ExitCode print_result(const SimulationResult& result, std::uint64_t seed, const 
       << " time=" << time << " events=" << result.events
       << " invariant=" << (violation ? violation->invariant : "-") << " hash=" << hex16(result.hash)
       << '\n';
+  if (!result.excuse.empty()) std::cerr << "beyond repair: " << result.excuse << '\n';
   if (!violation) return ExitCode::kHeld;
   std::cerr << violation->invariant << ": " << harmless(violation->detail) << '\n';
   return violation->kind;

@@ -52,6 +52,9 @@ class Replayer {
       note_unchecked(trace);
       audit_.finish(true);
       throw;
+    } catch (const Excused& excused) {
+      fail_expectations(trace, excused.reason);
+      throw;
     }
     if (last_unawaited_ && !options_.after_steps)
       note(*line_, "the run ends with this step; add 'wait' or 'expect' to see its effect");
@@ -87,6 +90,14 @@ class Replayer {
       if (line.verb() == "expect" && !expects_violation(line))
         note(line, "a violation ended the run before this expectation was met");
     }
+  }
+
+  void fail_expectations(const Trace& trace, const std::string& reason) const {
+    for (const TraceLine& line : std::span(trace.lines).subspan(lines_done_)) {
+      check(line.verb() != "expect", "expectation",
+            "line " + std::to_string(line.number) + " is not reached: " + reason);
+    }
+    if (line_ != nullptr) note(*line_, "the run ends here, beyond repair");
   }
 
   void await_time_of(const TraceLine& line) {
