@@ -116,6 +116,12 @@ void Doubt::end_round() {
   timed_out_ = counted_ || !lacks_acknowledged();
 }
 
+// Entries of an earlier term may be a dead end in the place of the acknowledged ones.
+bool Doubt::lacks_acknowledged() const {
+  const bool is_sure = end().term == term_ || end() == certain_end_ || (is_over() && !timed_out_);
+  return committed_ > (is_sure ? end() : stored_end_).index;
+}
+
 bool Doubt::is_over() const {
   // A snapshot of a later term has all that was committed in this one.
   return timed_out_ || passes_left_ == 0 || stored_end_.term > term_ ||

@@ -20,7 +20,7 @@ inline constexpr Duration kTornCommitGrace = 30s;
 // Such a commit only appended, and did so in the member's current term. A leader counts
 // acknowledgements only for entries of its own term. So the member keeps its promises if it gets
 // the longest part of that leader's log that anyone holds. Entries that it never had do no harm:
-// they could have arrived just before the crash.
+// the log is still a part of some leader's, and nobody has counted them.
 class Doubt {
  public:
   // What the doubt has come to.
@@ -43,10 +43,9 @@ class Doubt {
   bool take(const Answer& answer);
   // Call after the last answer of a member, or its failure to answer.
   void end_visit();
-  // Call when a snapshot is durable. Requires: it is after the stored log, and more up to date than
-  // end().
+  // Call when a snapshot is durable. Requires: it is after the stored log.
   void continue_from(raft::LogPosition snapshot);
-  // Call when all members were asked, and none has offered a snapshot.
+  // Call when all members were asked, and no snapshot is to be expected.
   void end_round();
 
   bool is_over() const;
@@ -54,7 +53,7 @@ class Doubt {
   const std::vector<raft::Entry>& entries() const { return best_.entries; }
   raft::LogPosition end() const { return end_of(best_); }
   // Returns whether the log still lacks a committed entry that this member has acknowledged.
-  bool lacks_acknowledged() const { return committed_ > end().index; }
+  bool lacks_acknowledged() const;
   Finding finding() const;
   Duration time_left() const { return time_left_; }
 

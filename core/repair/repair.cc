@@ -66,7 +66,7 @@ void Repair::begin_round() {
 void Repair::answered(Instant now, const Result<Answer>& answer) {
   if (receive_) {
     take_chunk(answer);
-    if (!receive_ && fetch_failed_) due_ = now + kPauseBetweenRounds;
+    if (!receive_ && failed_fetches_ > 0) due_ = now + kPauseBetweenRounds;
     return conclude();
   }
   const std::string address = round_.addresses.front();
@@ -102,8 +102,9 @@ void Repair::take(const Answer& answer) {
   const bool best = !round_.offer || index > round_.offer->file.position.index;
   const raft::Index needed =
       doubt_ ? damage_.doubted_end->index.next() : damage_.holes.front().snapshot_needed();
-  if (best && index >= needed && std::ranges::count(damaged_offers_, offer) == 0)
-    round_.offer = offer;
+  if (!best || index < needed || std::ranges::count(damaged_offers_, offer) > 0) return;
+  round_.offer = offer;
+  round_.offered_end = answer.tail ? answer.tail->end : offer.file.position;
 }
 
 // Returns whether the entries were a part of the first hole.
@@ -147,8 +148,8 @@ void Repair::take_chunk(const Result<Answer>& answer) {
         Refused::WayOut::kRestart};
     return;
   }
-  fetch_failed_ = !*done;
-  if (fetch_failed_) return;
+  failed_fetches_ = *done ? 0 : failed_fetches_ + 1;
+  if (!*done) return;
   const raft::LogPosition position = round_.offer->file.position;
   damage_.snapshot_index = position.index;
   reach(position);
@@ -174,20 +175,22 @@ void Repair::drop_covered_holes() {
 }
 
 void Repair::end_round(Instant now) {
-  if (doubt_ && round_.offer &&
-      raft::at_least_as_up_to_date(doubt_->end(), round_.offer->file.position))
-    round_.offer.reset();
-  const bool shortens = !doubt_ && round_.of_leader && damage_.may_shorten();
-  if (damage_.end_unknown.empty() && round_.offer && !(fetch_failed_ && shortens)) {
-    receive_.emplace(snapshots_, damage_.state.cluster_id, round_.offer->file);
-    return;
-  }
-  due_ = now + kPauseBetweenRounds;
   if (doubt_) {
-    doubt_->end_round();
+    if (raft::at_least_as_up_to_date(doubt_->end(), round_.offered_end)) round_.offer.reset();
+    // An offer extends the grace period, unless snapshots are replaced faster than they arrive.
+    constexpr int kAttempts = 5;
+    if (!round_.offer || failed_fetches_ >= kAttempts) doubt_->end_round();
     conclude();
-  } else if (round_.of_leader && !round_.saves_snapshot) {
+    if (!doubt_) return;
+  }
+  const bool may_give_up = !doubt_ && round_.of_leader;
+  const bool shortens = may_give_up && damage_.may_shorten() && failed_fetches_ > 0;
+  if (damage_.end_unknown.empty() && round_.offer && !shortens) {
+    receive_.emplace(snapshots_, damage_.state.cluster_id, round_.offer->file);
+  } else if (may_give_up && !round_.saves_snapshot) {
     give_up_log("no member can replace " + describe(damage_.holes.front()) + " of the log");
+  } else {
+    due_ = now + kPauseBetweenRounds;
   }
 }
 

@@ -82,6 +82,7 @@ class Repair {
   struct Round {
     std::vector<std::string> addresses{};  // yet to be asked, the next one first
     std::optional<Offer> offer{};
+    raft::LogPosition offered_end{};  // of the tail that begins with this snapshot
     raft::SharedConfiguration of_leader{};
     bool saves_snapshot = false;  // the leader
   };
@@ -111,7 +112,7 @@ class Repair {
   Round round_;
   Instant due_{};
   std::optional<storage::SnapshotReceive> receive_;  // of round_.offer
-  bool fetch_failed_ = false;
+  int failed_fetches_ = 0;                           // in a row
   std::vector<Offer> damaged_offers_;
   // By address: why the last question had no answer.
   std::map<std::string, std::string> troubles_;

@@ -23,16 +23,21 @@ void RepairChecks::asked_for_repair(const Node& node, const Node& asked,
   const auto doubt = doubts_.find(node.number);
   if (doubt == doubts_.end()) return;
   doubt->second.answers.erase(asked.number);
-  if (answer != nullptr && answer->refusal.empty() && asked.up() && !asked.needs_repair() &&
-      asked.replica->serves())
+  if (answer == nullptr || !answer->refusal.empty()) return;
+  if (const auto end = asked.disk->doubted_end()) {
+    const auto term = asked.disk->image().term_at(*end);
+    if (term) doubt->second.answers[asked.number] = {*end, *term};
+  } else if (asked.up() && !asked.needs_repair() && asked.replica->serves()) {
     doubt->second.answers[asked.number] = asked.replica->raft().log().last();
+  }
 }
 
 void RepairChecks::repaired(const Node& node, const repair::Outcome& outcome) {
   const auto doubt = doubts_.find(node.number);
-  if (doubt == doubts_.end() || std::holds_alternative<repair::Mended>(outcome)) return;
-  check(!doubt->second.lost.empty(), "blames-no-sound-disk",
-        node.id.name() + " gives up a log that has lost no entry");
+  if (doubt == doubts_.end() || !doubt->second.lost.empty()) return;
+  const auto* mended = std::get_if<repair::Mended>(&outcome);
+  check(mended != nullptr && (!mended->doubt || !mended->doubt->was_acknowledged),
+        "blames-no-sound-disk", node.id.name() + " reports damage, although it has lost no entry");
 }
 
 bool RepairChecks::grace_is_over(const Node& node, const Doubt& doubt) const {
@@ -88,7 +93,7 @@ void RepairChecks::requested(const Node& /*node*/, const ClientRequest& request)
 }
 
 void RepairChecks::answered(const Node& /*node*/, RequestId id, const Outcome* outcome) {
-  if (std::get_if<AdminDone>(outcome) != nullptr) forced_.erase(id);
+  if (outcome != nullptr && !std::holds_alternative<OutcomeUnknown>(*outcome)) forced_.erase(id);
 }
 
 bool RepairChecks::has_heard_of_repair(const Node& leader, const Node& member) const {

@@ -139,7 +139,7 @@ TEST_F(IncompleteCommit, FindsEntryThatReachesMemberAfterItsFirstAnswer) {
 }
 
 TEST_F(IncompleteCommit, KnownLossOutlastsGracePeriod) {
-  others_["n2"] = {.log = {1, 1}, .acknowledged = 3};
+  others_["n2"] = {.log = {1, 1, 2}, .acknowledged = 3};
   EXPECT_FALSE(run_until(60s));
   EXPECT_FALSE(repair_.only_doubts());
   others_["n3"].log = {1, 1, 3};
