@@ -11,6 +11,6 @@ sed -n '/^```trace$/,/^```$/{/^```/!p}' "$here/replaying.md" >lost-write.trace
 anchor-sim report lost-write.trace -o lost-write.html
 for name in report lost-write; do
   chromium --headless --no-sandbox --disable-gpu --disable-lcd-text --hide-scrollbars \
-    --log-level=3 --user-data-dir="$work/profile" --window-size=1280,850 \
+    --log-level=3 --user-data-dir="$work/profile" --window-size=1280,1010 \
     --screenshot="$here/$name.png" "file://$work/$name.html"
 done

@@ -217,7 +217,8 @@ bool Chronicler::electing() const {
   return phrase && holds_one_of<Elect>(phrase->step.what);
 }
 
-void Chronicler::performing(const Action& action, RequestId /*first*/) {
+void Chronicler::performing(const Action& action, RequestId first) {
+  if (const auto* request = std::get_if<Request>(&action)) after_step_ = first + request->clients;
   fault_.reset();
   if (trace_ == nullptr) {
     step_ = journal_.steps.size();
@@ -228,7 +229,8 @@ void Chronicler::performing(const Action& action, RequestId /*first*/) {
   Journal::Note added{now(), std::nullopt, action_excerpt(action), Journal::NoteKind::kStep, step_};
   if (electing()) {
     added.text = join_words(trace_->lines[*step_].words);
-  } else if (!is_of_client(action) && !holds_one_of<Calm, CopyDisk>(action)) {
+  } else if (!is_of_client(action) &&
+             !holds_one_of<Heal, Restart, Resume, Calm, CopyDisk>(action)) {
     added.kind = Journal::NoteKind::kFault;
     added.outage = holds_one_of<Crash, Pause, Cut>(action);
     fault_ = journal_.notes.size();
@@ -237,7 +239,7 @@ void Chronicler::performing(const Action& action, RequestId /*first*/) {
 }
 
 void Chronicler::fault_took_effect() {
-  if (fault_ && journal_.notes[*fault_].at == now())
+  if (fault_ && instant_of(journal_.notes[*fault_].at) == world_->now())
     journal_.notes[*fault_].kind = Journal::NoteKind::kCause;
 }
 
@@ -341,7 +343,8 @@ void Chronicler::requested(const Node& node, const ClientRequest& request) {
   idle_clients_.erase(client);
   calls_.emplace(request.id, journal_.calls.size());
   journal_.calls.push_back({now(), client, node.number, request_text(request.body),
-                            holds_one_of<kv::Command>(request.body), step_});
+                            holds_one_of<kv::Command>(request.body),
+                            request.id < after_step_ ? step_ : std::nullopt});
 }
 
 void Chronicler::answered(const Node& node, RequestId id, const Outcome* outcome) {

@@ -58,6 +58,8 @@ class Chronicler final : private Witness {
   std::optional<std::size_t> fault_;  // that is being performed
   std::map<RequestId, std::size_t> calls_;
   std::map<std::uint64_t, std::size_t> watches_;  // the open ones, by watcher
+  // Requests from this one on are made by a server, and not by the current step.
+  RequestId after_step_;
   std::set<std::size_t> idle_clients_;
   // The time given to requests that were answered in the instant of their call.
   std::map<Instant, Moment::duration> added_;

@@ -7,13 +7,14 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/time.h"
 #include "sim/world/message_kind.h"
 #include "sim/world/witness.h"
 
 namespace anchor::sim {
 
-// A time in a journal. The world counts microseconds, and a server may answer within one. Such a
-// request gets a nanosecond, so that what happens before and after it stays in order.
+// A time in a journal. The world counts microseconds, and a crash may end a request within one.
+// Such a request gets a nanosecond, so that its call stays before its end.
 using Moment = std::chrono::time_point<Instant::clock, std::chrono::nanoseconds>;
 
 inline Instant instant_of(Moment moment) {

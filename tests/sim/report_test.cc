@@ -72,16 +72,11 @@ TEST(Journal, GivesEachRequestItsEndingAndAnIdleClient) {
   ASSERT_EQ(endings, (std::vector{kOk, kFailed, kOk, kUnknown, kRefused, kWaiting, kWaiting}));
 }
 
-TEST(Journal, KeepsTheOrderOfRequestsThatTakeNoTime) {
-  std::string lines = "elect n1\n";
-  for (int get = 0; get < 500; ++get) lines += "get k stale\n";
-  const Journal journal = chronicle(trace_of(lines)).journal;
-  EXPECT_GT(std::ranges::count(journal.calls, 0us, &Journal::Call::latency), 0);
-  Moment last;
-  for (const Journal::Call& call : journal.calls) {
-    ASSERT_TRUE(last <= call.at && call.at < call.ended);
-    last = call.ended;
-  }
+TEST(Journal, KeepsACallBeforeAnEndInTheSameInstant) {
+  const Journal::Call call =
+      chronicle(trace_of("1s get k at n1\n1s crash n1\n")).journal.calls.at(0);
+  EXPECT_EQ(call.latency(), 0us);
+  EXPECT_LT(call.at, call.ended);
 }
 
 TEST(Journal, MarksOneSideOfACut) {

@@ -226,7 +226,7 @@ export class Diagram {
       if (event === selected && event.type !== 'violation') this.drawRing(x, y, INK);
     }
     this.drawLabels(
-      ({ event }) => event.type !== 'message' || (shown.length < width / 7 && related(event)),
+      ({ event }) => event.type !== 'message' || (shown.length < width / 12 && related(event)),
     );
   }
 
@@ -273,6 +273,7 @@ export class Diagram {
       pen.lineTo(x2 + size * Math.cos(angle + turn), y2 + size * Math.sin(angle + turn));
     }
     pen.stroke();
+    if (failed) this.sheet.keepFree(x2, y2);
     this.targets.push({ x: x2, y: y2, event });
   }
 

@@ -19,7 +19,7 @@ const view = {
   events: [],
   left: 0,
   span: FIRST_PLACES,
-  selected: openingEvent() ?? run.events.at(-1) ?? { type: 'note', at: run.end, server: -1, text: '' },
+  selected: openingEvent() ?? { type: 'note', at: run.end, server: -1, text: '' },
   horizon: [],
   matches: new Set(),
 };
@@ -29,7 +29,8 @@ const chart = new LatencyChart(/** @type {HTMLCanvasElement} */ (byId('chart')),
 /** Returns the violation, or the fault of the longest failover, or the last fault. */
 function openingEvent() {
   const causes = run.events.filter(({ type }) => ['violation', 'fault', 'cause'].includes(type));
-  return causes.find(({ at }) => at === run.about.failover?.at) ?? causes.at(-1);
+  const ofFailover = causes.find(({ at }) => at === run.about.failover?.at);
+  return ofFailover ?? causes.at(-1) ?? run.events.at(-1);
 }
 
 function draw() {
@@ -87,7 +88,7 @@ function lookFirst() {
     end = slow.reduce((latest, call) => Math.max(latest, call.end), failover.end);
   }
   const [first, last] = [axis.placeOf(selected.at), axis.placeOf(end)];
-  const span = Math.max(FIRST_PLACES, 1.3 * (last - first));
+  const span = Math.max(Math.min(FIRST_PLACES, width / 3), 1.3 * (last - first));
   look((first + last - span) / 2, span);
 }
 

@@ -81,9 +81,15 @@ export class Sheet {
     return true;
   }
 
+  /** Keeps later texts away from a point. @param {number} x @param {number} y */
+  keepFree(x, y) {
+    this.texts.push({ text: '', x, y, width: 0, style: {} });
+  }
+
   /** Paints the texts. */
   finish() {
     for (const { text, x, y, width, style } of this.texts) {
+      if (!text) continue;
       if (style.ground) this.box(style.ground, x - 2, y - 7, width + 4, LINE_HEIGHT);
       this.pen.font = fontOf(style);
       this.pen.fillStyle = style.colour ?? INK;
