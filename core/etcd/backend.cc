@@ -19,18 +19,32 @@ void Backend::call(RequestBody&& body, const Caller& caller, Answered&& answered
   const auto* command = std::get_if<kv::Command>(&body);
   const auto* compact = command != nullptr ? std::get_if<kv::Compact>(&command->body) : nullptr;
   if (compact != nullptr) answered = when_compacted(compact->revision, std::move(answered));
-  if (lacks_revision(body)) answered = when_current(std::move(answered));
+  if (lacks_revision(body))
+    return submit_when_current(std::move(body), caller, std::move(answered));
   submit(std::move(body), caller, std::move(answered));
 }
 
-// A server that has led since the call has answered from its own state.
+// A follower catches up first. Afterwards, a lease's time would run while the answer waits.
+void Backend::submit_when_current(RequestBody&& body, const Caller& caller, Answered&& answered) {
+  if (replica_.raft().is_leader()) {
+    submit(std::move(body), caller, when_current(std::move(answered)));
+    return;
+  }
+  submit(Read{.of = std::string()}, Caller::server(),
+         [this, request = std::move(body), caller,
+          answer = std::move(answered)](Outcome&& read) mutable {
+           if (!std::holds_alternative<ReadDone>(read)) return answer(std::move(read));
+           submit(std::move(request), caller, std::move(answer));
+         });
+}
+
+// Requires: this server leads. Unless it is deposed, it answers from its own state.
 Backend::Answered Backend::when_current(Answered answered) {
-  return [this, led = replica_.raft().is_leader(), term = replica_.raft().term(),
+  return [this, term = replica_.raft().term(),
           answered = std::move(answered)](Outcome&& outcome) mutable {
     const bool succeeded = result_in<kv::LeaseGranted>(outcome) != nullptr ||
-
                            std::holds_alternative<LeaseQueryDone>(outcome);
-    if (!succeeded || (led && replica_.raft().term() == term)) return answered(std::move(outcome));
+    if (!succeeded || replica_.raft().term() == term) return answered(std::move(outcome));
     catch_up([done = std::move(outcome), answer = std::move(answered)](bool current) mutable {
       answer(current ? std::move(done) : Outcome(OutcomeUnknown{}));
     });

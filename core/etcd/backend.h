@@ -65,6 +65,7 @@ class Backend {
   void tick();
 
  private:
+  void submit_when_current(RequestBody&& body, const Caller& caller, Answered&& answered);
   Answered when_current(Answered answered);
   Answered when_compacted(kv::Revision revision, Answered answered);
 

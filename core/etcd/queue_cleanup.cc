@@ -39,6 +39,8 @@ void QueueCleanup::remove_if_created(const Put& put) {
 }
 
 void QueueCleanup::submit(const kv::Command& removal) {
+  if (!backend_.replica().raft().leader() || !backend_.replica().serves())
+    return backend_.later([this, removal] { submit(removal); });
   backend_.submit(removal, Caller::server(), [this, removal](const Outcome& outcome) {
     if (has_no_result(outcome)) backend_.later([this, removal] { submit(removal); });
   });
