@@ -1,6 +1,7 @@
 #include "io/storage/file.h"
 
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <sys/file.h>
@@ -116,9 +117,20 @@ FilePlace::FilePlace(const File& file, std::string path) : path_(std::move(path)
 }
 
 bool FilePlace::is_lost() const {
-  struct stat status{};
-  if (::stat(path_.c_str(), &status) != 0) return kind_of_errno(errno) == Error::Kind::kMissing;
-  return identity_ && *identity_ != std::pair(status.st_dev, status.st_ino);
+  // Asking for the times would make the next write update the inode (Linux 6.13).
+  struct statx status{};
+  if (::statx(AT_FDCWD, path_.c_str(), 0, STATX_INO, &status) != 0)
+    return kind_of_errno(errno) != Error::Kind::kLimit;
+  return identity_ && (identity_->first != makedev(status.stx_dev_major, status.stx_dev_minor) ||
+                       identity_->second != status.stx_ino);
+}
+
+Result<void> FilePlace::move_stranger_aside() const {
+  if (!is_lost() || FilePlace(path_).is_lost()) return {};
+  for (int number = 1;; ++number) {
+    const FilePlace aside(path_ + ".foreign-" + std::to_string(number));
+    if (aside.is_lost()) return rename_durably(path_, aside.path());
+  }
 }
 
 Result<void> copy_durably(const File& from, const File& to) {

@@ -72,8 +72,10 @@ class FilePlace {
   explicit FilePlace(const File& file) : FilePlace(file, file.path()) {}
 
   const std::string& path() const { return path_; }
-  // Returns whether the path leads to no file, or to another one.
+  // Returns whether the path leads to no file or to another one, or cannot be followed.
   bool is_lost() const;
+  // Renames another file that has taken the place, if there is one.
+  Result<void> move_stranger_aside() const;
 
  private:
   std::string path_;

@@ -564,9 +564,16 @@ Result<void> LogStore::write_missing_files() {
 // The hard state comes first: after a crash it shows that the directory is a member's, which then
 // repairs itself.
 Result<void> LogStore::renew_files() {
+  for (const FilePlace& place : places_) {
+    if (Result<void> moved = place.move_stranger_aside(); !moved) return moved;
+  }
   Result<HardStateCopy> copy = HardStateCopy::create(directory_, stable_);
   if (!copy) return std::unexpected(copy.error());
   copy_ = *std::move(copy);
+  // A write to the database that fails ends the process, whose memory may have the last copy.
+  constexpr std::uint64_t kRoom = 2 * wal::kLargestFileBytes;
+  if (const auto volume = volume_of(directory_); write_ahead_ && volume && volume->free < kRoom)
+    return failure("the log needs " + std::to_string(kRoom) + " bytes of free disk space");
   Result<void> done = write_log(postponed_);
   if (!done) return done;
   postponed_.clear();

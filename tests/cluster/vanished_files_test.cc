@@ -134,6 +134,25 @@ TEST_F(VanishedFiles, DirectoryOfAnotherServerStaysUntouched) {
   expect_write_to_survive("back");
 }
 
+TEST_F(VanishedFiles, FileInPlaceOfDatabaseIsKept) {
+  change_files([&] {
+    fs::remove(node_.database_path());
+    std::ofstream(node_.database_path()) << "other";
+  });
+  expect_write_to_survive("second");
+  EXPECT_EQ(contents_of_file(node_.database_path() + ".foreign-1"), "other");
+}
+
+TEST_F(VanishedFiles, PathThatCannotBeFollowedCountsAsVanished) {
+  change_files([&] {
+    fs::remove_all(directory_);
+    fs::create_symlink(directory_, directory_);
+  });
+  ASSERT_TRUE(node_.logs("cannot write the vanished files", read_)) << node_.output();
+  fs::remove(directory_);
+  expect_write_to_survive("second");
+}
+
 // A link stands in for a change of the mounts, which needs privileges.
 TEST_F(VanishedFiles, NothingIsWrittenToAnotherVolume) {
   const std::string volume = directory_.starts_with("/dev/shm") ? "/var/tmp" : "/dev/shm";
