@@ -137,7 +137,7 @@ Doubt::Finding Doubt::finding() const {
 }
 
 std::string describe(const Doubt::Finding& finding) {
-  const std::string fetched =
+  std::string fetched =
       finding.fetched == 0
           ? "has dropped an incomplete last commit"
           : "has replaced an incomplete last commit by " + std::to_string(finding.fetched) +

@@ -9,7 +9,7 @@ namespace anchor::sim::what_if_test {
 namespace {
 
 Trial tried(const std::string& lines) {
-  const TriedSeed trial = try_seed(
+  TriedSeed trial = try_seed(
       {trace_of(lines), 8s}, 1,
       {.skipped = [](const TraceLine& /*line*/, const std::string& why) { ADD_FAILURE() << why; }});
   EXPECT_FALSE(trial.result.violation);
