@@ -59,7 +59,9 @@ void WatchSession::changed(WatchId id, State from, State to) {
   if (to == State::kReady || (progress_requested_ && busy_count_ == 0)) handlers_.wake();
 }
 
-WatchResponse WatchSession::response_for(std::int64_t name, WatchResponse::Body body) const {
+// Where this is inlined, g++ 12 warns about the alternatives that the body does not hold.
+[[gnu::noinline]] WatchResponse WatchSession::response_for(std::int64_t name,
+                                                           WatchResponse::Body body) const {
   return {name, store_.revision(), std::move(body)};
 }
 
@@ -146,7 +148,7 @@ std::int64_t WatchSession::open(const CreateWatch& create) {
   return name;
 }
 
-WatchResponse WatchSession::end(std::int64_t name, WatchResponse::Body reason) {
+[[gnu::noinline]] WatchResponse WatchSession::end(std::int64_t name, WatchResponse::Body reason) {
   close(name);
   return response_for(name, std::move(reason));
 }

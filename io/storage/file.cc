@@ -116,17 +116,32 @@ FilePlace::FilePlace(const File& file, std::string path) : path_(std::move(path)
   if (::fstat(file.descriptor(), &status) == 0) identity_ = {status.st_dev, status.st_ino};
 }
 
-bool FilePlace::is_lost() const {
+namespace {
+
+// Returns the device and the inode, or an errno.
+std::expected<std::pair<dev_t, ino_t>, int> identity_at(const std::string& path) {
   // Asking for the times would make the next write update the inode (Linux 6.13).
-  struct statx status{};
-  if (::statx(AT_FDCWD, path_.c_str(), 0, STATX_INO, &status) != 0)
-    return kind_of_errno(errno) != Error::Kind::kLimit;
-  return identity_ && (identity_->first != makedev(status.stx_dev_major, status.stx_dev_minor) ||
-                       identity_->second != status.stx_ino);
+  struct statx brief{};
+  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_INO, &brief) == 0)
+    return std::pair<dev_t, ino_t>(makedev(brief.stx_dev_major, brief.stx_dev_minor),
+                                   brief.stx_ino);
+  // Some sandboxes forbid statx.
+  struct stat status{};
+  if (::stat(path.c_str(), &status) != 0) return std::unexpected(errno);
+  return std::pair(status.st_dev, status.st_ino);
+}
+
+}  // namespace
+
+bool FilePlace::is_lost() const {
+  const auto found = identity_at(path_);
+  if (!found) return kind_of_errno(found.error()) != Error::Kind::kLimit;
+  return identity_ && *identity_ != *found;
 }
 
 Result<void> FilePlace::move_stranger_aside() const {
-  if (!is_lost() || FilePlace(path_).is_lost()) return {};
+  const auto found = identity_at(path_);
+  if (!found || !identity_ || *identity_ == *found) return {};
   for (int number = 1;; ++number) {
     const FilePlace aside(path_ + ".foreign-" + std::to_string(number));
     if (aside.is_lost()) return rename_durably(path_, aside.path());
