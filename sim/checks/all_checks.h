@@ -36,8 +36,6 @@ class AllChecks final : public Witness {
   EtcdCounts etcd_counts() const { return access_ ? access_->etcd_counts() : EtcdCounts(); }
   // Returns the number of operations that KeyHistories has explained. Requires: finish() was
   // called.
-  std::optional<QueueLedger> queues_;                   // from the first EtcdCall on
-  std::map<std::size_t, EtcdLayerChecks> etcd_layers_;  // by node
   std::uint64_t searched_count() const { return searched_; }
   // Returns the locks whose queues may hold entries that are deleted only when their leases end:
   // the node that would have deleted them has crashed or is not among `nodes`.
@@ -69,8 +67,10 @@ class AllChecks final : public Witness {
   ClusterChecker checker_;
   History history_;
   WatchChecks watches_{checker_};
-  std::optional<AccessChecks> access_;  // nullopt if states may be damaged
-  std::optional<KeyHistories> keys_;    // only for a sample of the seeds
+  std::optional<AccessChecks> access_;                  // nullopt if states may be damaged
+  std::optional<KeyHistories> keys_;                    // only for a sample of the seeds
+  std::optional<QueueLedger> queues_;                   // from the first EtcdCall on
+  std::map<std::size_t, EtcdLayerChecks> etcd_layers_;  // by node
   std::uint64_t searched_ = 0;
   std::map<RequestId, OperationId> operations_;
   std::map<std::size_t, Instant> transfers_began_;  // by node, on its own clock

@@ -72,6 +72,7 @@ SeedsResult replay_seeds(Trace trace, const std::string& file, SeedRange seeds) 
   LineTally tally;
   std::vector<FailedSeeds> failures;
   std::uint64_t held = 0;
+  std::uint64_t excused = 0;
   std::size_t last_line = 0;
   ReplayOptions options{.begins = [&](const TraceLine& line) { last_line = line.number; }};
   std::uint64_t& seed = trace.setup.seed;
@@ -89,7 +90,7 @@ SeedsResult replay_seeds(Trace trace, const std::string& file, SeedRange seeds) 
       if (same == failures.end()) same = failures.insert(same, {cause, seed, *violation});
       ++same->seeds;
     } else {
-      ++held;
+      ++(result.excuse.empty() ? held : excused);
     }
     if (crashed || seed == seeds.last) break;
   }
@@ -98,6 +99,7 @@ SeedsResult replay_seeds(Trace trace, const std::string& file, SeedRange seeds) 
       failures, [](const FailedSeeds& failed) { return !is_expectation(failed.violation); });
   SeedsResult result{failures.empty() ? ExitCode::kHeld : failures.front().violation.kind};
   for (const FailedSeeds& failed : failures) result.summary += failure_text(failed, file);
+  if (excused > 0) result.summary += "beyond repair in " + grouped(excused) + " seeds\n";
   result.summary +=
       "held in " + grouped(held) + " of " + grouped(seed - seeds.first + 1) + " seeds\n";
   result.notes = tally.text([&](std::size_t line) { return file + ":" + std::to_string(line); });

@@ -126,7 +126,9 @@ Result<Chronicle> chronicle_of(const Arguments& arguments) {
   if (!run) return std::unexpected(run.error());
   const SimulationResult result =
       run_contained([&](Driver& driver) { chronicler.observe(driver); }, *run);
-  return Chronicle{chronicler.finish(Instant(result.simulated)), result.violation};
+  Chronicle chronicle{chronicler.finish(Instant(result.simulated)), result.violation};
+  chronicle.journal.excuse = result.excuse;
+  return chronicle;
 }
 
 // Keeps the standard output free if the file goes there.

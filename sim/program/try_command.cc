@@ -210,6 +210,7 @@ struct Series {
   std::uint64_t left_out = 0;  // seeds in which a step was skipped
   std::uint64_t worst_seed = 0;
   std::optional<Violation> violation;  // of that seed
+  std::string excuse;                  // likewise
 };
 
 Series try_seeds(const WhatIf& question, SeedRange seeds, LineTally& tally) {
@@ -228,6 +229,11 @@ Series try_seeds(const WhatIf& question, SeedRange seeds, LineTally& tally) {
     const TriedSeed tried = try_seed(question, seeds.first + i, std::move(options));
     if (terminal) std::cerr << "\r" << i + 1 << " of " << count << " seeds" << std::flush;
     series.violation = tried.result.violation;
+    if (!tried.result.excuse.empty()) {
+      series.excuse = tried.result.excuse;
+      series.worst_seed = seeds.first + i;
+      break;
+    }
     if (!series.violation && tally.seed_has_skipped()) {
       ++series.left_out;
       continue;
@@ -253,7 +259,7 @@ Exit try_command(const TryArguments& arguments) {
   const auto question = question_of(arguments, *options);
   if (!question) return std::unexpected(question.error());
   LineTally tally;
-  const auto [trials, left_out, seed, violation] = try_seeds(*question, *seeds, tally);
+  const auto [trials, left_out, seed, violation, excuse] = try_seeds(*question, *seeds, tally);
   std::cerr << tally.text(
       [&](std::size_t line) { return "anchor-sim: " + options->at(line).shown; });
   if (!arguments.trace.empty()) {
@@ -265,6 +271,8 @@ Exit try_command(const TryArguments& arguments) {
               << "\n--trace FILE writes this run\n";
     return violation->kind;
   }
+  if (!excuse.empty())
+    return failure("seed " + std::to_string(seed) + " is beyond repair: " + excuse);
   if (trials.empty())
     return failure(
         "a fault was skipped in every seed; choose another server or a later time, and an "

@@ -256,6 +256,8 @@ std::string wrapped(std::string line, std::size_t indentation) {
 
 Explanation explain(const Journal& journal, const std::optional<Violation>& violation) {
   Explanation page{"All invariants held for " + when(journal.end)};
+  if (!journal.excuse.empty())
+    page.headline = "Beyond repair at " + when(journal.end) + ": " + journal.excuse;
   if (violation) {
     page.headline = violation->invariant + " is violated at " + when(journal.end);
     const Promise* promise = promise_of(violation->invariant);

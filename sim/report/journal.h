@@ -150,6 +150,7 @@ struct Journal {
   std::vector<std::int32_t> drifts_ppm;  // by node
   std::vector<std::string> settings;     // the head of the trace
   Moment end{};
+  std::string excuse{};  // as in SimulationResult
   // Each is in the order of time; messages by their ends.
   std::vector<State> states;
   std::vector<Message> messages;

@@ -258,7 +258,7 @@ std::string report_page(const Journal& journal, const std::optional<Violation>& 
              {"headline", explanation.headline},
              {"summary", explanation.summary},
              {"explanation", explanation_text(explanation)},
-             {"violated", violation.has_value()},
+             {"violated", violation.has_value() || !journal.excuse.empty()},
              {"index", explanation.index.value_or(raft::Index()).value()},
              {"allEvents", times.size()},
              {"culprit", explanation.culprit ? static_cast<int>(*explanation.culprit) : -1}};

@@ -25,9 +25,9 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0xe40435fa8dee8082, 0xa89491b5c874f8e6,
+  constexpr std::array<std::uint64_t, 5> kHashes = {0xe40435fa8dee8082, 0x78f4a7a6ca35998b,
                                                     0x17bceae8b747e577, 0xeafda4676e8a61fc,
-                                                    0x5dfe971e6077be02};
+                                                    0xfc368f0825c311e1};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }
