@@ -141,6 +141,9 @@ void EtcdLayerChecks::on(std::uint64_t /*client*/, EtcdEvent::Unavailable /*unav
 
 void EtcdLayerChecks::on(std::uint64_t /*client*/, EtcdEvent::Ticked ticked) {
   ++process_.ticks;
+  // Removals wait for a leader, without a request.
+  const Replica& replica = *process_.node.replica;
+  if (!replica.raft().leader() || !replica.serves()) quiet_ticks_ = 0;
   const bool quiet = own_requests_.size() == process_.open_catch_ups && !ticked.pump_has_work;
   process_.at_rest = quiet && ++quiet_ticks_ >= 2;
   queues_.ticked();

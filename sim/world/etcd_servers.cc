@@ -94,6 +94,14 @@ class EtcdServers::Layer {
 
   RequestId submit(RequestBody&& body, const Caller& caller, etcd::Backend::Answered&& answered) {
     const RequestId id = desk_.next_id();
+    // A follower reads before it submits a client's request for a lease.
+    if (for_client_ && std::holds_alternative<Read>(body)) {
+      answered = [this, next = std::move(answered)](Outcome&& outcome) mutable {
+        for_client_ = true;
+        next(std::move(outcome));
+        for_client_ = false;
+      };
+    }
     if (!std::exchange(for_client_, false)) tell({.what = EtcdEvent::Submitting{id}});
     requests_.emplace(id, std::move(answered));
     desk_.submit(node_, {.body = std::move(body), .caller = caller, .timeout = 1s});

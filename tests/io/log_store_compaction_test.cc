@@ -113,7 +113,7 @@ TEST(LogStoreVanishing, RewritingWaitsUntilDatabaseCanBeWritten) {
   ASSERT_TRUE(member.commit({.id = {}, .features = newest}));
   ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(1, 3, 1)}));
   std::filesystem::remove(member.path_of("raft.db"));
-  std::filesystem::create_directory(member.path_of("raft.db"));
+  std::filesystem::create_directories(member.path_of("raft.db.new/obstacle"));
   ASSERT_TRUE(member.commit({.id = {},
                              .compact_to = raft::Index(),
                              .entries = entries_of(1, 5, 1),
@@ -121,7 +121,7 @@ TEST(LogStoreVanishing, RewritingWaitsUntilDatabaseCanBeWritten) {
                              .rewrites_log = true}));
   EXPECT_EQ(member.store().write_missing_files().error().kind, Error::Kind::kMissing);
   EXPECT_EQ(member.store().missing_file(), member.path_of("raft.db"));
-  std::filesystem::remove(member.path_of("raft.db"));
+  std::filesystem::remove_all(member.path_of("raft.db.new"));
   ASSERT_TRUE(member.store().write_missing_files());
   EXPECT_EQ(member.store().missing_file(), "");
   ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(6, 6, 1)}));
