@@ -60,3 +60,10 @@ exits 0 '*failover * never*' anchor-sim try --seeds 1 --servers 4 --crash n1,n2@
 exits 0 '*drop snapshot*no message matched*' anchor-sim try --seeds 1 --line '1s drop snapshot'
 exits 1 '*expected a setting, or a fault*' anchor-sim try --line 'heal'
 exits 1 '*--kill leader@0s: skipped*no server leads*' anchor-sim try --seeds 1 --kill leader@0s
+
+printf '%s\n' 'anchor-trace 1' 'feature-level 5' 'elect n1' 'put a old' 'crash n3 for 1s' \
+  'put a new' 'crash n1' 'rot n2 last-commit for 1s' 'wait 40s' >lost.trace
+exits 0 '*Beyond repair at *n2 has lost entry*' anchor-sim explain lost.trace
+exits 0 '*beyond repair in 2 seeds*held in 0 of 2 seeds' anchor-sim replay lost.trace --seeds 2
+echo 'expect a-leader' >>lost.trace
+exits 2 '*line 10 is not reached*' anchor-sim replay lost.trace
