@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cli/http/endpoint.h"
+#include "core/base/released_texts.h"
 #include "core/base/text.h"
 
 namespace anchor::cli {
@@ -213,9 +214,8 @@ std::optional<Failure> denial_in(const std::string& endpoint, const HttpReplyIn&
   if (error.code == "unauthenticated") {
     denial.hint = "give valid credentials with ANCHOR_TOKEN, --user, or --tls-cert and --tls-key";
   } else if (error.code == "forbidden") {
-    // Released servers send no kind.
-    denial.not_owner =
-        error.kind.empty() ? error.message.contains("does not own") : error.kind == "not_owner";
+    denial.not_owner = error.kind.empty() ? released_text::says_not_owner(error.message)
+                                          : error.kind == "not_owner";
     denial.hint =
         "'anchorctl auth status' shows your user and roles; root can change them with 'anchorctl "
         "user set' and 'anchorctl role set'";

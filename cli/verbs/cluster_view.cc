@@ -8,6 +8,7 @@
 
 #include "cli/http/answer.h"
 #include "cli/http/endpoint.h"
+#include "core/base/released_texts.h"
 #include "io/monitor/answers.h"
 #include "io/net/host_port.h"
 
@@ -37,7 +38,7 @@ NodeView view_node(Client& client, const std::string& endpoint, Duration timeout
   const auto ready = client.ask(endpoint, {.target = "/readyz"}, timeouts);
   view.ready = ready && ready->status == 200;
   if (!view.ready) view.problem = ready ? monitor::failed_checks(ready->body) : ready.error().cause;
-  view.removed = ready && monitor::says_removed(ready->body);
+  view.removed = ready && released_text::says_removed(ready->body);
   const auto members = client.ask(endpoint, {.target = "/members"}, timeouts);
   if (members && members->status == 200) view.members = members->body;
   return view;

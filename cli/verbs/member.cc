@@ -9,6 +9,7 @@
 #include "cli/http/endpoint.h"
 #include "cli/verbs/cluster_view.h"
 #include "cli/verbs/verbs.h"
+#include "core/base/released_texts.h"
 #include "io/monitor/answers.h"
 #include "io/net/host_port.h"
 
@@ -180,7 +181,7 @@ bool AddVerb::removed_server_runs(const Context& context) const {
     const auto status = context.client.ask(endpoint, {.target = "/status"}, timeouts);
     if (!status || text_in(json_of(*status).value_or(Json()), "node_id") != id_) return false;
     const auto ready = context.client.ask(endpoint, {.target = "/readyz"}, timeouts);
-    return ready && monitor::says_removed(ready->body);
+    return ready && released_text::says_removed(ready->body);
   });
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "core/base/released_texts.h"
 #include "core/base/text.h"
 #include "io/text/json_fields.h"
 
@@ -200,7 +201,7 @@ std::optional<KeyPage> parse_keys(std::string_view text) {
 
 std::string failed_checks(std::string_view lines) {
   // All other checks fail for the same reason.
-  if (says_removed(lines)) return "member removed";
+  if (released_text::says_removed(lines)) return "member removed";
   std::string failed;
   while (!lines.empty()) {
     const std::size_t size = std::min(lines.find('\n'), lines.size());
@@ -213,15 +214,6 @@ std::string failed_checks(std::string_view lines) {
     failed.append(failed.empty() ? "" : "; ").append(line);
   }
   return failed.empty() ? "not ready" : failed;
-}
-
-NotReady kind_of_not_ready(std::string_view failed) {
-  if (failed.contains("member removed")) return NotReady::kRemoved;
-  return failed.contains(kReasonCatchingUp) ? NotReady::kCatchingUp : NotReady::kOther;
-}
-
-bool says_removed(std::string_view lines) {
-  return lines.contains("[-]member removed");
 }
 
 }  // namespace anchor::monitor

@@ -151,14 +151,5 @@ std::optional<KeyPage> parse_keys(std::string_view json);
 bool is_no_cluster(std::string_view cluster_id);
 // Returns the failed checks in the reply of /readyz, whose lines are "[-]name reason". Never empty.
 std::string failed_checks(std::string_view lines);
-// Returns whether the reply of /readyz says that the server was removed from the cluster.
-bool says_removed(std::string_view lines);
-
-// /readyz is plain text, and released programs search it for "[-]member removed" and for this
-// reason. Neither text may change.
-inline constexpr const char* kReasonCatchingUp = "catching up";
-enum class NotReady : std::uint8_t { kOther, kRemoved, kCatchingUp };
-// Classifies a result of failed_checks().
-NotReady kind_of_not_ready(std::string_view failed);
 
 }  // namespace anchor::monitor

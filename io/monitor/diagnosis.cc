@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/released_texts.h"
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"
 #include "io/monitor/format.h"
@@ -477,7 +478,7 @@ class Examination {
                                 " entries behind");
     } else if (!node.not_ready.empty() && takes_part(cluster_, node.id)) {
       std::string text = node.id + " is not ready: " + node.not_ready;
-      if (kind_of_not_ready(node.not_ready) == NotReady::kCatchingUp)
+      if (released_text::says_catching_up(node.not_ready))
         return add_catching_up(tone, std::move(text));
       add(tone, std::move(text), "see what 'anchorctl events' says about " + node.id);
     }

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/released_texts.h"
 #include "core/base/time.h"
 #include "io/monitor/answers.h"
 
@@ -59,7 +60,7 @@ struct Node {
   bool answers() const { return status.has_value() && problem.empty(); }
   bool is_empty() const { return answers() && !status->has_cluster; }
   // Returns whether the node was a member and reports that it was removed.
-  bool removed() const { return answers() && kind_of_not_ready(not_ready) == NotReady::kRemoved; }
+  bool removed() const { return answers() && released_text::says_removed(not_ready); }
   std::optional<double> operations_per_second() const;
   const std::string& name() const { return id.empty() ? endpoint : id; }
 };

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/released_texts.h"
 #include "io/loop/loop_handles.h"
 #include "server/node/node.h"
 #include "server/options/version.h"
@@ -218,13 +219,13 @@ std::vector<HealthCheck> health_of(const Node& node) {
     checks[1].failure = node.removed() || node.raft().state().trust.contradicted() ||
                                 node.raft().state().trust.replaced()
                             ? "no longer receives entries"
-                            : std::string(monitor::kReasonCatchingUp) + " with the leader";
+                            : std::string(released_text::kCatchingUp) + " with the leader";
   }
   if (node.raft().state().trust.contradicted()) {
     checks[4].failure = "a leader's log contradicts writes that this server has committed. " +
                         std::string(raft::kContradictionAdvice);
   } else if (node.raft().state().state_is_dropped()) {
-    checks[4].failure = std::string(monitor::kReasonCatchingUp) + " with the leader's snapshot";
+    checks[4].failure = std::string(released_text::kCatchingUp) + " with the leader's snapshot";
   } else if (!node.replica().serves() && !node.raft().state().trust.replaced() && !is_repairing) {
     checks[4].failure =
         "this server's data differs from the majority's, or no majority has the same data";

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/released_texts.h"
 #include "tests/server/routes_fixture.h"
 
 namespace anchor::server::status_routes_test {
@@ -56,8 +57,8 @@ TEST(HealthText, ListsEveryFailure) {
 }
 
 TEST(HealthText, KeepsReasonThatReleasedProgramsRead) {
-  EXPECT_STREQ(monitor::kReasonCatchingUp, "catching up");
-  EXPECT_EQ(monitor::kind_of_not_ready(kLogBeingReplaced), monitor::NotReady::kCatchingUp);
+  EXPECT_STREQ(released_text::kCatchingUp, "catching up");
+  EXPECT_TRUE(released_text::says_catching_up(kLogBeingReplaced));
 }
 
 TEST(HealthText, ListsProblemsOfReadyServer) {

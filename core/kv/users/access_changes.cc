@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/base/released_texts.h"
 #include "core/base/text.h"
 #include "core/kv/tables/numbered_table.h"
 #include "core/kv/users/access.h"
@@ -329,9 +330,9 @@ class Access::Editor {
   std::uint64_t presented_;
 };
 
-// A leader sends its followers only the reason and the text, so the text of no_such() is frozen.
+// A leader sends its followers only the reason and the text.
 bool ChangeRefused::is_of_missing_user() const {
-  return reason == Reason::kNotFound && message.starts_with("there is no user");
+  return reason == Reason::kNotFound && released_text::says_no_such_user(message);
 }
 
 std::expected<AccessChanged, ChangeRefused> Access::apply(const ChangeAccess& command,
