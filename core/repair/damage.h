@@ -47,8 +47,6 @@ struct Mends {
   std::map<raft::Index, Bytes> records{};
   // A snapshot makes the records up to this index unnecessary.
   raft::Index discarded{};
-
-  bool empty() const { return records.empty() && discarded == raft::Index(); }
 };
 // Changes `stored` as if the mends were written.
 void add_mends(storage::StoredMember& stored, const Mends& mends);

@@ -19,11 +19,11 @@ inline constexpr Duration kTornCommitGrace = 30s;
 //
 // Such a commit only appended, and did so in the member's current term. A leader counts
 // acknowledgements only for entries of its own term. So the member keeps its promises if it gets
-// the longest part of that leader's log that anyone holds. Entries that it never had do no harm:
-// the log is still a part of some leader's, and nobody has counted them.
+// the longest part of that leader's log that a member holds. Entries that it never had do no harm:
+// the log is still a prefix of some leader's, as after an ordinary append.
 class Doubt {
  public:
-  // What the doubt has come to.
+  // The result of the search.
   struct Finding {
     // Entries that the log has gained, also as a snapshot.
     std::uint64_t fetched = 0;

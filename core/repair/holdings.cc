@@ -128,7 +128,9 @@ Holdings holdings_of(const raft::Raft& raft, const Question& question) {
     const raft::Index wanted =
         question.tail ? question.tail->after.index.next() : question.hole->first;
     const raft::Index first = std::max(wanted, state.log.released_index().next());
-    if (first <= state.log.last().index) holdings.in_memory = state.log.from(first, kAnswerBytes);
+    const bool needed = question.tail || first <= question.hole->last;
+    if (needed && first <= state.log.last().index)
+      holdings.in_memory = state.log.from(first, kAnswerBytes);
   }
   const bool intact = !state.snapshots.is_damaged(state.snapshot_index());
   if (!state.snapshots.empty() && intact && state.trusts_state())

@@ -17,8 +17,7 @@ Result<void> move_aside(const std::filesystem::path& file, const std::filesystem
   std::error_code unknown;
   if (!exists(file, unknown) && !unknown) return {};
   std::filesystem::path to = folder / file.filename();
-  for (int number = 2; exists(to, unknown); ++number)
-    to = folder / (file.filename().string() + "." + std::to_string(number));
+  if (exists(to, unknown)) to = unused_path(to.string() + ".", 2);
   return rename_durably(file, to);
 }
 

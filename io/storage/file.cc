@@ -142,10 +142,13 @@ bool FilePlace::is_lost() const {
 Result<void> FilePlace::move_stranger_aside() const {
   const auto found = identity_at(path_);
   if (!found || !identity_ || *identity_ == *found) return {};
-  for (int number = 1;; ++number) {
-    const FilePlace aside(path_ + ".foreign-" + std::to_string(number));
-    if (aside.is_lost()) return rename_durably(path_, aside.path());
-  }
+  return rename_durably(path_, unused_path(path_ + ".foreign-", 1));
+}
+
+std::string unused_path(const std::string& prefix, int first) {
+  int number = first;
+  while (identity_at(prefix + std::to_string(number))) ++number;
+  return prefix + std::to_string(number);
 }
 
 Result<void> copy_durably(const File& from, const File& to) {

@@ -98,6 +98,8 @@ Result<void> sync_directory(const std::string& path);
 Result<void> replace_file(const std::string& directory, std::string_view name, ByteView bytes);
 // Renames a file atomically, and syncs the directories of both paths.
 Result<void> rename_durably(const std::filesystem::path& from, const std::filesystem::path& to);
+// Returns the first path that no file has, of `prefix` followed by a number from `first` on.
+std::string unused_path(const std::string& prefix, int first);
 
 struct VolumeBytes {
   std::uint64_t total = 0;  // zero if the file system does not report its size

@@ -9,7 +9,6 @@
 
 #include "core/codec/format_versions.h"
 #include "core/storage/hard_state_file.h"
-#include "io/storage/file.h"
 
 namespace anchor::io::db {
 namespace {
@@ -147,6 +146,15 @@ Result<void> remove_new_database(const fs::path& directory) {
           system_error("cannot remove " + (directory / name).string(), error.value()));
   }
   return {};
+}
+
+Result<void> write_whole_copy(const fs::path& directory, const File& database) {
+  if (Result<void> removed = remove_new_database(directory); !removed) return removed;
+  const std::uint64_t bytes = database.size_bytes().value_or(0);
+  if (const auto volume = volume_of(directory); volume && volume->free < bytes)
+    return failure("raft.db needs " + std::to_string(bytes) + " bytes of free disk space");
+  const Result<File> copy = File::open(directory / kNewDatabaseFile, O_WRONLY | O_CREAT | O_EXCL);
+  return copy ? copy_durably(database, *copy) : std::unexpected(copy.error());
 }
 
 bool write_smaller_copy(const fs::path& directory, const Lmdb& database, raft::Index first) {
@@ -309,6 +317,16 @@ Result<void> put_features(const LmdbTransaction& transaction, const raft::Persis
   if (!done) return done;
   return stable.put(as_bytes(kAccessControlKey),
                     to_big_endian(batch.features->access_index.value()));
+}
+
+Result<void> put_member_records(const LmdbTransaction& transaction, raft::ClusterId cluster_id,
+                                std::span<const raft::PersistBatch> batches) {
+  for (auto batch = batches.rbegin(); batch != batches.rend(); ++batch) {
+    if (!batch->member_records) continue;
+    const Bytes record = codec::encode_member_records(cluster_id, *batch->member_records);
+    return transaction.bucket(kStable).put(as_bytes(kMemberRecordsKey), record.view());
+  }
+  return {};
 }
 
 Result<void> append_entries(const LmdbBucket& logs, raft::ClusterId cluster_id,

@@ -14,6 +14,7 @@
 
 #include "core/codec/record_codec.h"
 #include "core/storage/recovery.h"
+#include "io/storage/file.h"
 #include "io/storage/lmdb.h"
 #include "io/storage/lmdb_overflow.h"
 #include "io/storage/write_ahead_file.h"
@@ -67,6 +68,9 @@ Result<void> remove_new_database(const std::filesystem::path& directory);
 // the copy would save little space, would take long, or has failed.
 bool write_smaller_copy(const std::filesystem::path& directory, const Lmdb& database,
                         raft::Index first);
+// Copies the open file of a database, which may have been deleted, to the same temporary name.
+// Requires: no transaction writes meanwhile.
+Result<void> write_whole_copy(const std::filesystem::path& directory, const File& database);
 
 // Copies the records from `first` up to `last`, but stops after the one that reaches `max_bytes`.
 Result<std::vector<storage::StoredRecord>> read_records(const Lmdb& database, raft::Index first,
@@ -87,6 +91,9 @@ Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const std::filesyst
 Result<void> put_stable_state(const LmdbTransaction& transaction, const codec::StableState& state);
 Result<void> put_contradicted(const LmdbTransaction& transaction, const raft::PersistBatch& batch);
 Result<void> put_features(const LmdbTransaction& transaction, const raft::PersistBatch& batch);
+// Writes the newest member records of the batches, if there are any.
+Result<void> put_member_records(const LmdbTransaction& transaction, raft::ClusterId cluster_id,
+                                std::span<const raft::PersistBatch> batches);
 Result<void> append_entries(const LmdbBucket& logs, raft::ClusterId cluster_id,
                             std::span<const raft::Entry> entries);
 // Stores the changes of the write-ahead file, except for the compaction, together with its note.

@@ -353,7 +353,8 @@ Result<void> LogStore::write_to_database(std::span<const raft::PersistBatch> bat
       if (Result<void> done = db::put_contradicted(transaction, batch); !done) return done;
       if (Result<void> done = db::put_features(transaction, batch); !done) return done;
     }
-    if (Result<void> done = write_member_records(transaction, batches); !done) return done;
+    if (Result<void> done = db::put_member_records(transaction, cluster_id_, batches); !done)
+      return done;
     if (Result<void> done = obsolete_.remove_some(transaction, format_, appended_by(batches));
         !done)
       return done;
@@ -366,17 +367,6 @@ Result<void> LogStore::write_to_database(std::span<const raft::PersistBatch> bat
   // The copy is always written after the database, so the older of the two missed a write.
   if (Result<void> copied = copy_.write(stable); !copied) return copied;
   stable_ = std::move(stable);
-  return {};
-}
-
-// Writes the newest member records of the batches, if there are any.
-Result<void> LogStore::write_member_records(const LmdbTransaction& transaction,
-                                            std::span<const raft::PersistBatch> batches) const {
-  for (auto batch = batches.rbegin(); batch != batches.rend(); ++batch) {
-    if (!batch->member_records) continue;
-    const Bytes record = codec::encode_member_records(cluster_id_, *batch->member_records);
-    return transaction.bucket(db::kStable).put(as_bytes(db::kMemberRecordsKey), record.view());
-  }
   return {};
 }
 
@@ -436,7 +426,7 @@ Result<void> LogStore::rewrite(std::span<const raft::PersistBatch> batches) {
     Result<void> put = db::put_changes(transaction, {}, note);
     if (put) put = db::put_features(transaction, whole);
     if (put) put = write_batch(transaction, whole);
-    if (put) put = write_member_records(transaction, batches);
+    if (put) put = db::put_member_records(transaction, cluster_id_, batches);
     if (put) put = obsolete_.remove_some(transaction, format_, {});
     return put ? put_commit_index(transaction, batches) : put;
   });
@@ -579,22 +569,12 @@ Result<void> LogStore::renew_files() {
   postponed_.clear();
   // A closed database was being replaced, so the write-ahead file has nothing that it lacks.
   if (database_.is_open()) done = empty_write_ahead_file();
-  if (done && (!database_.is_open() || FilePlace(database_file_, database_path()).is_lost()))
-    done = copy_database();
+  if (done && (!database_.is_open() || FilePlace(database_file_, database_path()).is_lost())) {
+    done = db::write_whole_copy(directory_, database_file_);
+    if (done) done = use_new_database();
+  }
   if (done) done = retire_write_ahead_file();
   return done ? fit_write_ahead_file() : done;
-}
-
-Result<void> LogStore::copy_database() {
-  if (Result<void> removed = db::remove_new_database(directory_); !removed) return removed;
-  const std::uint64_t bytes = database_file_.size_bytes().value_or(0);
-  if (const auto volume = volume_of(directory_); volume && volume->free < bytes)
-    return failure("raft.db needs " + std::to_string(bytes) + " bytes of free disk space");
-  const Result<File> copy =
-      File::open(directory_ + "/" + std::string(db::kNewDatabaseFile), O_WRONLY | O_CREAT | O_EXCL);
-  if (!copy) return std::unexpected(copy.error());
-  const Result<void> copied = copy_durably(database_file_, *copy);
-  return copied ? use_new_database() : copied;
 }
 
 }  // namespace anchor::io

@@ -110,8 +110,6 @@ class LogStore {
   Result<void> write(std::span<const raft::PersistBatch> batches);
   Result<void> write_to_database(std::span<const raft::PersistBatch> batches,
                                  const std::optional<WriteAheadFile::Move>& move);
-  Result<void> write_member_records(const LmdbTransaction& transaction,
-                                    std::span<const raft::PersistBatch> batches) const;
   Result<void> write_batch(const LmdbTransaction& transaction, const raft::PersistBatch& batch);
   Result<void> put_commit_index(const LmdbTransaction& transaction,
                                 std::span<const raft::PersistBatch> batches) const;
@@ -131,7 +129,6 @@ class LogStore {
   void note_places();
   std::string find_missing() const;
   Result<void> renew_files();
-  Result<void> copy_database();
 
   std::string directory_;
   const raft::ClusterId cluster_id_;

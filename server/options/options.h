@@ -11,6 +11,7 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/kv/types/settings.h"
+#include "core/repair/doubt.h"
 #include "io/net/url.h"
 #include "server/options/etcd_limits.h"
 
@@ -102,7 +103,7 @@ struct Options {
   Duration scrub_interval = std::chrono::minutes(10);
   // The pause between two passes over the files. Zero: they are not read.
   Duration disk_scrub_interval = std::chrono::hours(6);
-  Duration torn_commit_grace = 30s;
+  Duration torn_commit_grace = repair::kTornCommitGrace;
 
   // Disk space reserved for deletes and snapshots.
   std::uint64_t disk_reserve_bytes = 256 << 20;
