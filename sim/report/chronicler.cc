@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "core/codec/message_codec.h"
-#include "sim/trace/descriptions.h"
 #include "sim/trace/grammar.h"
 
 namespace anchor::sim {
@@ -119,9 +118,9 @@ std::string action_excerpt(const Action& action) {
   return excerpt(join_words(write_step({action}).words));
 }
 
-std::string watched_change_text(const kv::Change& change) {
-  return (change.after ? "put " : "delete ") + excerpt(word_of(change.key())) + " at revision " +
-         std::to_string(change.revision.value());
+// Returns the lane for the stream of a client of etcd's API.
+std::uint64_t watcher_for(std::uint64_t client) {
+  return 1000 + client;
 }
 
 }  // namespace
@@ -167,7 +166,9 @@ void Chronicler::observe(Driver& driver) {
 
 Journal Chronicler::finish(Instant end) {
   journal_.end = moment_of(end);
-  for (const auto& [id, place] : calls_) journal_.calls[place].ended = journal_.end;
+  for (Journal::Call& call : journal_.calls) {
+    if (call.ending == Journal::Ending::kWaiting) call.ended = journal_.end;
+  }
   return std::move(journal_);
 }
 
@@ -225,7 +226,7 @@ void Chronicler::performing(const Action& action, RequestId first) {
     journal_.steps.push_back(
         {now(), 0, seconds_word(world_->now(), 3) + " " + action_excerpt(action)});
   }
-  if (holds_one_of<Request, Watch, Connect>(action)) return;
+  if (holds_one_of<Request, Watch, EtcdCall, Connect>(action)) return;
   Journal::Note added{now(), std::nullopt, action_excerpt(action), Journal::NoteKind::kStep, step_};
   if (electing()) {
     added.text = join_words(trace_->lines[*step_].words);
@@ -257,6 +258,11 @@ void Chronicler::noted(const Node& node, std::string_view what) {
 void Chronicler::stopped(const Node& node) {
   follow(node);
   end_watches(node, "ended: the server has stopped");
+  std::erase_if(etcd_calls_, [&](const auto& open) {
+    const bool ends = !node.is_copy && journal_.calls[open.second].node == node.number;
+    if (ends) end_call(node, open.second, nullptr);
+    return ends;
+  });
 }
 
 void Chronicler::booted(const Node& node, const codec::StableState& stored) {
@@ -339,16 +345,58 @@ void Chronicler::links_changed() {
 }
 
 void Chronicler::requested(const Node& node, const ClientRequest& request) {
-  const std::size_t client = idle_clients_.empty() ? calls_.size() : *idle_clients_.begin();
-  idle_clients_.erase(client);
-  calls_.emplace(request.id, journal_.calls.size());
-  journal_.calls.push_back({now(), client, node.number, request_text(request.body),
-                            holds_one_of<kv::Command>(request.body),
-                            request.id < after_step_ ? step_ : std::nullopt});
+  std::string text = request_text(request.body);
+  if (request.id < after_step_) {
+    calls_.emplace(request.id,
+                   begin_call(node, std::move(text), holds_one_of<kv::Command>(request.body)));
+  } else {
+    servers_requests_[request.id] = std::move(text);
+  }
 }
 
 void Chronicler::answered(const Node& node, RequestId id, const Outcome* outcome) {
-  Journal::Call& call = journal_.calls[calls_.extract(id).mapped()];
+  if (const auto call = calls_.extract(id)) return end_call(node, call.mapped(), outcome);
+  begin(node, "answered the request '" + servers_requests_.extract(id).mapped() + "' with '" +
+                  answer_text(outcome) + "'");
+}
+
+void Chronicler::etcd_called(const Node& node, std::uint64_t client, const EtcdMethod& method) {
+  std::string text = action_excerpt(EtcdCall{.client = client, .method = method});
+  if (has_one_answer(method)) {
+    const auto* request = std::get_if<EtcdRequest>(&method);
+    const bool writes = request != nullptr && holds_one_of<kv::Command>(request->body);
+    etcd_calls_.emplace(client, begin_call(node, std::move(text), writes));
+  } else if (holds_one_of<EtcdLeave>(method)) {
+    end_watch(watcher_for(client), "ended by the watcher");
+  } else if (watches_.emplace(watcher_for(client), journal_.watches.size()).second) {
+    journal_.watches.push_back({now(), watcher_for(client), node.number, std::move(text), step_});
+  }
+}
+
+void Chronicler::etcd_event(const Node& node, const EtcdEvent& event) {
+  const std::uint64_t watcher = watcher_for(event.client);
+  if (const auto* called = std::get_if<EtcdEvent::Called>(&event.what)) {
+    etcd_called(node, event.client, called->method);
+  } else if (const auto answer = answer_in(event)) {
+    end_call(node, etcd_calls_.extract(event.client).mapped(), &*answer);
+  } else if (const auto news = news_in(event); news && watches_.contains(watcher)) {
+    deliver(node, watcher, *news);
+    begin(node, "sent '" + news->summary() + "' to etcd's client " + std::to_string(event.client));
+  } else if (holds_one_of<EtcdEvent::Closed>(event.what)) {
+    end_watch(watcher, "ended by the server");
+  }
+}
+
+std::size_t Chronicler::begin_call(const Node& node, std::string text, bool writes) {
+  const std::size_t client =
+      idle_clients_.empty() ? calls_.size() + etcd_calls_.size() : *idle_clients_.begin();
+  idle_clients_.erase(client);
+  journal_.calls.push_back({now(), client, node.number, std::move(text), writes, step_});
+  return journal_.calls.size() - 1;
+}
+
+void Chronicler::end_call(const Node& node, std::size_t place, const Outcome* outcome) {
+  Journal::Call& call = journal_.calls[place];
   idle_clients_.insert(call.client);
   constexpr Moment::duration kTick(1);
   if (call.at == now() && instant_of(now() + kTick) == world_->now())
@@ -386,6 +434,13 @@ void Chronicler::end_watches(const Node& node, const char* why) {
   }
 }
 
+void Chronicler::deliver(const Node& node, std::uint64_t watcher, const StreamNews& news) {
+  Journal::Watching& watching = journal_.watches[watches_.at(watcher)];
+  watching.changes += news.changes;
+  if (news.changes > 0) watching.last_change = harmless(news.text);
+  journal_.deliveries.push_back({now(), watcher, node.number, harmless(news.summary())});
+}
+
 void Chronicler::watch_read(const Node& node, const Watch& watch, const WatchRead& read) {
   const auto* got = std::get_if<Watches::Events>(&read);
   if (got == nullptr) {
@@ -393,12 +448,7 @@ void Chronicler::watch_read(const Node& node, const Watch& watch, const WatchRea
   } else if (const std::size_t count = got->events.size(); count > 0) {
     // A server may serve again before its watcher has noticed the interruption.
     if (!watches_.contains(watch.watcher)) watch_opened(watch);
-    Journal::Watching& watching = journal_.watches[watches_.at(watch.watcher)];
-    watching.changes += count;
-    watching.last_change = watched_change_text(got->events.back().change);
-    journal_.deliveries.push_back(
-        {now(), watch.watcher, node.number,
-         (count > 1 ? std::to_string(count) + " changes, up to " : "") + watching.last_change});
+    deliver(node, watch.watcher, {change_text(got->events.back().change), count});
   }
   begin(node, (got != nullptr ? "showed " + std::to_string(got->events.size()) + " events to"
                               : "ended the watch of") +

@@ -8,6 +8,7 @@
 
 #include "sim/actors/driver.h"
 #include "sim/report/journal.h"
+#include "sim/trace/descriptions.h"
 #include "sim/trace/replay.h"
 
 namespace anchor::sim {
@@ -36,6 +37,7 @@ class Chronicler final : private Witness {
   void links_changed() override;
   void requested(const Node& node, const ClientRequest& request) override;
   void answered(const Node& node, RequestId id, const Outcome* outcome) override;
+  void etcd_event(const Node& node, const EtcdEvent& event) override;
   void watch_opened(const Watch& watch) override;
   void watch_read(const Node& node, const Watch& watch, const WatchRead& read) override;
 
@@ -44,6 +46,11 @@ class Chronicler final : private Witness {
   bool electing() const;
   void note(const Node& node, std::string_view what, Journal::NoteKind kind);
   void fault_took_effect();
+  // Returns the call's place in the journal.
+  std::size_t begin_call(const Node& node, std::string text, bool writes);
+  void end_call(const Node& node, std::size_t place, const Outcome* outcome);
+  void etcd_called(const Node& node, std::uint64_t client, const EtcdMethod& method);
+  void deliver(const Node& node, std::uint64_t watcher, const StreamNews& news);
   void end_watch(std::uint64_t watcher, const char* why);
   void end_watches(const Node& node, const char* why);
   void follow(const Node& node);
@@ -57,9 +64,11 @@ class Chronicler final : private Witness {
   std::optional<std::size_t> step_;
   std::optional<std::size_t> fault_;  // that is being performed
   std::map<RequestId, std::size_t> calls_;
-  std::map<std::uint64_t, std::size_t> watches_;  // the open ones, by watcher
+  std::map<std::uint64_t, std::size_t> etcd_calls_;  // by client
+  std::map<std::uint64_t, std::size_t> watches_;     // the open ones, by watcher
   // Requests from this one on are made by a server, and not by the current step.
   RequestId after_step_;
+  std::map<RequestId, std::string> servers_requests_;  // unanswered, with their texts
   std::set<std::size_t> idle_clients_;
   // The time given to requests that were answered in the instant of their call.
   std::map<Instant, Moment::duration> added_;

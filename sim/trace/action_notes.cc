@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "sim/trace/descriptions.h"
 #include "sim/trace/words.h"
 
 namespace anchor::sim {
@@ -168,6 +169,21 @@ class ActionNotes {
     return {};
   }
 
+  static std::string on(const EtcdCall& call) {
+    if (has_one_answer(call.method) && call.every != EtcdCall().every)
+      return "'every' has an effect only on a stream";
+    const auto* watch =
+        std::get_if<etcd::CreateWatch>(std::get_if<etcd::WatchCommand>(&call.method));
+    if (watch != nullptr && watch->hides_puts && watch->hides_deletes)
+      return "the watch hides all events";
+    const auto* request = std::get_if<EtcdRequest>(&call.method);
+    if (request == nullptr) return {};
+    const auto* read = std::get_if<Read>(&request->body);
+    if (read != nullptr && (read->max_staleness || read->min_revision != kv::Revision()))
+      return "etcd's API has no 'max-age' and no 'min-revision'";
+    return on(Request{.body = request->body});
+  }
+
   std::string on(const Watch& watch) const {
     if (watch.hides_puts && watch.hides_deletes) return "the watch hides all events";
     const auto& clients = world_.watch_clients().all();
@@ -191,15 +207,39 @@ bool is_valid_at_level(const kv::CommandBody& body, std::uint64_t level) {
   return !std::holds_alternative<kv::InvalidCommand>(store.apply(kv::Command(body)));
 }
 
+const kv::CommandResult* command_result_in(const Outcome* outcome) {
+  const auto* applied = std::get_if<WriteApplied>(outcome);
+  return applied != nullptr ? &applied->result : nullptr;
+}
+
+// Returns whether the cluster has rejected the request itself, as opposed to a failure that faults
+// and competing clients explain.
+bool is_rejection(const Outcome* outcome) {
+  if (const auto* done = std::get_if<AdminDone>(outcome))
+    return std::holds_alternative<raft::AdminRefused>(done->answer);
+  const kv::CommandResult* result = command_result_in(outcome);
+  return std::get_if<kv::InvalidCommand>(result) != nullptr ||
+         std::get_if<kv::ChangeRefused>(result) != nullptr;
+}
+
 }  // namespace
 
 std::string note_on(const World& world, const Action& action) {
   return std::visit(ActionNotes(world), action);
 }
 
-std::string note_on_level(const kv::CommandBody& body, std::uint64_t level) {
+// Steps with a time are mostly the load of a recorded run, where failures are routine.
+bool is_notable_failure(const TraceLine& line, const Outcome* outcome) {
+  if (line.at) return is_rejection(outcome);
+  return std::get_if<ReadDone>(outcome) == nullptr && answer_word(outcome) != "ok";
+}
+
+std::string note_on_level(const RequestBody& request, const Outcome* outcome, std::uint64_t level) {
+  const auto* command = std::get_if<kv::Command>(&request);
+  if (command == nullptr || std::get_if<kv::InvalidCommand>(command_result_in(outcome)) == nullptr)
+    return {};
   std::uint64_t needed = level;
-  while (needed <= kv::kFeatureLevel && !is_valid_at_level(body, needed)) ++needed;
+  while (needed <= kv::kFeatureLevel && !is_valid_at_level(command->body, needed)) ++needed;
   if (needed == level || needed > kv::kFeatureLevel) return {};
   return "the request needs feature level " + std::to_string(needed) +
          ", and the cluster has level " + std::to_string(level) + "; " + level_advice();

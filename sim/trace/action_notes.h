@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "sim/trace/trace.h"
 #include "sim/world/world.h"
 
 namespace anchor::sim {
@@ -10,9 +11,10 @@ namespace anchor::sim {
 // suggest; usually an empty text. Requires: its roles are resolved, and it has no obstacle.
 std::string note_on(const World& world, const Action& action);
 
-// Returns advice if the command is invalid at this feature level and valid at a higher one;
-// otherwise an empty text.
-std::string note_on_level(const kv::CommandBody& body, std::uint64_t level);
+// Returns whether the answer to the line's request needs a note, unless a later line expects it.
+bool is_notable_failure(const TraceLine& line, const Outcome* outcome);
+// Returns an empty text unless the request has failed because it needs a higher feature level.
+std::string note_on_level(const RequestBody& request, const Outcome* outcome, std::uint64_t level);
 // Tells the writer of a trace how to get the newest feature level.
 std::string level_advice();
 

@@ -124,6 +124,56 @@ std::string command_text(const Bytes& payload) {
   return command ? request_text(*command) : "an invalid command";
 }
 
+Outcome nearest_outcome(etcd::Queues::Failure failure) {
+  using enum etcd::Queues::Failure;
+  switch (failure) {
+    case kKeyGone:
+    case kDeadline:
+    case kAbandoned:
+      return LockAnswer(LockBusy{});
+    case kTooManyKeys:
+    case kTooManyCalls:
+      return NotApplied{Refusal::kOverloaded};
+    case kDismissed:
+      break;
+  }
+  return NotApplied{Refusal::kNoLeader};
+}
+
+struct WatchNews {
+  using Response = etcd::WatchResponse;
+  kv::Revision revision;
+
+  StreamNews operator()(Response::Progress /*notice*/) const {
+    return {"progress to revision " + number_text(revision)};
+  }
+  StreamNews operator()(Response::Created /*created*/) const {
+    return {"created at revision " + number_text(revision)};
+  }
+  StreamNews operator()(Response::Cancelled /*cancelled*/) const { return {"cancelled"}; }
+  StreamNews operator()(Response::Compacted /*compacted*/) const {
+    return {.text = "its changes are compacted", .is_error = true};
+  }
+  StreamNews operator()(const kv::Denied& /*denied*/) const {
+    return {.text = "denied", .is_error = true};
+  }
+  StreamNews operator()(Response::Invalid reason) const {
+    constexpr std::array kReasons{"the key is too long", "the range is empty", "the id is taken",
+                                  "too many watches"};
+    return {.text = std::string("refused: ") + kReasons.at(static_cast<std::size_t>(reason)),
+            .is_error = true};
+  }
+  StreamNews operator()(const Response::Refused& refused) const {
+    return std::visit(*this, refused.reason);
+  }
+  StreamNews operator()(const Response::Events& sent) const {
+    StreamNews news;
+    for (etcd::WatchEvents rest = sent.events; !rest.empty(); rest.pop_front())
+      news = {change_text(rest.front()), news.changes + 1};
+    return news;
+  }
+};
+
 }  // namespace
 
 std::string request_text(const RequestBody& body) {
@@ -140,6 +190,11 @@ std::string answer_word(const Outcome* outcome) {
   return text.substr(0, text.find_first_of(" :"));
 }
 
+std::string change_text(const kv::Change& change) {
+  return (change.after ? "put " : "delete ") + clipped(word_of(change.key())) + " at revision " +
+         number_text(change.revision);
+}
+
 std::string watch_text(const WatchRead& read) {
   if (std::holds_alternative<kv::Denied>(read)) return "denied";
   const auto* got = std::get_if<Watches::Events>(&read);
@@ -147,10 +202,36 @@ std::string watch_text(const WatchRead& read) {
   std::string text;
   for (const Watches::Event& event : got->events) {
     if (!text.empty()) text += ", ";
-    text += (event.change.after ? "put " : "delete ") + word_of(event.change.key()) +
-            " at revision " + number_text(event.change.revision);
+    text += change_text(event.change);
   }
   return clipped(text);
+}
+
+bool has_one_answer(const EtcdMethod& method) {
+  return std::holds_alternative<EtcdRequest>(method) || std::holds_alternative<EtcdLock>(method) ||
+         std::holds_alternative<EtcdLead>(method);
+}
+
+std::optional<Outcome> answer_in(const EtcdEvent& event) {
+  if (const auto* answered = std::get_if<EtcdEvent::Answered>(&event.what))
+    return answered->outcome;
+  const auto* answer = std::get_if<etcd::Queues::Answer>(&event.what);
+  if (answer == nullptr) return std::nullopt;
+  if (const auto* acquired = std::get_if<etcd::Queues::Acquired>(answer))
+    return LockAnswer(LockAcquired{acquired->leader.created, acquired->leader.lease});
+  const auto* failure = std::get_if<etcd::Queues::Failure>(answer);
+  return failure != nullptr ? nearest_outcome(*failure) : std::get<Outcome>(*answer);
+}
+
+std::optional<StreamNews> news_in(const EtcdEvent& event) {
+  if (const auto* response = std::get_if<etcd::WatchResponse>(&event.what))
+    return std::visit(WatchNews{response->revision}, response->body);
+  const auto* observed = std::get_if<etcd::Observer::Response>(&event.what);
+  if (observed == nullptr) return std::nullopt;
+  if (const auto* leader = std::get_if<kv::ItemRef>(observed))
+    return StreamNews{"the leader " + clipped(word_of((*leader)->key())), 1};
+  const bool denied = std::holds_alternative<kv::Denied>(*observed);
+  return StreamNews{.text = denied ? "denied" : "refused: too many keys", .is_error = true};
 }
 
 std::string entry_text(const raft::Entry& entry) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "core/replica/replica_io.h"
@@ -15,8 +16,27 @@ std::string request_text(const RequestBody& body);
 std::string answer_text(const Outcome* outcome);
 // Returns only that first word.
 std::string answer_word(const Outcome* outcome);
+std::string change_text(const kv::Change& change);
 // Returns an empty text if the read has no events.
 std::string watch_text(const WatchRead& read);
+// Returns whether the method is a call with one answer, and no part of a stream.
+bool has_one_answer(const EtcdMethod& method);
+// Returns that answer as the nearest outcome of anchor's own API; nullopt for other events.
+std::optional<Outcome> answer_in(const EtcdEvent& event);
+
+// A response of a stream of etcd's API.
+struct StreamNews {
+  std::string text;  // of several changes, only the last
+  std::size_t changes = 0;
+  bool is_error = false;
+
+  std::string summary() const {
+    return (changes > 1 ? std::to_string(changes) + " changes, up to " : "") + text;
+  }
+};
+// Returns nullopt for other events.
+std::optional<StreamNews> news_in(const EtcdEvent& event);
+
 std::string entry_text(const raft::Entry& entry);
 // Returns what a message says beyond its kind, term and index; often nothing.
 std::string message_detail(const raft::Message& message);

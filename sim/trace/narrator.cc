@@ -46,6 +46,13 @@ void Narrator::answered(const Node& node, RequestId id, const Outcome* outcome) 
       time_word(world_->now() - call.mapped().at) + ": " + answer_text(outcome));
 }
 
+void Narrator::etcd_event(const Node& node, const EtcdEvent& event) {
+  const std::string client =
+      "< etcd " + std::to_string(event.client) + " at " + node.id.name() + ": ";
+  if (const auto answer = answer_in(event)) say(client + answer_text(&*answer));
+  if (const auto news = news_in(event)) say(client + news->summary());
+}
+
 void Narrator::watch_read(const Node& node, const Watch& watch, const WatchRead& read) {
   if (const std::string text = watch_text(read); !text.empty())
     say("< watcher " + std::to_string(watch.watcher) + " at " + node.id.name() + ": " + text);

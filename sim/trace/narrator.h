@@ -32,6 +32,7 @@ class Narrator final : private Witness {
   void stepped(const Node& node, const std::vector<Input>& inputs, const Output& output) override;
   void requested(const Node& node, const ClientRequest& request) override;
   void answered(const Node& node, RequestId id, const Outcome* outcome) override;
+  void etcd_event(const Node& node, const EtcdEvent& event) override;
   void watch_read(const Node& node, const Watch& watch, const WatchRead& read) override;
   void say(const std::string& line) const;
 

@@ -8,6 +8,7 @@
 
 #include "sim/actors/recovery_check.h"
 #include "sim/trace/descriptions.h"
+#include "sim/trace/etcd_steps.h"
 #include "sim/trace/grammar.h"
 #include "sim/trace/names.h"
 #include "sim/trace/step_audit.h"
@@ -32,6 +33,7 @@ class Replayer {
   Replayer(Driver& driver, const ReplayOptions& options)
       : driver_(driver), world_(driver.world()), options_(options) {
     driver.world().add_witness(names_);
+    driver.world().add_witness(etcd_);
     if (options_.noted) driver.world().add_witness(audit_);
     if (options.until) driver.end_at(*options.until);
   }
@@ -50,7 +52,7 @@ class Replayer {
       if (options_.after_steps) options_.after_steps();
     } catch (const Violation&) {
       note_unchecked(trace);
-      audit_.finish(true);
+      finish_notes(true);
       throw;
     } catch (const Excused& excused) {
       fail_expectations(trace, excused.reason);
@@ -58,7 +60,7 @@ class Replayer {
     }
     if (last_unawaited_ && !options_.after_steps)
       note(*line_, "the run ends with this step; add 'wait' or 'expect' to see its effect");
-    audit_.finish(line_ != nullptr && line_->verb() == "end");
+    finish_notes(line_ != nullptr && line_->verb() == "end");
   }
 
  private:
@@ -70,6 +72,11 @@ class Replayer {
 
   void note(const TraceLine& line, const std::string& text) const {
     if (options_.noted) options_.noted(line, text);
+  }
+
+  void finish_notes(bool ends_on_purpose) {
+    audit_.finish(ends_on_purpose);
+    etcd_.finish(ends_on_purpose);
   }
 
   void note_ignored_words(const Trace& trace) const {
@@ -131,7 +138,11 @@ class Replayer {
         driver_.run_until(in(patience()), [&] { return world_.has_roles_of(*action); });
       audit_.attribute(line_);
       if (const auto* request = std::get_if<Request>(action)) return ask(*request, step.name);
-      auto performed = driver_.world().perform(*action);
+      const auto* call = std::get_if<EtcdCall>(action);
+      auto performed = call == nullptr
+                           ? driver_.world().perform(*action)
+                           : etcd_.perform(*line_, *call,
+                                           has_one_answer(call->method) ? next_answer() : nullptr);
       last_unawaited_ = performed.has_value();
       return performed;
     }
@@ -144,15 +155,22 @@ class Replayer {
     return {};
   }
 
-  Result<void> ask(const Request& request, const std::string& name) {
+  // Makes the current line the one that `expect answer` is about. The result takes its answer.
+  std::function<void(const Outcome*)> next_answer() {
+    asking_line_ = line_;
+    last_request_ = {};
     answer_ = std::make_shared<std::optional<Answered>>();
-    const auto id = driver_.ask(request, [answer = answer_](const Outcome* outcome) {
+    return [answer = answer_](const Outcome* outcome) {
       const auto* read = std::get_if<ReadDone>(outcome);
       *answer = {answer_word(outcome), answer_text(outcome),
                  read != nullptr && read->item
                      ? std::optional(Bytes::copy_of(as_text(read->item->value())))
                      : std::nullopt};
-    });
+    };
+  }
+
+  Result<void> ask(const Request& request, const std::string& name) {
+    const auto id = driver_.ask(request, next_answer());
     if (!id) return std::unexpected(id.error());
     last_request_ = *id;
     if (names_.number_of(Names::Subject::kRequest, name))
@@ -182,7 +200,10 @@ class Replayer {
 
   void expect(const Expect& expected) {
     if (expected.kind == Expect::Kind::kViolation) return;
-    if (expected.kind == Expect::Kind::kAnswer) audit_.examined(last_request_);
+    if (expected.kind == Expect::Kind::kAnswer) {
+      audit_.examined(last_request_);
+      etcd_.examined(asking_line_);
+    }
     const auto holds = [&] { return objection(expected).empty(); };
     driver_.run_until(in(expected.within.value_or(line_->at ? Duration() : patience())), holds);
     require(expected);
@@ -258,7 +279,9 @@ class Replayer {
   const ReplayOptions& options_;
   Names names_{driver_.checker()};
   StepAudit audit_{driver_, options_.noted};
+  EtcdSteps etcd_{driver_, options_.noted};
   const TraceLine* line_ = nullptr;
+  const TraceLine* asking_line_ = nullptr;  // of the last request
   std::size_t lines_done_ = 0;
   bool last_unawaited_ = false;  // the last step was an action without an answer
   RequestId last_request_;

@@ -10,25 +10,6 @@
 namespace anchor::sim {
 namespace {
 
-const kv::CommandResult* command_result_in(const Outcome* outcome) {
-  const auto* applied = std::get_if<WriteApplied>(outcome);
-  return applied != nullptr ? &applied->result : nullptr;
-}
-
-// Returns whether the cluster has rejected the request itself, as opposed to a failure that faults
-// and competing clients explain.
-bool is_rejection(const Outcome* outcome) {
-  if (const auto* done = std::get_if<AdminDone>(outcome))
-    return std::holds_alternative<raft::AdminRefused>(done->answer);
-  const kv::CommandResult* result = command_result_in(outcome);
-  return std::get_if<kv::InvalidCommand>(result) != nullptr ||
-         std::get_if<kv::ChangeRefused>(result) != nullptr;
-}
-
-bool is_served(const Outcome* outcome) {
-  return std::get_if<ReadDone>(outcome) != nullptr || answer_word(outcome) == "ok";
-}
-
 // Commands on users, such as `access on`, need their caller even while access control is off.
 bool caller_matters_only_for_rights(const Request& request) {
   const auto* command = std::get_if<kv::Command>(&request.body);
@@ -142,9 +123,8 @@ void StepAudit::stepped(const Node& node, const std::vector<Input>& inputs, cons
 // --- Clients ------------------------------------------------------------------------------------
 
 std::string StepAudit::note_on_answer(const Request& request, const Outcome* outcome) const {
-  const auto* command = std::get_if<kv::Command>(&request.body);
-  if (command != nullptr && std::get_if<kv::InvalidCommand>(command_result_in(outcome)) != nullptr)
-    return note_on_level(command->body, driver_.model().settings().feature_level);
+  if (std::holds_alternative<kv::Command>(request.body))
+    return note_on_level(request.body, outcome, driver_.model().settings().feature_level);
   const auto* add = std::get_if<raft::AddServer>(std::get_if<raft::AdminRequest>(&request.body));
   const auto* done = std::get_if<AdminDone>(outcome);
   if (add == nullptr || done == nullptr || request.never_starts) return {};
@@ -156,14 +136,13 @@ std::string StepAudit::note_on_answer(const Request& request, const Outcome* out
   return add->id.name() + " is admitted, but does not join with its old data; wipe it first";
 }
 
-// Steps with a time are mostly the load of a recorded run, where failures are routine.
 void StepAudit::answered(const Node& /*node*/, RequestId id, const Outcome* outcome) {
   const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
   const std::string text = note_on_answer(asked.request, outcome);
   note(*asked.line, text);
-  if (text.empty() && (asked.line->at ? is_rejection(outcome) : !is_served(outcome))) {
+  if (text.empty() && is_notable_failure(*asked.line, outcome)) {
     asked.failure = answer_text(outcome);
   } else {
     asked_.erase(found);

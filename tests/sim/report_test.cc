@@ -72,6 +72,20 @@ TEST(Journal, GivesEachRequestItsEndingAndAnIdleClient) {
   ASSERT_EQ(endings, (std::vector{kOk, kFailed, kOk, kUnknown, kRefused, kWaiting, kWaiting}));
 }
 
+TEST(Journal, HasTheCallsAndStreamsOfEtcdButNotTheirServersRequests) {
+  const Journal journal =
+      chronicle(trace_of("elect n1\nwait 20ms\netcd 1 watch prefix j\netcd 2 lock j\n"
+                         "expect answer ok\netcd 3 lock j\nwait 1s\ncrash n1\n"))
+          .journal;
+  ASSERT_EQ(journal.calls.size(), 2U);
+  EXPECT_EQ(journal.calls[0].text, "etcd 2 lock j");
+  EXPECT_EQ(journal.calls[0].ending, Journal::Ending::kOk);
+  EXPECT_EQ(journal.calls[1].ending, Journal::Ending::kUnknown);
+  EXPECT_EQ(journal.calls[1].latency(), 1s);
+  EXPECT_EQ(journal.watches.at(0).changes, 2U);
+  EXPECT_TRUE(journal.watches.at(0).ended);
+}
+
 TEST(Journal, KeepsACallBeforeAnEndInTheSameInstant) {
   const Journal::Call call =
       chronicle(trace_of("1s get k at n1\n1s crash n1\n")).journal.calls.at(0);

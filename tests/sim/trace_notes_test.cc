@@ -127,6 +127,27 @@ TEST(TraceNotes, ReportFailedRequestsAndHollowExpectations) {
       "before this expectation was met");
 }
 
+TEST(TraceNotes, ReportCallsOfEtcd) {
+  expect("etcd 1 call grant 5s id 7", "needs feature level 4");
+  expect("etcd 1 lock j lease 9", "no line expects the answer: failed: unknown lease");
+  expect("etcd 1 lock j;crash n1", "no line expects the answer: unknown");
+  expect("etcd 1 lock j;etcd 2 lock j", "the run ended before the answer");
+  expect("etcd 1 resign j/1 5", "nothing changes");
+  expect("etcd 1 call put k v;etcd 1 leave", "the call goes on");
+  expect("etcd 1 call get k every 1s", "only on a stream");
+  expect("etcd 1 call get k stale max-age 1s", "has no 'max-age'");
+  expect("etcd 1 cancel 3", "has no watch");
+  expect("etcd 1 watch a;etcd 1 watch b every 1s", "from its first step");
+  expect("etcd 1 watch a id 1;etcd 1 watch b id 1", "the id is taken");
+  EXPECT_EQ(notes_of(under_leader("etcd 1 lock j lease 9;expect answer failed")), "");
+}
+
+TEST(ExpectAnswer, IsAboutTheLastCallOfEitherApi) {
+  const std::string steps = "put k v\netcd 1 call get k\netcd 2 watch k\n";
+  EXPECT_FALSE(replay(trace_of(steps + "expect answer found is v\n")).violation);
+  EXPECT_TRUE(replay(trace_of(steps + "expect answer ok\n")).violation);
+}
+
 TEST(TraceNotes, SpareLinesThatWork) {
   for (const char* steps :
        {"put \"a#1\" \"if-absent\" # a comment",
@@ -140,7 +161,7 @@ TEST(TraceNotes, SpareLinesThatWork) {
 }
 
 TEST(TraceNotes, DoNotChangeRun) {
-  for (const char* profile : {"default", "access", "members"}) {
+  for (const char* profile : {"default", "access", "members", "etcd"}) {
     const auto [result, trace] = record({.seed = 4, .time = 2s, .profile = find_profile(profile)});
     const auto ignore = [](const TraceLine& /*line*/, const std::string& /*text*/) {};
     EXPECT_EQ(replay(trace, {.noted = ignore}).hash, result.hash) << profile;

@@ -1,0 +1,80 @@
+#include "sim/trace/etcd_steps.h"
+
+#include <variant>
+
+#include "sim/trace/action_notes.h"
+#include "sim/trace/descriptions.h"
+
+namespace anchor::sim {
+
+Result<void> EtcdSteps::perform(const TraceLine& line, const EtcdCall& call, Answered answered) {
+  next_ = {&line, call, std::move(answered)};
+  return driver_.world().perform(call);
+}
+
+void EtcdSteps::note(const TraceLine& line, const std::string& text) const {
+  if (report_ && !text.empty()) report_(line, text);
+}
+
+void EtcdSteps::begin(const Node& node) {
+  const EtcdCall& call = next_.call;
+  next_.call.server = {node.number};
+  const auto [open, is_new] = open_.try_emplace(call.client, next_);
+  const EtcdCall& first = open->second.call;
+  if (std::holds_alternative<EtcdLeave>(call.method)) {
+    if (has_one_answer(first.method) && !std::holds_alternative<EtcdLock>(first.method))
+      note(*next_.line, "the call goes on; only a lock or a stream ends when its client leaves");
+    return examined(open->second.line);
+  }
+  const bool changes = (call.caller != Caller() && call.caller != first.caller) ||
+                       (call.every != EtcdCall().every && call.every != first.every);
+  if (changes) note(*next_.line, "a stream keeps 'as' and 'every' from its first step");
+  const auto* command = std::get_if<etcd::WatchCommand>(&call.method);
+  if (is_new && command != nullptr && !std::holds_alternative<etcd::CreateWatch>(*command))
+    note(*next_.line, "the client has no watch");
+}
+
+void EtcdSteps::end(const Step& step, const Outcome* outcome) {
+  step.answered(outcome);
+  if (!report_) return;
+  const auto* request = std::get_if<EtcdRequest>(&step.call.method);
+  const std::string level =
+      request == nullptr
+          ? ""
+          : note_on_level(request->body, outcome, driver_.model().settings().feature_level);
+  note(*step.line, level);
+  if (level.empty() && is_notable_failure(*step.line, outcome))
+    failures_.emplace_back(step.line, answer_text(outcome));
+  const auto* done = outcome != nullptr ? etcd::result_in<kv::TransactionDone>(*outcome) : nullptr;
+  if (std::holds_alternative<EtcdLead>(step.call.method) && done != nullptr && !done->succeeded)
+    note(*step.line, "nothing changes: no key with this name was created at this revision");
+}
+
+void EtcdSteps::etcd_event(const Node& node, const EtcdEvent& event) {
+  if (std::holds_alternative<EtcdEvent::Called>(event.what)) return begin(node);
+  if (std::holds_alternative<EtcdEvent::Closed>(event.what)) open_.erase(event.client);
+  if (const auto answer = answer_in(event)) end(open_.extract(event.client).mapped(), &*answer);
+  if (const auto news = report_ ? news_in(event) : std::nullopt; news && news->is_error)
+    note(*open_.at(event.client).line, "a watch of this stream has ended: " + news->text);
+}
+
+void EtcdSteps::stopped(const Node& node) {
+  std::erase_if(open_, [&](const auto& open) {
+    const Step& step = open.second;
+    const bool ends = !node.is_copy && step.call.server.number == node.number;
+    if (ends && has_one_answer(step.call.method)) end(step, nullptr);
+    return ends;
+  });
+}
+
+void EtcdSteps::finish(bool ends_on_purpose) const {
+  for (const auto& [line, failure] : failures_) {
+    if (!examined_.contains(line)) note(*line, "no line expects the answer: " + failure);
+  }
+  for (const auto& [client, step] : open_) {
+    if (!ends_on_purpose && has_one_answer(step.call.method))
+      note(*step.line, "the run ended before the answer");
+  }
+}
+
+}  // namespace anchor::sim
