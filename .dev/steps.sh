@@ -75,6 +75,16 @@ print_steps() {
   } | sed 's/ *$//'
 }
 
+# repeat_failures DIRECTORY NAME...: a long run's last lines must be enough to see what has failed.
+repeat_failures() {
+  local name
+  for name in "${@:2}"; do
+    [[ $(result_of "$1/$name" "$(sources_hash)") == failed* ]] || continue
+    printf '\n--- %s has failed. Its output ended with:\n' "$name"
+    tail -n 60 "$1/$name.log"
+  done
+}
+
 has_passed() { [[ $(result_of "$1" "$(sources_hash)") == passed* ]]; }
 
 # Prints this process id and those of its descendants.
@@ -111,6 +121,7 @@ run_steps() {
   for name in "${names[@]}"; do
     if (($# > 1)) || ! has_passed "$directory/$name"; then run_step "$directory/$name" "$name"; fi
   done
+  repeat_failures "$directory" "${names[@]::${#names[@]}-1}"
   print_steps "$directory"
   for name in "${names[@]}"; do
     has_passed "$directory/$name" || return 1

@@ -44,6 +44,9 @@ def main() -> int:
     for case in ElementTree.parse(options.junit).iter("testcase"):
         result = result_of(case)
         reasons = reasons_in(case.findtext("system-out", ""))
+        if result == "failed":
+            last_lines = case.findtext("system-out", "").splitlines()[-30:]
+            print(f"failed {case.get('name')}:", *last_lines, sep="\n  ")
         if result == "skipped" and not reasons:
             reasons = ["disabled, or no reason given"]
         for reason in reasons:

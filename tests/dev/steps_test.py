@@ -17,6 +17,11 @@ class Steps(ScratchCase):
     def test_failure_fails_run_after_later_steps(self):
         self.assertRegex(self.steps("false", code=1), r"second +failed.*\nthird +passed")
 
+    def test_end_of_failed_step_is_repeated_after_later_steps(self):
+        self.assertIn(
+            "the cause", self.steps("echo the cause; false", code=1).split("=== third")[1]
+        )
+
     def test_step_that_cannot_run_has_not_passed(self):
         said = self.steps("echo skipped: no root; exit 77", code=1)
         self.assertRegex(said, r"second +not run .* no root")
