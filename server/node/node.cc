@@ -30,7 +30,8 @@ Node::Node(uv_loop_t* loop, const Options& options, io::DataDirectory& directory
       memory_(replica_, memory),
       files_(loop, directory, *store_, replica_, log,
              {.input = [this](Input input) { take(std::move(input)); },
-              .disk_failed = handlers.disk_failed}),
+              .disk_failed = handlers.disk_failed,
+              .snapshot_obstacle = [this] { return snapshots_.obstacle(); }}),
       disk_(loop, {.commit = [this](auto batches) { return files_.commit(batches); },
                    .on_durable =
                        [this](raft::WriteId id) {

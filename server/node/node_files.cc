@@ -43,6 +43,11 @@ void NodeFiles::look() {
 void NodeFiles::report() {
   const io::FileKeeper::Loss before = std::exchange(loss_, keeper_.loss());
   const bool is_new = loss_.number != before.number;
+  if (loss_.snapshot) {
+    loss_.failure = handlers_.snapshot_obstacle();
+    // The last cause stands during the next attempt.
+    if (loss_.failure.empty() && !is_new && before.snapshot) loss_.failure = before.failure;
+  }
   if (is_new) {
     log_.warn(
         loss_.path +

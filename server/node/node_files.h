@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 #include <span>
+#include <string>
 
 #include "core/replica/replica.h"
 #include "io/loop/loop_handles.h"
@@ -23,6 +24,8 @@ class NodeFiles {
     std::function<void(Input)> input;
     // The process must end.
     std::function<void(const Error&)> disk_failed;
+    // See NodeSnapshots::obstacle().
+    std::function<std::string()> snapshot_obstacle;
   };
 
   // All references must outlive this object.

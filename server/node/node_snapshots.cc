@@ -34,8 +34,10 @@ void NodeSnapshots::carry_out(Output& output) {
       handlers_.begun();
       worker_.save(std::move(*output.snapshot_save));
     } else {
-      log_.warn("not enough disk space for a snapshot; will retry");
-      postponed_ = {.until = boottime_now(), .failed = false};
+      postponed_ = {.until = boottime_now(),
+                    .failed = false,
+                    .reason = "not enough disk space for a snapshot"};
+      log_.warn(postponed_->reason + "; will retry");
     }
   }
   for (raft::SnapshotChunk& chunk : output.snapshot_chunks) worker_.read(std::move(chunk));
@@ -59,7 +61,8 @@ io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
           .not_saved =
               [this](const Error& error) {
                 log_.warn("cannot save a snapshot; will retry: " + error.message);
-                postponed_ = {.until = boottime_now() + kPause, .failed = true};
+                postponed_ = {
+                    .until = boottime_now() + kPause, .failed = true, .reason = error.message};
               },
           .written = give,
           .received = give,

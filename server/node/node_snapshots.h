@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 
 #include "core/base/time.h"
 #include "core/replica/replica.h"
@@ -59,6 +60,8 @@ class NodeSnapshots {
   bool has_room() const;
   // Returns whether the snapshot in progress could not be saved, although there was room.
   bool fails() const { return postponed_ && postponed_->failed; }
+  // Returns why the snapshot in progress is postponed; an empty text if it is not.
+  std::string obstacle() const { return postponed_ ? postponed_->reason : ""; }
   const io::SnapshotFiles& files() const { return files_; }
 
   // Calls `closed` when no thread works for this object.
@@ -69,6 +72,7 @@ class NodeSnapshots {
   struct Postponed {
     Instant until;
     bool failed;  // false: not enough disk space
+    std::string reason;
   };
 
   io::SnapshotWorker::Handlers worker_handlers();

@@ -100,6 +100,14 @@ TEST_F(VanishedFiles, ServerThatCannotWriteGivesBackupAndAcknowledgesNothing) {
   }
 }
 
+TEST_F(VanishedFiles, SnapshotThatCannotBeSavedIsReportedWithItsCause) {
+  node_.process().limit_file_size(old_value_.size() - 1);
+  change_files([&] { fs::remove_all(directory_ + "/snapshots"); });
+  ASSERT_TRUE(node_.logs("cannot write the vanished files", read_)) << node_.output();
+  EXPECT_TRUE(node_.get("/readyz").value().body.contains("File too large")) << node_.output();
+  expect_backup();
+}
+
 TEST_F(VanishedFiles, StopWithoutFilesSaysThatWritesMayBeLost) {
   put_file_in_place_of(directory_);
   EXPECT_EQ(node_.terminate(), Ended{.exit_code = 10});
