@@ -271,7 +271,7 @@ bool RecoveryCheck::can_vote_soon(const Node& node) const {
   };
   if (!node.needs_repair()) return true;
   if (node.disk->image().stable.hard_state.log_end_unknown) return false;
-  if (node.disk->doubted_end()) return can_end_doubt(node);
+  if (node.disk->doubted_end()) return node.disk->hole() == raft::Index() && can_end_doubt(node);
   if (node.disk->damage()->part == raft::DiskDamage::Part::kSmallFiles) return true;
   if (!at_most_a_hole(node) || setup_.spares > 0) return false;
   const raft::Index hole = node.disk->damage()->index;

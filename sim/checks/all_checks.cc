@@ -100,9 +100,11 @@ void AllChecks::wiping(const Node& node) {
 void AllChecks::repaired(const Node& node, const repair::Outcome& outcome) {
   const DiskImage& image = node.disk->image();
   if (const auto* mended = std::get_if<repair::Mended>(&outcome)) {
-    // Entries after a doubted end may be new to the node. The checks of its log cover them.
-    if (node.disk->doubted_end()) return images_.push_back(&wiped_.emplace_back(image));
+    const std::optional<raft::Index> doubted_end = node.disk->doubted_end();
+    if (doubted_end) images_.push_back(&wiped_.emplace_back(image));
     for (const auto& [index, record] : mended->mends.records) {
+      // Later entries may be new to the node. The checks of its log cover them.
+      if (doubted_end && index > *doubted_end) break;
       const auto fetched = codec::decode_log_record(kClusterId, index, record);
       check(index <= mended->mends.discarded || (fetched && image.entry_at(index) == *fetched),
             "repairs-with-own-entries",

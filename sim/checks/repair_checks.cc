@@ -24,6 +24,8 @@ void RepairChecks::asked_for_repair(const Node& node, const Node& asked,
   if (doubt == doubts_.end()) return;
   doubt->second.answers.erase(asked.number);
   if (answer == nullptr || !answer->refusal.empty()) return;
+  const raft::Index hole = asked.disk->hole();
+  if (hole != raft::Index() && hole >= node.disk->doubted_end()) return;
   if (const auto end = asked.disk->doubted_end()) {
     const auto term = asked.disk->image().term_at(*end);
     if (term) doubt->second.answers[asked.number] = {*end, *term};
@@ -34,7 +36,8 @@ void RepairChecks::asked_for_repair(const Node& node, const Node& asked,
 
 void RepairChecks::repaired(const Node& node, const repair::Outcome& outcome) {
   const auto doubt = doubts_.find(node.number);
-  if (doubt == doubts_.end() || !doubt->second.lost.empty()) return;
+  if (doubt == doubts_.end() || !doubt->second.lost.empty() || node.disk->hole() != raft::Index())
+    return;
   const auto* mended = std::get_if<repair::Mended>(&outcome);
   check(mended != nullptr && (!mended->doubt || !mended->doubt->was_acknowledged),
         "blames-no-sound-disk", node.id.name() + " reports damage, although it has lost no entry");
@@ -51,7 +54,8 @@ void RepairChecks::check_no_holder(const Node& node, const Doubt& doubt,
         !node.replica->raft().configuration().has(other.disk->image().stable.self))
       continue;
     const std::optional<raft::Index> end = other.disk->doubted_end();
-    if (end ? *end < lost.index : other.needs_repair()) continue;
+    if (end ? *end < lost.index || other.disk->hole() == lost.index : other.needs_repair())
+      continue;
     const auto answer = doubt.answers.find(other.number);
     const bool answers =
         answer != doubt.answers.end() && raft::at_least_as_up_to_date(answer->second, lost);

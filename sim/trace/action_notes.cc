@@ -18,6 +18,11 @@ class ActionNotes {
     if constexpr (requires { action.lasts; }) {
       if (action.lasts == Duration()) return "'for 0s' ends the fault as soon as it begins";
     }
+    if constexpr (requires { action.down; }) {
+      const Node& node = at(action.server);
+      if (action.down && node.restart_is_planned && !node.up() && !node.repair)
+        return node.id.name() + " is already down for a time, and starts when the first 'for' ends";
+    }
     return on(action);
   }
 

@@ -213,8 +213,14 @@ bool has_one_answer(const EtcdMethod& method) {
 }
 
 std::optional<Outcome> answer_in(const EtcdEvent& event) {
-  if (const auto* answered = std::get_if<EtcdEvent::Answered>(&event.what))
-    return answered->outcome;
+  if (const auto* answered = std::get_if<EtcdEvent::Answered>(&event.what)) {
+    Outcome outcome = answered->outcome;
+    const auto* done = etcd::result_in<kv::TransactionDone>(outcome);
+    // etcd answers such a proclamation with an error, but not such a resignation.
+    if (answered->proclaims && done != nullptr && !done->succeeded)
+      std::get<WriteApplied>(outcome).result = kv::ConditionFailed{done->revision, {}};
+    return outcome;
+  }
   const auto* answer = std::get_if<etcd::Queues::Answer>(&event.what);
   if (answer == nullptr) return std::nullopt;
   if (const auto* acquired = std::get_if<etcd::Queues::Acquired>(answer))

@@ -20,6 +20,8 @@ void EtcdSteps::begin(const Node& node) {
   const EtcdCall& call = next_.call;
   next_.call.server = {node.number};
   const auto [open, is_new] = open_.try_emplace(call.client, next_);
+  if (!report_) return;
+  if (is_new) watches_.erase(call.client);
   const EtcdCall& first = open->second.call;
   if (std::holds_alternative<EtcdLeave>(call.method)) {
     if (has_one_answer(first.method) && !std::holds_alternative<EtcdLock>(first.method))
@@ -30,8 +32,33 @@ void EtcdSteps::begin(const Node& node) {
                        (call.every != EtcdCall().every && call.every != first.every);
   if (changes) note(*next_.line, "a stream keeps 'as' and 'every' from its first step");
   const auto* command = std::get_if<etcd::WatchCommand>(&call.method);
-  if (is_new && command != nullptr && !std::holds_alternative<etcd::CreateWatch>(*command))
-    note(*next_.line, "the client has no watch");
+  if (command != nullptr) watches_[call.client].waiting.push_back(next_);
+  if (call.caller.user != UserId() &&
+      !driver_.model().rights(driver_.checker().commit_index()).enabled)
+    note(*next_.line, "the caller's rights are not checked before 'access on'");
+}
+
+void EtcdSteps::follow_watches(const EtcdEvent& event, WatchLines& lines) const {
+  using Response = etcd::WatchResponse;
+  if (std::holds_alternative<EtcdEvent::Served>(event.what)) {
+    lines.served = lines.waiting.front().line;
+    const auto& command = std::get<etcd::WatchCommand>(lines.waiting.front().call.method);
+    const auto* cancel = std::get_if<etcd::CancelWatch>(&command);
+    if (cancel != nullptr && lines.open.erase(cancel->name) == 0)
+      note(*lines.served, "the client has no watch with this id");
+    if (std::holds_alternative<etcd::RequestProgress>(command) && lines.open.empty())
+      note(*lines.served, "the client has no watch");
+    lines.waiting.pop_front();
+  }
+  const auto* response = std::get_if<Response>(&event.what);
+  if (response == nullptr) return;
+  if (std::holds_alternative<Response::Created>(response->body))
+    lines.open[response->name] = lines.served;
+  const StreamNews news = news_in(event).value();
+  if (!news.is_error) return;
+  const auto ended = lines.open.extract(response->name);
+  if (ended.empty()) return note(*lines.served, "the watch is " + news.text);
+  note(*ended.mapped(), "the watch has ended: " + news.text);
 }
 
 void EtcdSteps::end(const Step& step, const Outcome* outcome) {
@@ -54,8 +81,10 @@ void EtcdSteps::etcd_event(const Node& node, const EtcdEvent& event) {
   if (std::holds_alternative<EtcdEvent::Called>(event.what)) return begin(node);
   if (std::holds_alternative<EtcdEvent::Closed>(event.what)) open_.erase(event.client);
   if (const auto answer = answer_in(event)) end(open_.extract(event.client).mapped(), &*answer);
+  if (const auto lines = watches_.find(event.client); lines != watches_.end())
+    return follow_watches(event, lines->second);
   if (const auto news = report_ ? news_in(event) : std::nullopt; news && news->is_error)
-    note(*open_.at(event.client).line, "a watch of this stream has ended: " + news->text);
+    note(*open_.at(event.client).line, "the stream has ended: " + news->text);
 }
 
 void EtcdSteps::stopped(const Node& node) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <set>
@@ -35,10 +36,17 @@ class EtcdSteps final : public Witness {
     EtcdCall call{};
     Answered answered{};
   };
+  // The lines of a stream of watches.
+  struct WatchLines {
+    std::deque<Step> waiting;                       // for the server
+    const TraceLine* served = nullptr;              // last
+    std::map<std::int64_t, const TraceLine*> open;  // by the watch's name
+  };
 
   void etcd_event(const Node& node, const EtcdEvent& event) override;
   void stopped(const Node& node) override;
   void begin(const Node& node);
+  void follow_watches(const EtcdEvent& event, WatchLines& lines) const;
   void end(const Step& step, const Outcome* outcome);
   void note(const TraceLine& line, const std::string& text) const;
 
@@ -46,6 +54,7 @@ class EtcdSteps final : public Witness {
   const LineReport& report_;
   Step next_;                           // is being performed
   std::map<std::uint64_t, Step> open_;  // by client: its call, or the first step of its stream
+  std::map<std::uint64_t, WatchLines> watches_;  // by client
   std::vector<std::pair<const TraceLine*, std::string>> failures_;
   std::set<const TraceLine*> examined_;
 };

@@ -65,7 +65,9 @@ void StepAudit::follow_fault(const Action& action) {
 }
 
 void StepAudit::await(Awaited effect, Server server) {
-  give_up(effect, server.number);
+  // A second damage does not replace the first.
+  if (effect != Awaited::kDamage || !driver_.node(server.number).disk->doubted_end())
+    give_up(effect, server.number);
   awaited_[{effect, server.number}] = line_;
 }
 

@@ -134,16 +134,24 @@ std::optional<raft::Index> Disk::doubted_end() const {
                                                   : image_.last_record();
 }
 
+raft::Index Disk::hole() const {
+  const bool is_of_log = decay_ && (decay_->part == Decay::Part::kRecord || decay_->is_of_commit());
+  return is_of_log ? decayed_index_ : raft::Index();
+}
+
 bool Disk::can_rot(const Decay& decay) const {
+  const raft::Index end = doubted_end().value_or(image_.last_record());
+  const bool has_record = decay.part == Decay::Part::kRecord &&
+                          decay.place + std::max(image_.base, compact_to_).value() < end.value();
+  if (doubted_end())
+    return has_record && decay.harm == Decay::Harm::kFlipped && hole() == raft::Index();
   if (damage() || files_ != Files::kPresent) return false;
   if (decay.is_of_commit()) {
     return kv::level_has(image_.features.level, kv::Capability::kWriteAheadFile) &&
            (decay.part == Decay::Part::kTornCommit || before_last_commit_);
   }
   const bool swaps = decay.harm == Decay::Harm::kSwapped;
-  if (decay.part == Decay::Part::kRecord)
-    return !swaps &&
-           decay.place + std::max(image_.base, compact_to_).value() < image_.last_record().value();
+  if (decay.part == Decay::Part::kRecord) return !swaps && has_record;
   // A snapshot that the log does not reach yet is like a last write: its loss is not noticed.
   return decay.part != Decay::Part::kSnapshot ||
          (!swaps && image_.snapshot.index > raft::Index() && !snapshots_.busy() &&
@@ -151,7 +159,12 @@ bool Disk::can_rot(const Decay& decay) const {
 }
 
 void Disk::rot(const Decay& decay, const DiskImage& other) {
+  if (const auto end = doubted_end()) {
+    decayed_index_ = raft::Index(end->value() - decay.place);
+    return;
+  }
   decay_ = decay;
+  if (decay.is_of_commit()) decayed_index_ = {};
   foreign_state_ = other.stable_bytes;
   if (decay.part == Decay::Part::kRecord) {
     decayed_index_ = raft::Index(image_.last_record().value() - decay.place);
@@ -180,11 +193,10 @@ std::optional<raft::DiskDamage> Disk::damage() const {
 }
 
 std::vector<raft::Entry> Disk::read_entries(raft::Index first, raft::Index last) const {
-  const bool has_bad_record = decay_ && decay_->part == Decay::Part::kRecord;
   std::vector<raft::Entry> entries;
   for (raft::Index index = first; index <= last; ++index) {
     std::optional<raft::Entry> entry = image_.entry_at(index);
-    if (!entry || (has_bad_record && index == decayed_index_)) break;
+    if (!entry || index == hole()) break;
     entries.push_back(*std::move(entry));
   }
   return entries;
@@ -225,7 +237,7 @@ void Disk::add_records(storage::StoredMember& stored) const {
   const raft::Index last = doubted_end().value_or(image_.last_record());
   for (raft::Index index = std::max(image_.base, image_.discarded).next(); index <= last; ++index) {
     const Bytes& bytes = image_.records[index - image_.base - 1].bytes;
-    if (!decay_ || decay_->part != Decay::Part::kRecord || index != decayed_index_) {
+    if (index != hole()) {
       records.push_back({index, bytes});
     } else if (decay_->harm == Decay::Harm::kFlipped) {
       records.push_back({index, with_flipped_bit(bytes, index.value())});

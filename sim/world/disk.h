@@ -114,7 +114,8 @@ class Disk {
 
   // Damages the disk. `other` is the disk with which a file is swapped. Requires: can_rot().
   void rot(const Decay& decay, const DiskImage& other);
-  // Returns whether the part exists, and the disk has no other damage.
+  // Returns whether the part exists, and the disk has no other damage. An incomplete commit may be
+  // joined by a flipped bit in an earlier record.
   bool can_rot(const Decay& decay) const;
   // Returns what a scrub would find, and a start would have to repair; nullopt if there is nothing.
   std::optional<raft::DiskDamage> damage() const;
@@ -126,6 +127,8 @@ class Disk {
   }
   // Returns the last record before an incomplete commit; nullopt if there is no such commit.
   std::optional<raft::Index> doubted_end() const;
+  // Returns the damaged record; zero if there is none.
+  raft::Index hole() const;
   // Returns the entries from `first` to `last`, up to the first that is missing or damaged.
   std::vector<raft::Entry> read_entries(raft::Index first, raft::Index last) const;
 

@@ -70,6 +70,7 @@ struct EtcdEvent {
   struct Answered {
     const Outcome& outcome;
     std::optional<kv::Revision> header;
+    bool proclaims = false;
   };
   // The stream's oldest WatchCommand was served. Its response follows directly, if it has one.
   struct Served {};

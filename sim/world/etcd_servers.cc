@@ -110,7 +110,7 @@ class EtcdServers::Layer {
 
   // --- Calls ---
 
-  void begin(const EtcdCall& call, EtcdRequest request) {
+  void begin(const EtcdCall& call, EtcdRequest request, bool proclaims = false) {
     if (auto* read = std::get_if<Read>(&request.body)) {
       const auto at_revision = read->at_revision;
       *read = backend_.read_of(read->of, read->consistency == Consistency::kStale);
@@ -119,16 +119,19 @@ class EtcdServers::Layer {
     calls_.insert(call.client);
     for_client_ = true;
     backend_.call(
-        std::move(request.body), call.caller, [this, client = call.client](const Outcome& outcome) {
+        std::move(request.body), call.caller,
+        [this, client = call.client, proclaims](const Outcome& outcome) {
           calls_.erase(client);
           const auto header = [this](const auto& done) { return header_of(backend_, done); };
-          tell({client, EtcdEvent::Answered{outcome, std::visit(header, outcome)}});
+          tell({client, EtcdEvent::Answered{outcome, std::visit(header, outcome), proclaims}});
         });
   }
 
   void begin(const EtcdCall& call, const EtcdLead& lead) {
-    begin(call, EtcdRequest{kv::Command(lead.value ? etcd::proclamation(lead.leader, *lead.value)
-                                                   : etcd::resignation(lead.leader))});
+    begin(call,
+          EtcdRequest{kv::Command(lead.value ? etcd::proclamation(lead.leader, *lead.value)
+                                             : etcd::resignation(lead.leader))},
+          lead.value.has_value());
   }
 
   void begin(const EtcdCall& call, const EtcdLock& lock) {

@@ -132,6 +132,7 @@ void Processes::stop(Node& node, const Crash& how) {
   node.deferred.clear();
   node.watches = Watches(Node::kChangesLookedAt);
   ++node.process_number;
+  node.restart_is_planned = false;
   desk_.drop_all(node);
   state_.tell(&Witness::stopped, node);
 }

@@ -104,6 +104,7 @@ struct Node {
   std::uint32_t idle_steps = 0;
   // Number of the current process. Events for an earlier process are ignored.
   std::uint64_t process_number = 0;
+  bool restart_is_planned = false;  // since its last process ended
   // Whether the disk is working on snapshots.
   bool snapshot_work = false;
   // Number of snapshots installed from leaders, over all processes of this node.

@@ -58,6 +58,7 @@ struct WorldState {
   }
   // Starts the node when the time is over, unless it has run in between.
   void start_after(Lasting down, Node& node) {
+    node.restart_is_planned |= down.has_value();
     undo_after(down, [this, &node, process = node.process_number] {
       if (node.process_number == process) start(node);
     });

@@ -56,6 +56,7 @@ TEST(TraceNotes, ReportOptionsWithoutEffect) {
   expect("crash n2 keeps-log", "no write in progress");
   expect("pause n2 for 0s", "'for 0s'");
   expect("rot n2 record running for 1s", "'for' has no effect");
+  expect("crash n2 for 1s;rot n2 record for 5s", "when the first 'for' ends");
   expect("rot n2 database place 3", "'place' has no effect");
   expect("delay any by 0s", "delays nothing");
   expect("drop any until-elected", "no effect without 'from'");
@@ -66,6 +67,7 @@ TEST(TraceNotes, ReportOptionsWithoutEffect) {
   expect("calm others", "means all servers");
   expect_in_trace("feature-level 5;configure n1 level 2", "'level' has no effect");
   expect_in_trace("feature-level 5;user-add bob;get k as bob", "before 'access on'");
+  expect_in_trace("feature-level 5;user-add bob;etcd 1 call get k as bob", "before 'access on'");
 }
 
 TEST(TraceNotes, ReportStepsWithoutEffect) {
@@ -138,7 +140,10 @@ TEST(TraceNotes, ReportCallsOfEtcd) {
   expect("etcd 1 call get k stale max-age 1s", "has no 'max-age'");
   expect("etcd 1 cancel 3", "has no watch");
   expect("etcd 1 watch a;etcd 1 watch b every 1s", "from its first step");
-  expect("etcd 1 watch a id 1;etcd 1 watch b id 1", "the id is taken");
+  expect("etcd 1 watch a id 1;etcd 1 watch b id 1", "the watch is refused: the id is taken");
+  expect("etcd 1 watch a id 1;etcd 1 cancel 7", "has no watch with this id");
+  expect("etcd 1 proclaim j/1 5 v", "no line expects the answer: failed");
+  EXPECT_EQ(notes_of(under_leader("etcd 1 watch a id 1;etcd 1 cancel 1")), "");
   EXPECT_EQ(notes_of(under_leader("etcd 1 lock j lease 9;expect answer failed")), "");
 }
 
