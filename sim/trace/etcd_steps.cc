@@ -1,5 +1,6 @@
 #include "sim/trace/etcd_steps.h"
 
+#include <algorithm>
 #include <variant>
 
 #include "sim/trace/action_notes.h"
@@ -98,7 +99,8 @@ void EtcdSteps::stopped(const Node& node) {
 
 void EtcdSteps::finish(bool ends_on_purpose) const {
   for (const auto& [line, failure] : failures_) {
-    if (!examined_.contains(line)) note(*line, "no line expects the answer: " + failure);
+    if (std::ranges::count(examined_, line) == 0)
+      note(*line, "no line expects the answer: " + failure);
   }
   for (const auto& [client, step] : open_) {
     if (!ends_on_purpose && has_one_answer(step.call.method))

@@ -4,7 +4,6 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,7 +25,7 @@ class EtcdSteps final : public Witness {
   // Calls `answered` if the method has one answer. An error says why the step is skipped.
   Result<void> perform(const TraceLine& line, const EtcdCall& call, Answered answered);
   // Call when an `expect` line examines the answer to this step, which then needs no report.
-  void examined(const TraceLine* line) { examined_.insert(line); }
+  void examined(const TraceLine* line) { examined_.push_back(line); }
   // Reports the failures that no line has examined, and the answers that have not come.
   void finish(bool ends_on_purpose) const;
 
@@ -56,7 +55,7 @@ class EtcdSteps final : public Witness {
   std::map<std::uint64_t, Step> open_;  // by client: its call, or the first step of its stream
   std::map<std::uint64_t, WatchLines> watches_;  // by client
   std::vector<std::pair<const TraceLine*, std::string>> failures_;
-  std::set<const TraceLine*> examined_;
+  std::vector<const TraceLine*> examined_;
 };
 
 }  // namespace anchor::sim
