@@ -203,10 +203,11 @@ void FaultInjector::rot() {
 
 void FaultInjector::tear_commit(Server server) {
   const Decay decay{draw(4) == 0 ? Decay::Part::kTornCommit : Decay::Part::kLastCommit};
-  driver_.perform(Rot{server, decay, false, up_to(faults_.torn_commits.longest)});
-  if (draw(4) != 0) return;
+  const Rot torn{server, decay, false, up_to(faults_.torn_commits.longest)};
+  const Server same = std::get<Rot>(driver_.world().resolved(torn)).server;
+  if (!driver_.perform(torn) || draw(4) != 0) return;
   const Decay hole{Decay::Part::kRecord, Decay::Harm::kFlipped, draw(6)};
-  driver_.perform(Rot{server, hole, false, std::nullopt});
+  driver_.perform(Rot{same, hole, false, std::nullopt});
 }
 
 // Often one server fails earlier, so that only a bare majority has the last entries.

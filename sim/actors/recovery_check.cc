@@ -133,11 +133,14 @@ void RecoveryCheck::await_changes() {
 }
 
 void RecoveryCheck::check_repaired() const {
-  core_leader();
+  const auto& leader = std::get<raft::Leader>(core_leader().role());
   const Servers members = core_members();
   for (const Node& node : driver_.world().nodes()) {
     check_live(!members.has(node.number) || (node.up() && !node.needs_repair()),
                "damage-is-repaired", node.id.name() + " still has a damaged disk");
+    const raft::Progress* progress = members.has(node.number) ? leader.follower(node.id) : nullptr;
+    check_live(progress == nullptr || !progress->being_repaired, "damage-is-repaired",
+               "the leader still takes " + node.id.name() + " for damaged");
   }
 }
 
@@ -271,10 +274,13 @@ bool RecoveryCheck::can_vote_soon(const Node& node) const {
   };
   if (!node.needs_repair()) return true;
   if (node.disk->image().stable.hard_state.log_end_unknown) return false;
-  if (node.disk->doubted_end()) return node.disk->hole() == raft::Index() && can_end_doubt(node);
-  if (node.disk->damage()->part == raft::DiskDamage::Part::kSmallFiles) return true;
-  if (!at_most_a_hole(node) || setup_.spares > 0) return false;
-  const raft::Index hole = node.disk->damage()->index;
+  const raft::Index hole = node.disk->hole();
+  const std::optional<raft::Index> doubted_end = node.disk->doubted_end();
+  if (doubted_end && !can_end_doubt(node)) return false;
+  if (doubted_end && hole == raft::Index()) return true;
+  if (!doubted_end && node.disk->damage()->part == raft::DiskDamage::Part::kSmallFiles) return true;
+  if ((doubted_end ? hole == *doubted_end : !at_most_a_hole(node)) || setup_.spares > 0)
+    return false;
   const DiskImage& image = node.disk->image();
   const bool knows_term = hole.previous() > image.discarded && !image.covers(hole.previous()) &&
                           image.term_at(hole.previous()) == image.stable.hard_state.term;

@@ -41,7 +41,7 @@ void EtcdChecks::check_state(raft::Index index, const kv::Store& store) const {
   bool right = store.logins().table().size() == logins.size();
   for (const auto& [number, login] : logins) {
     const auto& [hash, expires_s, caller] = login;
-    right &= store.logins().find(number, hash, expires_s - 1) == caller;
+    right &= expires_s == 0 || store.logins().find(number, hash, expires_s - 1) == caller;
     right &= !store.logins().find(number, hash, expires_s);
   }
   check(right, "logins-match-log", where);

@@ -61,6 +61,9 @@ constexpr auto kPromises = std::to_array<Promise>({
      "A server gets the committed entries of a damaged last commit back, if a member that has them "
      "answers within the grace period.",
      "3.8"},
+    {"repair-takes-help",
+     "A repair fetches a snapshot that it is offered, and gives up its log only under a leader.",
+     ""},
     {"blames-no-sound-disk", "A commit that a crash has torn is not reported as damage.", ""},
     {"keeps-its-quorum",
      "Unless it is forced, no change of the voters counts on a member whose repair the leader has "

@@ -7,9 +7,35 @@
 
 namespace anchor::sim {
 
+// --- Help ---------------------------------------------------------------------------------------
+// The check of liveness excuses a cluster with too few logs, so it would not blame a repair that
+// waits or gives up its log without need.
+
+void RepairChecks::follow_help(const Node& node, const Node& asked,
+                               const repair::Question& question, const repair::Answer* answer) {
+  Help& help = help_.at(node.number);
+  help.fetches |= question.snapshot.has_value();
+  if (!question.hole) help.offers.clear();
+  if (answer == nullptr) return;
+  help.by_leader |= asked.leads();
+  if (!answer->entries.empty()) help.offers.clear();
+  if (!question.hole || !answer->snapshot || help.fetches) return;
+  check(help.offers.insert(asked.number).second, "repair-takes-help",
+        node.id.name() + " asks again, instead of fetching the snapshot of " + asked.id.name());
+}
+
+void RepairChecks::check_gives_up_last(const Node& node) const {
+  const Help& help = help_.at(node.number);
+  check(help.by_leader, "repair-takes-help",
+        node.id.name() + " gives up its log, although no leader has answered it");
+  check(help.offers.empty(), "repair-takes-help",
+        node.id.name() + " gives up its log, although it was offered a snapshot");
+}
+
 // --- The last commit ----------------------------------------------------------------------------
 
 void RepairChecks::repairing(const Node& node) {
+  help_[node.number] = {};
   const std::optional<raft::Index> end = node.disk->doubted_end();
   if (!end) return;
   const DiskImage& image = node.disk->image();
@@ -19,7 +45,9 @@ void RepairChecks::repairing(const Node& node) {
 }
 
 void RepairChecks::asked_for_repair(const Node& node, const Node& asked,
+                                    const repair::Question& question,
                                     const repair::Answer* answer) {
+  follow_help(node, asked, question, answer);
   const auto doubt = doubts_.find(node.number);
   if (doubt == doubts_.end()) return;
   doubt->second.answers.erase(asked.number);
@@ -35,10 +63,13 @@ void RepairChecks::asked_for_repair(const Node& node, const Node& asked,
 }
 
 void RepairChecks::repaired(const Node& node, const repair::Outcome& outcome) {
+  if (std::holds_alternative<repair::Shortened>(outcome)) check_gives_up_last(node);
   const auto doubt = doubts_.find(node.number);
-  if (doubt == doubts_.end() || !doubt->second.lost.empty() || node.disk->hole() != raft::Index())
-    return;
+  if (doubt == doubts_.end()) return;
   const auto* mended = std::get_if<repair::Mended>(&outcome);
+  check(mended == nullptr || mended->doubt || node.disk->image().stable.hard_state.log_end_unknown,
+        "keeps-acknowledged-entries", node.id.name() + " does not doubt its incomplete commit");
+  if (!doubt->second.lost.empty() || node.disk->hole() != raft::Index()) return;
   check(mended != nullptr && (!mended->doubt || !mended->doubt->was_acknowledged),
         "blames-no-sound-disk", node.id.name() + " reports damage, although it has lost no entry");
 }

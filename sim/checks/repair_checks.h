@@ -13,15 +13,17 @@
 
 namespace anchor::sim {
 
-// Checks that a repair loses no acknowledged entry, and that no leader relies on the vote of a
-// member that is being repaired. Throws Excused if entries are lost that no member could give back.
+// Checks that a repair takes the help that it gets and loses no acknowledged entry, and that no
+// leader relies on the vote of a member that is being repaired. Throws Excused if entries are lost
+// that no member could give back.
 class RepairChecks final : public Witness {
  public:
   RepairChecks(const World& world, const ClusterChecker& checker)
       : world_(world), checker_(checker) {}
 
   void repairing(const Node& node) override;
-  void asked_for_repair(const Node& node, const Node& asked, const repair::Answer* answer) override;
+  void asked_for_repair(const Node& node, const Node& asked, const repair::Question& question,
+                        const repair::Answer* answer) override;
   void repaired(const Node& node, const repair::Outcome& outcome) override;
   void booted(const Node& node, const codec::StableState& stored) override;
   void wiping(const Node& node) override { doubts_.erase(node.number); }
@@ -38,6 +40,17 @@ class RepairChecks final : public Witness {
     std::map<std::size_t, raft::LogPosition> answers{};
   };
 
+  // What a repair has been told.
+  struct Help {
+    bool by_leader = false;
+    bool fetches = false;  // it has asked for a part of a snapshot
+    // The nodes that have offered a snapshot for its current hole.
+    std::set<std::size_t> offers{};
+  };
+
+  void follow_help(const Node& node, const Node& asked, const repair::Question& question,
+                   const repair::Answer* answer);
+  void check_gives_up_last(const Node& node) const;
   bool grace_is_over(const Node& node, const Doubt& doubt) const;
   void check_no_holder(const Node& node, const Doubt& doubt, raft::LogPosition lost) const;
   bool has_heard_of_repair(const Node& leader, const Node& member) const;
@@ -46,6 +59,7 @@ class RepairChecks final : public Witness {
   const World& world_;
   const ClusterChecker& checker_;
   std::map<std::size_t, Doubt> doubts_;  // by node
+  std::map<std::size_t, Help> help_;     // by node
   // Nodes, each with a member whose question is the last that it has heard of that member.
   std::set<std::pair<std::size_t, raft::ServerId>> asked_;
   // Removals with `force` that may still be carried out.

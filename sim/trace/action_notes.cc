@@ -21,7 +21,8 @@ class ActionNotes {
     if constexpr (requires { action.down; }) {
       const Node& node = at(action.server);
       if (action.down && node.restart_is_planned && !node.up() && !node.repair)
-        return node.id.name() + " is already down for a time, and starts when the first 'for' ends";
+        return node.id.name() +
+               " is already down for a time, and the 'for' that ends sooner counts";
     }
     return on(action);
   }
@@ -234,6 +235,12 @@ std::string note_on(const World& world, const Action& action) {
 }
 
 // Steps with a time are mostly the load of a recorded run, where failures are routine.
+bool caller_matters_only_for_rights(const RequestBody& request) {
+  const auto* command = std::get_if<kv::Command>(&request);
+  return command == nullptr || (!std::holds_alternative<kv::ChangeAccess>(command->body) &&
+                                !std::holds_alternative<kv::LogIn>(command->body));
+}
+
 bool is_notable_failure(const TraceLine& line, const Outcome* outcome) {
   if (line.at) return is_rejection(outcome);
   return std::get_if<ReadDone>(outcome) == nullptr && answer_word(outcome) != "ok";

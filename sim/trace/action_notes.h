@@ -11,6 +11,8 @@ namespace anchor::sim {
 // suggest; usually an empty text. Requires: its roles are resolved, and it has no obstacle.
 std::string note_on(const World& world, const Action& action);
 
+// Commands on users, such as `access on`, need their caller even while access control is off.
+bool caller_matters_only_for_rights(const RequestBody& request);
 // Returns whether the answer to the line's request needs a note, unless a later line expects it.
 bool is_notable_failure(const TraceLine& line, const Outcome* outcome);
 // Returns an empty text unless the request has failed because it needs a higher feature level.

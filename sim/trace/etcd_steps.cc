@@ -34,7 +34,9 @@ void EtcdSteps::begin(const Node& node) {
   if (changes) note(*next_.line, "a stream keeps 'as' and 'every' from its first step");
   const auto* command = std::get_if<etcd::WatchCommand>(&call.method);
   if (command != nullptr) watches_[call.client].waiting.push_back(next_);
+  const auto* request = std::get_if<EtcdRequest>(&call.method);
   if (call.caller.user != UserId() &&
+      (request == nullptr || caller_matters_only_for_rights(request->body)) &&
       !driver_.model().rights(driver_.checker().commit_index()).enabled)
     note(*next_.line, "the caller's rights are not checked before 'access on'");
 }
@@ -73,8 +75,10 @@ void EtcdSteps::end(const Step& step, const Outcome* outcome) {
   note(*step.line, level);
   if (level.empty() && is_notable_failure(*step.line, outcome))
     failures_.emplace_back(step.line, answer_text(outcome));
-  const auto* done = outcome != nullptr ? etcd::result_in<kv::TransactionDone>(*outcome) : nullptr;
-  if (std::holds_alternative<EtcdLead>(step.call.method) && done != nullptr && !done->succeeded)
+  if (outcome == nullptr || !std::holds_alternative<EtcdLead>(step.call.method)) return;
+  const auto* done = etcd::result_in<kv::TransactionDone>(*outcome);
+  const bool is_refused = etcd::result_in<kv::ConditionFailed>(*outcome) != nullptr;
+  if (done != nullptr ? !done->succeeded : is_refused && !is_notable_failure(*step.line, outcome))
     note(*step.line, "nothing changes: no key with this name was created at this revision");
 }
 

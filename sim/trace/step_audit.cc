@@ -8,16 +8,6 @@
 #include "sim/trace/descriptions.h"
 
 namespace anchor::sim {
-namespace {
-
-// Commands on users, such as `access on`, need their caller even while access control is off.
-bool caller_matters_only_for_rights(const Request& request) {
-  const auto* command = std::get_if<kv::Command>(&request.body);
-  return command == nullptr || (!std::holds_alternative<kv::ChangeAccess>(command->body) &&
-                                !std::holds_alternative<kv::LogIn>(command->body));
-}
-
-}  // namespace
 
 void StepAudit::note(const TraceLine& line, const std::string& text) const {
   if (!text.empty()) report_(line, text);
@@ -29,7 +19,7 @@ void StepAudit::performing(const Action& action, RequestId first) {
   note(*line_, note_on(world_, resolved));
   if (const auto* request = std::get_if<Request>(&resolved)) {
     asked_.emplace(first, Asked{line_, *request});
-    if (request->caller.user != UserId() && caller_matters_only_for_rights(*request) &&
+    if (request->caller.user != UserId() && caller_matters_only_for_rights(request->body) &&
         !driver_.model().rights(driver_.checker().commit_index()).enabled)
       note(*line_, "the caller's rights are not checked before 'access on'");
   }
@@ -65,7 +55,7 @@ void StepAudit::follow_fault(const Action& action) {
 }
 
 void StepAudit::await(Awaited effect, Server server) {
-  // A second damage does not replace the first.
+  // A hole beside an incomplete commit is met together with it, so one note covers both.
   if (effect != Awaited::kDamage || !driver_.node(server.number).disk->doubted_end())
     give_up(effect, server.number);
   awaited_[{effect, server.number}] = line_;

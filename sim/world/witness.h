@@ -52,6 +52,7 @@ class Witness {
   virtual void repairing(const Node& /*node*/) {}
   // Called for each question of a repair. `answer` is null if there is none.
   virtual void asked_for_repair(const Node& /*node*/, const Node& /*asked*/,
+                                const repair::Question& /*question*/,
                                 const repair::Answer* /*answer*/) {}
   // Called before the disk is changed as the outcome says.
   virtual void repaired(const Node& /*node*/, const repair::Outcome& /*outcome*/) {}

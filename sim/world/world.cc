@@ -169,6 +169,7 @@ void World::carry_out(const Calm& calm) {
   desk_.forget_joiners();
   for (Node& node : state_.nodes) {
     node.doom.reset();
+    node.restart_is_planned = false;
     speed_up_disk(node);
   }
 }

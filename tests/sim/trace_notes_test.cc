@@ -56,7 +56,7 @@ TEST(TraceNotes, ReportOptionsWithoutEffect) {
   expect("crash n2 keeps-log", "no write in progress");
   expect("pause n2 for 0s", "'for 0s'");
   expect("rot n2 record running for 1s", "'for' has no effect");
-  expect("crash n2 for 1s;rot n2 record for 5s", "when the first 'for' ends");
+  expect("crash n2 for 1s;rot n2 record for 5s", "the 'for' that ends sooner");
   expect("rot n2 database place 3", "'place' has no effect");
   expect("delay any by 0s", "delays nothing");
   expect("drop any until-elected", "no effect without 'from'");
@@ -134,6 +134,7 @@ TEST(TraceNotes, ReportCallsOfEtcd) {
   expect("etcd 1 lock j lease 9", "no line expects the answer: failed: unknown lease");
   expect("etcd 1 lock j;crash n1", "no line expects the answer: unknown");
   expect("etcd 1 lock j;etcd 2 lock j", "the run ended before the answer");
+  expect("3s etcd 1 proclaim j/1 5 v;wait 1s", "nothing changes");
   expect("etcd 1 resign j/1 5", "nothing changes");
   expect("etcd 1 call put k v;etcd 1 leave", "the call goes on");
   expect("etcd 1 call get k every 1s", "only on a stream");
@@ -145,6 +146,11 @@ TEST(TraceNotes, ReportCallsOfEtcd) {
   expect("etcd 1 proclaim j/1 5 v", "no line expects the answer: failed");
   EXPECT_EQ(notes_of(under_leader("etcd 1 watch a id 1;etcd 1 cancel 1")), "");
   EXPECT_EQ(notes_of(under_leader("etcd 1 lock j lease 9;expect answer failed")), "");
+}
+
+TEST(ExpectAnswer, LoginWithoutExpiryViolatesNothing) {
+  const std::string steps = "user-add bob password x\nlog-in 1 as bob with password\n";
+  EXPECT_FALSE(replay(trace_of("feature-level 5\n" + steps + "expect answer ok\n")).violation);
 }
 
 TEST(ExpectAnswer, IsAboutTheLastCallOfEitherApi) {

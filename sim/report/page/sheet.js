@@ -6,7 +6,7 @@
 export const [INK, FAINT, RED, ORANGE] = ['#1c2430', '#566070', '#b3141f', '#9a3412'];
 export const LINE_HEIGHT = 13;
 // The room at the left for the names of lanes and of scales.
-export const GUTTER = 68;
+export const GUTTER = 84;
 
 /** @param {TextStyle} style */
 const fontOf = ({ bold }) => `${bold ? 'bold ' : ''}11px system-ui, sans-serif`;
