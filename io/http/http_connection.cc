@@ -74,6 +74,7 @@ void HttpConnection::reject(const HttpRefusal& refusal) {
   serialise();
 }
 
+// The handler may answer at once only a request that overlaps no other: an answer moves the slots.
 void HttpConnection::abandon() {
   for (std::size_t i = 0; i < slots_.size(); ++i) {
     if (!slots_[i].interim && !slots_[i].response) handler_.abandoned({id_, first_sequence_ + i});

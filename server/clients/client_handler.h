@@ -29,8 +29,8 @@ class ClientHandler {
   // A connection has so many streams that its client must open another.
   virtual void streams_exhausted(std::uint64_t connection) = 0;
 
-  // A client that waits for a lock has disconnected.
-  virtual void lock_abandoned(io::HttpTicket ticket) = 0;
+  // A client that waits for a lock, or for an answer of etcd's API, has left.
+  virtual void call_abandoned(io::HttpTicket ticket) = 0;
   // A lock was acquired with this lease, but its client cannot be reached.
   virtual void lock_undelivered(kv::LeaseId lease) = 0;
   // A client was told that its write has failed, although the replica had a result for it.

@@ -146,18 +146,17 @@ void ClientLoop::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
   if (for_replica != nullptr && std::holds_alternative<AcquireLock>(for_replica->body)) {
     clients_.at(ticket.connection).locking = ticket;
   }
-  const auto* call = std::get_if<etcd::Request>(&parsed);
-  if (call != nullptr && etcd::waits_in_queue(call->method))
-    clients_.at(ticket.connection).has_queued = true;
+  if (std::holds_alternative<etcd::Request>(parsed))
+    clients_.at(ticket.connection).uses_etcd = true;
   side_.to_main().call(&ClientHandler::handle, &context_.handler, std::move(parsed), ticket,
                        *caller);
 }
 
 void ClientLoop::abandoned(io::HttpTicket ticket) {
   Client& client = clients_.at(ticket.connection);
-  if (client.locking != ticket && !client.has_queued) return;
+  if (client.locking != ticket && !client.uses_etcd) return;
   if (client.locking == ticket) client.locking = {};
-  side_.to_main().call(&ClientHandler::lock_abandoned, &context_.handler, ticket);
+  side_.to_main().call(&ClientHandler::call_abandoned, &context_.handler, ticket);
 }
 
 void ClientLoop::answer(io::HttpTicket ticket, const Outcome& outcome,

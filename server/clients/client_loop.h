@@ -68,8 +68,8 @@ class ClientLoop final : public io::HttpHandler {
     std::uint64_t asked_in_epoch = 0;  // when the last admission was requested
     // The last request for a lock. Such requests do not overlap with others.
     io::HttpTicket locking{};
-    // Whether it has waited in a queue of etcd's API, where calls overlap.
-    bool has_queued = false;
+    // Whether it has called etcd's API, where calls overlap.
+    bool uses_etcd = false;
   };
 
   // io::HttpHandler:

@@ -92,7 +92,7 @@ class HttpService final : public ClientHandler {
         "told to open another",
         connection);
   }
-  void lock_abandoned(io::HttpTicket ticket) override {
+  void call_abandoned(io::HttpTicket ticket) override {
     if (member_) member_->calls.abandon(ticket);
     etcd_->abandon(ticket);
   }

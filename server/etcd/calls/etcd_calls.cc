@@ -60,24 +60,20 @@ void Calls::answer(const Call& call, kv::Revision revision) {
 }
 
 void Calls::answer(const Call& call, bool large, Encode encode) {
-  constexpr std::size_t kMostWaiting = 1024;
   if (!large) {
     return respond_with(call, [this, form = call.form, encode = std::move(encode)] {
       return render(form, encode(sorted_));
     });
   }
   if (stopped_) return fail(call, server_stopped());
-  if (waiting_for_lane_ == kMostWaiting) return fail(call, answer_dropped());
-  ++waiting_for_lane_;
   const auto response = std::make_shared<std::expected<Encoded, Status>>();
-  lane_.run([this, response, encode = std::move(encode)] { *response = encode(sorted_); },
-            [this, response, call] {
-              --waiting_for_lane_;
-              if (stopped_) return;
-              respond_with(call, [this, form = call.form, response] {
-                return render(form, std::move(*response));
-              });
-            });
+  auto work = [this, response, encode = std::move(encode)] { *response = encode(sorted_); };
+  auto done = [this, response, call](bool has_run) {
+    if (!has_run) return fail(call, answer_dropped());
+    respond_with(call,
+                 [this, form = call.form, response] { return render(form, std::move(*response)); });
+  };
+  large_answers_.add(call.ticket, {std::move(work), std::move(done)});
 }
 
 io::HttpResponse Calls::render(Form form, std::expected<Encoded, Status> response) {
@@ -111,11 +107,14 @@ void Calls::tick() {
     if (timed.deadline <= now && !std::exchange(timed.failed, true))
       late.push_back({ticket, timed.form});
   }
-  for (const Call& call : late)
+  for (const Call& call : late) {
     http_.respond(call.ticket, render_status(deadline_exceeded(), call.form));
+    large_answers_.abandon(call.ticket);
+  }
 }
 
 bool Calls::settle(const Call& call) {
+  large_answers_.answered(call.ticket);
   const auto timed = timed_.extract(call.ticket);
   return timed.empty() || !timed.mapped().failed;
 }
@@ -128,7 +127,7 @@ Status Calls::status_of(const Call& call, const Outcome& failure) {
 
 void Calls::stop() {
   stopped_ = true;
-  lane_.stop([] {});
+  large_answers_.stop();
   events_lane_.stop([] {});
   scans_lane_.stop([] {});
 }

@@ -15,6 +15,7 @@
 
 #include "core/etcd/backend.h"
 #include "io/loop/work_lane.h"
+#include "server/etcd/calls/etcd_answer_queue.h"
 #include "server/etcd/messages/etcd_member_id.h"
 #include "server/etcd/messages/etcd_ranges.h"
 #include "server/node/node.h"
@@ -41,7 +42,7 @@ class Calls {
       : http_(http),
         deny_(std::move(deny)),
         limits_(limits),
-        lane_(loop),
+        large_answers_(loop),
         events_lane_(loop),
         scans_lane_(loop) {}
 
@@ -95,6 +96,11 @@ class Calls {
   // Fails the calls whose time is over. Call about ten times a second.
   void tick();
 
+  // See AnswerQueue for these two.
+  void read_begun(const Call& call) {
+    large_answers_.read_begun(call.ticket, call.form != Form::kGrpc);
+  }
+  void abandon(io::HttpTicket ticket) { large_answers_.abandon(ticket); }
   // For the large revisions of watches, so that other answers do not wait for them.
   io::WorkLane& events_lane() { return events_lane_; }
 
@@ -134,10 +140,9 @@ class Calls {
   SortedCount sorted_ = 0;
   // Of answers, which the HTTP servers may not have counted yet.
   std::atomic<std::size_t> bytes_in_turn_ = 0;
-  io::WorkLane lane_;
+  AnswerQueue large_answers_;
   io::WorkLane events_lane_;
   io::WorkLane scans_lane_;
-  std::size_t waiting_for_lane_ = 0;
   bool stopped_ = false;
 };
 

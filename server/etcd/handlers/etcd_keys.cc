@@ -37,6 +37,7 @@ void run_transaction(Calls& calls, const Call& call,
   finished->uses_views = translated->uses_views;
   RequestBody body;
   if (kv::only_reads(transaction)) {
+    calls.read_begun(call);
     body = calls.backend().read_of(std::make_shared<const kv::Transaction>(std::move(transaction)),
                                    is_serializable(finished->request, calls.store().revision()));
   } else {
@@ -72,6 +73,7 @@ void range(Calls& calls, const Call& call, const Request& request) {
   Read read =
       calls.backend().read_of(range_of(asked->key(), asked->range_end()), asked->serializable());
   if (asked->revision() > 0) read.at_revision = kv::Revision(asked->revision());
+  if (!asked->range_end().empty()) calls.read_begun(call);
   calls.submit<RangeRead>(call, std::move(read), [&calls, call, asked](const RangeRead& found) {
     Effort effort;
     if (!asked->range_end().empty()) effort.add(found.view, *asked);

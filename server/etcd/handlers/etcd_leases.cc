@@ -73,6 +73,7 @@ class KeepAliveStream final : public Stream {
 
 // The leader names only the first keys of a lease. This server's own state has all.
 void answer_with_all_keys(Calls& calls, const Call& call, kv::LeaseId id, pb::LeaseResponse head) {
+  calls.read_begun(call);
   calls.submit<LeasesRead>(
       call, Read{.of = AllLeases{}},
       [&calls, call, id, head = std::move(head)](const LeasesRead& read) {
@@ -156,6 +157,7 @@ void lease_time_to_live(Calls& calls, const Call& call, const Request& request) 
 }
 
 void lease_leases(Calls& calls, const Call& call) {
+  calls.read_begun(call);
   calls.submit<LeasesRead>(call, Read{.of = AllLeases{}}, [&calls, call](const LeasesRead& read) {
     pb::Response head;
     *head.mutable_header() = calls.header_for(read);

@@ -99,6 +99,7 @@ void Service::end_messages(io::HttpTicket ticket) {
 
 void Service::abandon(io::HttpTicket ticket) {
   if (parts_->queues) parts_->queues->abandon(ticket);
+  parts_->calls.abandon(ticket);
 }
 
 void Service::Parts::compact_if_due(Instant now) {

@@ -43,7 +43,7 @@ class Service {
   // Take the next message of a gRPC stream, and the end of its messages.
   void take_message(io::HttpTicket ticket, Decoded message);
   void end_messages(io::HttpTicket ticket);
-  // Call when a client has gone that may wait for a lock or in an election.
+  // Call when the client of an unanswered call has left.
   void abandon(io::HttpTicket ticket);
 
   // Call in each turn of the loop, after the replica's step and before the pump's turn.

@@ -1,0 +1,70 @@
+#include "server/etcd/calls/etcd_answer_queue.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace anchor::etcd::etcd_answer_queue_test {
+namespace {
+
+class EtcdAnswerQueue : public testing::Test {
+ protected:
+  void SetUp() override { ASSERT_EQ(uv_loop_init(&loop_), 0); }
+  void TearDown() override { EXPECT_EQ(uv_loop_close(&loop_), 0); }
+
+  void add(io::HttpTicket ticket, char name) {
+    queue_.add(ticket, {[this, name] { worked_ += name; },
+                        [this, name](bool has_run) { (has_run ? answered_ : dropped_) += name; }});
+  }
+  void expect_in_order(const std::string& names) {
+    uv_run(&loop_, UV_RUN_DEFAULT);
+    EXPECT_EQ(worked_, names);
+    EXPECT_EQ(answered_, names);
+  }
+
+  uv_loop_t loop_{};
+  AnswerQueue queue_{&loop_};
+  std::string worked_;
+  std::string answered_;
+  std::string dropped_;
+};
+
+TEST_F(EtcdAnswerQueue, ConnectionsTakeTurns) {
+  for (const char name : {'a', 'b', 'c', 'd'}) add({2, static_cast<std::uint64_t>(name)}, name);
+  add({1, 1}, 'x');
+  add({1, 2}, 'y');
+  expect_in_order("abxcyd");
+}
+
+TEST_F(EtcdAnswerQueue, DropsAbandonedReadsButNoWrite) {
+  for (const std::uint64_t connection : {1U, 2U, 3U}) queue_.read_begun({connection, 0}, false);
+  queue_.abandon({1, 0});
+  add({1, 0}, 'a');
+  add({2, 0}, 'b');
+  add({3, 0}, 'c');
+  add({4, 0}, 'w');
+  queue_.abandon({3, 0});
+  queue_.abandon({4, 0});
+  expect_in_order("bw");
+  EXPECT_EQ(dropped_, "ac");
+}
+
+TEST_F(EtcdAnswerQueue, FewReadsOfHalfClosedConnectionsRunLast) {
+  for (std::uint64_t connection = 0; connection < 10; ++connection) {
+    queue_.read_begun({connection, 0}, true);
+    queue_.abandon({connection, 0});
+    add({connection, 0}, 'h');
+  }
+  add({10, 0}, 'x');
+  expect_in_order("hxhhhhhhhh");
+  EXPECT_EQ(dropped_, "h");
+}
+
+TEST_F(EtcdAnswerQueue, IsBounded) {
+  for (std::uint64_t i = 0; i < 1026; ++i) add({i, 0}, 'a');
+  expect_in_order(std::string(1025, 'a'));
+  EXPECT_EQ(dropped_, "a");
+}
+
+}  // namespace
+}  // namespace anchor::etcd::etcd_answer_queue_test
