@@ -47,6 +47,13 @@ void LeaseExpiry::renewed(kv::LeaseId id, Duration ttl, Instant now) {
   if (leads_) expiries_.set(id, now + lengthened(ttl, drift_ppm_));
 }
 
+void LeaseExpiry::release(kv::LeaseId id, Instant now) {
+  Hold& hold = holds_.at(id);
+  if (--hold.count > 0) return;
+  if (leads_ && hold.overdue && !expiries_.of(id)) expiries_.set(id, now);
+  holds_.erase(id);
+}
+
 void LeaseExpiry::deleted(kv::LeaseId id) {
   expiries_.erase(id);
   expiring_.erase(id);
@@ -82,6 +89,11 @@ kv::ExpireLeases LeaseExpiry::take_expired(const kv::Leases& leases, Instant now
       expiries_.set(id, earliest_expiry(*lease));
       continue;
     }
+    if (const auto held = holds_.find(id); held != holds_.end()) {
+      held->second.overdue = true;
+      expiries_.erase(id);
+      continue;
+    }
     keys += leases.key_count(id);
     if (keys > kKeysPerEntry && !expire.leases.empty()) break;
     expiries_.erase(id);
@@ -100,12 +112,13 @@ void LeaseExpiry::postpone(const kv::ExpireLeases& taken, Instant until) {
 
 // --- Renewals and queries -----------------------------------------------------------------------
 
-std::vector<Settled> ClientLeases::end() {
+std::vector<Settled> ClientLeases::end(Instant now) {
   expiry_.end();
   unconfirmed_ = {};
   await_expiry_.clear();
   std::vector<Settled> not_applied;
   for (auto& [id, query] : std::exchange(queries_, {})) {
+    if (query.holds_lease) expiry_.release(query.query.id, now);
     not_applied.push_back({std::move(query.proposer), std::nullopt});
   }
   return not_applied;
@@ -144,8 +157,14 @@ std::optional<Outcome> ClientLeases::add_query(const ReplicaState& replica,
   if (queries_.size() >= 2 * replica.options.waiting_requests) {
     return NotApplied{Refusal::kOverloaded};
   }
+  // A stranger must not keep a lease alive with requests that are denied later. The grant of an
+  // unknown lease may not be applied yet.
+  const auto lease = replica.store.leases().find(decoded->id);
+  const bool holds =
+      decoded->keep_alive && (!lease || !replica.store.access().check_use(caller, lease->owner));
+  if (holds) expiry_.hold(decoded->id);
   const RequestId id(++last_query_);
-  queries_.emplace_hint(queries_.end(), id, Query{proposer, *decoded, caller});
+  queries_.emplace_hint(queries_.end(), id, Query{proposer, *decoded, caller, holds});
   unconfirmed_.add(id);
   return std::nullopt;
 }
@@ -169,6 +188,7 @@ std::vector<Settled> ClientLeases::take_answers(const ReplicaState& replica,
     auto query = queries_.extract(id);
     Outcome outcome = OutcomeUnknown{};
     if (replica.serves()) outcome = answer_to(query.mapped().query, query.mapped().caller, replica);
+    if (query.mapped().holds_lease) expiry_.release(query.mapped().query.id, replica.now);
     answers.push_back({std::move(query.mapped().proposer), std::move(outcome)});
   }
   return answers;
@@ -200,7 +220,7 @@ Outcome ClientLeases::answer_to(const kv::LeaseQuery& query, const Caller& calle
 
 // Only one expiry entry is in flight at a time, so that clients' writes can run in between.
 std::optional<Instant> ClientLeases::expiry_due(const ReplicaState& replica) const {
-  // Renewals wait for a large command, so expiries do too.
+  // A client may wait for a large command before it sends its next renewal.
   if (replica.applies_slices) return std::nullopt;
   if (!replica.accepts_writes() || expiry_.any_expiring()) return std::nullopt;
   return expiry_.next_expiry();

@@ -46,6 +46,9 @@ class LeaseExpiry {
   bool loading() const { return leads_ && next_.has_value(); }
   // Call when the lease was granted or renewed.
   void renewed(kv::LeaseId id, Duration ttl, Instant now);
+  // The lease does not expire until each hold() has its release().
+  void hold(kv::LeaseId id) { ++holds_[id].count; }
+  void release(kv::LeaseId id, Instant now);
   // Call when the lease was deleted.
   void deleted(kv::LeaseId id);
   // Removes some leases that no longer exist. Call for each lease that is granted.
@@ -68,6 +71,11 @@ class LeaseExpiry {
   void postpone(const kv::ExpireLeases& taken, Instant until);
 
  private:
+  struct Hold {
+    std::size_t count = 0;
+    bool overdue = false;  // the lease was taken out of `expiries_`
+  };
+
   // Returns when the lease expires if it was not renewed since this server became the leader.
   Instant earliest_expiry(const kv::Lease& lease) const;
 
@@ -82,12 +90,13 @@ class LeaseExpiry {
   // earliest_expiry() applies as well.
   Deadlines<kv::LeaseId> expiries_;
   std::set<kv::LeaseId> expiring_;
+  std::map<kv::LeaseId, Hold> holds_;
 };
 
 // Renews leases, answers queries about them, and deletes expired ones.
 //
 // A renewal or query adds nothing to the log. The leader answers it after it has confirmed that it
-// still led when the request arrived.
+// still led when the request arrived. A lease does not expire while its renewal waits.
 class ClientLeases {
  public:
   explicit ClientLeases(const ReplicaOptions& options)
@@ -98,7 +107,7 @@ class ClientLeases {
   void begin(const ReplicaState& replica) { expiry_.begin(replica.store.leases(), replica.now); }
   // Call when this server is not, or is no longer, the leader. Returns the waiting queries, none of
   // which has renewed a lease.
-  std::vector<Settled> end();
+  std::vector<Settled> end(Instant now);
   // Tracks the leases that a command has granted or deleted. Call when it is applied.
   void applied(const ReplicaState& replica, const kv::Command& command,
                const kv::CommandResult& result);
@@ -126,6 +135,7 @@ class ClientLeases {
     Proposer proposer;
     kv::LeaseQuery query;
     Caller caller;
+    bool holds_lease;
   };
 
   std::optional<Instant> expiry_due(const ReplicaState& replica) const;

@@ -97,6 +97,11 @@ std::size_t PendingReads::size() const {
 
 // --- Reads --------------------------------------------------------------------------------------
 
+void ClientReads::begin_step(const ReplicaState& replica) {
+  sliced_.begin_step(replica);
+  work_for_past_ = kv::Work(replica.options.work_per_step);
+}
+
 void ClientReads::add(RequestId id, Consistency consistency) {
   switch (consistency) {
     case Consistency::kLinearizable:
@@ -142,7 +147,10 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
     const ClientRequests::Request* request = requests.find(id);
     if (request == nullptr) continue;
     const Read& read = std::get<Read>(request->body);
-    const bool fresh = !read.max_staleness || (age && *age <= *read.max_staleness);
+    // The data may become too old while a read waits for its turn.
+    const bool fresh =
+        !read.max_staleness || (age && *age <= *read.max_staleness &&
+                                work_in_past(replica.store, *request) <= work_for_past_.left());
     if (!fresh || replica.store.revision() < newest_wanted(read)) {
       linearizable_.add(id);
       continue;
@@ -170,21 +178,53 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
   }
 }
 
+std::uint64_t ClientReads::work_in_past(const kv::Store& store,
+                                        const ClientRequests::Request& request) const {
+  const Read& read = std::get<Read>(request.body);
+  if (!read.at_revision || check_read(store.access(), read, request.caller)) return 0;
+  if (const auto* range = std::get_if<kv::KeyRange>(&read.of))
+    return past_views_.work_of(store, *range, *read.at_revision);
+  return std::holds_alternative<std::string>(read.of) ? store.changes_to_read(*read.at_revision)
+                                                      : 0;
+}
+
+// The queue has work of its own, so that cheap reads cannot starve it.
+void ClientReads::serve_deferred(ReplicaState& replica, ClientRequests& requests) {
+  sliced_.advance(replica, requests);
+  kv::Work work(replica.options.work_per_step);
+  for (; !of_past_.empty() && !work.exhausted(); of_past_.pop_front()) {
+    const ClientRequests::Request* request = requests.find(of_past_.front());
+    if (request == nullptr) continue;
+    const Read& read = std::get<Read>(request->body);
+    work.spend(work_in_past(replica.store, *request));
+    requests.answer(of_past_.front(), result_of(replica, read, request->caller), replica.now);
+  }
+  past_views_.advance(replica.now);
+}
+
 bool ClientReads::defer(const ReplicaState& replica, ClientRequests& requests, RequestId id,
                         const Read& read) {
+  const std::uint64_t needed =
+      read.at_revision ? work_in_past(replica.store, *requests.find(id)) : 0;
+  if (needed > work_for_past_.left()) {
+    requests.await_work(id);
+    of_past_.push_back(id);
+    return true;
+  }
+  work_for_past_.spend(needed);
   const auto* transaction = std::get_if<ReadTransaction>(&read.of);
   if (transaction == nullptr || replica.store.revision() < newest_wanted(read) ||
       check_read(replica.store.access(), read, requests.find(id)->caller) ||
       sliced_.take_work_for(replica, **transaction)) {
     return false;
   }
-  requests.expire_at_deadline(id);
+  requests.await_work(id);
   sliced_.add(id);
   return true;
 }
 
 Outcome ClientReads::result_of(const ReplicaState& replica, const Read& read,
-                               const Caller& caller) const {
+                               const Caller& caller) {
   const bool stale = read.consistency == Consistency::kStale;
   const std::optional<Duration> age = stale ? age_.at(replica.now) : std::nullopt;
   const kv::Store& store = replica.store;
@@ -208,7 +248,7 @@ Outcome ClientReads::result_of(const ReplicaState& replica, const Read& read,
     return AccessRead{store.access(), store.settings().feature_level, caller};
   }
   if (const auto* range = std::get_if<kv::KeyRange>(&read.of)) {
-    auto view = store.view(*range, at);
+    auto view = past_views_.view(replica, *range, at);
     if (!view) return compacted(view.error());
     return RangeRead{*std::move(view), revision, applied_index, age};
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "core/base/time.h"
 #include "core/raft/reads.h"
 #include "core/replica/client_requests.h"
+#include "core/replica/past_views.h"
 #include "core/replica/replica_io.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/sliced_reads.h"
@@ -101,6 +103,8 @@ class DataAge {
 // Serves the reads of this server's clients.
 class ClientReads {
  public:
+  // Call at the beginning of each step.
+  void begin_step(const ReplicaState& replica);
   void add(RequestId id, Consistency consistency);
   // Requests read indexes from the leader for the reads that need one.
   void ask_leader(ReplicaState& replica, ClientRequests& requests);
@@ -112,29 +116,35 @@ class ClientReads {
                        const std::vector<raft::ConfirmedRead>& answers);
   // Serves stale reads. Those that need a newer state are then served as linearizable ones.
   void serve_stale(const ReplicaState& replica, ClientRequests& requests);
-  // The transactions that are too large for the step in which they are served.
-  SlicedReads& sliced() { return sliced_; }
+  // Continues with the reads for which their step had too little work left. Call once in each step.
+  void serve_deferred(ReplicaState& replica, ClientRequests& requests);
+  void state_replaced() { past_views_.clear(); }
 
   // Returns the maximum age of the replica's data; nullopt if it is unknown.
   std::optional<Duration> data_age(Instant now) const { return age_.at(now); }
   // Returns when the next step is due even if no input arrives.
   std::optional<Instant> deadline(const ReplicaState& replica) const {
-    if (sliced_.busy()) return replica.now;
-    return earlier(linearizable_.deadline(replica), by_lease_.deadline(replica));
+    if (sliced_.busy() || !of_past_.empty()) return replica.now;
+    return earlier(earlier(linearizable_.deadline(replica), by_lease_.deadline(replica)),
+                   past_views_.deadline(replica.now));
   }
   // Call at the end of a step.
   void forget_answered(const ClientRequests& requests);
 
  private:
-  // Queues the read if it is a transaction for which this step has too little work left. Returns
-  // whether it did.
+  // Returns zero unless it is a permitted read of a key or a range at a past revision.
+  std::uint64_t work_in_past(const kv::Store& store, const ClientRequests::Request& request) const;
+  // Queues the read if this step has too little work left for it. Returns whether it did.
   bool defer(const ReplicaState& replica, ClientRequests& requests, RequestId id, const Read& read);
-  Outcome result_of(const ReplicaState& replica, const Read& read, const Caller& caller) const;
+  Outcome result_of(const ReplicaState& replica, const Read& read, const Caller& caller);
 
   PendingReads linearizable_;
   PendingReads by_lease_;
   std::vector<RequestId> stale_;  // received in this step
   SlicedReads sliced_;
+  PastViews past_views_;
+  kv::Work work_for_past_{0};      // of reads that do not wait
+  std::deque<RequestId> of_past_;  // the others
   DataAge age_;
 };
 

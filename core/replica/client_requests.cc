@@ -196,13 +196,19 @@ void ClientRequests::expire_at_deadline(RequestId id) {
   if (found != nullptr) set_expiry(id, *found, found->deadline);
 }
 
+void ClientRequests::await_work(RequestId id) {
+  requests_.find(id.value())->awaits_work = true;
+  expire_at_deadline(id);
+}
+
 void ClientRequests::expire(const ReplicaState& replica) {
   while (!expiries_.empty() && expiries_.front().first <= replica.now) {
     const RequestId id = expiries_.front().second;
     const Request& request = *find(id);
     const bool delayed =
         writes(request) && !replica.raft.transferring() && replica.writes_delayed_until();
-    const NotApplied refused{delayed ? Refusal::kOverloaded : Refusal::kNoLeader};
+    const NotApplied refused{delayed || request.awaits_work ? Refusal::kOverloaded
+                                                            : Refusal::kNoLeader};
     reply(id, request.handed_over ? Outcome{OutcomeUnknown{}} : Outcome{refused}, replica.now);
   }
   for (std::deque<RequestId>* unsent : {&unsent_writes_, &unsent_others_}) {

@@ -32,6 +32,7 @@ class ClientRequests {
     Instant expires{};
     // Whether the proposal may be in a log. If so, a timeout is reported as OutcomeUnknown.
     bool handed_over = false;
+    bool awaits_work = false;
 
     std::size_t command_bytes() const {
       const auto* proposal = std::get_if<raft::Proposal>(&body);
@@ -66,6 +67,8 @@ class ClientRequests {
   void expire_by(RequestId id, Instant expires);
   // Lets the request wait until its deadline, because the leader was asked.
   void expire_at_deadline(RequestId id);
+  // The same for a read that waits only for its turn. Its timeout is reported as overload.
+  void await_work(RequestId id);
 
   // Requests that `Locks` makes. They are to be processed like other clients' requests.
   bool has_lock_requests() const { return locks_.has_requests(); }

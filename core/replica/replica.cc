@@ -48,11 +48,11 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
 
   state_.now = now;
   own_transactions_.clear();
-  revision_before_step_ = state_.store.revision();
+  unseen_.begin(state_.store);
   state_.raft.begin_step(now);
   state_.raft.release_entries(state_.applied_index);
   commands_.begin_step(state_);
-  reads_.sliced().begin_step(state_);
+  reads_.begin_step(state_);
   for (const Input& input : inputs) {
     std::visit([&](const auto& kind) { take(kind); }, input);
   }
@@ -62,7 +62,7 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   if (reads_.ready_to_ask() || leases_.ready_to_confirm() || requests_.has_lock_requests()) {
     advance();
   }
-  reads_.sliced().advance(state_, requests_);
+  reads_.serve_deferred(state_, requests_);
   answer(administration_.step_ended(state_.raft));
   requests_.expire(state_);
   leader_contact_.forget_answered(requests_);
@@ -158,9 +158,15 @@ void Replica::make_room_for(const raft::SnapshotFile& file) {
   if (fits || !replaces || state_.store.tree().empty() || state_.raft.is_leader()) return;
   kv::Store rest = state_.store;
   rest.drop_keys();
-  commands_.cancel(state_);
-  state_.replace_store(std::move(rest));
+  replace_state(std::move(rest));
   state_.raft.state_dropped(std::min(state_.applied_index.next(), file.position.index));
+}
+
+void Replica::replace_state(kv::Store store) {
+  commands_.cancel(state_);
+  reads_.state_replaced();
+  state_.replace_store(std::move(store));
+  unseen_.begin(state_.store);
 }
 
 void Replica::take(MemoryRoom input) {
@@ -199,8 +205,7 @@ void Replica::take(const SnapshotReceived& input) {
   const bool served = serves();
   if (!state_.raft.install_snapshot(input.file, input.configuration)) return;
   state_.raft.set_no_majority(false);  // only a server with a majority's state sends snapshots
-  commands_.cancel(state_);
-  state_.replace_store(input.store);
+  replace_state(input.store);
   state_.applied_index = input.file.position.index;
   update_trust(served);
   snapshots_.installed(state_.store);
@@ -216,7 +221,7 @@ void Replica::update_leader() {
   if (!state_.raft.is_leader()) {
     digests_.end();
     sessions_.end();
-    return answer(leases_.end());
+    return answer(leases_.end(state_.now));
   }
   // From the start of its term the leader records which requests it has accepted.
   received_forwards_.begin(state_.raft.term());
@@ -276,9 +281,7 @@ void Replica::apply_committed() {
     const auto command = encoded != nullptr
                              ? kv::command_to_apply(encoded->payload, entry.term.value())
                              : std::nullopt;
-    // Watches look at the history between steps, and must see this step's changes before they go.
-    const bool compacts = command && std::holds_alternative<kv::Compact>(command->body);
-    if (compacts && state_.store.revision() != revision_before_step_) break;
+    if (command && unseen_.are_threatened_by(command->body, state_.store)) break;
     auto result = command ? commands_.apply(state_, *command) : std::nullopt;
     if (command && !result) break;
     ++state_.applied_index;

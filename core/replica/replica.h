@@ -21,6 +21,7 @@
 #include "core/replica/session_expiry.h"
 #include "core/replica/sliced_commands.h"
 #include "core/replica/snapshot_schedule.h"
+#include "core/replica/unseen_changes.h"
 
 namespace anchor {
 
@@ -88,6 +89,7 @@ class Replica {
   void take(const SnapshotReceived& input);
 
   void make_room_for(const raft::SnapshotFile& file);
+  void replace_state(kv::Store store);
   void advance();
   void update_leader();
   void hand_over_requests();
@@ -114,7 +116,7 @@ class Replica {
   DigestAgreement digests_;
   SnapshotSchedule snapshots_;
   HistoryCompaction history_compaction_;
-  kv::Revision revision_before_step_;
+  UnseenChanges unseen_;
   std::vector<OwnTransaction> own_transactions_;
 };
 

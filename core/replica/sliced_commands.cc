@@ -18,7 +18,7 @@ std::optional<kv::CommandResult> SlicedCommands::apply(ReplicaState& replica,
   replica.replace_store(job_->take_store());
   job_.reset();
   replica.applies_slices = false;
-  // The next write may compact a large revision, so watches get their turn first.
+  // Copying the store is work too: one job ends in each step.
   work_.spend(work_.left());
   return result;
 }

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "sim/checks/all_checks.h"
+#include "sim/checks/neighbour_checks.h"
 #include "sim/checks/repair_checks.h"
 #include "sim/world/choices.h"
 #include "sim/world/event_queue.h"
@@ -62,6 +63,7 @@ class Driver final : private Witness {
   World world_;
   AllChecks checks_{world_};
   RepairChecks repair_checks_{world_, checks_.checker()};
+  NeighbourChecks neighbour_checks_;
   Instant limit_ = Instant::max();
   EventQueue alarms_;
   std::map<RequestId, Answer> answers_;

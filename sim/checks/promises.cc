@@ -93,6 +93,8 @@ constexpr auto kPromises = std::to_array<Promise>({
     {"session-answers-once", "Every retry of a session's write gets the first answer.", "6.3"},
     {"lease-ends-too-early lease-told-gone-too-early",
      "A client's lease lasts for its TTL, and for the time that the client was told.", ""},
+    {"renewal-in-time-counts", "A leader lets no lease expire while its keep-alive is waiting.",
+     ""},
     {"lease-told-as-it-is lease-time-told lease-stays-gone",
      "An answer about a client's lease describes that lease and its remaining time.", ""},
     {"lock-held-twice fencing-token-grows",
@@ -105,6 +107,7 @@ constexpr auto kPromises = std::to_array<Promise>({
      "A watch shows each change of its keys once, in order and in whole revisions.", ""},
     {"watch-shows-what-was-committed watch-shows-what-was-written watch-shows-what-was-before",
      "Each event of a watch is a committed change, with the right values.", ""},
+    {"watches-see-each-change", "No change is compacted in the step that applies it.", ""},
     {"watch-ends-without-need", "A watch ends only if its next changes are compacted.", ""},
     {"header-revision",
      "No write, grant or linearizable read answers with a revision below one that was acknowledged "

@@ -234,13 +234,13 @@ std::string note_on(const World& world, const Action& action) {
   return std::visit(ActionNotes(world), action);
 }
 
-// Steps with a time are mostly the load of a recorded run, where failures are routine.
 bool caller_matters_only_for_rights(const RequestBody& request) {
   const auto* command = std::get_if<kv::Command>(&request);
   return command == nullptr || (!std::holds_alternative<kv::ChangeAccess>(command->body) &&
                                 !std::holds_alternative<kv::LogIn>(command->body));
 }
 
+// Steps with a time are mostly the load of a recorded run, where failures are routine.
 bool is_notable_failure(const TraceLine& line, const Outcome* outcome) {
   if (line.at) return is_rejection(outcome);
   return std::get_if<ReadDone>(outcome) == nullptr && answer_word(outcome) != "ok";

@@ -84,6 +84,7 @@ void History::append(Change change) {
       static_cast<std::uint32_t>(kept.change.key().size() + (before ? before->value().size() : 0));
   ++size_;
   size_bytes_ += kept.size_bytes;
+  appended_bytes_ += kept.size_bytes;
   undo_bytes_ += kept.undo_bytes;
   stretch_.add(kept);
   digest_ += kept.hash;

@@ -65,6 +65,8 @@ class History {
   // Number of changes, and their size.
   std::size_t size() const { return size_; }
   std::uint64_t size_bytes() const { return size_bytes_; }
+  // Returns the size of all changes that this history was given, also compacted ones.
+  std::uint64_t appended_bytes() const { return appended_bytes_; }
   // Returns the bytes of keys and values in the Undo of all changes.
   std::uint64_t undo_bytes() const { return undo_bytes_; }
   // Number of changes in memory, including compacted ones.
@@ -193,6 +195,7 @@ class History {
   std::size_t dropped_ = 0;   // compacted changes in memory
   std::size_t size_ = 0;
   std::uint64_t size_bytes_ = 0;
+  std::uint64_t appended_bytes_ = 0;
   std::uint64_t undo_bytes_ = 0;
   std::uint64_t digest_ = 0;
 

@@ -1,10 +1,25 @@
 #include "core/kv/keys/range_view.h"
 
+#include <algorithm>
+#include <string_view>
+
 namespace anchor::kv {
 
 std::size_t count_keys(const Tree& tree, const KeyRange& range) {
   if (range.empty()) return 0;
   return (range.end ? tree.rank(*range.end) : tree.size()) - tree.rank(range.start);
+}
+
+RangeView RangeView::part(KeyRange range) const {
+  const auto first_from = [this](std::string_view key) {
+    return std::ranges::lower_bound(changes_, key, {}, &Change::key);
+  };
+  const auto begin = first_from(range.start);
+  const auto end = range.end ? std::max(begin, first_from(*range.end)) : changes_.end();
+  RangeView part(tree_, std::move(range), revision_);
+  part.shared_changes_ = shared_changes_;
+  part.changes_ = {begin, end};
+  return part;
 }
 
 std::size_t RangeView::count() const {

@@ -32,6 +32,11 @@ class RangeView {
 
   Revision revision() const { return revision_; }
   const KeyRange& range() const { return range_; }
+  // Returns the tree to which the changes apply.
+  const Tree& tree() const { return tree_; }
+  std::size_t change_count() const { return changes_.size(); }
+  // Returns a view that shares this one's memory. Requires: `range` is within range().
+  RangeView part(KeyRange range) const;
   // Returns the number of keys, in O(log n + m) for m changes since the tree.
   std::size_t count() const;
 

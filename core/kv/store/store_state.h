@@ -53,6 +53,10 @@ class StoreState {
   std::expected<ItemRef, Compacted> find(std::string_view key, Revision at) const;
   std::expected<RangeView, Compacted> view(KeyRange range, Revision at) const;
   RangeView view(KeyRange range) const { return {tree_, std::move(range), revision_}; }
+  // Returns the number of changes that a read at this revision examines; zero if it cannot be read.
+  std::size_t changes_to_read(Revision at) const {
+    return at >= oldest_readable() && at < revision_ ? history_.distance_to_tree(at) : 0;
+  }
 
   Revision revision() const { return revision_; }
   // The revision of the last Compact command; zero if there was none.

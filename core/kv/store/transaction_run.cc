@@ -75,9 +75,7 @@ std::uint64_t work_per_key(const Compare& compare) {
 }
 
 std::uint64_t work_of_view(const StoreState& store, const ViewOperation& view) {
-  const bool reads_history = view.revision != Revision() && view.revision < store.revision() &&
-                             view.revision >= store.oldest_readable();
-  return reads_history ? Work::kPerReadItem * store.history().distance_to_tree(view.revision) : 0;
+  return Work::kPerReadItem * store.changes_to_read(view.revision);
 }
 
 // Counts the keys that the store has before the transaction. Its own puts add only a few.

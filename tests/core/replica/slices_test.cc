@@ -88,6 +88,41 @@ TEST_F(Slices, LeaseDoesNotExpireWhileItsRenewalWaitsForCommand) {
   EXPECT_TRUE(leader_.answer<LeaseQueryDone>(renewal)->answer);
 }
 
+TEST_F(Slices, OnlyRenewedLeaseOutlastsBacklogOfCommands) {
+  const kv::LeaseId renewed = result<kv::LeaseGranted>(commit(kv::GrantLease{1s})).id;
+  const kv::LeaseId queried = result<kv::LeaseGranted>(commit(kv::GrantLease{1s})).id;
+  const kv::Compare once{.key = "", .with = std::uint64_t{1}, .range = kv::KeyRange()};
+  commit(kv::Transaction{{once}, {kv::PutOperation{"new", {}}}, {}});
+  const RequestId last = commit(kv::DeleteRange{});
+  const RequestId renewal = leader_.ask(kv::LeaseQuery{renewed, true}, 1000s);
+  leader_.ask(kv::LeaseQuery{queried, false}, 1000s);
+  for (const Instant end = leader_.now() + 1100ms; leader_.now() < end;) {
+    leader_.wait(100ms);
+    servers_.settle();
+  }
+  step_until_answered(last);
+  servers_.heartbeat(1);
+  EXPECT_TRUE(std::get<LeaseQueryDone>(leader_.outcome(renewal)).answer);
+  EXPECT_TRUE(leader_.store().leases().find(renewed));
+  EXPECT_FALSE(leader_.store().leases().find(queried));
+}
+
+TEST(LeaseHolds, OverdueLeaseExpiresIfItsRenewalsFail) {
+  kv::Store store;
+  const kv::LeaseId id = std::get<kv::LeaseGranted>(store.apply(kv::GrantLease{1s})).id;
+  LeaseExpiry expiry(0);
+  expiry.begin(store.leases(), Instant(1s));
+  expiry.advance(store.leases());
+  const Instant late(5s);
+  for (int i = 0; i < 2; ++i) expiry.hold(id);
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_TRUE(expiry.take_expired(store.leases(), late, 1).leases.empty());
+    EXPECT_FALSE(expiry.next_expiry());
+    expiry.release(id, late);
+  }
+  EXPECT_EQ(expiry.take_expired(store.leases(), late, 1).leases.size(), 1U);
+}
+
 TEST_F(Slices, SnapshotCancelsCommand) {
   const RequestId erase = commit(kv::DeleteRange{});
   servers_.heartbeat(1);
@@ -120,7 +155,7 @@ TEST_F(Slices, ReadSeesOneStateWhileWritesGoOn) {
 TEST_F(Slices, ReadEndsAtItsDeadline) {
   const RequestId impatient = scan(1ms);
   leader_.wait(1ms);
-  EXPECT_TRUE(leader_.answer<NotApplied>(impatient));
+  EXPECT_EQ(std::get<NotApplied>(leader_.outcome(impatient)).reason, Refusal::kOverloaded);
   for (int i = 0; i < 3; ++i) leader_.step();
   EXPECT_GT(leader_.replica().deadline(), leader_.now());
 }
