@@ -86,7 +86,8 @@ class AccessChecks {
     raft::Index applied{};
     bool follows = true;
     raft::FeatureNote note_at_start{};
-    raft::FeatureNote note{};  // the newest that was given to the disk
+    raft::FeatureNote note{};        // the newest that was given to the disk
+    raft::LogPosition last_raise{};  // of the feature level, by this process as leader
     // The processes that are connected to this one.
     std::map<raft::Peer, raft::ServerStart> connected{};
   };

@@ -11,17 +11,17 @@ namespace anchor::sim {
 // The check of liveness excuses a cluster with too few logs, so it would not blame a repair that
 // waits or gives up its log without need.
 
-void RepairChecks::follow_help(const Node& node, const Node& asked,
+void RepairChecks::follow_help(const Node& node, const Node* asked,
                                const repair::Question& question, const repair::Answer* answer) {
   Help& help = help_.at(node.number);
   help.fetches |= question.snapshot.has_value();
   if (!question.hole) help.offers.clear();
   if (answer == nullptr) return;
-  help.by_leader |= asked.leads();
+  help.by_leader |= asked->leads();
   if (!answer->entries.empty()) help.offers.clear();
   if (!question.hole || !answer->snapshot || help.fetches) return;
-  check(help.offers.insert(asked.number).second, "repair-takes-help",
-        node.id.name() + " asks again, instead of fetching the snapshot of " + asked.id.name());
+  check(help.offers.insert(asked->number).second, "repair-takes-help",
+        node.id.name() + " asks again, instead of fetching the snapshot of " + asked->id.name());
 }
 
 void RepairChecks::check_gives_up_last(const Node& node) const {
@@ -44,21 +44,21 @@ void RepairChecks::repairing(const Node& node) {
     doubt.lost.push_back({index, *image.term_at(index)});
 }
 
-void RepairChecks::asked_for_repair(const Node& node, const Node& asked,
+void RepairChecks::asked_for_repair(const Node& node, const Node* asked,
                                     const repair::Question& question,
                                     const repair::Answer* answer) {
   follow_help(node, asked, question, answer);
   const auto doubt = doubts_.find(node.number);
-  if (doubt == doubts_.end()) return;
-  doubt->second.answers.erase(asked.number);
+  if (doubt == doubts_.end() || asked == nullptr) return;
+  doubt->second.answers.erase(asked->number);
   if (answer == nullptr || !answer->refusal.empty()) return;
-  const raft::Index hole = asked.disk->hole();
+  const raft::Index hole = asked->disk->hole();
   if (hole != raft::Index() && hole >= node.disk->doubted_end()) return;
-  if (const auto end = asked.disk->doubted_end()) {
-    const auto term = asked.disk->image().term_at(*end);
-    if (term) doubt->second.answers[asked.number] = {*end, *term};
-  } else if (asked.up() && !asked.needs_repair() && asked.replica->serves()) {
-    doubt->second.answers[asked.number] = asked.replica->raft().log().last();
+  if (const auto end = asked->disk->doubted_end()) {
+    const auto term = asked->disk->image().term_at(*end);
+    if (term) doubt->second.answers[asked->number] = {*end, *term};
+  } else if (asked->up() && !asked->needs_repair() && asked->replica->serves()) {
+    doubt->second.answers[asked->number] = asked->replica->raft().log().last();
   }
 }
 

@@ -22,7 +22,7 @@ class RepairChecks final : public Witness {
       : world_(world), checker_(checker) {}
 
   void repairing(const Node& node) override;
-  void asked_for_repair(const Node& node, const Node& asked, const repair::Question& question,
+  void asked_for_repair(const Node& node, const Node* asked, const repair::Question& question,
                         const repair::Answer* answer) override;
   void repaired(const Node& node, const repair::Outcome& outcome) override;
   void booted(const Node& node, const codec::StableState& stored) override;
@@ -48,7 +48,7 @@ class RepairChecks final : public Witness {
     std::set<std::size_t> offers{};
   };
 
-  void follow_help(const Node& node, const Node& asked, const repair::Question& question,
+  void follow_help(const Node& node, const Node* asked, const repair::Question& question,
                    const repair::Answer* answer);
   void check_gives_up_last(const Node& node) const;
   bool grace_is_over(const Node& node, const Doubt& doubt) const;

@@ -63,8 +63,8 @@ void Repairs::ask(Node& node, const repair::Repair::Call& call) {
   Result<repair::Answer> reply = failure("no answer from " + call.address);
   if (asked != state_.nodes.end() && !lost && state_.network.connected(node.number, asked->number))
     reply = answer(*asked, repair::decode_question(repair::encode_question(call.question)).value());
-  if (asked != state_.nodes.end())
-    state_.tell(&Witness::asked_for_repair, node, *asked, call.question, reply ? &*reply : nullptr);
+  state_.tell(&Witness::asked_for_repair, node, asked != state_.nodes.end() ? &*asked : nullptr,
+              call.question, reply ? &*reply : nullptr);
   state_.in_process(node, delay(node), [this, &node, reply] {
     state_.timeline.note(reply ? reply->entries.size() + reply->chunk.size() : UINT64_MAX);
     node.repair->answered(node.clock.at(state_.now()), reply);

@@ -50,8 +50,9 @@ class Witness {
   // Called while the node still has its disk.
   virtual void wiping(const Node& /*node*/) {}
   virtual void repairing(const Node& /*node*/) {}
-  // Called for each question of a repair. `answer` is null if there is none.
-  virtual void asked_for_repair(const Node& /*node*/, const Node& /*asked*/,
+  // Called for each question of a repair. `asked` is null if no node has the address, and `answer`
+  // if there is none.
+  virtual void asked_for_repair(const Node& /*node*/, const Node* /*asked*/,
                                 const repair::Question& /*question*/,
                                 const repair::Answer* /*answer*/) {}
   // Called before the disk is changed as the outcome says.

@@ -134,7 +134,7 @@ TEST(TraceNotes, ReportCallsOfEtcd) {
   expect("etcd 1 lock j lease 9", "no line expects the answer: failed: unknown lease");
   expect("etcd 1 lock j;crash n1", "no line expects the answer: unknown");
   expect("etcd 1 lock j;etcd 2 lock j", "the run ended before the answer");
-  expect("3s etcd 1 proclaim j/1 5 v;wait 1s", "nothing changes");
+  expect_in_trace("feature-level 5;3s etcd 1 proclaim j/1 5 v;wait 1s", "nothing changes");
   expect("etcd 1 resign j/1 5", "nothing changes");
   expect("etcd 1 call put k v;etcd 1 leave", "the call goes on");
   expect("etcd 1 call get k every 1s", "only on a stream");
@@ -143,7 +143,8 @@ TEST(TraceNotes, ReportCallsOfEtcd) {
   expect("etcd 1 watch a;etcd 1 watch b every 1s", "from its first step");
   expect("etcd 1 watch a id 1;etcd 1 watch b id 1", "the watch is refused: the id is taken");
   expect("etcd 1 watch a id 1;etcd 1 cancel 7", "has no watch with this id");
-  expect("etcd 1 proclaim j/1 5 v", "no line expects the answer: failed");
+  expect("etcd 1 proclaim j/1 5 v", "needs feature level 4");
+  expect_in_trace("feature-level 5;etcd 1 proclaim j/1 5 v;wait 1s", "failed: the condition");
   EXPECT_EQ(notes_of(under_leader("etcd 1 watch a id 1;etcd 1 cancel 1")), "");
   EXPECT_EQ(notes_of(under_leader("etcd 1 lock j lease 9;expect answer failed")), "");
 }
