@@ -147,10 +147,10 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
     const ClientRequests::Request* request = requests.find(id);
     if (request == nullptr) continue;
     const Read& read = std::get<Read>(request->body);
-    // The data may become too old while a read waits for its turn.
-    const bool fresh =
-        !read.max_staleness || (age && *age <= *read.max_staleness &&
-                                work_in_past(replica.store, *request) <= work_for_past_.left());
+    // A read that waits for its turn may be answered as late as its deadline.
+    const bool waits = work_in_past(replica.store, *request) > work_for_past_.left();
+    const Duration wait = waits ? request->deadline - replica.now : Duration();
+    const bool fresh = !read.max_staleness || (age && wait <= *read.max_staleness - *age);
     if (!fresh || replica.store.revision() < newest_wanted(read)) {
       linearizable_.add(id);
       continue;
@@ -194,7 +194,7 @@ void ClientReads::serve_deferred(ReplicaState& replica, ClientRequests& requests
   kv::Work work(replica.options.work_per_step);
   for (; !of_past_.empty() && !work.exhausted(); of_past_.pop_front()) {
     const ClientRequests::Request* request = requests.find(of_past_.front());
-    if (request == nullptr) continue;
+    if (request == nullptr || request->deadline < replica.now) continue;
     const Read& read = std::get<Read>(request->body);
     work.spend(work_in_past(replica.store, *request));
     requests.answer(of_past_.front(), result_of(replica, read, request->caller), replica.now);

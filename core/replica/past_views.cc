@@ -13,6 +13,18 @@ constexpr Duration kKeptFor = 1s;
 // A part of a view only counts its changes, which is this many times cheaper than sorting them.
 constexpr std::uint64_t kSaving = 64;
 
+bool was_cheap(const kv::RangeView& view, const ReplicaState& replica) {
+  const std::uint64_t few = replica.options.work_per_step / kSaving / kv::Work::kPerReadItem;
+  if (view.range().is_one_key()) return true;
+  if (view.change_count() > few) return false;
+  // The view has one change for each key, but all of them were sorted.
+  const kv::History& history = replica.store.history();
+  std::uint64_t sorted = 0;
+  history.visit(history.nearest_tree(view.revision(), {}).revision, view.revision(), view.range(),
+                [&](const kv::Change& /*change*/) { ++sorted; });
+  return sorted <= few;
+}
+
 }  // namespace
 
 std::size_t PastViews::find(const kv::KeyRange& range, kv::Revision at) const {
@@ -41,8 +53,7 @@ std::expected<kv::RangeView, kv::Compacted> PastViews::view(const ReplicaState& 
   } else {
     kv::RangeView made = store.view(range, at).value();
     // Cheap views must not displace the others.
-    if (kv::Work::kPerReadItem * made.change_count() <= replica.options.work_per_step / kSaving)
-      return made;
+    if (was_cheap(made, replica)) return made;
     if (kept_.size() == kViewsMost) drop_oldest();
     kept_.push_back({std::move(made), {}});
   }

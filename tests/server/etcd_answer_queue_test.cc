@@ -53,11 +53,11 @@ TEST_F(EtcdAnswerQueue, FewReadsOfHalfClosedConnectionsRunLast) {
   for (std::uint64_t connection = 0; connection < 10; ++connection) {
     queue_.read_begun({connection, 0}, true);
     queue_.abandon({connection, 0});
-    add({connection, 0}, 'h');
+    add({connection, 0}, static_cast<char>('0' + connection));
   }
   add({10, 0}, 'x');
-  expect_in_order("hxhhhhhhhh");
-  EXPECT_EQ(dropped_, "h");
+  expect_in_order("0x23456789");
+  EXPECT_EQ(dropped_, "1");
 }
 
 TEST_F(EtcdAnswerQueue, IsBounded) {

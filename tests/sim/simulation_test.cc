@@ -26,8 +26,8 @@ std::string what(const SimulationResult& result) {
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
   constexpr std::array<std::uint64_t, 5> kHashes = {0xe40435fa8dee8082, 0x78f4a7a6ca35998b,
-                                                    0x17bceae8b747e577, 0x74ba13c7bbca077f,
-                                                    0x41bfad0b86b58a39};
+                                                    0x17bceae8b747e577, 0x5fad6b43ebfab160,
+                                                    0xc73d2b1bc602a1a1};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

@@ -17,9 +17,13 @@ void AnswerQueue::abandon(io::HttpTicket ticket) {
 
 void AnswerQueue::add_abandoned(Read read, Job job) {
   constexpr std::size_t kAbandonedMost = 8;
-  if (!read.may_half_close || abandoned_.size() == kAbandonedMost) return job.done(false);
+  if (!read.may_half_close) return job.done(false);
   abandoned_.push_back(std::move(job));
   if (!busy_) run_next();
+  if (abandoned_.size() <= kAbandonedMost) return;
+  const Job oldest = std::move(abandoned_.front());
+  abandoned_.pop_front();
+  oldest.done(false);
 }
 
 void AnswerQueue::add(io::HttpTicket ticket, Job job) {
