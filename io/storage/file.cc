@@ -16,7 +16,8 @@
 namespace anchor::io {
 
 Error::Kind kind_of_errno(int error_number, Error::Kind other) {
-  if (error_number == ENOENT || error_number == ENOTDIR) return Error::Kind::kMissing;
+  if (error_number == ENOENT || error_number == ENOTDIR || error_number == ELOOP)
+    return Error::Kind::kMissing;
   const bool is_limit = error_number == ENOMEM || error_number == EMFILE ||
                         error_number == ENFILE || error_number == EFBIG;
   return is_limit ? Error::Kind::kLimit : other;

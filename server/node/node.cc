@@ -59,17 +59,20 @@ Node::Node(uv_loop_t* loop, const Options& options, io::DataDirectory& directory
 }
 
 NodeSnapshots::Handlers Node::snapshot_handlers() {
-  return {.input = [this](Input input) { take(std::move(input)); },
-          .send = [this](const raft::Message& message) { peers_.send(message); },
-          .disk_room = [this]() -> const io::DiskRoomFound& { return disk_room(); },
-          .begun = [this] { memory_.save_begun(); },
-          .saved = [this] { meters_.snapshot_saved(boottime_now()); },
-          .disk_failed =
-              [this](const Error& error) {
-                if (error.kind != Error::Kind::kMissing && !files_.are_missing())
-                  handlers_.disk_failed(error);
-              },
-          .memory_damaged = handlers_.memory_damaged};
+  return {
+      .input = [this](Input input) { take(std::move(input)); },
+      .send = [this](const raft::Message& message) { peers_.send(message); },
+      .disk_room = [this]() -> const io::DiskRoomFound& { return disk_room(); },
+      .begun = [this] { memory_.save_begun(); },
+      .saved = [this] { meters_.snapshot_saved(boottime_now()); },
+      .disk_failed =
+          [this](const Error& error) {
+            // The keeper of the files may not have looked yet.
+            const io::FilePlace folder(files_.directory().path_of("snapshots/"));
+            if (error.kind != Error::Kind::kMissing && !files_.are_missing() && !folder.is_lost())
+              handlers_.disk_failed(error);
+          },
+      .memory_damaged = handlers_.memory_damaged};
 }
 
 io::DiskWatch::Handlers Node::disk_watch_handlers() {

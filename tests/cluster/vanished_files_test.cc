@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -6,6 +7,7 @@
 #include <vector>
 
 #include "core/storage/snapshot_codec.h"
+#include "io/storage/file.h"
 #include "tests/cli/run_cli.h"
 #include "tests/cluster/harness/file_damage.h"
 #include "tests/cluster/harness/test_cluster.h"
@@ -156,6 +158,8 @@ TEST_F(VanishedFiles, PathThatCannotBeFollowedCountsAsVanished) {
     fs::remove_all(directory_);
     fs::create_symlink(directory_, directory_);
   });
+  // Work on snapshots may meet the link first.
+  EXPECT_EQ(io::File::open(directory_, O_RDONLY).error().kind, Error::Kind::kMissing);
   ASSERT_TRUE(node_.logs("cannot write the vanished files", read_)) << node_.output();
   fs::remove(directory_);
   expect_write_to_survive("second");
