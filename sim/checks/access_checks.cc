@@ -227,7 +227,7 @@ void AccessChecks::check_level(Process& process, const Replica& replica,
     if (level <= current) continue;
     check(process.note.level >= level, "features-noted", raft.state().self.id.name());
     if (!raft.is_leader() || entry.term != raft.term()) continue;
-    // A database that is written anew gets its entries a second time.
+    // A rewritten database gets its entries a second time.
     if (raft::at_least_as_up_to_date(process.last_raise, {entry.index, entry.term})) continue;
     process.last_raise = {entry.index, entry.term};
     for (const auto& member : raft.log().configuration_at(entry.index).configuration->members) {
