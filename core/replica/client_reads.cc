@@ -148,7 +148,8 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
     if (request == nullptr) continue;
     const Read& read = std::get<Read>(request->body);
     // A read that waits for its turn may be answered as late as its deadline.
-    const bool waits = work_in_past(replica.store, *request) > work_for_past_.left();
+    const bool waits =
+        read.max_staleness && work_in_past(replica.store, *request) > work_for_past_.left();
     const Duration wait = waits ? request->deadline - replica.now : Duration();
     const bool fresh = !read.max_staleness || (age && wait <= *read.max_staleness - *age);
     if (!fresh || replica.store.revision() < newest_wanted(read)) {
