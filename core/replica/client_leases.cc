@@ -47,10 +47,10 @@ void LeaseExpiry::renewed(kv::LeaseId id, Duration ttl, Instant now) {
   if (leads_) expiries_.set(id, now + lengthened(ttl, drift_ppm_));
 }
 
-void LeaseExpiry::release(kv::LeaseId id, Instant now) {
+void LeaseExpiry::release(kv::LeaseId id) {
   Hold& hold = holds_.at(id);
   if (--hold.count > 0) return;
-  if (leads_ && hold.overdue && !expiries_.of(id)) expiries_.set(id, now);
+  if (leads_ && hold.overdue && !expiries_.of(id)) expiries_.set(id, began_);
   holds_.erase(id);
 }
 
@@ -68,6 +68,11 @@ void LeaseExpiry::forget_deleted(const kv::Leases& leases) {
 Duration LeaseExpiry::remaining(const kv::Lease& lease, Instant now) const {
   const Instant ends = std::max(expiries_.of(lease.id).value_or(Instant()), earliest_expiry(lease));
   return std::max(Duration(), shortened(ends - now, drift_ppm_));
+}
+
+std::optional<Instant> LeaseExpiry::next_expiry() const {
+  if (!leads_ || !expiries_.next()) return std::nullopt;
+  return std::max(*expiries_.next(), postponed_until_);
 }
 
 kv::ExpireLeases LeaseExpiry::take_expired(const kv::Leases& leases, Instant now,
@@ -106,19 +111,20 @@ kv::ExpireLeases LeaseExpiry::take_expired(const kv::Leases& leases, Instant now
 void LeaseExpiry::postpone(const kv::ExpireLeases& taken, Instant until) {
   for (const kv::LeaseId id : taken.leases) {
     expiring_.erase(id);
-    expiries_.set(id, until);
+    expiries_.set(id, began_);
   }
+  postponed_until_ = until;
 }
 
 // --- Renewals and queries -----------------------------------------------------------------------
 
-std::vector<Settled> ClientLeases::end(Instant now) {
+std::vector<Settled> ClientLeases::end() {
   expiry_.end();
   unconfirmed_ = {};
   await_expiry_.clear();
   std::vector<Settled> not_applied;
   for (auto& [id, query] : std::exchange(queries_, {})) {
-    if (query.holds_lease) expiry_.release(query.query.id, now);
+    if (query.holds_lease) expiry_.release(query.query.id);
     not_applied.push_back({std::move(query.proposer), std::nullopt});
   }
   return not_applied;
@@ -188,7 +194,7 @@ std::vector<Settled> ClientLeases::take_answers(const ReplicaState& replica,
     auto query = queries_.extract(id);
     Outcome outcome = OutcomeUnknown{};
     if (replica.serves()) outcome = answer_to(query.mapped().query, query.mapped().caller, replica);
-    if (query.mapped().holds_lease) expiry_.release(query.mapped().query.id, replica.now);
+    if (query.mapped().holds_lease) expiry_.release(query.mapped().query.id);
     answers.push_back({std::move(query.mapped().proposer), std::move(outcome)});
   }
   return answers;

@@ -48,7 +48,7 @@ class LeaseExpiry {
   void renewed(kv::LeaseId id, Duration ttl, Instant now);
   // The lease does not expire until each hold() has its release().
   void hold(kv::LeaseId id) { ++holds_[id].count; }
-  void release(kv::LeaseId id, Instant now);
+  void release(kv::LeaseId id);
   // Call when the lease was deleted.
   void deleted(kv::LeaseId id);
   // Removes some leases that no longer exist. Call for each lease that is granted.
@@ -63,11 +63,11 @@ class LeaseExpiry {
 
   // Returns when the next lease may expire; nullopt if there is none or this server is not the
   // leader.
-  std::optional<Instant> next_expiry() const { return leads_ ? expiries_.next() : std::nullopt; }
+  std::optional<Instant> next_expiry() const;
   // Returns leases that have expired, to be deleted by one log entry of this term.
   kv::ExpireLeases take_expired(const kv::Leases& leases, Instant now, std::uint64_t term);
-  // Call when the log did not accept the result of take_expired(). These leases are due again at
-  // `until`.
+  // Call when the log did not accept the result of take_expired(). No lease is due before
+  // `until`. Their remaining times do not change.
   void postpone(const kv::ExpireLeases& taken, Instant until);
 
  private:
@@ -83,6 +83,7 @@ class LeaseExpiry {
   std::size_t batch_;
   bool leads_ = false;
   Instant began_{};
+  Instant postponed_until_{};
   // Leases below `next_` are loaded; nullopt: all are. `last_` was the highest id at begin().
   std::optional<kv::LeaseId> next_;
   kv::LeaseId last_{};
@@ -107,7 +108,7 @@ class ClientLeases {
   void begin(const ReplicaState& replica) { expiry_.begin(replica.store.leases(), replica.now); }
   // Call when this server is not, or is no longer, the leader. Returns the waiting queries, none of
   // which has renewed a lease.
-  std::vector<Settled> end(Instant now);
+  std::vector<Settled> end();
   // Tracks the leases that a command has granted or deleted. Call when it is applied.
   void applied(const ReplicaState& replica, const kv::Command& command,
                const kv::CommandResult& result);

@@ -221,7 +221,7 @@ void Replica::update_leader() {
   if (!state_.raft.is_leader()) {
     digests_.end();
     sessions_.end();
-    return answer(leases_.end(state_.now));
+    return answer(leases_.end());
   }
   // From the start of its term the leader records which requests it has accepted.
   received_forwards_.begin(state_.raft.term());

@@ -50,9 +50,7 @@ void LeaseChecks::check_remaining(kv::LeaseId id, const Open& lease, const Told&
   const Told& before = *lease.told;
   if (before.asked <= std::max(lease.renewed, leader_since_) || before.answered >= told.asked)
     return;
-  // A leader whose log is full postpones an expiry, and then reports the time until its next try.
-  if (told.answered - before.asked >= before.remaining) return;
-  const Duration most = before.remaining - (told.asked - before.answered) / 2;
+  const Duration most = std::max(Duration(), before.remaining - (told.asked - before.answered) / 2);
   check(told.remaining <= most + kRounding, "lease-time-told", what);
 }
 

@@ -125,6 +125,8 @@ TEST(LeaseExpiry, ExpiryIsRetriedIfItCouldNotBeProposed) {
   expiry.postpone(expiry.take_expired(store.leases(), at(2s), 3), at(5s));
   EXPECT_FALSE(expiry.expiring(kv::LeaseId(1)));
   EXPECT_EQ(expiry.next_expiry(), at(5s));
+  EXPECT_EQ(remaining(expiry, store, 1, 2s), 0s);
+  EXPECT_EQ(due_at(expiry, store, 5s).size(), 1U);
 }
 
 TEST(LeaseExpiry, ManyLeasesExpireInBatches) {

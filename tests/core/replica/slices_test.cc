@@ -118,7 +118,7 @@ TEST(LeaseHolds, OverdueLeaseExpiresIfItsRenewalsFail) {
   for (int i = 0; i < 2; ++i) {
     EXPECT_TRUE(expiry.take_expired(store.leases(), late, 1).leases.empty());
     EXPECT_FALSE(expiry.next_expiry());
-    expiry.release(id, late);
+    expiry.release(id);
   }
   EXPECT_EQ(expiry.take_expired(store.leases(), late, 1).leases.size(), 1U);
 }
