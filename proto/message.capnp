@@ -54,6 +54,7 @@ struct Message {
       shortOfMemory @68 :Bool;
       tellsLogEnd @71 :Bool;  # whether the next field is set
       logEndUnknown @72 :Bool;
+      appliesLate @73 :Bool;
     }
     appendRejected :group {
       previousIndex @20 :UInt64;
@@ -83,6 +84,7 @@ struct Message {
         query @65 :Data;
       }
       caller @67 :Command.Caller;  # null: anonymous
+      connection @74 :UInt64;
     }
     forwardReply :group {
       requesterBoot @32 :UInt64;

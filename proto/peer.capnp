@@ -64,8 +64,8 @@ interface Peer {
   # AppendEntries in it. `waitedUs` is that time. Older servers ignore `mayWait` and never set it.
   deliver @0 (frames :List(Data), mayWait :Bool) -> (replies :List(Data), waitedUs :UInt64);
 
-  # Returns the bodies of the receiver's /status, /members, /readyz and /events. The passwords are
-  # those of server/access/known_passwords.h.
+  # Returns the bodies of the receiver's /status, /members, /readyz and /events, and its own part
+  # of /clients. The passwords are those of server/access/known_passwords.h.
   report @1 (fromEvent :UInt64, passwordsDigest :UInt64)
-    -> (status :Text, members :Text, readiness :Text, events :Text, passwords :Data);
+    -> (status :Text, members :Text, readiness :Text, events :Text, passwords :Data, clients :Text);
 }

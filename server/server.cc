@@ -351,6 +351,7 @@ Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
   const Node::Options options{
       .replica = fitting_replica_options(options_, opened.recovered.features.level,
                                          memory_.budget(), log_),
+      .slow_request = options_.slow_request,
       .scrub_interval = options_.scrub_interval,
       .disk_scrub_interval = options_.disk_scrub_interval,
       .disk_reserve_bytes = options_.disk_reserve_bytes,

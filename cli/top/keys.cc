@@ -115,6 +115,9 @@ class Keyboard {
       case 'o':
         change_order();
         break;
+      case 'c':
+        view_.dialog = Page{.kind = Page::Kind::kClients};
+        break;
       case '?':
         view_.dialog = Page{};
         break;

@@ -20,6 +20,7 @@ constexpr auto kHelp = std::to_array<std::pair<const char*, const char*>>(
      {"Enter Esc", "show the details of the selected item; back"},
      {"/", "filter nodes or events, or show only keys with a prefix"},
      {"o", "change the order of nodes or events"},
+     {"c", "show the clients, the heaviest first"},
      {"+ -", "refresh less or more often"},
      {"Space", "pause or continue refreshing"},
      {"", ""},
@@ -146,6 +147,27 @@ void describe_event(Lines& lines, const Model& model) {
   lines.add(event.fields);
 }
 
+void describe_clients(Lines& lines, const Model& model) {
+  if (!model.clients) return lines.add("no server has listed its clients", kFaint);
+  auto rows = monitor::client_rows(*model.clients);
+  std::vector<int> widths(rows.front().size());
+  for (auto& row : rows) {
+    row.erase(row.begin() + 1);  // there is no room for the address
+    for (std::size_t i = 0; i < row.size(); ++i) {
+      row[i] = printable(row[i]);
+      widths[i] = std::max(widths[i], width_of(row[i]));
+    }
+  }
+  for (const auto& row : rows) {
+    std::string text;
+    for (std::size_t i = 0; i + 1 < row.size(); ++i) {
+      const std::string gap(static_cast<std::size_t>(widths[i] - width_of(row[i])), ' ');
+      text += (i == 0 ? row[i] + gap : gap + row[i]) + "  ";
+    }
+    lines.add(text + row.back(), &row == &rows.front() ? kFaint : kPlain);
+  }
+}
+
 void describe_cluster(Lines& lines, const Model& model) {
   const Diagnosis diagnosis = diagnose(model.cluster);
   const Quorum& quorum = diagnosis.quorum;
@@ -214,6 +236,8 @@ std::string page_title(const Model& model, const Page& page) {
       return "Event";
     case Page::Kind::kCluster:
       return "Cluster";
+    case Page::Kind::kClients:
+      return "Clients";
     case Page::Kind::kValue:
       return title_of(Panel::kValue, model);
     case Page::Kind::kOutput:
@@ -240,6 +264,9 @@ std::vector<Line> page_lines(const Model& model, const Page& page, int columns) 
       break;
     case Page::Kind::kCluster:
       describe_cluster(lines, model);
+      break;
+    case Page::Kind::kClients:
+      describe_clients(lines, model);
       break;
     case Page::Kind::kValue:
       show_value(lines, model);

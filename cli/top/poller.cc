@@ -52,6 +52,7 @@ void Poller::ask() {
     }
   }
   for (const std::string& endpoint : due) begin(endpoint);
+  look_at_clients();
   look_at_keys();
 }
 
@@ -159,6 +160,18 @@ void Poller::ask_events(const std::string& endpoint) {
 
 void Poller::end(const std::string& endpoint) {
   turns_[endpoint].under_way = false;
+}
+
+void Poller::look_at_clients() {
+  const auto* page = std::get_if<Page>(&model_.view.dialog);
+  if (page == nullptr || page->kind != Page::Kind::kClients || !is_due(clients_, "/clients"))
+    return;
+  clients_ = {"/clients", present_moment().now, true};
+  get(command_endpoint(model_.cluster), clients_.target,
+      [this](const HttpExchanges::Answer& answer) {
+        clients_.under_way = false;
+        model_.clients = answer ? monitor::parse_clients(answer->body) : std::nullopt;
+      });
 }
 
 void Poller::look_at_keys() {

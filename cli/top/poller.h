@@ -55,6 +55,7 @@ class Poller {
   void ask_members(const std::string& endpoint);
   void ask_events(const std::string& endpoint);
   void end(const std::string& endpoint);
+  void look_at_clients();
   void look_at_keys();
   void ask_page();
   void ask_value();
@@ -67,6 +68,7 @@ class Poller {
   std::optional<Failure> denial_{};    // the latest one since a node has shown its status
   Turn page_{};
   Turn value_{};
+  Turn clients_{};
   HttpExchanges exchanges_;  // last, because its callbacks use the other members
 };
 

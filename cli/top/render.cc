@@ -200,6 +200,7 @@ void draw_hints(const Area& area, bool read_only) {
                                                {"p", "promote", 7, true},
                                                {"r", "remove", 4, true},
                                                {"s", "snapshot", 8, true},
+                                               {"c", "clients", 3},
                                                {"/", "filter", 3},
                                                {":", "command", 2, true},
                                                {"Space", "pause", 9},

@@ -9,6 +9,7 @@
 #include "cli/top/browser.h"
 #include "cli/top/screen_frame.h"
 #include "core/base/time.h"
+#include "io/monitor/client_load.h"
 #include "io/monitor/known_cluster.h"
 
 namespace anchor::cli::top {
@@ -39,7 +40,7 @@ struct Prompt {
 
 // A text that is shown instead of the panels.
 struct Page {
-  enum class Kind : std::uint8_t { kHelp, kNode, kEvent, kCluster, kValue, kOutput };
+  enum class Kind : std::uint8_t { kHelp, kNode, kEvent, kCluster, kValue, kOutput, kClients };
 
   Kind kind = Kind::kHelp;
   int scroll = 0;  // lines above the first visible one; limited to the end of the text
@@ -78,6 +79,7 @@ struct Model {
   Browser browser{};
   View view{};
   Moment moment{};
+  std::optional<monitor::ClientLoads> clients{};  // nullopt if they are unknown
 };
 
 // Return the items that pass the filter, in the selected order.

@@ -17,6 +17,7 @@ std::span<const VerbFamily> verb_families() {
       {"The cluster", member_verbs},
       {"The cluster", settings_verbs},
       {"The cluster", top_verbs},
+      {"The cluster", load_verbs},
       {"The cluster", events_verbs},
       {"Access control and TLS", auth_verbs},
       {"Access control and TLS", user_verbs},

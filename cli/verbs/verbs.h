@@ -37,6 +37,7 @@ Verbs user_verbs();
 Verbs role_verbs();
 Verbs cert_verbs();
 Verbs top_verbs();
+Verbs load_verbs();
 Verbs snapshot_verbs();
 Verbs backup_verbs();
 Verbs history_verbs();

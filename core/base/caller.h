@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "core/base/sender.h"
 #include "core/base/strong.h"
 
 namespace anchor {
@@ -27,8 +28,12 @@ struct Caller {
   // user's id.
   std::uint64_t credential = 0;
   Kind kind = Kind::kClient;
+  // Not a part of the identity: it is neither compared nor encoded.
+  Sender sender{};
 
-  friend bool operator==(const Caller&, const Caller&) = default;
+  friend bool operator==(const Caller& a, const Caller& b) {
+    return a.user == b.user && a.credential == b.credential && a.kind == b.kind;
+  }
 };
 
 }  // namespace anchor

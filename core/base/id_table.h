@@ -44,6 +44,15 @@ class IdTable {
     if (--size_ < ring_.size() / 16 && ring_.size() > kKeptSlots) resize(ring_.size() / 2);
   }
 
+  // Calls `visit` with each id and its value, in no order.
+  template <typename Visit>
+  void for_each(Visit visit) {
+    for (auto& [id, value] : overtaken_) visit(id, value);
+    for (Slot& slot : ring_) {
+      if (slot.value) visit(slot.id, *slot.value);
+    }
+  }
+
   // Returns all ids, ascending.
   std::vector<std::uint64_t> ids() const {
     std::vector<std::uint64_t> all;

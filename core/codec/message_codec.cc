@@ -89,6 +89,7 @@ struct Writer {
     to.setSnapshotWanted(reply.snapshot_wanted.value());
     to.setShortOfDisk(reply.short_of_disk);
     to.setShortOfMemory(reply.short_of_memory);
+    to.setAppliesLate(reply.applies_late);
     to.setTellsLogEnd(reply.log_end_unknown.has_value());
     to.setLogEndUnknown(reply.log_end_unknown.value_or(false));
   }
@@ -133,6 +134,7 @@ struct Writer {
     to.setSequence(request.sequence);
     to.setLeaderBoot(request.leader_boot.value());
     to.setLeaderTerm(request.leader_term.value());
+    to.setConnection(request.connection);
     if (request.caller != Caller()) kv::write_caller(to.initCaller(), request.caller);
     if (const auto* command = std::get_if<raft::Command>(&request.proposal)) {
       to.getBody().setCommand(wire::as_data(command->payload.view()));
@@ -225,7 +227,8 @@ raft::AppendAccepted read_append_accepted(Body::AppendAccepted::Reader from) {
           .short_of_disk = from.getShortOfDisk(),
           .short_of_memory = from.getShortOfMemory(),
           .log_end_unknown =
-              from.getTellsLogEnd() ? std::optional(from.getLogEndUnknown()) : std::nullopt};
+              from.getTellsLogEnd() ? std::optional(from.getLogEndUnknown()) : std::nullopt,
+          .applies_late = from.getAppliesLate()};
 }
 
 raft::AppendRejected read_append_rejected(Body::AppendRejected::Reader from) {
@@ -261,7 +264,8 @@ Result<raft::MessageBody> read_forward_request(Body::ForwardRequest::Reader from
   raft::ForwardRequest request{.sequence = from.getSequence(),
                                .leader_boot = raft::Boot(from.getLeaderBoot()),
                                .leader_term = raft::Term(from.getLeaderTerm()),
-                               .caller = kv::read_caller(from.getCaller())};
+                               .caller = kv::read_caller(from.getCaller()),
+                               .connection = from.getConnection()};
   switch (from.getBody().which()) {
     case Body::ForwardRequest::Body::COMMAND:
       request.proposal = raft::Command{slice_of(buffer, from.getBody().getCommand())};

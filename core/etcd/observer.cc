@@ -20,8 +20,8 @@ std::optional<Observer::Response> Observer::next() {
 
 void Observer::look() {
   watch_.reset();
-  backend_.submit(Read{.of = queue_of(wanted_.name)}, wanted_.caller,
-                  [this, alive = std::weak_ptr(alive_)](const Outcome& outcome) {
+  backend_.submit(Read{.of = queue_of(wanted_.name), .examined_keys = wanted_.most_keys},
+                  wanted_.caller, [this, alive = std::weak_ptr(alive_)](const Outcome& outcome) {
                     if (alive.expired()) return;
                     take_queue(outcome);
                     if (!unsent_.empty()) wake_();

@@ -30,11 +30,12 @@ class Queues::Waiter final : public std::enable_shared_from_this<Waiter>,
   void look() {
     watch_.reset();
     if (answered_) return;
-    ask(Read{.of = queue_of(entry_.name)}, [this](const Outcome& outcome) {
-      if (answered_) return;
-      if (const auto* read = std::get_if<RangeRead>(&outcome)) return judge(*read);
-      has_no_result(outcome) ? look_later() : fail(outcome);
-    });
+    ask(Read{.of = queue_of(entry_.name), .examined_keys = owner_.limits_.keys},
+        [this](const Outcome& outcome) {
+          if (answered_) return;
+          if (const auto* read = std::get_if<RangeRead>(&outcome)) return judge(*read);
+          has_no_result(outcome) ? look_later() : fail(outcome);
+        });
   }
 
   void fail(const Answer& failure) {

@@ -7,6 +7,13 @@
 #include "core/base/assert.h"
 
 namespace anchor {
+namespace {
+
+// More watches than these share the memory for reading ahead. If they are of one client, they take
+// turns with other clients even for new changes.
+constexpr std::size_t kFewWatches = 4096;
+
+}  // namespace
 
 WatchPump::Watch& WatchPump::at(WatchId id) const {
   const auto* watch = watches_.find(id.value());
@@ -17,8 +24,12 @@ WatchPump::Watch& WatchPump::at(WatchId id) const {
 WatchId WatchPump::open(Wanted wanted, Reader& reader) {
   // Otherwise the new watch would be notified of earlier changes.
   notice_changes();
+  Load& load = loads_[wanted.caller.sender.client];
+  ++load.watches;
+  load.key = wanted.keys.key;
   const WatchId id = positions_.open(std::move(wanted.keys), wanted.from, wanted.caller);
-  Watch& watch = *watches_.insert(id.value(), std::make_unique<Watch>(&reader, wanted.reads_ahead));
+  Watch& watch = *watches_.insert(id.value(), std::make_unique<Watch>(&reader, wanted.reads_ahead,
+                                                                      wanted.caller.sender, &load));
   if (wanted.outdated) {
     watch.held = Watches::Resync{store_.history().compacted(), store_.revision()};
   } else if (watch.reads_ahead && wanted.from > store_.revision()) {
@@ -30,7 +41,16 @@ WatchId WatchPump::open(Wanted wanted, Reader& reader) {
 
 void WatchPump::close(WatchId id) {
   positions_.close(id);
-  if (watches_.find(id.value()) != nullptr) watches_.erase(id.value());
+  const auto* watch = watches_.find(id.value());
+  if (watch == nullptr) return;
+  if (--(*watch)->load->watches == 0) loads_.erase((*watch)->sender.client);
+  watches_.erase(id.value());
+}
+
+std::map<std::uint64_t, WatchPump::Load> WatchPump::take_loads() {
+  std::map<std::uint64_t, Load> taken = loads_;
+  for (auto& [client, load] : loads_) load.work = 0;
+  return taken;
 }
 
 WatchPump::Taken WatchPump::take(WatchId id, std::size_t bytes_most, bool whole_revisions) {
@@ -56,20 +76,28 @@ void WatchPump::notice_changes() {
   for (const WatchId id : positions_.notice(store_)) {
     Watch& watch = at(id);
     if (auto* held = std::get_if<Watches::Events>(&watch.held)) held->more = true;
-    if (watch.state == State::kIdle) settle(id, watch);
+    if (watch.state == State::kIdle) settle(id, watch, watch.load->watches <= kFewWatches);
   }
 }
 
 void WatchPump::turn() {
   notice_changes();
-  for (std::size_t cost = 0; cost < limits_.cost_per_turn && !searching_.empty();) {
-    const WatchId id = searching_.front();
-    searching_.pop_front();
-    const auto* found = watches_.find(id.value());
-    if (found == nullptr || (*found)->state != State::kSearching) continue;
-    cost += read(id, **found, limits_.held_bytes, false);
-    settle(id, **found);
-  }
+  for (std::size_t cost = 0; cost < limits_.cost_per_turn && !woken_.empty(); woken_.pop_front())
+    cost += search(woken_.front());
+  for (std::size_t cost = 0; cost < limits_.cost_per_turn && !searching_.empty();)
+    cost += search(searching_.pop());
+}
+
+std::size_t WatchPump::search(WatchId id) {
+  const auto* found = watches_.find(id.value());
+  if (found == nullptr || (*found)->state != State::kSearching) return 0;
+  Watch& watch = **found;
+  const std::size_t bytes = limits_.held_bytes * kFewWatches / std::max(size(), kFewWatches);
+  const std::size_t cost = read(id, watch, std::max<std::size_t>(bytes, 1), false);
+  auto* held = std::get_if<Watches::Events>(&watch.held);
+  if (held != nullptr && size() > kFewWatches) held->events.shrink_to_fit();
+  settle(id, watch);
+  return cost;
 }
 
 std::size_t WatchPump::read(WatchId id, Watch& watch, std::size_t bytes_most,
@@ -85,17 +113,19 @@ std::size_t WatchPump::read(WatchId id, Watch& watch, std::size_t bytes_most,
     std::ranges::move(found->events, std::back_inserter(earlier));
     found->events = std::move(earlier);
   }
+  watch.load->work += kCostPerRead + cost;
   return kCostPerRead + cost;
 }
 
-void WatchPump::settle(WatchId id, Watch& watch) {
+void WatchPump::settle(WatchId id, Watch& watch, bool woken) {
   const auto* held = std::get_if<Watches::Events>(&watch.held);
   State state = State::kReady;
   if (held != nullptr && held->events.empty()) {
     if (!held->more) state = State::kIdle;
     if (held->more && watch.reads_ahead) state = State::kSearching;
   }
-  if (state == State::kSearching) searching_.push_back(id);
+  if (state == State::kSearching)
+    woken ? woken_.push_back(id) : searching_.push(watch.sender, 1, id);
   watch.reader->changed(id, std::exchange(watch.state, state), state);
 }
 

@@ -3,9 +3,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
+#include <string>
 #include <variant>
 
+#include "core/base/fair_queue.h"
 #include "core/base/id_table.h"
 #include "core/kv/store/store.h"
 #include "core/replica/watches.h"
@@ -15,7 +18,7 @@ namespace anchor {
 struct PumpLimits {
   // Maximum changes that one read examines.
   std::size_t changes_per_read = 4096;
-  // Approximate size of the events that a watch reads ahead.
+  // Approximate size of the events that a watch reads ahead. With thousands of watches it is less.
   std::size_t held_bytes = 4 << 10;
   // Approximate number of changes that a turn examines; a few milliseconds.
   std::size_t cost_per_turn = 64 << 10;
@@ -71,12 +74,22 @@ class WatchPump {
   // Does the same, and searches for events, up to a limit. Call in each turn of the loop.
   void turn();
   // Returns whether turn() has left work for the next turn.
-  bool has_work() const { return !searching_.empty(); }
+  bool has_work() const { return !woken_.empty() || !searching_.empty(); }
+
+  struct Load {
+    std::size_t watches = 0;
+    std::uint64_t work = 0;  // changes that were examined
+    std::string key{};       // of the newest watch
+  };
+  // Returns the load of each client that has watches, with its work since the last call.
+  std::map<std::uint64_t, Load> take_loads();
 
  private:
   struct Watch {
     Reader* reader = nullptr;
     bool reads_ahead = false;
+    Sender sender{};
+    Load* load = nullptr;
     State state = State::kIdle;
     // What was read and not taken: events, of which `more` may follow, or the end.
     Taken held = Watches::Events{.more = true};
@@ -84,16 +97,22 @@ class WatchPump {
 
   // Requires: the watch is open.
   Watch& at(WatchId id) const;
+  // Reads ahead if the watch still searches. Returns the cost.
+  std::size_t search(WatchId id);
   // Adds the next events to those that the watch holds. Returns the cost.
   std::size_t read(WatchId id, Watch& watch, std::size_t bytes_most, bool whole_revisions);
   // Puts the watch into the state that fits what it holds.
-  void settle(WatchId id, Watch& watch);
+  void settle(WatchId id, Watch& watch, bool woken = false);
 
   const kv::Store& store_;
   const PumpLimits limits_;
   Watches positions_{limits_.changes_per_read};
   IdTable<std::unique_ptr<Watch>> watches_;  // by WatchId
-  std::deque<WatchId> searching_;
+  // Watches that were idle until a new change, and those that search the history. Each kind has the
+  // limit of a turn for itself.
+  std::deque<WatchId> woken_;
+  FairQueue<WatchId> searching_;
+  std::map<std::uint64_t, Load> loads_;  // by client
 };
 
 // A watch that is open while this object lives.

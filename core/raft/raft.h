@@ -115,6 +115,7 @@ class Raft {
   // Inputs for the classes in upkeep/, which describe them.
   void set_short_of_disk(bool now) { state_.shortage.set_disk(now); }
   void set_short_of_memory(bool now) { state_.shortage.set_memory(now); }
+  void set_applies_late(bool now) { state_.shortage.set_time(now); }
   void set_no_majority(bool none) { state_.trust.set_no_majority(none); }
   void set_extra_log_bytes(std::uint64_t bytes) { state_.snapshots.set_extra_log_bytes(bytes); }
   void keep_one_snapshot(bool one) { state_.snapshots.keep_one(one); }

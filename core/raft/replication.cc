@@ -37,7 +37,8 @@ void accept(State& state, const Follower& follower, Index match, Round round, Wr
                             .snapshot_wanted = wanted,
                             .short_of_disk = state.shortage.of_disk(),
                             .short_of_memory = state.shortage.of_memory(),
-                            .log_end_unknown = end_unknown},
+                            .log_end_unknown = end_unknown,
+                            .applies_late = state.shortage.of_time()},
              after);
 }
 
@@ -140,6 +141,7 @@ void handle_append_accepted(State& state, Progress& progress, const AppendAccept
   progress.snapshot_wanted = reply.snapshot_wanted;
   progress.short_of_disk = reply.short_of_disk;
   progress.short_of_memory = reply.short_of_memory;
+  progress.applies_late = reply.applies_late;
   // A follower that does not say so counts as repaired when it has caught up.
   progress.being_repaired = reply.log_end_unknown.value_or(progress.being_repaired &&
                                                            progress.match < state.commit_index);

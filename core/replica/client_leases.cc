@@ -1,11 +1,17 @@
 #include "core/replica/client_leases.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 #include <variant>
 
 namespace anchor {
+namespace {
+
+// Maximum keys in an answer. With the longest keys that is 4 MB, half of the limit for a message
+// between servers.
+constexpr std::size_t kAnsweredKeysMost = 1000;
+
+}  // namespace
 
 // --- When leases expire -------------------------------------------------------------------------
 
@@ -122,6 +128,7 @@ std::vector<Settled> ClientLeases::end() {
   expiry_.end();
   unconfirmed_ = {};
   await_expiry_.clear();
+  await_work_ = {};
   std::vector<Settled> not_applied;
   for (auto& [id, query] : std::exchange(queries_, {})) {
     if (query.holds_lease) expiry_.release(query.query.id);
@@ -175,6 +182,25 @@ std::optional<Outcome> ClientLeases::add_query(const ReplicaState& replica,
   return std::nullopt;
 }
 
+std::vector<RequestId> ClientLeases::take_ready(const ReplicaState& replica) {
+  const auto work_of = [&](const kv::LeaseQuery& query) -> std::uint64_t {
+    if (query.keep_alive) return 0;
+    return kv::Work::kPerReadItem *
+           std::min(replica.store.leases().key_count(query.id), kAnsweredKeysMost);
+  };
+  std::vector<RequestId> ready = std::exchange(await_expiry_, {});
+  for (const RequestId id : unconfirmed_.take_confirmed(replica.applied_index)) {
+    const Query& asked = queries_.at(id);
+    const std::uint64_t work = work_of(asked.query);
+    work == 0 ? ready.push_back(id) : await_work_.push(asked.caller.sender, work, id);
+  }
+  for (kv::Work work(replica.options.work_per_step); !await_work_.empty() && !work.exhausted();) {
+    ready.push_back(await_work_.pop());
+    work.spend(work_of(queries_.at(ready.back()).query));
+  }
+  return ready;
+}
+
 // If a lease's expiry is proposed, queries about the lease wait until the expiry is applied. It is
 // too late to renew the lease, but too early to report it as expired: the entry may be lost if this
 // leader fails.
@@ -183,10 +209,8 @@ std::vector<Settled> ClientLeases::take_answers(const ReplicaState& replica,
   for (const raft::ConfirmedRead& answer : confirmed) {
     if (!answer.by_lease) unconfirmed_.confirm(answer);
   }
-  std::vector<RequestId> ready = std::exchange(await_expiry_, {});
-  std::ranges::move(unconfirmed_.take_confirmed(replica.applied_index), std::back_inserter(ready));
   std::vector<Settled> answers;
-  for (const RequestId id : ready) {
+  for (const RequestId id : take_ready(replica)) {
     if (expiry_.expiring(queries_.at(id).query.id)) {
       await_expiry_.push_back(id);
       continue;
@@ -202,9 +226,6 @@ std::vector<Settled> ClientLeases::take_answers(const ReplicaState& replica,
 
 Outcome ClientLeases::answer_to(const kv::LeaseQuery& query, const Caller& caller,
                                 const ReplicaState& replica) {
-  // Maximum keys in an answer. With the longest keys that is 4 MB, half of the limit for a message
-  // between servers.
-  constexpr std::size_t kMostKeys = 1000;
   const kv::Leases& leases = replica.store.leases();
   const auto lease = leases.find(query.id);
   const kv::Access& access = replica.store.access();
@@ -214,7 +235,7 @@ Outcome ClientLeases::answer_to(const kv::LeaseQuery& query, const Caller& calle
   if (query.keep_alive) expiry_.renewed(query.id, lease->ttl, replica.now);
   kv::LeaseStatus status{.ttl = lease->ttl, .remaining = expiry_.remaining(*lease, replica.now)};
   if (query.keep_alive) return LeaseQueryDone{status};
-  status.keys = leases.keys(query.id, {}, kMostKeys);
+  status.keys = leases.keys(query.id, {}, kAnsweredKeysMost);
   status.more_keys = leases.key_count(query.id) > status.keys.size();
   std::erase_if(status.keys, [&](const std::string& key) {
     return access.check(caller, kv::Right::kRead, key).has_value();
@@ -247,7 +268,7 @@ void ClientLeases::expire(ReplicaState& replica) {
 
 std::optional<Instant> ClientLeases::deadline(const ReplicaState& replica) const {
   const auto due = earlier(expiry_due(replica), unconfirmed_.deadline(replica));
-  return expiry_.loading() ? earlier(due, replica.now) : due;
+  return expiry_.loading() || !await_work_.empty() ? earlier(due, replica.now) : due;
 }
 
 }  // namespace anchor

@@ -140,6 +140,8 @@ class ClientLeases {
   };
 
   std::optional<Instant> expiry_due(const ReplicaState& replica) const;
+  // Removes the confirmed queries that fit into a step, and returns them.
+  std::vector<RequestId> take_ready(const ReplicaState& replica);
   Outcome answer_to(const kv::LeaseQuery& query, const Caller& caller, const ReplicaState& replica);
 
   LeaseExpiry expiry_;
@@ -150,6 +152,8 @@ class ClientLeases {
   PendingReads unconfirmed_;
   // Queries about leases whose expiry is proposed but not applied.
   std::vector<RequestId> await_expiry_;
+  // Queries for the keys of leases, for which their step had no work left.
+  FairQueue<RequestId> await_work_;
 };
 
 }  // namespace anchor

@@ -36,6 +36,21 @@ std::optional<kv::Denied> check_read(const kv::Access& access, const Read& read,
   return access.check(caller, state != nullptr ? state->right : kv::Right::kUser);
 }
 
+std::uint64_t work_of_answer(const kv::Store& store, const kv::KeyRange& range,
+                             std::uint64_t keys) {
+  if (keys == 0) return 0;
+  if (!range.is_one_key())
+    return kv::Work::kPerReadItem * std::min<std::uint64_t>(keys, store.count(range));
+  const kv::ItemRef* item = store.tree().find(range.start);
+  return item != nullptr ? (*item)->value().size() / kv::Work::kCopiedBytes : 0;
+}
+
+bool needs_slices(const ReplicaState& replica, const Read& read) {
+  const auto* transaction = std::get_if<ReadTransaction>(&read.of);
+  return transaction != nullptr &&
+         replica.store.work_of(**transaction) > replica.options.work_per_step;
+}
+
 }  // namespace
 
 // --- Read indexes -------------------------------------------------------------------------------
@@ -98,8 +113,7 @@ std::size_t PendingReads::size() const {
 // --- Reads --------------------------------------------------------------------------------------
 
 void ClientReads::begin_step(const ReplicaState& replica) {
-  sliced_.begin_step(replica);
-  work_for_past_ = kv::Work(replica.options.work_per_step);
+  work_ = kv::Work(replica.options.work_per_step);
 }
 
 void ClientReads::add(RequestId id, Consistency consistency) {
@@ -148,8 +162,7 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
     if (request == nullptr) continue;
     const Read& read = std::get<Read>(request->body);
     // A read that waits for its turn may be answered as late as its deadline.
-    const bool waits =
-        read.max_staleness && work_in_past(replica.store, *request) > work_for_past_.left();
+    const bool waits = read.max_staleness && work_of(replica.store, *request) > work_.left();
     const Duration wait = waits ? request->deadline - replica.now : Duration();
     const bool fresh = !read.max_staleness || (age && wait <= *read.max_staleness - *age);
     if (!fresh || replica.store.revision() < newest_wanted(read)) {
@@ -164,7 +177,7 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
     const bool unreliable = may_lack_keys && std::holds_alternative<ReadTransaction>(read.of) &&
                             !check_read(replica.store.access(), read, request->caller);
     if (!unreliable) {
-      if (defer(replica, requests, id, read)) continue;
+      if (!may_lack_keys && defer(replica, requests, id, read)) continue;
       Outcome outcome = result_of(replica, read, request->caller);
       if (!may_lack_keys || !finds_nothing(outcome)) {
         requests.answer(id, std::move(outcome), replica.now);
@@ -179,48 +192,62 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
   }
 }
 
-std::uint64_t ClientReads::work_in_past(const kv::Store& store,
-                                        const ClientRequests::Request& request) const {
+std::uint64_t ClientReads::work_of(const kv::Store& store,
+                                   const ClientRequests::Request& request) const {
   const Read& read = std::get<Read>(request.body);
-  if (!read.at_revision || check_read(store.access(), read, request.caller)) return 0;
-  if (const auto* range = std::get_if<kv::KeyRange>(&read.of))
-    return past_views_.work_of(store, *range, *read.at_revision);
-  return std::holds_alternative<std::string>(read.of) ? store.changes_to_read(*read.at_revision)
-                                                      : 0;
+  std::uint64_t work = 0;
+  if (const auto* range = std::get_if<kv::KeyRange>(&read.of)) {
+    work = work_of_answer(store, *range, read.examined_keys);
+    if (read.at_revision) work += past_views_.work_of(store, *range, *read.at_revision);
+  } else if (const auto* transaction = std::get_if<ReadTransaction>(&read.of)) {
+    work = kv::cost_of(store, **transaction).work;
+  } else if (std::holds_alternative<AllLeases>(read.of)) {
+    work = store.leases().size();
+  } else if (std::holds_alternative<AccessState>(read.of)) {
+    work = kv::Work::kPerElement * (store.access().users().size() + store.access().roles().size());
+  } else if (read.at_revision) {
+    work = store.changes_to_read(*read.at_revision);
+  }
+  if (work == 0 || store.revision() < newest_wanted(read)) return 0;
+  return check_read(store.access(), read, request.caller) ? 0 : work;
 }
 
 // The queue has work of its own, so that cheap reads cannot starve it.
 void ClientReads::serve_deferred(ReplicaState& replica, ClientRequests& requests) {
-  sliced_.advance(replica, requests);
-  kv::Work work(replica.options.work_per_step);
-  for (; !of_past_.empty() && !work.exhausted(); of_past_.pop_front()) {
-    const ClientRequests::Request* request = requests.find(of_past_.front());
-    if (request == nullptr || request->deadline < replica.now) continue;
+  for (kv::Work work(replica.options.work_per_step); !deferred_.empty() && !work.exhausted();) {
+    const RequestId id = deferred_.pop();
+    const ClientRequests::Request* request = requests.take_turn(id, replica.now);
+    if (request == nullptr) continue;
     const Read& read = std::get<Read>(request->body);
-    work.spend(work_in_past(replica.store, *request));
-    requests.answer(of_past_.front(), result_of(replica, read, request->caller), replica.now);
+    const std::uint64_t needed = work_of(replica.store, *request);
+    // The store may have grown meanwhile.
+    if (needs_slices(replica, read)) {
+      sliced_.add(id, request->caller.sender, needed);
+      continue;
+    }
+    work.spend(needed);
+    requests.charge(id, needed);
+    requests.answer(id, result_of(replica, read, request->caller), replica.now);
   }
+  sliced_.advance(replica, requests);
   past_views_.advance(replica.now);
 }
 
 bool ClientReads::defer(const ReplicaState& replica, ClientRequests& requests, RequestId id,
                         const Read& read) {
-  const std::uint64_t needed =
-      read.at_revision ? work_in_past(replica.store, *requests.find(id)) : 0;
-  if (needed > work_for_past_.left()) {
-    requests.await_work(id);
-    of_past_.push_back(id);
-    return true;
-  }
-  work_for_past_.spend(needed);
-  const auto* transaction = std::get_if<ReadTransaction>(&read.of);
-  if (transaction == nullptr || replica.store.revision() < newest_wanted(read) ||
-      check_read(replica.store.access(), read, requests.find(id)->caller) ||
-      sliced_.take_work_for(replica, **transaction)) {
+  const ClientRequests::Request& request = *requests.find(id);
+  const std::uint64_t needed = work_of(replica.store, request);
+  if (needed <= work_.left()) {
+    work_.spend(needed);
+    requests.charge(id, needed);
     return false;
   }
-  requests.await_work(id);
-  sliced_.add(id);
+  requests.await_work(id, replica.now);
+  if (needs_slices(replica, read)) {
+    sliced_.add(id, request.caller.sender, needed);
+  } else {
+    deferred_.push(request.caller.sender, needed, id);
+  }
   return true;
 }
 
@@ -262,6 +289,7 @@ void ClientReads::forget_answered(const ClientRequests& requests) {
   for (PendingReads* reads : {&linearizable_, &by_lease_}) {
     requests.forget_answered(*reads, [&](auto answered) { reads->forget(answered); });
   }
+  requests.forget_answered(deferred_, [&](auto answered) { deferred_.erase_if(answered); });
 }
 
 }  // namespace anchor

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <optional>
 #include <vector>
@@ -118,13 +117,14 @@ class ClientReads {
   void serve_stale(const ReplicaState& replica, ClientRequests& requests);
   // Continues with the reads for which their step had too little work left. Call once in each step.
   void serve_deferred(ReplicaState& replica, ClientRequests& requests);
+  bool runs_slices() const { return sliced_.busy(); }
   void state_replaced() { past_views_.clear(); }
 
   // Returns the maximum age of the replica's data; nullopt if it is unknown.
   std::optional<Duration> data_age(Instant now) const { return age_.at(now); }
   // Returns when the next step is due even if no input arrives.
   std::optional<Instant> deadline(const ReplicaState& replica) const {
-    if (sliced_.busy() || !of_past_.empty()) return replica.now;
+    if (sliced_.busy() || !deferred_.empty()) return replica.now;
     return earlier(earlier(linearizable_.deadline(replica), by_lease_.deadline(replica)),
                    past_views_.deadline(replica.now));
   }
@@ -132,8 +132,8 @@ class ClientReads {
   void forget_answered(const ClientRequests& requests);
 
  private:
-  // Returns zero unless it is a permitted read of a key or a range at a past revision.
-  std::uint64_t work_in_past(const kv::Store& store, const ClientRequests::Request& request) const;
+  // Returns the work of a read beyond finding one key; zero if it is denied.
+  std::uint64_t work_of(const kv::Store& store, const ClientRequests::Request& request) const;
   // Queues the read if this step has too little work left for it. Returns whether it did.
   bool defer(const ReplicaState& replica, ClientRequests& requests, RequestId id, const Read& read);
   Outcome result_of(const ReplicaState& replica, const Read& read, const Caller& caller);
@@ -143,8 +143,8 @@ class ClientReads {
   std::vector<RequestId> stale_;  // received in this step
   SlicedReads sliced_;
   PastViews past_views_;
-  kv::Work work_for_past_{0};      // of reads that do not wait
-  std::deque<RequestId> of_past_;  // the others
+  kv::Work work_{0};               // of reads that do not wait
+  FairQueue<RequestId> deferred_;  // the others
   DataAge age_;
 };
 

@@ -1,7 +1,6 @@
 #include "core/replica/client_requests.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "core/replica/features.h"
 
@@ -40,7 +39,9 @@ std::uint64_t feature_level_requested(const RequestBody& body) {
 
 // Returns whether another request may be accepted. Some room is reserved for requests that may end
 // an overload, such as membership changes and deletes, and for those that renew leases.
-bool ClientRequests::has_room_for(const ReplicaOptions& options, const RequestBody& body) const {
+bool ClientRequests::has_room_for(const ReplicaOptions& options, const ClientRequest& input) const {
+  const RequestBody& body = input.body;
+  const Sender& sender = input.caller.sender;
   const auto* command = std::get_if<kv::Command>(&body);
   const bool may_use_reserve = std::holds_alternative<raft::AdminRequest>(body) ||
                                std::holds_alternative<kv::LeaseQuery>(body) ||
@@ -48,13 +49,31 @@ bool ClientRequests::has_room_for(const ReplicaOptions& options, const RequestBo
   const auto at_most = [&](std::size_t bound) {
     return may_use_reserve ? bound + bound / 8 + 1 : bound;
   };
-  if (requests_.size() - lock_requests_ >= at_most(options.waiting_requests) ||
-      waiting_bytes_ >= at_most(options.waiting_bytes)) {
+  if (!counts_.has_room(sender, at_most(options.waiting_requests)) ||
+      !bytes_.has_room(sender, at_most(options.waiting_bytes))) {
     return false;
   }
   // Waiting writes take at most half of the room, which leaves some for other requests.
   const std::size_t half = std::max<std::size_t>(1, options.waiting_requests / 2);
-  return command == nullptr || unsent_writes_.size() < at_most(half);
+  const std::size_t unsent = std::min(unsent_writes_.size() + queued_.size(), requests_.size());
+  return command == nullptr || unsent < half ||
+         unsent < at_most(half) + counts_.extra_for(sender, half);
+}
+
+// Lock requests have a limit of their own, which also limits the requests that `locks_` makes.
+// Returns false at that limit.
+bool ClientRequests::add_for_lock(const ReplicaState& replica, const ClientRequest& input) {
+  const Sender& sender = input.caller.sender;
+  const std::size_t limit = replica.options.waiting_requests;
+  if (locks_.size() >= limit + lock_counts_.extra_for(sender, limit)) return false;
+  lock_senders_.emplace(input.id, sender);
+  lock_counts_.add(sender, 1);
+  if (const auto* acquire = std::get_if<AcquireLock>(&input.body)) {
+    locks_.take(input.id, *acquire, input.deadline, replica.now, input.caller);
+  } else {
+    locks_.take(input.id, std::get<ReleaseLock>(input.body), input.deadline, input.caller);
+  }
+  return true;
 }
 
 bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input,
@@ -72,17 +91,13 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
     reply(input.id, WriteApplied{*std::move(refused)}, now);
     return false;
   }
-  const auto* acquire = std::get_if<AcquireLock>(&input.body);
-  const auto* release = std::get_if<ReleaseLock>(&input.body);
-  if (acquire != nullptr || release != nullptr) {
-    // Lock requests have a limit of their own, which also limits the requests that `locks_` makes.
-    if (locks_.size() >= replica.options.waiting_requests) return refuse(Refusal::kOverloaded);
-    if (acquire != nullptr) locks_.take(input.id, *acquire, input.deadline, now, input.caller);
-    if (release != nullptr) locks_.take(input.id, *release, input.deadline, input.caller);
+  if (std::holds_alternative<AcquireLock>(input.body) ||
+      std::holds_alternative<ReleaseLock>(input.body)) {
+    if (!add_for_lock(replica, input)) refuse(Refusal::kOverloaded);
     return false;
   }
   const bool for_lock = Locks::is_internal_request(input.id);
-  if (!for_lock && !has_room_for(replica.options, input.body)) return refuse(Refusal::kOverloaded);
+  if (!for_lock && !has_room_for(replica.options, input)) return refuse(Refusal::kOverloaded);
 
   Request request{.deadline = input.deadline, .caller = input.caller};
   if (const auto* read = std::get_if<Read>(&input.body)) {
@@ -91,15 +106,32 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
     request.body = proposal_for(input, replica.process());
     (writes(request) ? unsent_writes_ : unsent_others_).push_back(input.id);
   }
+  if (const auto* command = std::get_if<kv::Command>(&input.body)) {
+    request.cost = kv::cost_of(replica.store, command->body, request.command_bytes());
+    request.only_frees = request.cost.scans == 0
+                             ? !kv::may_grow(command->body)
+                             : std::holds_alternative<kv::RevokeLease>(command->body);
+  }
   const bool delayed = writes(request) && replica.writes_delayed_until();
   const Instant patience =
       leader_answers && !delayed ? input.deadline : now + replica.options.leader_wait;
   request.expires = std::min(input.deadline, patience);
-  waiting_bytes_ += request.command_bytes();
-  lock_requests_ += for_lock ? 1 : 0;
+  bytes_.add(input.caller.sender, request.command_bytes());
+  if (!for_lock) counts_.add(input.caller.sender, 1);
   add_expiry({request.expires, input.id});
   requests_.insert(input.id.value(), std::move(request));
   return true;
+}
+
+void ClientRequests::client_gone(const ReplicaState& replica, const ClientGone& gone) {
+  locks_.abandon(gone.id, replica.now);
+  Request* request = requests_.find(gone.id.value());
+  if (request == nullptr || request->only_frees) return;
+  if (!writes(*request) && !std::holds_alternative<Read>(request->body)) return;
+  if (!gone.may_listen && !request->handed_over)
+    return reply(gone.id, NotApplied{Refusal::kOverloaded}, replica.now);
+  request->wanted_until =
+      std::min(request->wanted_until, replica.now + replica.options.leader_wait);
 }
 
 const ClientRequests::Request* ClientRequests::find(RequestId id) const {
@@ -108,27 +140,52 @@ const ClientRequests::Request* ClientRequests::find(RequestId id) const {
 
 // --- Proposals to the leader --------------------------------------------------------------------
 
+// A follower sends little more than the leader admits. The rest waits here, where the clients are
+// known, and can still be dropped.
+bool ClientRequests::is_open(const ReplicaState& replica, Lane lane) const {
+  if (replica.raft.is_leader()) return replica.admits(lane);
+  return sent_work_[lane] <= (lane == Lane::kLong ? 0 : replica.options.unapplied_work / 2);
+}
+
 std::optional<ClientRequests::Unsent> ClientRequests::take_unsent(const ReplicaState& replica) {
   while (!unsent_others_.empty() || !unsent_writes_.empty()) {
     std::deque<RequestId>& unsent = unsent_others_.empty() ? unsent_writes_ : unsent_others_;
-    if (unsent_others_.empty() && replica.writes_delayed_until()) return std::nullopt;
     const RequestId id = unsent.front();
     Request* found = requests_.find(id.value());
     unsent.pop_front();
     if (found == nullptr) continue;
     Request& request = *found;
-    request.handed_over = true;
-    set_expiry(id, request, request.deadline);
-    return Unsent{id, std::get<raft::Proposal>(request.body), request.caller};
+    if (!writes(request)) return hand_over(id, request);
+    const Sender& sender = request.caller.sender;
+    request.lane = replica.unapplied.lane_of(request.cost);
+    if (!queued_.is_ahead_of(sender, request.lane) && is_open(replica, request.lane))
+      return hand_over(id, request);
+    queued_.push({id.value(), sender, request.lane, request.cost.work});
+    request.queued_at = replica.now;
+    // A write that is sent at the last moment would have an unknown outcome.
+    expire_by(id, request.deadline - (request.deadline - replica.now) / 4);
   }
   return std::nullopt;
+}
+
+std::optional<ClientRequests::Unsent> ClientRequests::take_due(Lane lane, Instant now) {
+  const RequestId id(queued_.pop(lane));
+  if (take_turn(id, now) == nullptr) return std::nullopt;
+  return hand_over(id, *requests_.find(id.value()));
+}
+
+ClientRequests::Unsent ClientRequests::hand_over(RequestId id, Request& request) {
+  request.handed_over = true;
+  sent_work_[request.lane] += request.cost.work;
+  set_expiry(id, request, request.deadline);
+  return {id, std::get<raft::Proposal>(request.body), request.caller, request.lane, request.cost};
 }
 
 void ClientRequests::await_leader(const ReplicaState& replica, RequestId id) {
   Request* found = requests_.find(id.value());
   if (found == nullptr) return;
   Request& request = *found;
-  request.handed_over = false;
+  if (std::exchange(request.handed_over, false)) sent_work_[request.lane] -= request.cost.work;
   set_expiry(id, request, std::min(request.deadline, replica.now + replica.options.leader_wait));
   (writes(request) ? unsent_writes_ : unsent_others_).push_back(id);
 }
@@ -141,15 +198,20 @@ void ClientRequests::answer(RequestId id, Outcome&& outcome, Instant now) {
 
 void ClientRequests::reply(RequestId id, Outcome&& outcome, Instant now) {
   Request* found = requests_.find(id.value());
+  std::uint64_t work = 0;
+  Duration queued{};
   if (found != nullptr) {
+    if (!std::holds_alternative<NotApplied>(outcome) || !writes(*found)) work = found->cost.work;
+    if (found->queued_at) queued = work > 0 ? found->queued : now - *found->queued_at;
+    if (found->handed_over) sent_work_[found->lane] -= found->cost.work;
     erase_expiry({found->expires, id});
-    waiting_bytes_ -= found->command_bytes();
+    bytes_.remove(found->caller.sender, found->command_bytes());
+    if (!Locks::is_internal_request(id)) counts_.remove(found->caller.sender, 1);
     requests_.erase(id.value());
-    lock_requests_ -= Locks::is_internal_request(id) ? 1 : 0;
   }
   if (Locks::is_internal_request(id)) return locks_.answered(id, outcome, now);
   if (replies_.empty()) replies_.reserve(std::min<std::size_t>(requests_.size() + 1, 256));
-  replies_.emplace_back(id, std::move(outcome));
+  replies_.emplace_back(id, std::move(outcome), work, queued);
 }
 
 void ClientRequests::refuse_waiting(Instant now) {
@@ -162,7 +224,11 @@ void ClientRequests::refuse_waiting(Instant now) {
 }
 
 std::vector<Reply> ClientRequests::take_replies() {
-  std::ranges::move(locks_.take_replies(), std::back_inserter(replies_));
+  for (Reply& reply : locks_.take_replies()) {
+    if (const auto sender = lock_senders_.extract(reply.id))
+      lock_counts_.remove(sender.mapped(), 1);
+    replies_.push_back(std::move(reply));
+  }
   return std::exchange(replies_, {});
 }
 
@@ -196,31 +262,42 @@ void ClientRequests::expire_at_deadline(RequestId id) {
   if (found != nullptr) set_expiry(id, *found, found->deadline);
 }
 
-void ClientRequests::await_work(RequestId id) {
-  requests_.find(id.value())->awaits_work = true;
+void ClientRequests::await_work(RequestId id, Instant now) {
+  requests_.find(id.value())->queued_at = now;
   expire_at_deadline(id);
+}
+
+const ClientRequests::Request* ClientRequests::take_turn(RequestId id, Instant now) {
+  Request* request = requests_.find(id.value());
+  if (request == nullptr) return nullptr;
+  request->queued = now - request->queued_at.value_or(now);
+  if (now <= std::min(request->wanted_until, request->deadline)) return request;
+  reply(id, NotApplied{Refusal::kOverloaded}, now);
+  return nullptr;
 }
 
 void ClientRequests::expire(const ReplicaState& replica) {
   while (!expiries_.empty() && expiries_.front().first <= replica.now) {
     const RequestId id = expiries_.front().second;
     const Request& request = *find(id);
-    const bool delayed =
-        writes(request) && !replica.raft.transferring() && replica.writes_delayed_until();
-    const NotApplied refused{delayed || request.awaits_work ? Refusal::kOverloaded
-                                                            : Refusal::kNoLeader};
+    const bool lacks_leader = writes(request) && (!replica.leader || replica.raft.transferring());
+    const NotApplied refused{request.queued_at && !lacks_leader ? Refusal::kOverloaded
+                                                                : Refusal::kNoLeader};
     reply(id, request.handed_over ? Outcome{OutcomeUnknown{}} : Outcome{refused}, replica.now);
   }
   for (std::deque<RequestId>* unsent : {&unsent_writes_, &unsent_others_}) {
     forget_answered(*unsent, [&](auto answered) { std::erase_if(*unsent, answered); });
   }
+  forget_answered(queued_, [&](auto answered) {
+    queued_.erase_if([&](std::uint64_t id) { return answered(RequestId(id)); });
+  });
 }
 
 std::optional<Instant> ClientRequests::deadline(const ReplicaState& replica) const {
   std::optional<Instant> due = locks_.due();
   if (locks_.has_requests()) due = earlier(due, replica.now);
   if (!expiries_.empty()) due = earlier(due, expiries_.front().first);
-  if (!unsent_writes_.empty()) due = earlier(due, replica.writes_delayed_until());
+  if (has_queued()) due = earlier(due, replica.writes_delayed_until());
   return due;
 }
 
@@ -231,7 +308,7 @@ void ClientRequests::check_invariants() const {
     ANCHOR_ASSERT(request != nullptr && request->expires == expires);
     bytes += request->command_bytes();
   }
-  ANCHOR_ASSERT(bytes == waiting_bytes_);
+  ANCHOR_ASSERT(bytes == bytes_.total());
   ANCHOR_ASSERT(expiries_.size() == requests_.size());
 }
 

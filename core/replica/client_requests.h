@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -10,6 +11,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/id_table.h"
+#include "core/base/shares.h"
 #include "core/raft/types/message.h"
 #include "core/replica/locks.h"
 #include "core/replica/replica_io.h"
@@ -18,7 +20,7 @@
 namespace anchor {
 
 // The requests of this server's clients, each until it is answered. Limits their number, their size
-// and the time that they wait.
+// and the time that they wait, and decides whose write is next.
 //
 // Requests for locks are served by `Locks`, which is itself a client, with requests of its own.
 class ClientRequests {
@@ -32,7 +34,16 @@ class ClientRequests {
     Instant expires{};
     // Whether the proposal may be in a log. If so, a timeout is reported as OutcomeUnknown.
     bool handed_over = false;
-    bool awaits_work = false;
+    // Whether it is a command that may release a lock.
+    bool only_frees = false;
+    Lane lane = Lane::kNoCommand;
+    // What a command may cost, or what a read has cost so far.
+    kv::Cost cost{};
+    // When it began to wait for its turn, and how long that took.
+    std::optional<Instant> queued_at{};
+    Duration queued{};
+    // It is dropped if its turn comes later.
+    Instant wanted_until = Instant::max();
 
     std::size_t command_bytes() const {
       const auto* proposal = std::get_if<raft::Proposal>(&body);
@@ -43,6 +54,8 @@ class ClientRequests {
     RequestId id;
     raft::Proposal proposal;
     Caller caller;
+    Lane lane;
+    kv::Cost cost;
   };
 
   explicit ClientRequests(std::uint64_t seed) : locks_(seed) {}
@@ -51,7 +64,7 @@ class ClientRequests {
   // a lock. `leader_answers`: whether a leader is known that is likely to answer.
   bool add(const ReplicaState& replica, const ClientRequest& input, bool leader_answers);
   // Call when the client of the request has disconnected.
-  void client_gone(RequestId id, Instant now) { locks_.abandon(id, now); }
+  void client_gone(const ReplicaState& replica, const ClientGone& gone);
   // Returns the request; null if it was answered.
   const Request* find(RequestId id) const;
   // Answers the request, unless it was answered already.
@@ -61,6 +74,14 @@ class ClientRequests {
   // sent now. Lease queries and administrators' requests go before writes: they are not throttled,
   // and a membership change may end the throttling.
   std::optional<Unsent> take_unsent(const ReplicaState& replica);
+  // Writes that take_unsent() could not return wait for their lane. Returns whether one of them may
+  // be sent now.
+  bool has_due(const ReplicaState& replica, Lane lane) const {
+    return queued_.clients_in(lane) > 0 && is_open(replica, lane);
+  }
+  bool has_queued() const { return queued_.size() > 0; }
+  // Returns that write; nullopt if it is no longer wanted. Requires: has_due().
+  std::optional<Unsent> take_due(Lane lane, Instant now);
   // Call when the proposal was certainly not applied: it waits for the next leader.
   void await_leader(const ReplicaState& replica, RequestId id);
   // Makes the request time out at `expires`, unless it already times out earlier.
@@ -68,7 +89,11 @@ class ClientRequests {
   // Lets the request wait until its deadline, because the leader was asked.
   void expire_at_deadline(RequestId id);
   // The same for a read that waits only for its turn. Its timeout is reported as overload.
-  void await_work(RequestId id);
+  void await_work(RequestId id, Instant now);
+  // Call when the turn has come. Returns the request; null if it is no longer wanted.
+  const Request* take_turn(RequestId id, Instant now);
+  // Adds work that was done for a read.
+  void charge(RequestId id, std::uint64_t work) { requests_.find(id.value())->cost.work += work; }
 
   // Requests that `Locks` makes. They are to be processed like other clients' requests.
   bool has_lock_requests() const { return locks_.has_requests(); }
@@ -85,7 +110,7 @@ class ClientRequests {
   std::vector<Reply> take_replies();
 
   // Returns the number of clients' requests that are not answered.
-  std::size_t waiting() const { return requests_.size() - lock_requests_ + locks_.waiting(); }
+  std::size_t waiting() const { return counts_.total() + locks_.waiting(); }
   // Returns the next time at which a request times out or can proceed, even if no input arrives.
   std::optional<Instant> deadline(const ReplicaState& replica) const;
   // Removes answered requests from `list` once it is over twice as long as the number of unanswered
@@ -103,7 +128,10 @@ class ClientRequests {
  private:
   using Expiry = std::pair<Instant, RequestId>;
 
-  bool has_room_for(const ReplicaOptions& options, const RequestBody& body) const;
+  bool has_room_for(const ReplicaOptions& options, const ClientRequest& input) const;
+  bool add_for_lock(const ReplicaState& replica, const ClientRequest& input);
+  bool is_open(const ReplicaState& replica, Lane lane) const;
+  Unsent hand_over(RequestId id, Request& request);
   void add_expiry(const Expiry& expiry);
   void erase_expiry(const Expiry& expiry);
   void set_expiry(RequestId id, Request& request, Instant expires);
@@ -113,14 +141,19 @@ class ClientRequests {
   IdTable<Request> requests_;
   // When each request expires, ascending. Requests mostly enter at the back and leave at the front.
   std::deque<Expiry> expiries_;
-  // Invariant: the total size of the commands in `requests_`.
-  std::size_t waiting_bytes_ = 0;
-  // Requests that wait for a leader. Writes also wait while the leader delays writes.
+  // The number of clients' requests in `requests_`, and the size of all commands there.
+  Shares counts_;
+  Shares bytes_;
+  // Requests that wait for a leader, and writes that wait for their lane.
   std::deque<RequestId> unsent_writes_;
   std::deque<RequestId> unsent_others_;
+  WriteQueue queued_;
+  // The work of the requests that are handed over.
+  ByLane<std::uint64_t> sent_work_;
   Locks locks_;
-  // Number of requests in `requests_` that `locks_` has made.
-  std::size_t lock_requests_ = 0;
+  // The unanswered requests for locks.
+  std::map<RequestId, Sender> lock_senders_;
+  Shares lock_counts_;
   std::vector<Reply> replies_;
 };
 

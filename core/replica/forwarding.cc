@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/base/assert.h"
+#include "core/base/hash.h"
 
 namespace anchor {
 namespace {
@@ -42,11 +43,12 @@ Outcome outcome_in(const raft::ForwardReply& reply, const raft::Proposal& propos
   return result ? Outcome(WriteApplied{*std::move(result)}) : OutcomeUnknown{};
 }
 
-// Returns whether the request must be held: any request during a leadership transfer, and a command
-// also while this leader delays writes.
-bool must_wait(const ReplicaState& replica, const raft::Proposal& proposal) {
-  if (replica.raft.transferring()) return true;
-  return std::holds_alternative<raft::Command>(proposal) && replica.writes_delayed_until();
+// On the leader, each other server counts as one client. Requests other than commands need not
+// keep their order with those.
+Sender sender_of(const raft::Message& message, const raft::ForwardRequest& request) {
+  const std::uint64_t server = hash_bytes(as_bytes(message.from.id.name()));
+  const bool command = std::holds_alternative<raft::Command>(request.proposal);
+  return {server, command ? server + request.connection + 1 : server};
 }
 
 }  // namespace
@@ -120,7 +122,8 @@ void LeaderContact::forward(ReplicaState& replica, ClientRequests::Unsent reques
                                          .leader_boot = leader.boot,
                                          .leader_term = term,
                                          .proposal = std::move(request.proposal),
-                                         .caller = command ? Caller() : request.caller});
+                                         .caller = command ? Caller() : request.caller,
+                                         .connection = request.caller.sender.connection});
 }
 
 void LeaderContact::receive(const ReplicaState& replica, ClientRequests& requests,
@@ -227,56 +230,71 @@ std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
     reply_to_forward(replica, origin, std::nullopt);
     return std::nullopt;
   }
-  const bool command = std::holds_alternative<raft::Command>(request.proposal);
-  // A command queues behind those that have waited longer.
-  if (!must_wait(replica, request.proposal) && (!command || held_.empty())) {
-    return Received{origin, request.proposal, request.caller};
+  Received received{origin, request.proposal, request.caller};
+  received.caller.sender = sender_of(message, request);
+  if (const auto* command = std::get_if<raft::Command>(&request.proposal)) {
+    received.cost = kv::cost_of(replica.store, command->payload);
+    received.lane = replica.unapplied.lane_of(received.cost);
   }
-  // Queries and administrators' requests have a higher limit than commands, because a membership
-  // change may end the delay.
-  const ReplicaOptions& options = replica.options;
-  if (held_.size() >= options.waiting_requests * (command ? 1 : 2) ||
-      (command && held_bytes_ >= options.waiting_bytes)) {
-    reply_to_forward(replica, origin, NotApplied{Refusal::kOverloaded});
-    return std::nullopt;
-  }
-  held_bytes_ += raft::command_bytes(request.proposal);
-  held_.push_back({{origin, request.proposal, request.caller}, replica.now + options.leader_wait});
+  if (replica.admits(received.lane) && !queued_.is_ahead_of(received.caller.sender, received.lane))
+    return received;
+  hold(replica, std::move(received));
   return std::nullopt;
 }
 
-std::optional<ReceivedForwards::Received> ReceivedForwards::take_next(ReplicaState& replica) {
-  while (!held_.empty()) {
-    const bool leads = replica.raft.is_leader();
-    const bool waiting = leads && must_wait(replica, held_.front().request.proposal);
-    if (waiting && replica.now < held_.front().expires) return std::nullopt;
-    Received request = std::move(held_.front().request);
-    held_.pop_front();
-    held_bytes_ -= raft::command_bytes(request.proposal);
-    if (leads && !waiting) return request;
-    reply_to_forward(
-        replica, request.origin,
-        leads ? std::optional<Outcome>(NotApplied{Refusal::kOverloaded}) : std::nullopt);
+void ReceivedForwards::hold(ReplicaState& replica, Received request) {
+  // Queries and administrators' requests have a higher limit than commands, because a membership
+  // change may end the delay.
+  const bool command = request.lane != Lane::kNoCommand;
+  const ReplicaOptions& options = replica.options;
+  const Sender& sender = request.caller.sender;
+  if (!counts_.has_room(sender, options.waiting_requests * (command ? 1 : 2)) ||
+      (command && !bytes_.has_room(sender, options.waiting_bytes))) {
+    return reply_to_forward(replica, request.origin, NotApplied{Refusal::kOverloaded});
   }
-  return std::nullopt;
+  counts_.add(sender, 1);
+  bytes_.add(sender, raft::command_bytes(request.proposal));
+  queued_.push({++last_id_, sender, request.lane, request.cost.work});
+  // A long command may have to wait for one of each other server.
+  expiries_.set(last_id_,
+                replica.now + options.leader_wait * (request.lane == Lane::kLong ? 2 : 1));
+  held_.emplace(last_id_, std::move(request));
+}
+
+std::optional<ReceivedForwards::Received> ReceivedForwards::release(std::uint64_t id) {
+  auto held = held_.extract(id);
+  if (held.empty()) return std::nullopt;
+  expiries_.erase(id);
+  counts_.remove(held.mapped().caller.sender, 1);
+  bytes_.remove(held.mapped().caller.sender, raft::command_bytes(held.mapped().proposal));
+  return std::move(held.mapped());
+}
+
+void ReceivedForwards::expire(ReplicaState& replica) {
+  if (!has_queued()) return;
+  if (!replica.raft.is_leader()) return return_all(replica);
+  while (!held_.empty() && expiries_.next() <= replica.now) {
+    reply_to_forward(replica, release(expiries_.first())->origin, NotApplied{Refusal::kOverloaded});
+  }
+  if (queued_.size() > 2 * held_.size())
+    queued_.erase_if([&](std::uint64_t id) { return !held_.contains(id); });
 }
 
 void ReceivedForwards::return_all(ReplicaState& replica) {
-  for (const Held& held : std::exchange(held_, {})) {
-    reply_to_forward(replica, held.request.origin, std::nullopt);
-  }
-  held_bytes_ = 0;
+  while (!held_.empty())
+    reply_to_forward(replica, release(held_.begin()->first)->origin, std::nullopt);
+  queued_ = {};
 }
 
 std::optional<Instant> ReceivedForwards::deadline(const ReplicaState& replica) const {
   if (held_.empty()) return std::nullopt;
-  return earlier(held_.front().expires, replica.writes_delayed_until());
+  return earlier(expiries_.next(), replica.writes_delayed_until());
 }
 
 void ReceivedForwards::check_invariants() const {
   std::size_t bytes = 0;
-  for (const Held& held : held_) bytes += raft::command_bytes(held.request.proposal);
-  ANCHOR_ASSERT(bytes == held_bytes_);
+  for (const auto& [id, held] : held_) bytes += raft::command_bytes(held.proposal);
+  ANCHOR_ASSERT(bytes == bytes_.total() && held_.size() <= queued_.size());
 }
 
 }  // namespace anchor

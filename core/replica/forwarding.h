@@ -3,7 +3,6 @@
 #include <bitset>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 
@@ -11,6 +10,7 @@
 #include "core/raft/raft.h"
 #include "core/raft/types/message.h"
 #include "core/replica/client_requests.h"
+#include "core/replica/deadlines.h"
 #include "core/replica/replica_io.h"
 #include "core/replica/replica_state.h"
 
@@ -125,13 +125,15 @@ class TakenForwards {
 };
 
 // Accepts the requests that other servers have forwarded to this leader. Holds them while the
-// leader transfers leadership or delays writes; they are proposed if it still leads afterwards.
+// leader transfers leadership or their lane is closed; servers then take turns.
 class ReceivedForwards {
  public:
   struct Received {
     ForwardedFrom origin;
     raft::Proposal proposal;
     Caller caller;
+    Lane lane = Lane::kNoCommand;
+    kv::Cost cost{};
   };
 
   // Call when this server becomes the leader.
@@ -140,29 +142,38 @@ class ReceivedForwards {
   // ignores it.
   std::optional<Received> receive(ReplicaState& replica, const raft::Message& message,
                                   const raft::ForwardRequest& request);
-  // Removes and returns the next held request that may be proposed now; nullopt if there is none.
   // Refuses requests that have waited too long. If this server no longer leads, answers all held
   // requests as not applied.
-  std::optional<Received> take_next(ReplicaState& replica);
+  void expire(ReplicaState& replica);
+  bool has_queued() const { return queued_.size() > 0; }
+  // Returns the number of servers with a request that may be proposed now. Call expire() first.
+  std::size_t servers_due(const ReplicaState& replica, Lane lane) const {
+    return has_queued() && replica.admits(lane) ? queued_.clients_in(lane) : 0;
+  }
+  // Removes and returns the next of these requests; nullopt if it was answered. Requires:
+  // servers_due() > 0.
+  std::optional<Received> take_due(Lane lane) { return release(queued_.pop(lane)); }
   // Answers all held requests as not applied, so that their servers retry with the next leader.
   // Call just before stepping down in a transfer: afterwards, replies would wait for the new term
   // to reach the disk. That disk may be slow, which may be the reason for the transfer.
   void return_all(ReplicaState& replica);
 
-  // Returns when to call take_next(); nullopt if nothing is held.
+  // Returns when to call expire() or take_due(); nullopt if nothing is held.
   std::optional<Instant> deadline(const ReplicaState& replica) const;
   void check_invariants() const;
 
  private:
-  struct Held {
-    Received request;
-    Instant expires;
-  };
+  void hold(ReplicaState& replica, Received request);
+  std::optional<Received> release(std::uint64_t id);
 
   TakenForwards taken_;
-  std::deque<Held> held_;
-  // Invariant: the total size of the commands in `held_`.
-  std::size_t held_bytes_ = 0;
+  std::uint64_t last_id_ = 0;
+  std::map<std::uint64_t, Received> held_;
+  Deadlines<std::uint64_t> expiries_;
+  WriteQueue queued_;
+  // Of the requests in `held_`.
+  Shares counts_;
+  Shares bytes_;
 };
 
 }  // namespace anchor

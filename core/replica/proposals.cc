@@ -2,12 +2,45 @@
 
 #include <algorithm>
 
+#include "core/base/text.h"
 #include "core/replica/features.h"
 
 namespace anchor {
+namespace {
+
+// Returns the outcome of a command that would copy more values than fit into the memory. Once it is
+// in the log, it would end every server, again after each restart.
+std::optional<Outcome> refuse_copies(const ReplicaState& replica, const Bytes& encoded,
+                                     const kv::Cost& cost) {
+  // What a key takes beyond its counted size.
+  constexpr std::uint64_t kBesideKey = 32;
+  const kv::Store& store = replica.store;
+  const std::uint64_t limit = replica.options.memory_bytes;
+  const std::uint64_t room =
+      limit - std::min(limit, store.snapshot_bytes() + kBesideKey * store.tree().size());
+  const std::uint64_t most = replica.unapplied.afterwards(cost).copied_bytes;
+  // Any write may bring this much.
+  if (most <= kv::kLargeValueBytes || most + replica.unapplied.growth_bytes() <= room)
+    return std::nullopt;
+  const kv::Command command = kv::decode_command(encoded).value();
+  if (auto denied = store.check_rights(command)) return WriteApplied{*std::move(denied)};
+  const auto session =
+      command.session ? store.sessions().find(command.session->session) : std::nullopt;
+  if (session && command.session->sequence <= session->last_sequence) return std::nullopt;
+  if (cost.copied_bytes <= std::max<std::uint64_t>(room, kv::kLargeValueBytes))
+    return NotApplied{Refusal::kOverloaded};
+  return WriteApplied{
+      kv::ChangeRefused{kv::ChangeRefused::Reason::kLimit,
+                        "the transaction would copy " + grouped(cost.copied_bytes) +
+                            " bytes of kept values, but the leader has memory for " +
+                            grouped(room) + "; split it, or compact the history"}};
+}
+
+}  // namespace
 
 std::optional<Outcome> Proposals::append(ReplicaState& replica, SessionExpiry& sessions,
-                                         const Proposer& proposer, const Bytes& command) {
+                                         const Proposer& proposer, const Bytes& command, Lane lane,
+                                         kv::Cost cost) {
   const bool own_client = std::holds_alternative<RequestId>(proposer);
   if (!own_client && kv::only_leaders_propose(command)) return WriteApplied{kv::InvalidCommand{}};
   if (replica.store.settings().feature_level < kv::kFeatureLevel) {
@@ -25,9 +58,14 @@ std::optional<Outcome> Proposals::append(ReplicaState& replica, SessionExpiry& s
       return NotApplied{short_of_disk ? Refusal::kShortOfDisk : Refusal::kShortOfMemory};
     }
   }
-  forwards_first_ = own_client;
+  if (cost.depends_on_state()) {
+    cost = kv::cost_of(replica.store, command);
+    if (auto refused = refuse_copies(replica, command, cost)) return refused;
+    cost = replica.unapplied.afterwards(cost);
+  }
   const auto position = replica.append(command);
   if (!position) return NotApplied{Refusal::kOverloaded};
+  replica.unapplied.appended(position->index, lane, cost, command.size(), replica.now);
   // Proposals of an earlier term may remain at later indexes, after the log was cut.
   auto place = appended_.end();
   if (!appended_.empty() && appended_.back().index > position->index) {

@@ -32,7 +32,8 @@ class Proposals {
   // `replaced` returns the outcome later. Requires: this server leads and does not transfer
   // leadership.
   std::optional<Outcome> append(ReplicaState& replica, SessionExpiry& sessions,
-                                const Proposer& proposer, const Bytes& command);
+                                const Proposer& proposer, const Bytes& command, Lane lane,
+                                kv::Cost cost);
   // Call when the entry is applied, until it returns nullopt. Returns the outcome of the next
   // proposal up to the entry's index. One with the same index but another term was overwritten, and
   // is reported as not applied. The entry's own proposal takes `result`, which is nullopt if the
@@ -43,10 +44,6 @@ class Proposals {
   // proposals up to `index`, because the snapshot may or may not include them.
   std::vector<Settled> replaced(raft::Index index);
 
-  // Returns whether requests of other servers' clients come first: while writes are delayed, they
-  // take turns with those of this server's clients.
-  bool forwards_first() const { return forwards_first_; }
-
  private:
   struct Appended {
     raft::Index index;
@@ -55,7 +52,6 @@ class Proposals {
   };
 
   std::deque<Appended> appended_;  // ascending by index, then by term
-  bool forwards_first_ = false;
 };
 
 // Proposes the initial values of the replicated settings, before any client's command. Call when

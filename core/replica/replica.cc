@@ -87,9 +87,7 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
 void Replica::advance() {
   for (const ClientRequest& request : requests_.take_lock_requests()) take(request);
   update_leader();
-  if (proposals_.forwards_first()) propose_held_forwards();
   hand_over_requests();
-  propose_held_forwards();
   sessions_.expire(state_);
   leases_.expire(state_);
   history_compaction_.advance(state_);
@@ -102,7 +100,6 @@ void Replica::advance() {
   requests_.advance_locks(state_);
   update_leader();
   // Proposals whose entries were cut from the log go to the next leader.
-  propose_held_forwards();
   hand_over_requests();
 }
 
@@ -128,7 +125,7 @@ void Replica::take(const PeerMessage& input) {
   if (const auto* request = std::get_if<raft::ForwardRequest>(&message.body)) {
     if (!raft.accepts(message)) return;
     const auto received = received_forwards_.receive(state_, message, *request);
-    if (received) propose(received->origin, received->proposal, received->caller);
+    if (received) propose(received->origin, *received);
   } else if (const auto* reply = std::get_if<raft::ForwardReply>(&message.body)) {
     if (raft.accepts(message)) leader_contact_.receive(state_, requests_, message, *reply);
   } else if (const auto* report = std::get_if<raft::DigestReport>(&message.body)) {
@@ -218,6 +215,10 @@ void Replica::take(const SnapshotReceived& input) {
 
 void Replica::update_leader() {
   if (!leader_contact_.update(state_, requests_)) return;
+  // The last entry of a new leader is its own.
+  state_.unapplied.begin(
+      state_.raft.is_leader() ? state_.raft.log().last().index.previous() : raft::Index(),
+      state_.applied_index);
   if (!state_.raft.is_leader()) {
     digests_.end();
     sessions_.end();
@@ -233,30 +234,50 @@ void Replica::update_leader() {
 
 // Sends waiting requests to the leader, or appends them if this server leads.
 void Replica::hand_over_requests() {
+  received_forwards_.expire(state_);
+  for (bool more = requests_.has_queued() || received_forwards_.has_queued(); more;) {
+    more = std::ranges::any_of(kLanes, [&](Lane lane) { return hand_over_queued(lane); });
+  }
   while (leader_contact_.takes_requests(state_)) {
     auto unsent = requests_.take_unsent(state_);
     if (!unsent) return;
-    if (state_.raft.is_leader()) {
-      propose(unsent->id, unsent->proposal, unsent->caller);
-    } else {
-      leader_contact_.forward(state_, *std::move(unsent));
-    }
+    hand_over(*std::move(unsent));
   }
 }
 
-void Replica::propose_held_forwards() {
-  while (const auto next = received_forwards_.take_next(state_)) {
-    propose(next->origin, next->proposal, next->caller);
+// Takes the next request that has waited for this lane. Returns false if none is due.
+bool Replica::hand_over_queued(Lane lane) {
+  const bool own = requests_.has_due(state_, lane) && leader_contact_.takes_requests(state_);
+  const std::size_t others = received_forwards_.servers_due(state_, lane);
+  if (!own && others == 0) return false;
+  std::int64_t& lead = own_lead_[lane];
+  if (own && (others == 0 || lead < 0)) {
+    if (auto next = requests_.take_due(lane, state_.now)) {
+      lead += static_cast<std::int64_t>(next->cost.work);
+      hand_over(*std::move(next));
+    }
+  } else if (const auto next = received_forwards_.take_due(lane)) {
+    lead -= static_cast<std::int64_t>(next->cost.work / others);
+    propose(next->origin, *next);
   }
+  if (!own || others == 0) lead = 0;
+  return true;
+}
+
+void Replica::hand_over(ClientRequests::Unsent request) {
+  if (state_.raft.is_leader()) return propose(request.id, request);
+  leader_contact_.forward(state_, std::move(request));
 }
 
 // Requires: this server is the leader and does not transfer leadership.
-void Replica::propose(const Proposer& proposer, const raft::Proposal& proposal,
-                      const Caller& caller) {
+template <typename Request>
+void Replica::propose(const Proposer& proposer, const Request& request) {
+  const raft::Proposal& proposal = request.proposal;
+  const Caller& caller = request.caller;
   std::optional<Outcome> outcome;
-  if (const auto* request = std::get_if<raft::AdminRequest>(&proposal)) {
+  if (const auto* admin = std::get_if<raft::AdminRequest>(&proposal)) {
     outcome = refuse_administrator(state_, caller);
-    auto done = outcome ? std::nullopt : administration_.begin(state_.raft, proposer, *request);
+    auto done = outcome ? std::nullopt : administration_.begin(state_.raft, proposer, *admin);
     if (done) outcome = AdminDone{*std::move(done)};
   } else if (!serves()) {
     outcome = NotApplied{Refusal::kOverloaded};
@@ -264,7 +285,7 @@ void Replica::propose(const Proposer& proposer, const raft::Proposal& proposal,
     outcome = leases_.add_query(state_, proposer, *query, caller);
   } else {
     const Bytes& command = std::get<raft::Command>(proposal).payload;
-    outcome = proposals_.append(state_, sessions_, proposer, command);
+    outcome = proposals_.append(state_, sessions_, proposer, command, request.lane, request.cost);
   }
   if (outcome) answer(proposer, std::move(outcome));
 }
@@ -298,6 +319,8 @@ void Replica::apply_committed() {
     }
     answer(administration_.applied(entry));
   }
+  state_.unapplied.applied(state_.applied_index, state_.now);
+  state_.raft.set_applies_late(apply_delay_.is_late(state_.raft.state(), state_.applied_index));
   digests_.send_report(state_);
 }
 

@@ -62,13 +62,18 @@ class Replica {
   bool rights_known() const { return features_.rights_known(state_); }
   // Returns whether a snapshot of this replica's state is being saved.
   bool saves_snapshot() const { return snapshots_.saving(); }
+  // Returns the work of the last step for commands and reads that it has left unfinished.
+  std::uint64_t sliced_work() const {
+    return (std::uint64_t{state_.applies_slices} + std::uint64_t{reads_.runs_slices()}) *
+           state_.options.work_per_step;
+  }
   // Returns those that the last step has applied, even if their requests were answered before.
   std::span<const OwnTransaction> own_transactions() const { return own_transactions_; }
 
  private:
   void take(const PeerMessage& input);
   void take(const ClientRequest& input);
-  void take(const ClientGone& input) { requests_.client_gone(input.id, state_.now); }
+  void take(const ClientGone& input) { requests_.client_gone(state_, input); }
   void take(const Persisted& input) { state_.raft.persisted(input.id); }
   void take(const PeerUnreachable& input);
   void take(const PeerConnected& input) { state_.raft.connected(input.start); }
@@ -93,8 +98,11 @@ class Replica {
   void advance();
   void update_leader();
   void hand_over_requests();
-  void propose_held_forwards();
-  void propose(const Proposer& proposer, const raft::Proposal& proposal, const Caller& caller);
+  bool hand_over_queued(Lane lane);
+  void hand_over(ClientRequests::Unsent request);
+  // `request` is an Unsent or a Received.
+  template <typename Request>
+  void propose(const Proposer& proposer, const Request& request);
   void apply_committed();
   void applied(const kv::Command& command, const kv::CommandResult& result);
   void update_trust(bool served);
@@ -108,6 +116,9 @@ class Replica {
   LeaderContact leader_contact_;
   ReceivedForwards received_forwards_;
   Proposals proposals_;
+  // While both wait: how much more work this leader's own clients have had than each other server.
+  ByLane<std::int64_t> own_lead_;
+  ApplyDelay apply_delay_;
   Administration administration_;
   SlicedCommands commands_;
   ClientReads reads_;

@@ -56,6 +56,8 @@ struct Read {
   kv::Revision min_revision{};
   // Reads the state at this revision; nullopt means the current state.
   std::optional<kv::Revision> at_revision{};
+  // The receiver of the answer examines up to this many keys of the range before the next step.
+  std::uint64_t examined_keys = 0;
 };
 
 using RequestBody =
@@ -71,9 +73,11 @@ struct ClientRequest {
 };
 
 // The client of this request has disconnected. The request is still answered, but no lock is
-// acquired for it.
+// acquired for it, and it is dropped unless it may be in a log or may release a lock.
 struct ClientGone {
   RequestId id;
+  // The client has closed only its own side, perhaps. The request is dropped only if it waits long.
+  bool may_listen = false;
 };
 
 // The batch `id` and all batches before it are durable.
@@ -261,6 +265,8 @@ struct OwnTransaction {
 struct Reply {
   RequestId id;
   Outcome outcome;
+  std::uint64_t work = 0;  // as in kv::Cost
+  Duration queued{};       // how long it has waited for its turn on this server
 };
 
 // The current state, to be saved as a snapshot. Copying it is cheap.

@@ -17,6 +17,7 @@
 #include "core/raft/types/raft_options.h"
 #include "core/replica/log_dates.h"
 #include "core/replica/replica_io.h"
+#include "core/replica/unapplied_work.h"
 
 namespace anchor {
 
@@ -34,9 +35,15 @@ struct ReplicaOptions {
   // runs once or twice per step. The next step continues, so that a long log does not delay
   // heartbeats.
   std::uint64_t apply_bytes = 1 << 20;
-  // Approximate maximum kv::Work of one step for commands, and the same for transactions that only
-  // read; not zero. Larger ones are sliced. The default takes a few milliseconds.
+  // Approximate maximum kv::Work of one step for commands, and the same for each queue
+  // of reads; not zero. Larger ones are sliced. The default takes a few milliseconds.
   std::uint64_t work_per_step = 64 << 10;
+  // A leader admits short commands while their unapplied work is below this limit. The default is
+  // about 8 MiB, or 10,000 small puts.
+  std::uint64_t unapplied_work = 128 << 10;
+  // A leader refuses a command whose copies of values would not fit into this much memory beside
+  // the state.
+  std::uint64_t memory_bytes = UINT64_MAX;
   // Maximum leases that a new leader loads per Replica::advance(), and that one log entry expires.
   std::size_t leases_per_step = 1000;
   // A snapshot is taken after this many bytes of entries.
@@ -96,12 +103,19 @@ struct ReplicaState {
     return raft::writes_wait(raft.state(), raft.role());
   }
 
+  // Returns whether a request of this lane may be proposed now. Requires: this server leads.
+  bool admits(Lane lane) const {
+    if (raft.transferring()) return false;
+    return lane == Lane::kNoCommand || (unapplied.admits(lane, raft) && !writes_delayed_until());
+  }
+
   const ReplicaOptions options;
   Instant now;  // the time of this step
   raft::Raft raft;
   kv::Store store;
   // The newest entry that `store` includes. Invariant: all later entries are in memory.
   raft::Index applied_index;
+  UnappliedWork unapplied{options.unapplied_work};
   LogDates dates;
   MemoryRoom memory_room = MemoryRoom::kAmple;
   // Whether the entry after that one is being applied in slices (SlicedCommands).

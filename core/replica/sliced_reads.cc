@@ -3,51 +3,39 @@
 #include <utility>
 
 namespace anchor {
+namespace {
 
-bool SlicedReads::take_work_for(const ReplicaState& replica, const kv::Transaction& transaction) {
-  const std::uint64_t needed = replica.store.work_of(transaction);
-  if (needed > work_.left()) return false;
-  work_.spend(needed);
-  return true;
+const ReadTransaction& transaction_in(const ClientRequests::Request& request) {
+  return std::get<ReadTransaction>(std::get<Read>(request.body).of);
 }
 
-// The queue has work of its own, so that small transactions cannot starve it.
+}  // namespace
+
 void SlicedReads::advance(ReplicaState& replica, ClientRequests& requests) {
-  kv::Work work(replica.options.work_per_step);
-  while (!waiting_.empty() && !work.exhausted()) {
-    // The request may have timed out, or was refused because the state may be wrong.
-    if (const ClientRequests::Request* request = requests.find(waiting_.front())) {
-      std::optional<kv::CommandResult> result = run_slice(replica, *request, work);
-      if (!result) return;
-      requests.answer(waiting_.front(), WriteApplied{*std::move(result)}, replica.now);
-    }
-    waiting_.pop_front();
-    if (!job_) continue;
-    replica.unused_stores.add(job_->take_store());
-    job_.reset();
-    return;  // copying the store is work too: one job in each step
+  requests.forget_answered(waiting_, [&](auto answered) { waiting_.erase_if(answered); });
+  while (!job_ && !waiting_.empty()) begin(replica, requests, waiting_.pop());
+  if (!job_) return;
+  // The request may have timed out, or its client may have left.
+  if (const ClientRequests::Request* request = requests.find(running_)) {
+    kv::Work work(replica.options.work_per_step);
+    std::optional<kv::CommandResult> result = job_->advance(work);
+    requests.charge(running_, replica.options.work_per_step - work.left());
+    if (!result) return;
+    // The caller may have lost a right since the first slice.
+    auto refusal = replica.store.refuse_to_evaluate(*transaction_in(*request), request->caller);
+    requests.answer(running_, WriteApplied{*std::move(refusal ? refusal : result)}, replica.now);
   }
+  replica.unused_stores.add(job_->take_store());
+  job_.reset();
 }
 
-std::optional<kv::CommandResult> SlicedReads::run_slice(const ReplicaState& replica,
-                                                        const ClientRequests::Request& request,
-                                                        kv::Work& work) {
-  const kv::Store& store = replica.store;
-  const auto& transaction = std::get<ReadTransaction>(std::get<Read>(request.body).of);
-  if (!job_) {
-    const std::uint64_t needed = store.work_of(*transaction);
-    if (needed <= replica.options.work_per_step) {
-      work.spend(needed);
-      return store.evaluate(*transaction, request.caller);
-    }
-    if (auto refusal = store.refuse_to_evaluate(*transaction, request.caller)) return refusal;
-    job_ = std::make_unique<kv::EvaluateJob>(store, transaction);
-  }
-  std::optional<kv::CommandResult> result = job_->advance(work);
-  if (!result) return std::nullopt;
-  // The caller may have lost a right since the first slice.
-  auto refusal = store.refuse_to_evaluate(*transaction, request.caller);
-  return refusal ? std::move(refusal) : std::move(result);
+void SlicedReads::begin(const ReplicaState& replica, ClientRequests& requests, RequestId id) {
+  const ClientRequests::Request* request = requests.take_turn(id, replica.now);
+  if (request == nullptr) return;
+  if (auto refusal = replica.store.refuse_to_evaluate(*transaction_in(*request), request->caller))
+    return requests.answer(id, WriteApplied{*std::move(refusal)}, replica.now);
+  job_ = std::make_unique<kv::EvaluateJob>(replica.store, transaction_in(*request));
+  running_ = id;
 }
 
 }  // namespace anchor

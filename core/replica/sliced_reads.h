@@ -1,40 +1,35 @@
 #pragma once
 
-#include <deque>
 #include <memory>
+#include <optional>
 
+#include "core/base/fair_queue.h"
 #include "core/kv/store/store_jobs.h"
 #include "core/replica/client_requests.h"
 #include "core/replica/replica_state.h"
 
 namespace anchor {
 
-// Evaluates transactions that only read, with a limited amount of work in each step. Those that
-// need more than the step has left wait in a queue. The first of them runs on a copy of the store,
-// so writes go on meanwhile.
+// Evaluates transactions that only read and need more work than a step has, one at a time. Each
+// runs on a copy of the store, so writes go on meanwhile.
 class SlicedReads {
  public:
-  // Call at the beginning of each step.
-  void begin_step(const ReplicaState& replica) { work_ = kv::Work(replica.options.work_per_step); }
-  // Takes the work for the transaction from this step. Returns false, and takes nothing, if that
-  // much is not left.
-  bool take_work_for(const ReplicaState& replica, const kv::Transaction& transaction);
   // Queues a request for a ReadTransaction. Requires: the replica's state is new enough for it.
-  void add(RequestId id) { waiting_.push_back(id); }
+  void add(RequestId id, const Sender& sender, std::uint64_t work) {
+    waiting_.push(sender, work, id);
+  }
 
-  // Continues with the queue, and answers the requests that are complete. Call once in each step.
+  // Runs the next slice, and answers its request if that is complete. Call once in each step.
   void advance(ReplicaState& replica, ClientRequests& requests);
-  bool busy() const { return !waiting_.empty(); }
+  bool busy() const { return job_ || !waiting_.empty(); }
 
  private:
-  // Runs a slice of the first request. Returns its result if it is complete.
-  std::optional<kv::CommandResult> run_slice(const ReplicaState& replica,
-                                             const ClientRequests::Request& request,
-                                             kv::Work& work);
+  // Begins a job for the request, or answers it.
+  void begin(const ReplicaState& replica, ClientRequests& requests, RequestId id);
 
-  kv::Work work_{0};  // for transactions that do not wait
-  std::deque<RequestId> waiting_;
-  std::unique_ptr<kv::EvaluateJob> job_;  // of the first request
+  FairQueue<RequestId> waiting_;
+  std::unique_ptr<kv::EvaluateJob> job_;
+  RequestId running_;  // the request of that job
 };
 
 }  // namespace anchor

@@ -32,6 +32,15 @@ struct HttpAnswered {
   int status = 0;
   std::uint64_t connection = 0;
   std::optional<TraceParent> trace{};
+  std::uint64_t sequence = 0;  // of its ticket
+};
+
+// What has passed a connection in some time.
+struct HttpTraffic {
+  std::uint64_t answers = 0;
+  std::uint64_t refusals = 0;  // answers with 429 or 503
+  std::uint64_t received_bytes = 0;
+  std::uint64_t sent_bytes = 0;
 };
 
 struct HttpPeer;
@@ -42,6 +51,9 @@ class HttpHandler {
   virtual ~HttpHandler() = default;
   // Called before the first request of a connection, when it is known whether it uses TLS.
   virtual void connected(std::uint64_t /*connection*/, const HttpPeer& /*peer*/) {}
+  // Called twice a second for each connection, when its client changes, and when it has ended. Must
+  // not call the server.
+  virtual void carried(std::uint64_t /*connection*/, const HttpTraffic& /*traffic*/) {}
   // The last call about a connection, even if connected() was never called.
   virtual void disconnected(std::uint64_t /*connection*/) {}
   // Called after the server has written its output, and so each time before its loop waits.

@@ -86,6 +86,8 @@ struct Status {
   bool has_cluster = true;
   // False for a peer of an older version, of which a server knows only the role and the term.
   bool has_figures = true;
+  // Set while requests wait long for their turn or are refused: the heaviest client.
+  std::string overloaded_by{};
 
   bool leads() const { return role == "Leader"; }
   const Peer* peer(std::string_view peer_id) const;

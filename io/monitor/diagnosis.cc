@@ -94,6 +94,7 @@ class Examination {
     look_at_digests();
     look_at_disks();
     look_at_memory();
+    look_at_overload();
     for (const Node& node : by_name_) look_at(node);
     look_at_warnings();
     const auto wrong = [](const Finding& finding) { return finding.tone != Tone::kAccent; };
@@ -360,6 +361,22 @@ class Examination {
         "delete keys, or raise the memory limit there");
   }
 
+  void look_at_overload() {
+    Names overloaded;
+    std::string client;
+    for (const Node& node : by_name_) {
+      if (!node.answers() || node.status->overloaded_by.empty()) continue;
+      overloaded.push_back(node.id);
+      client = node.status->overloaded_by;
+    }
+    if (overloaded.empty()) return;
+    add(Tone::kWarning,
+        listed(overloaded) + (overloaded.size() == 1 ? " is" : " are") +
+            " overloaded; the heaviest client is " + client,
+        "'anchorctl clients' shows what it does; slow it down, or give the servers faster disks or "
+        "more processors");
+  }
+
   void look_at_writes(const Node& node) {
     const std::string& cause = node.status->write_trouble;
     if (cause.empty()) return;
@@ -369,7 +386,7 @@ class Examination {
           "'anchorctl events' says which is awaited");
     } else if (cause == "over_quota") {
       add(Tone::kWarning, node.id + " refuses writes that exceed the quota", kFreeQuota);
-    } else {
+    } else if (node.status->overloaded_by.empty()) {
       add(Tone::kWarning, node.id + " refuses writes, because the cluster is overloaded",
           "send fewer writes at a time, or give the servers faster disks or more processors");
     }

@@ -144,7 +144,7 @@ struct PeerQuestion {
   std::uint64_t passwords_digest = 0;  // zero: it wants no passwords
 };
 
-// What a server tells its peers: for their diagnosis, the bodies of four HTTP answers; and how to
+// What a server tells its peers: for their diagnosis, the bodies of some HTTP answers; and how to
 // recognise the passwords that it has verified.
 struct PeerReport {
   std::string status{};
@@ -152,6 +152,7 @@ struct PeerReport {
   std::string readiness{};  // empty if the server is ready
   std::string events{};
   std::string passwords{};
+  std::string clients{};  // empty from older versions
 };
 
 class PeerReporter {

@@ -109,7 +109,8 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     calls_.add(request.send().then([this](auto&& results) {
       reported(PeerReport{
           results.getStatus(), results.getMembers(), results.getReadiness(), results.getEvents(),
-          std::string(results.getPasswords().asChars().begin(), results.getPasswords().size())});
+          std::string(results.getPasswords().asChars().begin(), results.getPasswords().size()),
+          results.getClients()});
     }));
   }
 

@@ -56,6 +56,7 @@ class PeerReception::Peer final : public proto::Peer::Server {
     results.setStatus(own.status);
     results.setMembers(own.members);
     results.setReadiness(own.readiness);
+    results.setClients(own.clients);
     results.setEvents(own.events);
     results.setPasswords(wire::as_data(own.passwords));
     return kj::READY_NOW;

@@ -22,13 +22,15 @@ HttpSections sections_of(HttpParts parts) {
 
 // --- On the main loop ---------------------------------------------------------------------------
 
-void HttpPartRelay::respond(HttpTicket ticket, HttpResponse&& response) {
+void HttpPartRelay::respond(HttpTicket ticket, HttpResponse&& response, std::uint64_t client) {
   HttpSections body = sections_of(std::exchange(std::get<HttpParts>(response.body), nullptr));
-  respond(ticket, std::move(response), std::move(body));
+  respond(ticket, std::move(response), std::move(body), client);
 }
 
-void HttpPartRelay::respond(HttpTicket ticket, HttpResponse&& head, HttpSections&& body) {
-  sources_.emplace(ticket, Source{std::move(body), !head.parts_bytes && !head.keeps_parts_apart});
+void HttpPartRelay::respond(HttpTicket ticket, HttpResponse&& head, HttpSections&& body,
+                            std::uint64_t client) {
+  sources_.emplace(ticket,
+                   Source{std::move(body), !head.parts_bytes && !head.keeps_parts_apart, client});
   side_.from_main().call(&HttpPartRelay::begin, this, ticket, std::move(head));
 }
 
@@ -40,7 +42,7 @@ void HttpPartRelay::wake(HttpTicket ticket, Source::State from) {
   const auto found = sources_.find(ticket);
   if (found == sources_.end() || found->second.state != from) return;
   found->second.state = Source::State::kDue;
-  due_.push_back(ticket);
+  due_.push({found->second.client, ticket.connection}, found->second.part_cost, ticket);
 }
 
 void HttpPartRelay::sent(HttpTicket ticket, std::size_t bytes) {
@@ -57,8 +59,8 @@ void HttpPartRelay::forget(HttpTicket ticket) {
 void HttpPartRelay::make_parts(std::size_t bytes) {
   constexpr std::size_t kAheadBytes = 256 << 10;
   constexpr std::size_t kAllAheadBytes = 16 << 20;
-  for (std::size_t made = 0; made < bytes && !due_.empty(); due_.pop_front()) {
-    const auto found = sources_.find(due_.front());
+  for (std::size_t made = 0; made < bytes && !due_.empty();) {
+    const auto found = sources_.find(due_.pop());
     if (found == sources_.end()) continue;
     auto& [ticket, source] = *found;
     const bool has_room =
@@ -68,7 +70,8 @@ void HttpPartRelay::make_parts(std::size_t bytes) {
       continue;
     }
     std::optional<HttpSection> section = source.sections();
-    made += std::max(kPartCost, section ? section->size_bytes : 0);
+    source.part_cost = std::max(kPartCost, section ? section->size_bytes : 0);
+    made += source.part_cost;
     if (!section) {
       source.state = Source::State::kEnded;
     } else if (!section->parts) {
@@ -77,7 +80,7 @@ void HttpPartRelay::make_parts(std::size_t bytes) {
     } else {
       source.unsent_bytes += section->size_bytes;
       unsent_bytes_ += section->size_bytes;
-      due_.push_back(ticket);
+      due_.push({source.client, ticket.connection}, source.part_cost, ticket);
     }
     side_.from_main().call(&HttpPartRelay::deliver, this, ticket, std::move(section));
   }

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -22,9 +21,10 @@ class HttpPartRelay {
   HttpPartRelay(SideLoop& side, HttpServer& http) : side_(side), http_(http) {}
 
   // As in HttpServer. Requires: the body is in parts.
-  void respond(HttpTicket ticket, HttpResponse&& response);
+  void respond(HttpTicket ticket, HttpResponse&& response, std::uint64_t client = 0);
   // Only the sections are taken on the main loop. The HTTP server's thread makes their parts.
-  void respond(HttpTicket ticket, HttpResponse&& head, HttpSections&& body);
+  void respond(HttpTicket ticket, HttpResponse&& head, HttpSections&& body,
+               std::uint64_t client = 0);
   void resume(HttpTicket ticket);
   // Makes about this many bytes of the parts for which there is room.
   void make_parts(std::size_t bytes);
@@ -35,6 +35,8 @@ class HttpPartRelay {
     HttpSections sections;
     // An answer of known size is not asked for a part after its last one, so it cannot run ahead.
     bool runs_ahead = false;
+    std::uint64_t client = 0;
+    std::size_t part_cost = kPartCost;  // of the last section
     enum class State : std::uint8_t { kAwaitsClient, kDue, kPaused, kEnded } state{};
     std::size_t unsent_bytes = 0;
   };
@@ -52,7 +54,7 @@ class HttpPartRelay {
   SideLoop& side_;
   // Used only on the main loop.
   std::map<HttpTicket, Source> sources_;
-  std::deque<HttpTicket> due_;
+  FairQueue<HttpTicket> due_;
   std::size_t unsent_bytes_ = 0;  // of all sources
   // Used only on the side loop.
   HttpServer& http_;

@@ -98,8 +98,10 @@ struct HttpServer::Connection {
   HttpPeer peer;
   std::unique_ptr<TlsEngine> tls;  // null for a plain connection
   bool received_any = false;
-  HttpOutput writing;          // empty unless a write is in flight
-  std::size_t held_bytes = 0;  // as counted by the server
+  HttpOutput writing;                 // empty unless a write is in flight
+  std::size_t held_bytes = 0;         // as counted by the server
+  std::size_t part_cost = kPartCost;  // of the last part
+  HttpTraffic traffic;
   bool dirty = false;
   bool awaits_part = false;
   bool reading = false;
@@ -213,10 +215,13 @@ bool HttpServer::reaches(HttpTicket ticket) const {
 void HttpServer::respond(HttpTicket ticket, HttpResponse&& response) {
   Connection* connection = find(ticket);
   if (connection == nullptr) return;
+  ++connection->traffic.answers;
+  if (response.status == 429 || response.status == 503) ++connection->traffic.refusals;
   if (!connection->grpc) {
     answered_.push_back(connection->http.respond(ticket.sequence, std::move(response)));
+    answered_.back().sequence = ticket.sequence;
   } else if (const auto call = connection->grpc->respond(ticket.sequence, std::move(response))) {
-    answered_.push_back(*call);
+    answered_.emplace_back(*call).sequence = ticket.sequence;
     if (connection->part_due()) await_part(*connection);
   }
   count_held(*connection);
@@ -266,9 +271,27 @@ void HttpServer::set_status(HttpTicket ticket, GrpcStatus status) {
   connection->grpc->set_status(ticket.sequence, std::move(status));
 }
 
+void HttpServer::set_client(std::uint64_t connection, std::uint64_t client) {
+  Connection& found = *connections_.at(connection);
+  if (found.traffic.answers > 0) handler_.carried(connection, std::exchange(found.traffic, {}));
+  const std::size_t held = found.held_bytes;
+  set_held(found, 0);
+  found.peer.client = client;
+  set_held(found, held);
+}
+
+void HttpServer::set_held(Connection& connection, std::size_t bytes) {
+  // Rounded, because all threads write to the group's counters.
+  constexpr std::size_t kUnit = 8 << 10;
+  const std::size_t before = std::exchange(connection.held_bytes, bytes);
+  held_bytes_ += bytes - before;
+  if (bytes / kUnit == before / kUnit) return;
+  group_.held_by_client[connection.peer.client % HttpServerGroup::kCounters] +=
+      (bytes / kUnit - before / kUnit) * kUnit;
+}
+
 void HttpServer::count_held(Connection& connection) {
-  const std::size_t held = connection.protocol_bytes() + connection.writing.size_bytes();
-  held_bytes_ += held - std::exchange(connection.held_bytes, held);
+  set_held(connection, connection.protocol_bytes() + connection.writing.size_bytes());
   // Small changes wait for flush(), because all threads write to the group's counter.
   if (held_bytes_ >= published_bytes_ + kPartBytes) publish_held();
 }
@@ -312,7 +335,7 @@ void HttpServer::make_room() {
       if (most == nullptr || connection->held_bytes > most->held_bytes) most = connection.get();
     }
     if (most == nullptr) return;
-    held_bytes_ -= std::exchange(most->held_bytes, 0);
+    set_held(*most, 0);
     close_connection(*most);
   }
 }
@@ -326,6 +349,7 @@ void HttpServer::write(Connection& connection) {
     connection.with_protocol(
         [&](auto& protocol) { protocol.take_output(now(), connection.writing); });
     if (connection.tls) encrypt(connection);
+    connection.traffic.sent_bytes += connection.writing.size_bytes();
     if (connection.closing) return;
     connection.writing.collect(0, pieces_);
     to_uv_buffers(pieces_, buffers_);
@@ -363,17 +387,18 @@ void HttpServer::write_done(Connection& connection, int status) {
 
 void HttpServer::await_part(Connection& connection) {
   if (std::exchange(connection.awaits_part, true)) return;
-  awaiting_parts_.push_back(&connection);
+  awaiting_parts_.push({connection.peer.client, connection.id}, connection.part_cost,
+                       connection.id);
   uv_idle_start(&more_parts_, [](uv_idle_t*) {});
 }
 
 void HttpServer::make_parts() {
   std::size_t made = 0;
   while (!awaiting_parts_.empty() && made < options_.turn_bytes) {
-    Connection& connection = *awaiting_parts_.front();
-    awaiting_parts_.pop_front();
+    Connection* next = find({awaiting_parts_.pop()});
+    if (next == nullptr) continue;
+    Connection& connection = *next;
     connection.awaits_part = false;
-    if (connection.closing) continue;
     const std::size_t before = connection.protocol_bytes();
     connection.with_protocol([](auto& protocol) { protocol.make_part(); });
     if (connection.broken()) {
@@ -381,7 +406,8 @@ void HttpServer::make_parts() {
       continue;
     }
     const std::size_t after = connection.protocol_bytes();
-    made += std::max(kPartCost, after - std::min(before, after));
+    connection.part_cost = std::max(kPartCost, after - std::min(before, after));
+    made += connection.part_cost;
     after_progress(connection);
   }
   if (awaiting_parts_.empty()) uv_idle_stop(&more_parts_);
@@ -451,6 +477,7 @@ void HttpServer::received(Connection& connection, ssize_t size_or_error) {
     return close_connection(connection);
   } else {
     connection.share -= static_cast<unsigned>(size_or_error);
+    connection.traffic.received_bytes += static_cast<std::size_t>(size_or_error);
     if (connection.surplus && take_place()) end_surplus(connection);
     const std::string_view bytes(read_buffer_.data(), static_cast<std::size_t>(size_or_error));
     if (!std::exchange(connection.received_any, true)) detect_tls(connection, bytes);
@@ -468,6 +495,7 @@ void HttpServer::sweep() {
   ++sweep_count_;
   const auto wall = std::chrono::system_clock::now();
   for (auto& [id, connection] : connections_) {
+    handler_.carried(id, std::exchange(connection->traffic, {}));
     if (connection->peer.certificate && !connection->closing) mind_certificate(*connection, wall);
     if (connection->closing) continue;
     // Nothing is read from a client that has closed its side, so a reset is noticed only here.
@@ -561,8 +589,8 @@ void HttpServer::close_connection(Connection& connection) {
     auto& gone = *static_cast<Connection*>(handle->data);
     HttpServer& server = gone.server;
     if (gone.dirty) std::erase(server.dirty_, &gone);
-    std::erase(server.awaiting_parts_, &gone);
-    server.held_bytes_ -= gone.held_bytes;
+    server.set_held(gone, 0);
+    server.handler_.carried(gone.id, gone.traffic);
     gone.grpc.reset();
     server.handler_.disconnected(gone.id);
     server.connections_.erase(gone.id);

@@ -15,6 +15,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "core/base/fair_queue.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/grpc/grpc_counts.h"
@@ -34,6 +35,9 @@ struct HttpServerGroup {
   std::atomic<std::size_t> served_count = 0;    // open connections, without those beyond the limit
   std::atomic<std::uint64_t> closed_count = 0;  // connections that have ended
   std::atomic<std::size_t> held_bytes = 0;
+  // Those of each client, rounded down for each connection. Clients may share a counter.
+  static constexpr std::size_t kCounters = 512;
+  std::array<std::atomic<std::size_t>, kCounters> held_by_client{};
 };
 
 struct HttpServerOptions {
@@ -78,6 +82,7 @@ struct HttpPeer {
   bool uses_tls = false;
   std::optional<Certificate> certificate{};  // verified when it was first presented
   HttpEntrance entrance{};
+  std::uint64_t client = 0;  // see HttpServer::set_client()
 };
 
 // Takes the answers to requests.
@@ -121,6 +126,8 @@ class HttpServer final : public HttpResponder {
   // frame. Clients then use their other servers; after a refused call they would keep this one.
   void set_serves_grpc(bool serves);
 
+  // Tells whose connection this is. Clients take turns when the parts of answers are made.
+  void set_client(std::uint64_t connection, std::uint64_t client);
   // Continues with a request that the handler has not admitted. Calls the handler.
   void proceed(std::uint64_t connection);
   void respond(HttpTicket ticket, HttpResponse&& response) override;
@@ -184,6 +191,7 @@ class HttpServer final : public HttpResponder {
   void mark_dirty(Connection& connection);
   // Call after every change of what the connection holds.
   void count_held(Connection& connection);
+  void set_held(Connection& connection, std::size_t bytes);
   std::size_t held_by_group() const { return group_.held_bytes + held_bytes_ - published_bytes_; }
   void publish_held();
   void report_answers();
@@ -224,8 +232,7 @@ class HttpServer final : public HttpResponder {
   std::optional<Instant> arrival_time_;
   std::vector<HttpAnswered> answered_;  // not reported to the handler yet
   std::vector<Connection*> dirty_;
-  // Connections with a part to make; those that have waited longest come first.
-  std::deque<Connection*> awaiting_parts_;
+  FairQueue<std::uint64_t> awaiting_parts_;  // connections with a part to make
   bool flushing_ = false;
   std::string common_lines_;
 

@@ -76,9 +76,9 @@ std::unexpected<Error> FileKeeper::stopped_incomplete() const {
       " could be written again: writes that no other member and no backup has may be lost");
 }
 
-// Returns the path of the folder if there is no snapshot.
+// Without a snapshot, returns a path of the folder that needs the right to enter it.
 std::string FileKeeper::path_of(std::optional<raft::LogPosition> snapshot) const {
-  return directory_.path_of("snapshots/") + (snapshot ? storage::snapshot_name(*snapshot) : "");
+  return directory_.path_of("snapshots/") + (snapshot ? storage::snapshot_name(*snapshot) : ".");
 }
 
 std::string FileKeeper::missing_file() const {

@@ -36,7 +36,7 @@ class SnapshotBackups {
       std::variant<std::shared_ptr<const Backup>, NoSuchSnapshot, storage::DamagedSnapshot>;
 
   SnapshotBackups(uv_loop_t* loop, const SnapshotFiles& files)
-      : files_(files.of_the_same_directory()), lane_(loop) {}
+      : files_(files.of_the_same_directory()), lane_(loop, WorkLane::Serves::kClients) {}
   SnapshotBackups(const SnapshotBackups&) = delete;
   SnapshotBackups& operator=(const SnapshotBackups&) = delete;
 

@@ -8,7 +8,8 @@
 
 namespace anchor::server {
 
-Passwords::Passwords(uv_loop_t* loop) : fingerprint_key_(io::new_token()), lane_(loop) {}
+Passwords::Passwords(uv_loop_t* loop)
+    : fingerprint_key_(io::new_token()), lane_(loop, io::WorkLane::Serves::kClients) {}
 
 Guess Passwords::guess_of(const std::string& address, const UserPassword& given,
                           const kv::Credential& stored) const {

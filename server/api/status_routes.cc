@@ -121,6 +121,7 @@ io::HttpResponse render_status(const NodeStatus& status) {
   json["short_of_disk"] = status.short_of_disk;
   if (status.short_of_memory) json["short_of_memory"] = true;
   if (status.write_trouble) json["write_trouble"] = *status.write_trouble;
+  if (status.overloaded_by) json["overloaded_by"] = *status.overloaded_by;
   json["slow_disk"] = status.slow_disk;
   json["fsync_p99_us"] = status.fsync_p99_us;
   json["commit_p99_us"] = status.commit_p99_us;

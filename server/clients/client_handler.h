@@ -5,6 +5,7 @@
 
 #include "core/base/caller.h"
 #include "io/http/http_connection.h"
+#include "server/clients/client_name.h"
 #include "server/routes/audited_requests.h"
 #include "server/routes/routes.h"
 
@@ -29,14 +30,15 @@ class ClientHandler {
   // A connection has so many streams that its client must open another.
   virtual void streams_exhausted(std::uint64_t connection) = 0;
 
-  // A client that waits for a lock, or for an answer of etcd's API, has left.
-  virtual void call_abandoned(io::HttpTicket ticket) = 0;
+  // The client of an unanswered request has left, or has closed its own side if it `may_listen`.
+  virtual void call_abandoned(io::HttpTicket ticket, bool may_listen) = 0;
+  virtual void carried(const ClientName& client, const io::HttpTraffic& traffic) = 0;
   // A lock was acquired with this lease, but its client cannot be reached.
   virtual void lock_undelivered(kv::LeaseId lease) = 0;
   // A client was told that its write has failed, although the replica had a result for it.
   virtual void write_failed() = 0;
   // A request took at least ClientPort::Options::slow_request.
-  virtual void answered_slowly(const io::HttpAnswered& request, Duration took) = 0;
+  virtual void answered_slowly(const io::HttpAnswered& request, Duration took, UserId user) = 0;
 };
 
 }  // namespace anchor::server

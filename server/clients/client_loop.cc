@@ -32,7 +32,7 @@ ClientLoop::ClientLoop(io::SideLoop& side, const io::HttpServerOptions& options,
       window_bytes_(options.turn_bytes / options.group->server_count) {}
 
 void ClientLoop::connected(std::uint64_t connection, const io::HttpPeer& peer) {
-  clients_.emplace(connection, Client());
+  clients_.emplace(connection, Client{.name = ClientName::of(peer)});
   side_.to_main().call(
       [this, connection](const io::HttpPeer& copy) { context_.peers.emplace(connection, copy); },
       peer);
@@ -41,6 +41,38 @@ void ClientLoop::connected(std::uint64_t connection, const io::HttpPeer& peer) {
 void ClientLoop::disconnected(std::uint64_t connection) {
   if (clients_.erase(connection) == 0) return;
   side_.to_main().call([this, connection] { context_.peers.erase(connection); });
+}
+
+void ClientLoop::set_user(std::uint64_t connection, Client& client, UserId user) {
+  ClientName name = client.name;
+  name.user = user;
+  client.number = name.number();
+  // This reports the traffic so far, under the old name.
+  http_.set_client(connection, client.number);
+  client.name = std::move(name);
+  side_.to_main().call([this, connection, number = client.number] {
+    context_.peers.at(connection).client = number;
+  });
+}
+
+void ClientLoop::carried(std::uint64_t connection, const io::HttpTraffic& traffic) {
+  const auto client = clients_.find(connection);
+  if (client == clients_.end()) return;
+  const ClientName& name = client->second.name;
+  io::HttpTraffic& sum =
+      traffic_.try_emplace(name.number(), name, io::HttpTraffic()).first->second.second;
+  sum.answers += traffic.answers;
+  sum.refusals += traffic.refusals;
+  sum.received_bytes += traffic.received_bytes;
+  sum.sent_bytes += traffic.sent_bytes;
+}
+
+void ClientLoop::flushed() {
+  if (!traffic_.empty()) {
+    for (const auto& [number, sum] : std::exchange(traffic_, {}))
+      side_.to_main().call(&ClientHandler::carried, &context_.handler, sum.first, sum.second);
+  }
+  side_.to_main().flush();
 }
 
 // --- Admission ----------------------------------------------------------------------------------
@@ -130,8 +162,12 @@ void ClientLoop::leave_window(std::size_t bytes) {
 // --- Requests and answers -----------------------------------------------------------------------
 
 void ClientLoop::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
-  const Admission caller = *std::exchange(admission_, std::nullopt);
+  Admission caller = *std::exchange(admission_, std::nullopt);
   if (!caller) return http_.respond(ticket, render_refusal(caller.error(), request));
+  Client& client = clients_.at(ticket.connection);
+  if (client.number == 0 || client.name.user != caller->user)
+    set_user(ticket.connection, client, caller->user);
+  caller->sender = {client.number, ticket.connection, ticket.sequence};
   ParsedRequest parsed = parse_request(request, context_.web_origins);
   if (auto* response = std::get_if<io::HttpResponse>(&parsed)) {
     return http_.respond(ticket, std::move(*response));
@@ -142,21 +178,15 @@ void ClientLoop::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
         std::string(io::method_name(request.method)) + " " + std::string(request.target) + *details,
         subject_of(parsed));
   }
-  const auto* for_replica = std::get_if<ReplicaRequest>(&parsed);
-  if (for_replica != nullptr && std::holds_alternative<AcquireLock>(for_replica->body)) {
-    clients_.at(ticket.connection).locking = ticket;
-  }
-  if (std::holds_alternative<etcd::Request>(parsed))
-    clients_.at(ticket.connection).uses_etcd = true;
+  if (const auto* call = std::get_if<etcd::Request>(&parsed))
+    client.uses_grpc = call->form == etcd::Form::kGrpc;
   side_.to_main().call(&ClientHandler::handle, &context_.handler, std::move(parsed), ticket,
                        *caller);
 }
 
 void ClientLoop::abandoned(io::HttpTicket ticket) {
-  Client& client = clients_.at(ticket.connection);
-  if (client.locking != ticket && !client.uses_etcd) return;
-  if (client.locking == ticket) client.locking = {};
-  side_.to_main().call(&ClientHandler::call_abandoned, &context_.handler, ticket);
+  side_.to_main().call(&ClientHandler::call_abandoned, &context_.handler, ticket,
+                       !clients_.at(ticket.connection).uses_grpc);
 }
 
 void ClientLoop::answer(io::HttpTicket ticket, const Outcome& outcome,
@@ -198,7 +228,9 @@ void ClientLoop::answered(std::span<const io::HttpAnswered> answers, Instant now
     const Duration took = now - request.arrived;
     context_.times.answered(request.kind, request.status, took);
     if (took >= context_.slow_request && context_.slow_request > Duration::zero()) {
-      side_.to_main().call(&ClientHandler::answered_slowly, &context_.handler, request, took);
+      const auto client = clients_.find(request.connection);
+      side_.to_main().call(&ClientHandler::answered_slowly, &context_.handler, request, took,
+                           client != clients_.end() ? client->second.name.user : UserId());
     }
   }
 }

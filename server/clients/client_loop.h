@@ -66,10 +66,10 @@ class ClientLoop final : public io::HttpHandler {
   struct Client {
     Pass pass{};
     std::uint64_t asked_in_epoch = 0;  // when the last admission was requested
-    // The last request for a lock. Such requests do not overlap with others.
-    io::HttpTicket locking{};
-    // Whether it has called etcd's API, where calls overlap.
-    bool uses_etcd = false;
+                                       // Of the last request.
+    ClientName name{};
+    std::uint64_t number = 0;
+    bool uses_grpc = false;
   };
 
   // io::HttpHandler:
@@ -104,10 +104,12 @@ class ClientLoop final : public io::HttpHandler {
   }
   std::size_t kind_of(const io::HttpRequest& request) override { return server::kind_of(request); }
   void answered(std::span<const io::HttpAnswered> answers, Instant now) override;
-  void flushed() override { side_.to_main().flush(); }
+  void carried(std::uint64_t connection, const io::HttpTraffic& traffic) override;
+  void flushed() override;
 
   // Sends a response that was rendered here, and that any thread may destroy.
   void respond(io::HttpTicket ticket, io::HttpResponse&& response);
+  void set_user(std::uint64_t connection, Client& client, UserId user);
   void request_admission(const io::HttpRequest& request, std::uint64_t connection);
   // Counts a request against the window. Returns false if the window is full.
   bool enter_window(const io::HttpRequest& request);
@@ -117,6 +119,8 @@ class ClientLoop final : public io::HttpHandler {
   ClientContext& context_;
   io::HttpServer http_;
   std::unordered_map<std::uint64_t, Client> clients_;
+  // By client, until the next flush.
+  std::unordered_map<std::uint64_t, std::pair<ClientName, io::HttpTraffic>> traffic_;
   std::optional<LeaderInfo> leader_;
   // The admission of the request that is being taken, until handle().
   std::optional<Admission> admission_;

@@ -92,6 +92,20 @@ const io::HttpPeer* ClientPort::peer_of(std::uint64_t connection) const {
   return found == context_.peers.end() ? nullptr : &found->second;
 }
 
+std::uint64_t ClientPort::client_of(std::uint64_t connection) const {
+  const io::HttpPeer* peer = peer_of(connection);
+  return peer != nullptr ? peer->client : 0;
+}
+
+// A client that holds little may use half of the room between this limit and the one at which
+// connections are closed.
+bool ClientPort::crowded(const Caller& caller) const {
+  const std::size_t limit = options_.held_bytes;
+  const std::size_t own =
+      group_.held_by_client[caller.sender.client % io::HttpServerGroup::kCounters];
+  return group_.held_bytes >= limit + (own < limit / 16 ? limit / 2 : 0);
+}
+
 std::set<std::string> ClientPort::plain_hosts(std::size_t limit) const {
   std::set<std::string> hosts;
   for (const auto& [connection, peer] : context_.peers) {
@@ -116,7 +130,7 @@ void ClientPort::admit(std::uint64_t connection, Admission&& admission) {
 void ClientPort::respond(io::HttpTicket ticket, io::HttpResponse&& response) {
   Lane& lane = lane_of(ticket.connection);
   if (context_.threaded && std::holds_alternative<io::HttpParts>(response.body)) {
-    return lane.parts.respond(ticket, std::move(response));
+    return lane.parts.respond(ticket, std::move(response), client_of(ticket.connection));
   }
   lane.call_http(&io::HttpServer::respond, ticket, std::move(response));
 }
@@ -127,7 +141,9 @@ void ClientPort::respond_with(io::HttpTicket ticket, Render&& render) {
 
 void ClientPort::respond(io::HttpTicket ticket, io::HttpResponse&& head, io::HttpSections&& body) {
   Lane& lane = lane_of(ticket.connection);
-  if (context_.threaded) return lane.parts.respond(ticket, std::move(head), std::move(body));
+  if (context_.threaded)
+    return lane.parts.respond(ticket, std::move(head), std::move(body),
+                              client_of(ticket.connection));
   head.body = io::parts_of([loop = loop_, body = std::move(body)]() mutable {
     std::optional<io::HttpSection> section = body();
     if (section && section->holds_much) {

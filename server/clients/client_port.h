@@ -57,7 +57,7 @@ class ClientPort final : public Responder {
 
   // Responder:
   const io::HttpPeer* peer_of(std::uint64_t connection) const override;
-  bool crowded() const override { return group_.held_bytes >= options_.held_bytes; }
+  bool crowded(const Caller& caller) const override;
   void respond(io::HttpTicket ticket, io::HttpResponse&& response) override;
   void respond_with(io::HttpTicket ticket, Render&& render) override;
   void respond(io::HttpTicket ticket, io::HttpResponse&& head, io::HttpSections&& body) override;
@@ -86,6 +86,7 @@ class ClientPort final : public Responder {
   using ShutdownStep = void (io::HttpServer::*)(std::function<void()>);
 
   Lane& lane_of(std::uint64_t connection) const { return *lanes_[connection % lanes_.size()]; }
+  std::uint64_t client_of(std::uint64_t connection) const;
   void assign(int socket, io::HttpEntrance entrance);
   bool has_room() const;
   // Begins `step` in every lane, and calls `done` when all have completed it.

@@ -41,6 +41,7 @@ void ClusterMonitor::tick() {
 void ClusterMonitor::ask_all() {
   const std::string& self = cluster_.observer();
   on_report(raft::ServerId(self), make_report_(cluster_.node(self)->next_event));
+  std::erase_if(clients_, [&](const auto& each) { return !cluster_.node(each.first); });
   std::erase_if(unanswered_since_, [&](const auto& each) { return !cluster_.node(each.first); });
   for (const monitor::Node& node : cluster_.nodes()) {
     if (node.id != self && !node.endpoint.empty()) ask(node.id);
@@ -69,6 +70,7 @@ void ClusterMonitor::on_report(const raft::ServerId& peer,
   cluster_.take(id, *std::move(status), monitor::present_moment());
   const bool ready = !report || report->readiness.empty();
   cluster_.take_readiness(id, ready ? "" : monitor::failed_checks(report->readiness));
+  clients_[id] = report ? report->clients : "";
   if (!report) return;
   passwords_.merge(report->passwords);
   if (auto events = monitor::parse_events(report->events)) cluster_.take(id, *std::move(events));
@@ -89,6 +91,20 @@ monitor::Status ClusterMonitor::status_of_older(const raft::ServerId& peer) cons
           .role = known != nullptr ? known->role : "Learner",
           .term = own.term,
           .has_figures = false};
+}
+
+ClusterLoad ClusterMonitor::load() const {
+  ClusterLoad load;
+  for (const monitor::Node& node : cluster_.nodes()) {
+    const auto report = clients_.find(node.id);
+    const auto clients = node.answers() && report != clients_.end()
+                             ? monitor::parse_clients(report->second)
+                             : std::nullopt;
+    if (clients) load.clients.insert(load.clients.end(), clients->begin(), clients->end());
+    if (!clients && !node.endpoint.empty()) load.missing.push_back(node.id);
+  }
+  load.clients = monitor::summed_up(std::move(load.clients));
+  return load;
 }
 
 void ClusterMonitor::add_sample() {

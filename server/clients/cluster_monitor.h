@@ -11,6 +11,7 @@
 #include "io/peer/peer_transport.h"
 #include "server/access/known_passwords.h"
 #include "server/api/console_routes.h"
+#include "server/api/load_routes.h"
 #include "server/node/node.h"
 
 namespace anchor::server {
@@ -31,6 +32,8 @@ class ClusterMonitor final : public io::PeerReporter {
   void tick();
 
   const monitor::Cluster& cluster() const { return cluster_; }
+  // Returns the clients of all servers that answer.
+  ClusterLoad load() const;
   // Returns one sample per second of the last two minutes, the oldest first.
   const std::deque<ChartSample>& history() const { return history_; }
 
@@ -50,6 +53,8 @@ class ClusterMonitor final : public io::PeerReporter {
   const MakeReport make_report_;
   monitor::Cluster cluster_;  // its endpoints are the servers' ids
   std::deque<ChartSample> history_;
+  // The last report of each server on its clients. Few are ever parsed.
+  std::map<std::string, std::string> clients_;
   // Time is counted in ticks, so that a pause of this server is not blamed on the others.
   std::uint64_t ticks_ = 0;
   std::map<std::string, std::uint64_t> unanswered_since_;

@@ -41,7 +41,7 @@ HttpService::MemberParts::MemberParts(HttpService& service, Node& node,
       watches(service.loop_, pump, service.http_),
       snapshots(service.loop_, node, service.log_),
       entries(service.loop_, node),
-      calls(node, service.http_, watches, snapshots, entries,
+      calls(service.loop_, node, service.http_, watches, snapshots, entries,
             std::bind_front(&HttpService::deny, &service)),
       monitor(node, transport, service.passwords_.known(),
               std::bind_front(&HttpService::report, &service)) {}
@@ -51,6 +51,54 @@ void HttpService::set_node(Node& node, io::PeerTransport& transport) {
   authenticator_.set_node(node);
   member_.emplace(*this, node, transport);
   etcd_->set_node(node, member_->pump);
+}
+
+void HttpService::tick() {
+  if (!is_member()) return;
+  const Instant now = boottime_now();
+  if (now - accounted_at_ > 1s - ClusterMonitor::kTickInterval / 2) {
+    ClientAccounts& accounts = node_->requests().accounts();
+    for (const auto& [client, load] : member_->pump.take_loads()) {
+      accounts.add_work(client, KeyFolder(load.key), load.work);
+      accounts.add_watches(client, load.watches);
+    }
+    accounts.end_period(now - std::exchange(accounted_at_, now));
+  }
+  member_->monitor.tick();
+}
+
+std::string HttpService::name_of(UserId user) const {
+  const kv::User* found = node_->access().user_of({user, user.value()});
+  return found != nullptr ? found->name : "";
+}
+
+void HttpService::carried(const ClientName& client, const io::HttpTraffic& traffic) {
+  if (node_ == nullptr) return;
+  monitor::ClientLoad load{.kind = "user",
+                           .name = name_of(client.user),
+                           .address = client.host,
+                           .requests = static_cast<double>(traffic.answers),
+                           .received_bytes = static_cast<double>(traffic.received_bytes),
+                           .sent_bytes = static_cast<double>(traffic.sent_bytes),
+                           .refusals = static_cast<double>(traffic.refusals)};
+  if (load.name.empty()) {
+    load.kind = client.certificate.empty() ? "address" : "certificate";
+    load.name = client.certificate.empty() ? client.host : client.certificate;
+  }
+  node_->requests().accounts().add_traffic(client.number(), load);
+}
+
+void HttpService::answered_slowly(const io::HttpAnswered& request, Duration took, UserId user) {
+  const io::HttpPeer* peer = http_.peer_of(request.connection);
+  if (node_ == nullptr) return slow_requests_.add(request, took, peer);
+  CallCosts& costs = node_->requests().costs();
+  const CallCosts::Cost cost = costs.of({0, request.connection, request.sequence});
+  slow_requests_.add(request, took, peer, {name_of(user), cost, costs.time_of(cost.work)});
+}
+
+void HttpService::call_abandoned(io::HttpTicket ticket, bool may_listen) {
+  if (member_) member_->calls.abandon(ticket, may_listen);
+  etcd_->abandon(ticket);
 }
 
 std::optional<monitor::Diagnosis> HttpService::diagnosis() const {
@@ -70,7 +118,9 @@ io::PeerReport HttpService::report(std::uint64_t from_event) {
   return {.status = body(render_status(status())),
           .members = is_member() ? body(render_members(members_of(*node_))) : "",
           .readiness = readiness.status == 200 ? "" : body(readiness),
-          .events = body(render_events(events, {.from = events.next_id() - count}))};
+          .events = body(render_events(events, {.from = events.next_id() - count})),
+          .clients = body(render_clients({node_->requests().accounts().loads()}, node_->access(),
+                                         Caller::server()))};
 }
 
 void HttpService::turn(Instant now) {
@@ -104,6 +154,7 @@ void HttpService::close(std::function<void()> closed) {
   etcd_->stop();
   if (!member_) return http_.close(std::move(closed));
   member_->watches.stop();
+  member_->calls.stop();
   io::close_parts({[this](auto done) { member_->snapshots.close(std::move(done)); },
                    [this](auto done) { member_->entries.close(std::move(done)); },
                    [this](auto done) { http_.close(std::move(done)); }},
@@ -145,7 +196,7 @@ void HttpService::answer(ReplicaRequest&& request, io::HttpTicket ticket) {
   if (const auto error = takes_no_requests()) {
     return http_.respond(ticket, render_error(*error, request.answer.error_style, leader()));
   }
-  if (request.answer.large && http_.crowded()) {
+  if (request.answer.large && http_.crowded(caller_)) {
     return http_.respond(ticket, render_error(clients_too_slow(), request.answer.error_style));
   }
   member_->calls.take(std::move(request), ticket, caller_);
@@ -154,7 +205,7 @@ void HttpService::answer(ReplicaRequest&& request, io::HttpTicket ticket) {
 void HttpService::answer(const WatchRequest& request, io::HttpTicket ticket) {
   auto error = takes_no_requests();
   if (!error && !node_->serves()) error = state_distrusted();
-  if (!error && http_.crowded()) error = clients_too_slow();
+  if (!error && http_.crowded(caller_)) error = clients_too_slow();
   if (!error) return member_->calls.take(request, ticket, caller_);
   http_.respond(ticket, render_error(*error, request.error_style, leader()));
 }
@@ -162,7 +213,7 @@ void HttpService::answer(const WatchRequest& request, io::HttpTicket ticket) {
 // Servers that are not in a cluster have events, too.
 void HttpService::answer(const EventsRequest& request, io::HttpTicket ticket) {
   if (request.as_list) return http_.respond(ticket, render_events(log_.events(), request));
-  if (!draining_ && !http_.crowded()) {
+  if (!draining_ && !http_.crowded(caller_)) {
     auto subscription = std::make_unique<EventFeed::Subscription>(
         events_, request.from, caller_, [this, ticket] { http_.resume(ticket); });
     return http_.respond(ticket, render_event_stream(std::move(subscription)));
@@ -194,6 +245,20 @@ void HttpService::answer(ClusterRequest request, io::HttpTicket ticket) {
                                        member_->monitor.history(), monitor::present_moment()));
 }
 
+void HttpService::answer(ClientsRequest /*request*/, io::HttpTicket ticket) {
+  if (!is_member()) return http_.respond(ticket, not_a_member());
+  if (!node_->rights_known())
+    return http_.respond(ticket, render_error(rights_unknown(), ErrorStyle::kJson));
+  http_.respond(ticket, render_clients(member_->monitor.load(), node_->access(), caller_));
+}
+
+void HttpService::answer(const kv::UsageQuery& request, io::HttpTicket ticket) {
+  auto error = takes_no_requests();
+  if (!error && http_.crowded(caller_)) error = clients_too_slow();
+  if (!error) return member_->calls.take(request, ticket, caller_);
+  http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
+}
+
 void HttpService::answer(const ConsoleRequest& request, io::HttpTicket ticket) {
   http_.respond(ticket, serves_console_ ? render_console(request)
                                         : render_error(console_off(), ErrorStyle::kJson));
@@ -211,6 +276,12 @@ NodeStatus HttpService::status() {
     status.writes = summary(times.writes());
     status.reads = summary(times.reads());
   });
+  // A log that is too long delays writes too, and is reported as such.
+  if (member_ && node_->requests().is_overloaded(boottime_now()) &&
+      status.write_trouble != WriteTrouble::kLogTooLong) {
+    const monitor::ClientLoads clients = member_->monitor.load().clients;
+    if (!clients.empty()) status.overloaded_by = clients.front().title();
+  }
   status.tls = handlers_.tls();
   status.warnings = handlers_.warnings();
   status.repairs = handlers_.repairs();
@@ -258,14 +329,14 @@ void HttpService::answer(MetricsRequest request, io::HttpTicket ticket) {
 
 void HttpService::answer(const SnapshotRequest& request, io::HttpTicket ticket) {
   auto error = takes_no_requests();
-  if (!error && request.wants_file && http_.crowded()) error = clients_too_slow();
+  if (!error && request.wants_file && http_.crowded(caller_)) error = clients_too_slow();
   if (!error) return member_->calls.take(request, ticket, caller_);
   http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
 }
 
 void HttpService::answer(const LogRequest& request, io::HttpTicket ticket) {
   auto error = takes_no_requests();
-  if (!error && http_.crowded()) error = clients_too_slow();
+  if (!error && http_.crowded(caller_)) error = clients_too_slow();
   if (!error) return member_->calls.take(request, ticket, caller_);
   http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
 }

@@ -47,9 +47,7 @@ class HttpService final : public ClientHandler {
   // Call if access control is on, and there is no node yet that knows the users.
   void withhold_rights() { authenticator_.withhold_rights(); }
   // Call once in each ClusterMonitor::kTickInterval.
-  void tick() {
-    if (is_member()) member_->monitor.tick();
-  }
+  void tick();
   // Returns the state of the cluster; nullopt unless this server is a member of one.
   std::optional<monitor::Diagnosis> diagnosis() const;
   // Sends the output of a turn of the loop.
@@ -92,15 +90,11 @@ class HttpService final : public ClientHandler {
         "told to open another",
         connection);
   }
-  void call_abandoned(io::HttpTicket ticket) override {
-    if (member_) member_->calls.abandon(ticket);
-    etcd_->abandon(ticket);
-  }
+  void call_abandoned(io::HttpTicket ticket, bool may_listen) override;
+  void carried(const ClientName& client, const io::HttpTraffic& traffic) override;
   void lock_undelivered(kv::LeaseId lease) override { member_->calls.end_lease(lease); }
   void write_failed() override { node_->requests().count_failed_write(); }
-  void answered_slowly(const io::HttpAnswered& request, Duration took) override {
-    slow_requests_.add(request, took, http_.peer_of(request.connection));
-  }
+  void answered_slowly(const io::HttpAnswered& request, Duration took, UserId user) override;
 
   // Answer a request, or pass it to the node.
   void answer(ReplicaRequest&& request, io::HttpTicket ticket);
@@ -116,6 +110,8 @@ class HttpService final : public ClientHandler {
   void answer(const LogRequest& request, io::HttpTicket ticket);
   void answer(const AccessRequest& request, io::HttpTicket ticket);
   void answer(ClusterRequest request, io::HttpTicket ticket);
+  void answer(ClientsRequest request, io::HttpTicket ticket);
+  void answer(const kv::UsageQuery& request, io::HttpTicket ticket);
   void answer(const ConsoleRequest& request, io::HttpTicket ticket);
   void answer(const etcd::Request& request, io::HttpTicket ticket) {
     etcd_->handle(request, ticket, caller_);
@@ -123,6 +119,8 @@ class HttpService final : public ClientHandler {
   void answer(io::HttpResponse response, io::HttpTicket ticket);
   // Logs that the replica has refused a request, and returns the error for the client.
   ApiError deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied);
+  // Returns an empty string if there is no such user.
+  std::string name_of(UserId user) const;
   NodeStatus status();
   io::PeerReport report(std::uint64_t from_event);
   bool is_member() const { return node_ != nullptr && !node_->removed(); }
@@ -138,6 +136,7 @@ class HttpService final : public ClientHandler {
   const Handlers handlers_;
   Node* node_ = nullptr;
   bool draining_ = false;
+  Instant accounted_at_ = started_;
   // These three outlive the answers that http_ holds.
   std::optional<MemberParts> member_;
   EventFeed events_{log_.events()};

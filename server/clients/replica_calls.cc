@@ -78,6 +78,40 @@ void ReplicaCalls::take(const LogRequest& request, io::HttpTicket ticket, const 
                });
 }
 
+// The read checks the right, and makes this server current.
+void ReplicaCalls::take(const kv::UsageQuery& request, io::HttpTicket ticket,
+                        const Caller& caller) {
+  node_.submit(Read{.of = kv::KeyRange::of_prefix(request.prefix)}, caller,
+               [this, request, ticket, caller](Outcome&& read) {
+                 if (refuses(ticket, caller, read, ErrorStyle::kJson, true)) return;
+                 if (std::holds_alternative<RangeRead>(read))
+                   return count_usage(request, ticket, caller);
+                 http_.answer(ticket, std::move(read), {.error_style = ErrorStyle::kJson});
+               });
+}
+
+void ReplicaCalls::count_usage(const kv::UsageQuery& request, io::HttpTicket ticket,
+                               const Caller& caller) {
+  const kv::Store& store = node_.store();
+  const auto response = std::make_shared<io::HttpResponse>();
+  auto work = [request, response,
+               state = std::optional(std::pair(store.tree(), store.history()))]() mutable {
+    *response = render_usage(kv::usage_of(state->first, state->second, request));
+    state.reset();  // it may be the last holder of many keys
+  };
+  auto done = [this, response, ticket, caller](const AnswerQueue::Ended& job) {
+    usages_.answered(ticket);
+    node_.requests().note_job(caller.sender, {}, job.worked);
+    http_.respond(
+        ticket, job.has_run ? std::move(*response) : render_error(overloaded(), ErrorStyle::kJson));
+  };
+  node_.requests().costs().of(caller.sender).folder = KeyFolder(request.prefix);
+  usages_.read_begun(ticket, true);
+  usages_.add(ticket,
+              {std::move(work), std::move(done), caller.sender.client,
+               store.count(kv::KeyRange::of_prefix(request.prefix)) + store.history().size()});
+}
+
 void ReplicaCalls::take(const raft::AdminRequest& request, io::HttpTicket ticket,
                         const Caller& caller) {
   node_.submit(request, caller, [this, request, ticket, caller](const Outcome& outcome) {
@@ -102,9 +136,9 @@ bool ReplicaCalls::refuses(io::HttpTicket ticket, const Caller& caller, const Ou
   return true;
 }
 
-void ReplicaCalls::abandon(io::HttpTicket ticket) {
-  const auto locking = locking_.find(ticket);
-  if (locking != locking_.end()) node_.requests().abandon(locking->second);
+void ReplicaCalls::abandon(io::HttpTicket ticket, bool may_listen) {
+  node_.requests().abandon_call({0, ticket.connection, ticket.sequence}, may_listen);
+  usages_.abandon(ticket);
 }
 
 void ReplicaCalls::end_lease(kv::LeaseId lease) {

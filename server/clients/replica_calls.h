@@ -3,10 +3,12 @@
 #include <functional>
 #include <map>
 
+#include "server/api/load_routes.h"
 #include "server/api/replica_request.h"
 #include "server/api/watch_streams.h"
 #include "server/clients/client_port.h"
 #include "server/node/node.h"
+#include "server/requests/answer_queue.h"
 #include "server/streams/log_requests.h"
 #include "server/streams/snapshot_requests.h"
 
@@ -16,31 +18,39 @@ namespace anchor::server {
 class ReplicaCalls {
  public:
   // All references must outlive all calls.
-  ReplicaCalls(Node& node, ClientPort& http, WatchStreams& watches, SnapshotRequests& snapshots,
-               LogRequests& entries, Deny deny)
+  ReplicaCalls(uv_loop_t* loop, Node& node, ClientPort& http, WatchStreams& watches,
+               SnapshotRequests& snapshots, LogRequests& entries, Deny deny)
       : node_(node),
         http_(http),
         watches_(watches),
         snapshots_(snapshots),
         entries_(entries),
-        deny_(std::move(deny)) {}
+        deny_(std::move(deny)),
+        usages_(loop, kWaitingUsages) {}
 
   // Each of these functions leads to one answer under `ticket`.
   void take(ReplicaRequest&& request, io::HttpTicket ticket, const Caller& caller);
   void take(const WatchRequest& request, io::HttpTicket ticket, const Caller& caller);
   void take(const SnapshotRequest& request, io::HttpTicket ticket, const Caller& caller);
   void take(const LogRequest& request, io::HttpTicket ticket, const Caller& caller);
+  void take(const kv::UsageQuery& request, io::HttpTicket ticket, const Caller& caller);
   void take(const raft::AdminRequest& request, io::HttpTicket ticket, const Caller& caller);
 
-  // Gives up the wait for a lock, if the request is one, since its client has disconnected.
-  void abandon(io::HttpTicket ticket);
+  // Call when the client of any call has left (ClientGone).
+  void abandon(io::HttpTicket ticket, bool may_listen);
   // Revokes the lease of a lock, so that the next client in the queue gets it. If that fails, the
   // lease expires by itself.
   void end_lease(kv::LeaseId lease);
   // Ends all watches and all waits for locks and snapshots: clients should use another server.
   void end_waits();
+  // Drops unfinished answers. The loop must then run until it is idle.
+  void stop() { usages_.stop(); }
 
  private:
+  // Each keeps a state in memory.
+  static constexpr std::size_t kWaitingUsages = 16;
+
+  void count_usage(const kv::UsageQuery& request, io::HttpTicket ticket, const Caller& caller);
   // Answers and returns true if the caller lacks a right, or if the client `waits`, for a lock or
   // for events, on a server that shuts down.
   bool refuses(io::HttpTicket ticket, const Caller& caller, const Outcome& outcome,
@@ -52,6 +62,7 @@ class ReplicaCalls {
   SnapshotRequests& snapshots_;
   LogRequests& entries_;
   const Deny deny_;
+  AnswerQueue usages_;
   // Requests that may wait for a lock.
   std::map<io::HttpTicket, RequestId> locking_;
   bool waits_ended_ = false;

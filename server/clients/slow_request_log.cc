@@ -15,15 +15,22 @@ bool is_slow_by_design(const RequestKind& kind) {
 
 }  // namespace
 
-void SlowRequestLog::add(const io::HttpAnswered& request, Duration took,
-                         const io::HttpPeer* client) {
+void SlowRequestLog::add(const io::HttpAnswered& request, Duration took, const io::HttpPeer* client,
+                         const Details& details) {
   const RequestKind& kind = kinds_.at(request.kind);
-  if (is_slow_by_design(kind) || !limit_.admits(now_)) return;
+  constexpr Duration kCostly = 10ms;
+  const Duration worked = std::min(details.worked, took);
+  if (is_slow_by_design(kind) || !(worked >= kCostly ? costly_limit_ : limit_).admits(now_)) return;
   const auto duration_ms = static_cast<std::uint64_t>(took / 1ms);
   Fields fields;
   fields.add("event", "slow_request").add("method", kind.method).add("route", kind.route);
   fields.add("status", static_cast<std::uint64_t>(request.status)).add("duration_ms", duration_ms);
   if (client != nullptr) fields.add("client", client->address);
+  if (!details.user.empty()) fields.add("user", details.user);
+  if (details.cost.folder) fields.add_secret("prefix", details.cost.folder->text());
+  const auto working_ms = static_cast<std::uint64_t>(worked / 1ms);
+  fields.add("work", details.cost.work).add("working_ms", working_ms);
+  fields.add("waiting_ms", duration_ms - working_ms);
   if (request.trace) {
     fields.add("trace_id", request.trace->trace_id()).add("span_id", request.trace->span_id());
   }
@@ -34,7 +41,8 @@ void SlowRequestLog::add(const io::HttpAnswered& request, Duration took,
 
 void SlowRequestLog::turn(Instant now) {
   now_ = now;
-  if (const std::uint64_t count = limit_.take_left_out(now); count > 0) {
+  if (const std::uint64_t count = limit_.take_left_out(now) + costly_limit_.take_left_out(now);
+      count > 0) {
     log_.warn("more requests were slow than the log shows",
               Fields().add("event", "slow_requests_left_out").add("count", count));
   }

@@ -84,6 +84,14 @@ export function pair(name, text, attributes) {
   return element('div', attributes, element('dt', {}, name), element('dd', {}, text));
 }
 
+/** Returns a cell with a bar and a percentage. @param {number} part @param {number} whole */
+export function shareCell(part, whole) {
+  const percent = `${Math.round(100 * part / Math.max(whole, 1))}%`;
+  return element('td', {}, element('div', { class: 'share' },
+    element('div', { class: 'bar', 'data-tone': 'accent', style: `--filled: ${percent}` }),
+    percent));
+}
+
 /** Lets screen readers say `text`. @param {string} text */
 export function announce(text) {
   byId('announcement').textContent = text;

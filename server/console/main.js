@@ -1,26 +1,46 @@
 // Starts the console, and decides which view is shown and kept up to date.
+import { followClients } from './clients.js';
 import { followCluster } from './cluster.js';
 import { byId } from './dom.js';
 import { startKeyList, stopKeyList } from './key_list.js';
 import { startKeyView, stopKeyView } from './key_view.js';
-import { currentRoute, linkTo } from './route.js';
+import { currentRoute, linkTo, VIEWS } from './route.js';
 import { isSigningIn, setUpSignIn } from './sign_in.js';
+import { showUsage } from './usage.js';
 
 /** @type {import('./cluster.js').Availability} */
 let cluster = 'waiting';
 let polling = new AbortController();
 
+let table = { route: '', loading: new AbortController() };
+
+function allowedView() {
+  const { view } = currentRoute();
+  return cluster === 'forbidden' && view !== 'usage' ? 'keys' : view;
+}
+
+/** Loads the clients or the usage, unless they are shown already. @param {string} view */
+function loadTable(view) {
+  const route = view + location.hash;
+  if (route === table.route) return;
+  table.loading.abort();
+  table = { route, loading: new AbortController() };
+  if (view === 'clients') followClients(table.loading.signal);
+  if (view === 'usage') showUsage(table.loading.signal);
+}
+
 function showView() {
-  const view = cluster === 'forbidden' ? 'keys' : currentRoute().view;
+  const view = allowedView();
   byId('main').hidden = isSigningIn();
   byId('cluster-view').hidden = byId('pause').hidden = view !== 'cluster' || cluster !== 'shown';
-  byId('keys-view').hidden = view !== 'keys';
-  byId('to-cluster').hidden = cluster === 'forbidden';
-  for (const name of /** @type {const} */ (['cluster', 'keys'])) {
+  byId('to-cluster').hidden = byId('to-clients').hidden = cluster === 'forbidden';
+  for (const name of VIEWS) {
+    if (name !== 'cluster') byId(`${name}-view`).hidden = view !== name;
     const link = byId(`to-${name}`, HTMLAnchorElement);
     link.href = linkTo({ view: name });
     link.ariaCurrent = String(name === view);
   }
+  loadTable(isSigningIn() ? '' : view);
   // A tab in the background holds no watch. It still follows the cluster, for its title.
   if (view === 'keys' && !document.hidden && !isSigningIn()) {
     startKeyList();
@@ -40,7 +60,7 @@ function restart() {
   followCluster(polling.signal, (availability) => {
     if (availability === cluster) return;
     cluster = availability;
-    if (cluster === 'forbidden') history.replaceState(null, '', linkTo({ view: 'keys' }));
+    if (cluster === 'forbidden') history.replaceState(null, '', linkTo({ view: allowedView() }));
     showView();
   });
 }

@@ -2,14 +2,16 @@
 import { fromUrl, toUrl } from './bytes.js';
 
 /** @import {Bytes} from './bytes.js' */
-/** @typedef {{view: 'cluster' | 'keys', prefix: Bytes, key: Bytes}} Route */
+export const VIEWS = /** @type {const} */ (['cluster', 'keys', 'clients', 'usage']);
+
+/** @typedef {{view: typeof VIEWS[number], prefix: Bytes, key: Bytes}} Route */
 
 /** @returns {Route} */
 export function currentRoute() {
   /** @param {RegExp} pattern */
   const parameter = (pattern) => fromUrl(pattern.exec(location.hash)?.[1] ?? '');
   return {
-    view: location.hash.startsWith('#keys') ? 'keys' : 'cluster',
+    view: VIEWS.find((view) => location.hash.startsWith(`#${view}`)) ?? 'cluster',
     prefix: parameter(/[?&]prefix=([^&]*)/),
     key: parameter(/[?&]key=([^&]*)/),
   };

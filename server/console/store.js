@@ -16,7 +16,7 @@ const VALUE_TIMEOUT_MS = 30_000;
 const SHORT_KEY = 3900;
 
 /** @param {string} text @param {string} [encoding] @returns {Bytes} */
-const decoded = (text, encoding) => (encoding === 'base64' ? atob(text) : fromText(text));
+export const decoded = (text, encoding) => (encoding === 'base64' ? atob(text) : fromText(text));
 
 /** @param {Bytes} key */
 const keyFields = (key) => ({ key: btoa(key), key_encoding: 'base64' });

@@ -68,7 +68,7 @@ NodeSnapshots::Handlers Node::snapshot_handlers() {
       .disk_failed =
           [this](const Error& error) {
             // The keeper of the files may not have looked yet.
-            const io::FilePlace folder(files_.directory().path_of("snapshots/"));
+            const io::FilePlace folder(files_.directory().path_of("snapshots/."));
             if (error.kind != Error::Kind::kMissing && !files_.are_missing() && !folder.is_lost())
               handlers_.disk_failed(error);
           },
@@ -145,7 +145,9 @@ void Node::step(Instant now) {
     requests_.note_log_too_long(now);
   }
   if (had_leader || raft().leader()) leader_known_at_ = now;
-  meters_.stepped(replica_, output, now, boottime_now());
+  const Instant ended = boottime_now();
+  meters_.stepped(replica_, output, now, ended);
+  if (replica_.sliced_work() > 0) requests_.costs().measured(replica_.sliced_work(), ended - now);
   peers_.follow_configuration(now);
   files_.follow_replica();
   carry_out(std::move(output), now);

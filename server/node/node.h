@@ -39,6 +39,8 @@ class Node {
     Replica::Options replica{};
     // Maximum duration of a request. Clients usually wait longer, so they receive the outcome.
     Duration request_timeout = 4s;
+    // Requests that take this long are logged; zero: none are.
+    Duration slow_request{};
     // Interval at which the state is checked against its digest, to detect damaged memory.
     Duration scrub_interval = std::chrono::minutes(10);
     // Pause between two passes over the files; zero: there are none.
@@ -87,9 +89,7 @@ class Node {
   // Runs a step if there are inputs or a deadline has passed. Call in each turn of the loop.
   void turn();
   // Returns whether there are inputs for the next turn.
-  bool has_inputs() const {
-    return !closing_ && (!inputs_.empty() || requests_.gatherer().needs_release());
-  }
+  bool has_inputs() const { return !closing_ && (!inputs_.empty() || requests_.needs_release()); }
   // Calls `closed` when the last write is durable, and no thread works for the node.
   void close(std::function<void()> closed);
 
@@ -155,7 +155,7 @@ class Node {
   Duration wall_offset_{};   // of the Unix time from Instant, as the replica knows it
 
   StepMeters meters_{replica_};
-  NodeRequests requests_{inputs_, options_.request_timeout};
+  NodeRequests requests_{inputs_, options_.request_timeout, options_.slow_request};
   NodeMemory memory_;
   NodeFiles files_;
   io::DiskWriter disk_;

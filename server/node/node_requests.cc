@@ -5,6 +5,12 @@
 #include "server/process/system.h"
 
 namespace anchor::server {
+namespace {
+
+// A longer wait for a turn counts as overload.
+constexpr Duration kLongQueue = 250ms;
+
+}  // namespace
 
 RequestId NodeRequests::submit(RequestBody&& body, const Caller& caller, OutcomeCallback&& answered,
                                bool counts_as_write) {
@@ -15,13 +21,27 @@ RequestId NodeRequests::submit(RequestBody&& body, const Caller& caller, Outcome
   const bool writes = is_command || counts_as_write;
   if (writes) ++pending_writes_;
   const RequestId id(++last_id_);
-  pending_.insert(id.value(), {std::move(answered), writes, is_command});
+  pending_.insert(id.value(), {std::move(answered), writes, is_command, false, KeyFolder::of(body),
+                               caller.sender, *deadline_ - timeout_});
   if (is_command) {
     gatherer_.add({id, deadline, std::move(body), caller});
   } else {
     inputs_.emplace_back(std::in_place_type<ClientRequest>, id, deadline, std::move(body), caller);
   }
   return id;
+}
+
+void NodeRequests::release_gathered(Instant now) {
+  gatherer_.release(now, inputs_);
+  // The replica must get a request before it hears that the client has left.
+  if (abandoned_.empty() || !gatherer_.empty()) return;
+  pending_.for_each([this](std::uint64_t id, Pending& request) {
+    const auto call = abandoned_.find({request.sender.connection, request.sender.call});
+    if (call == abandoned_.end()) return;
+    request.abandoned = true;
+    inputs_.emplace_back(ClientGone{RequestId(id), call->second});
+  });
+  abandoned_.clear();
 }
 
 void NodeRequests::answer(Reply& reply, Instant now) {
@@ -31,13 +51,34 @@ void NodeRequests::answer(Reply& reply, Instant now) {
   Pending request = std::move(*found);
   pending_.erase(reply.id.value());
   if (request.gathered) gatherer_.answered();
-  if (request.writes) note_write(reply.outcome, now);
+  if (request.writes) --pending_writes_;
+  if (request.writes && !request.abandoned) note_write(reply.outcome, now);
+  note_cost(request, reply, now);
   request.answered(std::move(reply.outcome));
+}
+
+void NodeRequests::note_cost(const Pending& request, const Reply& reply, Instant now) {
+  // The answer to such a request may still take long.
+  constexpr std::uint64_t kMuchWork = 1024;
+  accounts_.add_work(request.sender.client, request.folder, reply.work);
+  const auto* refused = std::get_if<NotApplied>(&reply.outcome);
+  if (reply.queued >= kLongQueue ||
+      (refused != nullptr && refused->reason == Refusal::kOverloaded && !request.abandoned))
+    overload_.note(WriteTrouble::kOverloaded, now);
+  if (reply.work < kMuchWork && now - request.arrived < slow_) return;
+  CallCosts::Cost& cost = costs_.of(request.sender);
+  cost = {request.folder, cost.work + reply.work};
+}
+
+void NodeRequests::note_job(const Sender& sender, Duration queued, Duration worked) {
+  if (queued >= kLongQueue) overload_.note(WriteTrouble::kOverloaded, boottime_now());
+  CallCosts::Cost& cost = costs_.of(sender);
+  cost.work += costs_.work_of(worked);
+  accounts_.add_work(sender.client, cost.folder, costs_.work_of(worked));
 }
 
 // Shortages of disk and memory are reported as such, and not as trouble.
 void NodeRequests::note_write(const Outcome& outcome, Instant now) {
-  --pending_writes_;
   if (has_no_result(outcome)) ++failed_writes_;
   const auto* refused = std::get_if<NotApplied>(&outcome);
   if (refused != nullptr && refused->reason == Refusal::kOverloaded) {

@@ -2,11 +2,15 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "core/base/id_table.h"
 #include "core/replica/replica_io.h"
+#include "server/node/call_costs.h"
+#include "server/node/client_accounts.h"
 #include "server/node/write_gatherer.h"
 #include "server/node/write_trouble.h"
 
@@ -18,25 +22,40 @@ using OutcomeCallback = std::move_only_function<void(Outcome&&)>;
 class NodeRequests {
  public:
   // Requests are appended to `inputs`, which must outlive this object. Each takes at most
-  // `timeout`, beside its wait for a lock.
-  NodeRequests(std::vector<Input>& inputs, Duration timeout) : inputs_(inputs), timeout_(timeout) {}
+  // `timeout`, beside its wait for a lock. The cost of those that take about `slow` is kept.
+  NodeRequests(std::vector<Input>& inputs, Duration timeout, Duration slow)
+      : inputs_(inputs), timeout_(timeout), slow_(slow == Duration() ? timeout : slow / 2) {}
 
   // Calls `answered` once, in a later turn. A command is always counted as a write.
   RequestId submit(RequestBody&& body, const Caller& caller, OutcomeCallback&& answered,
                    bool counts_as_write = false);
   // Gives up the wait for a lock. The request is still answered.
   void abandon(RequestId id) { inputs_.emplace_back(ClientGone{id}); }
+  // The client of a call has left: see ClientGone. Its requests are still answered.
+  void abandon_call(const Sender& sender, bool may_listen) {
+    if (pending_.size() > 0) abandoned_[{sender.connection, sender.call}] = may_listen;
+  }
   // Counts a write that has a result, but which failed for its client.
   void count_failed_write() { ++failed_writes_; }
 
   // Commands wait in the gatherer for a moment, and not in `inputs`.
   const WriteGatherer& gatherer() const { return gatherer_; }
-  void release_gathered(Instant now) { gatherer_.release(now, inputs_); }
+  bool needs_release() const {
+    return gatherer_.empty() ? !abandoned_.empty() : gatherer_.needs_release();
+  }
+  void release_gathered(Instant now);
   // Call before each step.
   void begin_step() { deadline_.reset(); }
   void answer(Reply& reply, Instant now);
   void note_log_too_long(Instant now) { write_trouble_.note(WriteTrouble::kLogTooLong, now); }
 
+  // Counts the time for which a call has waited for a worker thread, and has used it.
+  void note_job(const Sender& sender, Duration queued, Duration worked);
+
+  ClientAccounts& accounts() { return accounts_; }
+  CallCosts& costs() { return costs_; }
+  // Returns whether requests have been refused, or have waited long for their turn, for a while.
+  bool is_overloaded(Instant now) const { return overload_.lasting(now).has_value(); }
   std::uint64_t pending_writes() const { return pending_writes_; }
   std::uint64_t failed_writes() const { return failed_writes_; }
   const WriteTrouble& write_trouble() const { return write_trouble_; }
@@ -46,12 +65,18 @@ class NodeRequests {
     OutcomeCallback answered;
     bool writes = false;
     bool gathered = false;
+    bool abandoned = false;
+    std::optional<KeyFolder> folder;
+    Sender sender;
+    Instant arrived;
   };
 
   void note_write(const Outcome& outcome, Instant now);
+  void note_cost(const Pending& request, const Reply& reply, Instant now);
 
   std::vector<Input>& inputs_;
   const Duration timeout_;
+  const Duration slow_;
   // Of the requests for the next step, so that the clock is read once for all of them.
   std::optional<Instant> deadline_;
   std::uint64_t last_id_ = 0;
@@ -60,6 +85,11 @@ class NodeRequests {
   std::uint64_t pending_writes_ = 0;
   std::uint64_t failed_writes_ = 0;
   WriteTrouble write_trouble_;
+  WriteTrouble overload_;
+  // By connection and call: whether the client may still listen.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, bool> abandoned_;
+  ClientAccounts accounts_;
+  CallCosts costs_;
 };
 
 }  // namespace anchor::server

@@ -111,6 +111,7 @@ struct NodeStatus {
   bool short_of_memory = false;
   // Why writes have been delayed or refused for more than a moment (WriteTrouble).
   std::optional<std::string_view> write_trouble{};
+  std::optional<std::string> overloaded_by{};  // the heaviest client
   bool slow_disk = false;
   std::uint64_t fsync_p99_us = 0;
   // From an entry's append to its commit. Only on the leader.

@@ -106,6 +106,11 @@ Fields& Fields::add(std::string_view name, std::uint64_t value) {
   return *this;
 }
 
+Fields& Fields::add_secret(std::string_view name, std::string_view value) {
+  add(name, value).fields_.back().secret = true;
+  return *this;
+}
+
 std::string format_line(LogFormat format, std::string_view time, std::string_view level,
                         std::string_view node, std::string_view message, const Fields& fields) {
   if (format == LogFormat::kJson) {
@@ -170,7 +175,13 @@ void Log::write(LogLevel level, std::string_view message, const Fields& fields) 
   const bool kept = level >= LogLevel::kInfo;
   if (!logged && !kept) return;
   const std::string time = now_rfc3339();
-  if (kept) events_.add(line_json(time, level_name(level), node_, message, fields));
+  if (kept) {
+    nlohmann::ordered_json event = line_json(time, level_name(level), node_, message, fields);
+    for (const Fields::Field& field : fields.all()) {
+      if (field.secret) event.erase(field.name);
+    }
+    events_.add(event);
+  }
   if (!logged) return;
   const std::string line = format_line(format_, time, level_name(level), node_, message, fields);
   logger_->log(spdlog_level(level), spdlog::string_view_t(line));

@@ -26,10 +26,14 @@ class Fields {
   Fields& add(std::string_view name, std::string_view value);
   Fields& add(std::string_view name, std::uint64_t value);
 
+  // Adds a field that is only in the log, and not in the events, which clients can read.
+  Fields& add_secret(std::string_view name, std::string_view value);
+
   struct Field {
     std::string name;
     std::string value;
     bool number = false;
+    bool secret = false;
   };
   const std::vector<Field>& all() const { return fields_; }
 

@@ -21,8 +21,9 @@ class Responder : public io::HttpResponder {
 
   // Returns the client of a connection; null if the connection is closed.
   virtual const io::HttpPeer* peer_of(std::uint64_t connection) const = 0;
-  // Returns whether clients read their answers too slowly. If so, do not make large answers.
-  virtual bool crowded() const = 0;
+  // Returns whether clients read their answers too slowly, and the caller is one of them. If so, do
+  // not make large answers for it.
+  virtual bool crowded(const Caller& caller) const = 0;
 
   // The parts of such a response are made on the main loop.
   using io::HttpResponder::respond;

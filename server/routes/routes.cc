@@ -134,6 +134,8 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"/metrics", kReads, kMonitor, parse_metrics, {.answered_when_full = true}},
     {"/events", kGet, kMonitor, by<parse_events_request>, {.parameter = "from"}},
     {"/cluster", kReads, kMonitor, by<parse_cluster_request>, {.parameter = "events_after"}},
+    {"/clients", kReads, kMonitor, always<ClientsRequest{}>, {.answered_when_full = true}},
+    {"/usage", kReads, kKeys, by<parse_usage_request>, {.parameter = kAnyParameter}},
     {"/console", kReads, kNothing, by<parse_console_request>},
     {"/console/{file}", kReads, kNothing, by<parse_console_request>},
     {"/livez", kReads, kNothing, by<parse_health>, kHealthRules},

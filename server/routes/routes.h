@@ -12,6 +12,7 @@
 #include "server/api/access_routes.h"
 #include "server/api/console_routes.h"
 #include "server/api/event_routes.h"
+#include "server/api/load_routes.h"
 #include "server/api/member_routes.h"
 #include "server/api/replica_request.h"
 #include "server/api/settings_routes.h"
@@ -25,10 +26,11 @@ namespace anchor::server {
 
 // What a client asks for. The last alternative is the answer itself, such as the error for an
 // invalid request.
-using ParsedRequest = std::variant<ReplicaRequest, WatchRequest, EventsRequest, raft::AdminRequest,
-                                   MembersRequest, StatusRequest, SettingsRequest, HealthRequest,
-                                   MetricsRequest, SnapshotRequest, LogRequest, AccessRequest,
-                                   ClusterRequest, ConsoleRequest, etcd::Request, io::HttpResponse>;
+using ParsedRequest =
+    std::variant<ReplicaRequest, WatchRequest, EventsRequest, raft::AdminRequest, MembersRequest,
+                 StatusRequest, SettingsRequest, HealthRequest, MetricsRequest, SnapshotRequest,
+                 LogRequest, AccessRequest, ClusterRequest, ClientsRequest, kv::UsageQuery,
+                 ConsoleRequest, etcd::Request, io::HttpResponse>;
 
 Needs needs_of(const io::HttpRequest& request);
 // Returns the request's Authorization header, or its equivalent in etcd's API; nullopt if it has

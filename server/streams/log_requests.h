@@ -37,7 +37,8 @@ class LogRequests {
   using Answer = std::expected<LogExcerpt, ApiError>;
 
   // `node` must outlive all calls.
-  LogRequests(uv_loop_t* loop, const Node& node) : node_(node), lane_(loop) {}
+  LogRequests(uv_loop_t* loop, const Node& node)
+      : node_(node), lane_(loop, io::WorkLane::Serves::kClients) {}
 
   // Calls `answered` once, unless close() comes first.
   void take(const LogRequest& request, std::function<void(Answer)> answered);

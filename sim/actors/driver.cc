@@ -10,6 +10,7 @@ Driver::Driver(const Setup& setup) : world_(setup) {
   world_.add_witness(checks_);
   world_.add_witness(repair_checks_);
   world_.add_witness(neighbour_checks_);
+  world_.add_witness(work_checks_);
 }
 
 Result<RequestId> Driver::ask(const Request& request, Answer answer) {

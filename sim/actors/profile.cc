@@ -283,7 +283,22 @@ Mix draw_etcd(Choices& choices) {
   return with_sound_clocks(mix);
 }
 
+Mix draw_greedy(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  mix.bursts_every = one_of({100ms, 400ms}, choices);
+  mix.work_per_step = one_of({8, 40, 200}, choices);
+  mix.unapplied_work = one_of({64, 200, 1000}, choices);
+  mix.etcd_level_from = 0s;
+  if (coin(choices) && coin(choices)) add_changes(mix, choices);
+  if (coin(choices)) add_network_faults(mix, choices);
+  if (coin(choices)) add_node_faults(mix, choices);
+  if (coin(choices) && coin(choices)) add_disk_faults(mix, choices);
+  mix.faults.late_repeats = {};
+  return with_sound_clocks(mix);
+}
+
 Mix draw_everything(Choices& choices) {
+  if (choices.below(12, Stream::kMix, 2) == 0) return draw_greedy(choices);
   if (choices.below(6, Stream::kMix, 1) == 0) return draw_etcd(choices);
   const std::uint64_t special = choices.below(16, Stream::kMix);
   if (special >= 12) return draw_churn(choices);
@@ -433,6 +448,7 @@ constexpr std::array kProfiles = {
             draw_repair},
     Profile{"etcd", "locks, elections, watches and members without names, through etcd's API",
             draw_etcd},
+    Profile{"greedy", "bursts of costly requests, from clients that often leave", draw_greedy},
     Profile{"skew",
             "more clock drift than allowed: lease reads break, and the checks must detect it",
             draw_skew},

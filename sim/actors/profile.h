@@ -77,6 +77,8 @@ struct Mix : Setup, Load {
   std::optional<Duration> etcd_level_from{};
   // About how often a client calls etcd's API; never, if zero.
   Duration etcd_calls_every{};
+  // About how often greedy clients send a burst; never, if zero.
+  Duration bursts_every{};
   Faults faults{};
 };
 

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "sim/actors/etcd_clients.h"
 #include "sim/actors/fault_injector.h"
+#include "sim/actors/greedy_clients.h"
 #include "sim/actors/operator.h"
 #include "sim/actors/recovery_check.h"
 #include "sim/actors/users.h"
@@ -95,6 +96,7 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
     Workload workload(mix, driver, users, choices);
     Watchers watchers(mix, driver, users, choices);
     EtcdClients etcd_clients(mix, driver, users, choices);
+    GreedyClients greedy_clients(mix, driver, users, choices);
     FaultInjector injector(mix, driver, users, choices);
     Operator the_operator(mix, driver, users, choices);
     injector.start();
@@ -104,6 +106,7 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
     if (mix.etcd_level_from) workload.reuse_lease_id();
     watchers.start();
     etcd_clients.start();
+    greedy_clients.start();
     driver.run_until(Instant(options.time));
     the_operator.stop();
     etcd_clients.stop();

@@ -346,6 +346,7 @@ void visit_settings(const Visit& visit) {
   of_setup("two-states-bytes", &Setup::two_states_bytes);
   of_setup("apply-bytes", &Setup::apply_bytes);
   of_setup("work-per-step", &Setup::work_per_step);
+  of_setup("unapplied-work", &Setup::unapplied_work);
   of_setup("waiting-requests", &Setup::waiting_requests);
   of_setup("waiting-bytes", &Setup::waiting_bytes);
   of_setup("digest-interval", &Setup::digest_interval);

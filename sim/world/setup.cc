@@ -30,8 +30,8 @@ Result<void> check_setup(const Setup& setup) {
   for (const std::uint64_t limit :
        {raft.append_bytes, raft.window_messages, raft.window_bytes, raft.snapshot_chunk_bytes,
         raft.snapshot_window_bytes, raft.snapshot_bytes_per_second, setup.apply_bytes,
-        setup.work_per_step, setup.snapshot_bytes, raft.uncommitted_bytes, setup.waiting_requests,
-        setup.waiting_bytes}) {
+        setup.work_per_step, setup.unapplied_work, setup.snapshot_bytes, raft.uncommitted_bytes,
+        setup.waiting_requests, setup.waiting_bytes}) {
     if (limit == 0) return failure("a limit, a window or a rate is zero");
   }
   if (setup.digest_interval < 1ms) return failure("the digest interval must be at least 1ms");
@@ -56,6 +56,7 @@ Replica::Options replica_options(const Setup& setup, Duration election_timeout,
           .waiting_bytes = setup.waiting_bytes,
           .apply_bytes = setup.apply_bytes,
           .work_per_step = setup.work_per_step,
+          .unapplied_work = setup.unapplied_work,
           // There are few leases. With this limit they are still loaded in several steps.
           .leases_per_step = 2,
           .snapshot_bytes = setup.snapshot_bytes,

@@ -57,6 +57,7 @@ struct Setup {
   raft::Options raft{};
   std::uint64_t apply_bytes = 1 << 20;
   std::uint64_t work_per_step = 64 << 10;
+  std::uint64_t unapplied_work = 128 << 10;
   std::size_t waiting_requests = 100'000;
   std::size_t waiting_bytes = 128 << 20;
   std::uint64_t snapshot_bytes = 64 << 20;

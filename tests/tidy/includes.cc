@@ -105,7 +105,7 @@ const std::vector<Part> kLayers{
     {"server/options", {}},
     {"server/process", {"server/options"}},
     {"server/node", {"server/options", "server/process"}},
-    {"server/requests", {"server/node", "server/options"}},
+    {"server/requests", {"server/node", "server/options", "server/process"}},
     {"server/access", {"server/node", "server/options", "server/process", "server/requests"}},
     {"server/discovery", {"server/access", "server/node", "server/options", "server/process"}},
     {"server/streams", {"server/node", "server/process", "server/requests"}},

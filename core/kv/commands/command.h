@@ -321,6 +321,8 @@ Result<Command> decode_command(const Bytes& bytes);
 // Returns whether only the leader proposes such commands. Clients may not request them.
 bool only_leaders_propose(const CommandBody& body);
 bool only_leaders_propose(const Bytes& command);
+// Returns whether the command is a Put or a Delete.
+bool writes_one_key(const Bytes& command);
 // Returns whether the command is a ChangeAccess.
 bool changes_access(const Bytes& command);
 // Returns the feature level that the command sets; 1 if it sets none.

@@ -469,6 +469,13 @@ bool only_leaders_propose(const Bytes& command) {
   return only_leaders && *only_leaders;
 }
 
+bool writes_one_key(const Bytes& command) {
+  const auto read = [](proto::Command::Reader from, const Bytes& /*buffer*/) -> Result<bool> {
+    return from.isPut() || from.isDelete();
+  };
+  return wire::read_flat<proto::Command>(command, read).value_or(false);
+}
+
 bool changes_access(const Bytes& command) {
   const auto read = [](proto::Command::Reader from, const Bytes& /*buffer*/) -> Result<bool> {
     return from.isChangeAccess();

@@ -35,6 +35,10 @@ class RangeView {
   // Returns the tree to which the changes apply.
   const Tree& tree() const { return tree_; }
   std::size_t change_count() const { return changes_.size(); }
+  // Returns the changes of the whole view of which this may be a part; null if there are none.
+  const std::shared_ptr<const std::vector<Change>>& shared_changes() const {
+    return shared_changes_;
+  }
   // Returns a view that shares this one's memory. Requires: `range` is within range().
   RangeView part(KeyRange range) const;
   // Returns the number of keys, in O(log n + m) for m changes since the tree.

@@ -225,10 +225,15 @@ std::uint64_t StoreState::stored_bytes_of(std::string_view key) const {
          (leased && has_own_lease(key) ? Leases::lease_bytes() : 0);
 }
 
+std::size_t StoreState::value_bytes_of(const PutOperation& put) const {
+  const ItemRef* kept = put.keeps_value ? tree_.find(put.key) : nullptr;
+  return kept != nullptr ? (*kept)->value().size() : put.value.size();
+}
+
 Growth StoreState::growth_of(const PutOperation& put) const {
   const bool keeps_own_lease = put.keeps_lease && has_own_lease(put.key);
   return {.before = stored_bytes_of(put.key),
-          .after = stored_bytes(put.key.size(), put.value.size(), put.lease != LeaseId()) +
+          .after = stored_bytes(put.key.size(), value_bytes_of(put), put.lease != LeaseId()) +
                    (keeps_own_lease ? Leases::lease_bytes() : 0)};
 }
 

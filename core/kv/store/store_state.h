@@ -100,6 +100,8 @@ class StoreState {
   // Return whether the quota allows this growth.
   bool has_room(const Growth& growth) const;
   bool has_room_in_session(const SessionWrite& write, Growth growth) const;
+  // Returns the size of the value that the key has after the put.
+  std::size_t value_bytes_of(const PutOperation& put) const;
   static Growth growth_if_new(const Put& put);
   Growth growth_of(const Put& put) const;
   Growth growth_of(const std::vector<Operation>& operations) const;

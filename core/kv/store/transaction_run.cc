@@ -85,7 +85,9 @@ struct OperationWork {
   std::uint64_t keys_in(const KeyRange& range) const {
     return range.is_one_key() ? 0 : store.count(range);
   }
-  std::uint64_t operator()(const PutOperation&) const { return 0; }
+  std::uint64_t operator()(const PutOperation& put) const {
+    return put.keeps_value ? store.value_bytes_of(put) / Work::kCopiedBytes : 0;
+  }
   std::uint64_t operator()(const DeleteOperation& erase) const {
     return Work::kPerErasedKey * keys_in(erase.range);
   }
@@ -188,7 +190,6 @@ void TransactionPlan::complete(PutOperation& put) {
   if (!put.keeps_value && !put.keeps_lease) return;
   const ItemRef item = store_.find(put.key);
   if (!item) return fail(Unmet::Reason::kKeyMissing);
-  if (put.keeps_value) put.value = Bytes::copy_of(item->value());
   if (put.keeps_lease) put.lease = item->lease();
 }
 
@@ -269,7 +270,7 @@ std::uint64_t most_of_get(const StoreState& store, const std::vector<Operation>&
   for (const Operation& operation : operations) {
     const auto* put = std::get_if<PutOperation>(&operation);
     if (put == nullptr || !wanted.range.contains(put->key)) continue;
-    bytes += written_bytes(put->key.size(), wanted.keys_only ? 0 : put->value.size());
+    bytes += written_bytes(put->key.size(), wanted.keys_only ? 0 : store.value_bytes_of(*put));
   }
   return bytes;
 }
@@ -335,7 +336,10 @@ bool TransactionRun::run_next(Work& work) {
   const Operation& operation = plan_.operations[next_];
   OperationResult& result = plan_.done.results[next_];
   if (const auto* put = std::get_if<PutOperation>(&operation)) {
-    ItemRef previous = writing_.put(put->key, put->value.view(), put->lease);
+    // No earlier operation has changed the key.
+    const ItemRef kept = put->keeps_value ? store_.find(put->key) : ItemRef();
+    if (kept) work.spend(kept->value().size() / Work::kCopiedBytes);
+    ItemRef previous = writing_.put(put->key, kept ? kept->value() : put->value.view(), put->lease);
     result = PutResult{put->want_previous ? std::move(previous) : ItemRef()};
   } else if (const auto* erase = std::get_if<DeleteOperation>(&operation)) {
     if (!std::holds_alternative<DeleteResult>(result)) result = DeleteResult();

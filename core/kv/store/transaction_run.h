@@ -28,8 +28,8 @@ class TransactionPlan {
   TransactionPlan(const StoreState& store, const Transaction& transaction)
       : store_(store), level_{&transaction} {}
 
-  // Returns an upper bound for the work of running the transaction on this store. Operations on
-  // single keys of the present state count as no work: the size of the transaction limits them.
+  // Returns an upper bound for the work of running the transaction on this store. What the size of
+  // the transaction limits counts as no work.
   static std::uint64_t work_of(const StoreState& store, const Transaction& transaction);
 
   // Evaluates comparisons and collects operations. Returns false if the work is exhausted first;
@@ -40,7 +40,7 @@ class TransactionPlan {
   // Does both for a transaction that only reads. Returns nullopt where decide() returns false.
   std::optional<CommandResult> evaluate(Work& work);
 
-  // The operations to run, in order. Puts have the value and the lease that they keep, and a nested
+  // The operations to run, in order. Puts have the lease that they keep, and a nested
   // transaction is an empty one that is followed by its operations.
   std::vector<Operation> operations;
   // Has one result for each operation. Those of nested transactions and of past views are final.

@@ -14,6 +14,12 @@ class Work {
   static constexpr std::uint64_t kPerKeyOfLease = 32;
   // For each item that a get returns, and each change that a read of the past examines.
   static constexpr std::uint64_t kPerReadItem = 4;
+  // For each command, comparison and operation.
+  static constexpr std::uint64_t kPerElement = 8;
+  // Copying and hashing this many bytes is one unit.
+  static constexpr std::uint64_t kCopiedBytes = 64;
+  // An answer that examines more keys of a view is made on another thread.
+  static constexpr std::uint64_t kViewedKeysMost = 8192;
 
   static Work unlimited() { return Work(UINT64_MAX); }
   explicit Work(std::uint64_t units) : left_(units) {}

@@ -114,6 +114,8 @@ struct AppendAccepted {
   // Whether ServerStart::log_end_unknown still holds. Nullopt if it never did, and from the release
   // 1ac75ca.
   std::optional<bool> log_end_unknown{};
+  // The follower is slow to apply committed entries.
+  bool applies_late = false;
 
   friend bool operator==(const AppendAccepted&, const AppendAccepted&) = default;
 };
@@ -217,6 +219,8 @@ struct ForwardRequest {
   Proposal proposal{};
   // The caller of a query or an administrator's request. A command contains its own.
   Caller caller{};
+  // Commands with the same number keep their order. Zero from older versions.
+  std::uint64_t connection = 0;
 
   friend bool operator==(const ForwardRequest&, const ForwardRequest&) = default;
 };

@@ -121,6 +121,7 @@ struct Progress {
   // the leader's own flags, since servers of equal size fill up together.
   bool short_of_disk = false;
   bool short_of_memory = false;
+  bool applies_late = false;
   // The follower asks for help with its data, or has given up its log. It cannot vote.
   bool being_repaired = false;
   // When a snapshot chunk was last sent to the follower. The follower that has waited longest gets

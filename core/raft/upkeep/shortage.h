@@ -7,11 +7,14 @@
 
 namespace anchor::raft {
 
-// Whether this server's disk or memory is nearly full, and when its log's file is shrunk.
+// Whether this server is short of disk, of memory or of time to apply entries, and when its log's
+// file is shrunk.
 class Shortage {
  public:
   bool of_disk() const { return disk_; }
   bool of_memory() const { return memory_; }
+  bool of_time() const { return time_; }
+  void set_time(bool applies_late) { time_ = applies_late; }
   void set_disk(bool nearly_full) { disk_ = shrink_due_ = nearly_full; }
   void set_memory(bool nearly_full) { memory_ = nearly_full; }
 
@@ -26,6 +29,7 @@ class Shortage {
  private:
   bool disk_ = false;
   bool memory_ = false;
+  bool time_ = false;
   bool shrink_due_ = false;
 };
 

@@ -59,31 +59,32 @@ void Calls::answer(const Call& call, kv::Revision revision) {
   answer(call, std::move(response));
 }
 
-void Calls::answer(const Call& call, bool large, Encode encode) {
-  if (!large) {
-    return respond_with(call, [this, form = call.form, encode = std::move(encode)] {
-      return render(form, encode(sorted_));
-    });
+void Calls::answer(const Call& call, const Effort& effort, Encode encode, std::stop_source stop) {
+  if (!effort.exceeds_limit()) {
+    return respond_with(
+        call, [this, call, encode = std::move(encode)] { return render(call, encode(sorted_)); });
   }
   if (stopped_) return fail(call, server_stopped());
   const auto response = std::make_shared<std::expected<Encoded, Status>>();
   auto work = [this, response, encode = std::move(encode)] { *response = encode(sorted_); };
-  auto done = [this, response, call](bool has_run) {
-    if (!has_run) return fail(call, answer_dropped());
-    respond_with(call,
-                 [this, form = call.form, response] { return render(form, std::move(*response)); });
+  auto done = [this, response, call](const server::AnswerQueue::Ended& job) {
+    node_->requests().note_job(call.caller.sender, job.queued, job.worked);
+    if (!job.has_run) return fail(call, answer_dropped());
+    respond_with(call, [this, call, response] { return render(call, std::move(*response)); });
   };
-  large_answers_.add(call.ticket, {std::move(work), std::move(done)});
+  large_answers_.add(call.ticket, {std::move(work), std::move(done), call.caller.sender.client,
+                                   effort.keys(), std::move(stop)});
 }
 
-io::HttpResponse Calls::render(Form form, std::expected<Encoded, Status> response) {
+io::HttpResponse Calls::render(const Call& call, std::expected<Encoded, Status> response) {
+  const Form form = call.form;
   if (!response) return render_status(response.error(), form);
   io::HttpResponse answer = std::move(*response).as_answer();
   const auto* whole = std::get_if<std::string>(&answer.body);
   const std::size_t bytes = whole != nullptr ? whole->size() : answer.parts_hold_bytes;
   // Many small requests may each ask for a large value before any answer is counted.
   constexpr std::size_t kBytesPerTurn = 256 << 20;
-  if (bytes > io::kPartBytes && (http_.crowded() || bytes_in_turn_ > kBytesPerTurn)) {
+  if (bytes > io::kPartBytes && (http_.crowded(call.caller) || bytes_in_turn_ > kBytesPerTurn)) {
     return render_status(answer_dropped(), form);
   }
   bytes_in_turn_.fetch_add(bytes, std::memory_order_relaxed);
@@ -110,6 +111,7 @@ void Calls::tick() {
   for (const Call& call : late) {
     http_.respond(call.ticket, render_status(deadline_exceeded(), call.form));
     large_answers_.abandon(call.ticket);
+    node_->requests().abandon_call({0, call.ticket.connection, call.ticket.sequence}, false);
   }
 }
 

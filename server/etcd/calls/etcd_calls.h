@@ -15,11 +15,11 @@
 
 #include "core/etcd/backend.h"
 #include "io/loop/work_lane.h"
-#include "server/etcd/calls/etcd_answer_queue.h"
 #include "server/etcd/messages/etcd_member_id.h"
 #include "server/etcd/messages/etcd_ranges.h"
 #include "server/node/node.h"
 #include "server/options/etcd_limits.h"
+#include "server/requests/answer_queue.h"
 #include "server/requests/responder.h"
 
 namespace anchor::etcd {
@@ -42,9 +42,9 @@ class Calls {
       : http_(http),
         deny_(std::move(deny)),
         limits_(limits),
-        large_answers_(loop),
-        events_lane_(loop),
-        scans_lane_(loop) {}
+        large_answers_(loop, kWaitingAnswers),
+        events_lane_(loop, io::WorkLane::Serves::kClients),
+        scans_lane_(loop, io::WorkLane::Serves::kClients) {}
 
   void set_node(server::Node& node);
   bool has_node() const { return node_ != nullptr; }
@@ -78,16 +78,17 @@ class Calls {
 
   template <std::derived_from<Message> Response>
   void answer(const Call& call, Response response) {
-    respond_with(call, [this, form = call.form, response = std::move(response)] {
-      return render(form, encode(response, form));
+    respond_with(call, [this, call, response = std::move(response)] {
+      return render(call, encode(response, call.form));
     });
   }
   // Answers with a response that has only a header.
   void answer(const Call& call, kv::Revision revision);
   // Answers with a response that may be large. If so, `encode` runs on a worker thread, and
-  // otherwise on that of the connection.
+  // otherwise on that of the connection. `stop` is as in AnswerQueue::Job.
   using Encode = std::function<std::expected<Encoded, Status>(SortedCount&)>;
-  void answer(const Call& call, bool large, Encode encode);
+  void answer(const Call& call, const Effort& effort, Encode encode,
+              std::stop_source stop = std::stop_source(std::nostopstate));
   void fail(const Call& call, const Status& status);
   Status status_of(const Call& call, const Outcome& failure);
 
@@ -115,6 +116,8 @@ class Calls {
   void stop();
 
  private:
+  static constexpr std::size_t kWaitingAnswers = 1024;
+
   struct Timed {
     Instant deadline;
     Form form;
@@ -127,7 +130,7 @@ class Calls {
     if (settle(call)) http_.respond_with(call.ticket, std::move(render));
   }
   // Runs on the thread of the connection.
-  io::HttpResponse render(Form form, std::expected<Encoded, Status> response);
+  io::HttpResponse render(const Call& call, std::expected<Encoded, Status> response);
 
   server::Responder& http_;
   const server::Deny deny_;
@@ -140,7 +143,7 @@ class Calls {
   SortedCount sorted_ = 0;
   // Of answers, which the HTTP servers may not have counted yet.
   std::atomic<std::size_t> bytes_in_turn_ = 0;
-  AnswerQueue large_answers_;
+  server::AnswerQueue large_answers_;
   io::WorkLane events_lane_;
   io::WorkLane scans_lane_;
   bool stopped_ = false;

@@ -76,7 +76,7 @@ void act_as_leader(Calls& calls, const Call& call, const Request& request) {
 void election_leader(Calls& calls, const Call& call, const Request& request) {
   pb::CampaignRequest asked;
   if (!calls.take_message(call, request, asked)) return;
-  calls.submit<RangeRead>(call, Read{.of = queue_of(asked.name())},
+  calls.submit<RangeRead>(call, Read{.of = queue_of(asked.name()), .examined_keys = kQueueKeys},
                           [&calls, call](const RangeRead& read) {
                             if (read.view.count() > kQueueKeys)
                               return calls.fail(call, queue_too_long());

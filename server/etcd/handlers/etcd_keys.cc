@@ -31,7 +31,7 @@ void run_transaction(Calls& calls, const Call& call,
       translate(finished->request, calls.store().settings().feature_level, calls.limits());
   if (!translated) return calls.fail(call, translated.error());
   kv::Transaction& transaction = translated->transaction;
-  if (calls.http().crowded() && returns_many(finished->request)) {
+  if (calls.http().crowded(call.caller) && returns_many(finished->request)) {
     return calls.fail(call, too_many_requests());
   }
   finished->uses_views = translated->uses_views;
@@ -43,15 +43,20 @@ void run_transaction(Calls& calls, const Call& call,
   } else {
     body = kv::Command(std::move(transaction));
   }
-  calls.submit<kv::TransactionDone>(
-      call, std::move(body), [&calls, call, finished](const kv::TransactionDone& done) {
-        finished->done = done;
-        finished->header = calls.header_for(done);
-        calls.answer(call, finished->effort().exceeds_limit(),
-                     [finished, form = call.form](SortedCount& sorted) {
-                       return finished->encode(form, sorted);
-                     });
-      });
+  calls.submit<kv::TransactionDone>(call, std::move(body),
+                                    [&calls, call, finished](const kv::TransactionDone& done) {
+                                      finished->done = done;
+                                      finished->header = calls.header_for(done);
+                                      const Effort effort = finished->effort();
+                                      if (effort.exceeds_limit())
+                                        finished->stop = std::stop_source();
+                                      calls.answer(
+                                          call, effort,
+                                          [finished, form = call.form](SortedCount& sorted) {
+                                            return finished->encode(form, sorted);
+                                          },
+                                          finished->stop);
+                                    });
 }
 
 std::shared_ptr<FinishedTransaction> single_operation() {
@@ -67,19 +72,20 @@ void range(Calls& calls, const Call& call, const Request& request) {
   const auto asked = std::make_shared<pb::RangeRequest>();
   if (!calls.take_message(call, request, *asked)) return;
   if (const auto fault = check_range(*asked)) return calls.fail(call, *fault);
-  if (calls.http().crowded() && returns_many(*asked)) {
+  if (calls.http().crowded(call.caller) && returns_many(*asked)) {
     return calls.fail(call, too_many_requests());
   }
   Read read =
       calls.backend().read_of(range_of(asked->key(), asked->range_end()), asked->serializable());
   if (asked->revision() > 0) read.at_revision = kv::Revision(asked->revision());
+  read.examined_keys = std::min<std::uint64_t>(examined_keys_of(*asked), kv::Work::kViewedKeysMost);
   if (!asked->range_end().empty()) calls.read_begun(call);
   calls.submit<RangeRead>(call, std::move(read), [&calls, call, asked](const RangeRead& found) {
     Effort effort;
     if (!asked->range_end().empty()) effort.add(found.view, *asked);
     pb::Response head;
     *head.mutable_header() = calls.header_for(found);
-    calls.answer(call, effort.exceeds_limit(),
+    calls.answer(call, effort,
                  [asked, view = found.view, head = std::move(head),
                   form = call.form](SortedCount& sorted) -> std::expected<Encoded, Status> {
                    Encoder encoder(form, false);

@@ -10,9 +10,6 @@
 namespace anchor::etcd {
 namespace {
 
-// Lists with more elements are encoded on another thread.
-constexpr std::size_t kFewElements = 4096;
-
 std::int64_t whole_seconds(Duration duration) {
   return std::chrono::floor<std::chrono::seconds>(duration).count();
 }
@@ -77,7 +74,7 @@ void answer_with_all_keys(Calls& calls, const Call& call, kv::LeaseId id, pb::Le
   calls.submit<LeasesRead>(
       call, Read{.of = AllLeases{}},
       [&calls, call, id, head = std::move(head)](const LeasesRead& read) {
-        calls.answer(call, true,
+        calls.answer(call, Effort::of_list(read.leases.key_count(id)),
                      [call, id, response = head, leases = read.leases,
                       access = calls.store().access()](SortedCount& /*sorted*/) mutable {
                        for (std::string& key : leases.keys(id)) {
@@ -161,7 +158,7 @@ void lease_leases(Calls& calls, const Call& call) {
   calls.submit<LeasesRead>(call, Read{.of = AllLeases{}}, [&calls, call](const LeasesRead& read) {
     pb::Response head;
     *head.mutable_header() = calls.header_for(read);
-    calls.answer(call, read.leases.size() > kFewElements,
+    calls.answer(call, Effort::of_list(read.leases.size()),
                  [head, ids = ids_of(read), form = call.form](SortedCount& /*sorted*/) {
                    Encoder encoder(form, false);
                    encoder.add(head);

@@ -151,7 +151,7 @@ void Scans::range_stream(const Call& call, const Request& request) {
   if (const auto fault = check_range(asked)) return calls_.fail(call, *fault);
   if (asked.sort_target() != pb::RangeRequest::KEY)
     return calls_.fail(call, {Code::kUnimplemented, "RangeStream sorts only by key"});
-  if (calls_.http().crowded()) return calls_.fail(call, too_many_requests());
+  if (calls_.http().crowded(call.caller)) return calls_.fail(call, too_many_requests());
   Read read =
       calls_.backend().read_of(range_of(asked.key(), asked.range_end()), asked.serializable());
   if (asked.revision() > 0) read.at_revision = kv::Revision(asked.revision());

@@ -169,10 +169,21 @@ bool passes_filters(const Range& request, const kv::Item& item) {
   return RevisionFilter::of(request).passes(item);
 }
 
+std::size_t examined_keys_of(const Range& request) {
+  if (request.count_only()) return 0;
+  return takes_adjacent_keys(request) ? limit_of(request) : SIZE_MAX;
+}
+
+Effort Effort::of_list(std::size_t count) {
+  Effort effort;
+  effort.keys_ = count;
+  effort.cost_ = 2 * kCostPerItem * count;
+  return effort;
+}
+
 void Effort::add(const kv::RangeView& view, const Range& request) {
-  constexpr std::size_t kCostPerItem = 256;
-  if (request.count_only()) return;
-  std::size_t left = takes_adjacent_keys(request) ? limit_of(request) : SIZE_MAX;
+  std::size_t left = examined_keys_of(request);
+  keys_ += view.range().is_one_key() ? 1 : std::min(left, view.count());
   kv::RangeView::Reader reader(view, request.sort_order() == Range::DESCEND);
   for (; left > 0 && reader.peek() && !exceeds_limit(); --left) {
     const kv::Item& item = *reader.next();

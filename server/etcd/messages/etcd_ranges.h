@@ -8,6 +8,7 @@
 #include <string>
 
 #include "core/kv/keys/range_view.h"
+#include "core/kv/types/work.h"
 #include "server/etcd/messages/etcd_encoding.h"
 
 namespace anchor::etcd {
@@ -21,17 +22,26 @@ bool takes_adjacent_keys(const pb::RangeRequest& request);
 // Returns whether the item is within the request's bounds on revisions.
 bool passes_filters(const pb::RangeRequest& request, const kv::Item& item);
 
+// Returns how many keys the answer examines at most.
+std::size_t examined_keys_of(const pb::RangeRequest& request);
+
 // Limits the work for an answer that is encoded on the main loop.
 class Effort {
  public:
+  // Returns the effort of a list with this many small elements.
+  static Effort of_list(std::size_t count);
   // Counts the items that the request examines, up to the limit.
   void add(const kv::RangeView& view, const pb::RangeRequest& request = {});
   bool exceeds_limit() const { return cost_ > kLimit; }
+  // Returns the number of all keys that are examined.
+  std::size_t keys() const { return keys_; }
 
  private:
   // In bytes to copy; about a millisecond.
   static constexpr std::size_t kLimit = 2 << 20;
+  static constexpr std::size_t kCostPerItem = kLimit / kv::Work::kViewedKeysMost;
   std::size_t cost_ = 0;
+  std::size_t keys_ = 0;
 };
 
 // The number of items in all sorted answers that clients have not read yet.

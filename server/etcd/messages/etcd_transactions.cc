@@ -229,6 +229,7 @@ class ResponseWriter {
   }
 
   void write(const pb::RequestOp& operation) {
+    if (finished_.stop.stop_requested()) error_ = answer_dropped();
     if (error_) return;
     if (operation.has_request_range()) return write(operation.request_range());
     if (operation.has_request_put()) return write(operation.request_put());

@@ -4,6 +4,7 @@
 // transactions with one operation.
 
 #include <expected>
+#include <stop_token>
 
 #include "core/kv/commands/command.h"
 #include "server/etcd/messages/etcd_ranges.h"
@@ -36,6 +37,8 @@ struct FinishedTransaction {
   bool single = false;
   kv::TransactionDone done{};
   pb::ResponseHeader header{};
+  // A request to stop ends encode() with an error.
+  std::stop_source stop{std::nostopstate};
 
   Effort effort() const;
   std::expected<Encoded, Status> encode(Form form, SortedCount& sorted) const;

@@ -1,20 +1,22 @@
-#include "server/etcd/calls/etcd_answer_queue.h"
+#include "server/requests/answer_queue.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-namespace anchor::etcd::etcd_answer_queue_test {
+namespace anchor::server::answer_queue_test {
 namespace {
 
-class EtcdAnswerQueue : public testing::Test {
+class QueueOfAnswers : public testing::Test {
  protected:
   void SetUp() override { ASSERT_EQ(uv_loop_init(&loop_), 0); }
   void TearDown() override { EXPECT_EQ(uv_loop_close(&loop_), 0); }
 
-  void add(io::HttpTicket ticket, char name) {
-    queue_.add(ticket, {[this, name] { worked_ += name; },
-                        [this, name](bool has_run) { (has_run ? answered_ : dropped_) += name; }});
+  void add(io::HttpTicket ticket, char name, std::uint64_t client = 0) {
+    queue_.add(
+        ticket,
+        {[this, name] { worked_ += name; },
+         [this, name](const auto& job) { (job.has_run ? answered_ : dropped_) += name; }, client});
   }
   void expect_in_order(const std::string& names) {
     uv_run(&loop_, UV_RUN_DEFAULT);
@@ -23,20 +25,20 @@ class EtcdAnswerQueue : public testing::Test {
   }
 
   uv_loop_t loop_{};
-  AnswerQueue queue_{&loop_};
+  AnswerQueue queue_{&loop_, 16};
   std::string worked_;
   std::string answered_;
   std::string dropped_;
 };
 
-TEST_F(EtcdAnswerQueue, ConnectionsTakeTurns) {
+TEST_F(QueueOfAnswers, ConnectionsTakeTurns) {
   for (const char name : {'a', 'b', 'c', 'd'}) add({2, static_cast<std::uint64_t>(name)}, name);
   add({1, 1}, 'x');
   add({1, 2}, 'y');
   expect_in_order("abxcyd");
 }
 
-TEST_F(EtcdAnswerQueue, DropsAbandonedReadsButNoWrite) {
+TEST_F(QueueOfAnswers, DropsAbandonedReadsButNoWrite) {
   for (const std::uint64_t connection : {1U, 2U, 3U}) queue_.read_begun({connection, 0}, false);
   queue_.abandon({1, 0});
   add({1, 0}, 'a');
@@ -49,7 +51,7 @@ TEST_F(EtcdAnswerQueue, DropsAbandonedReadsButNoWrite) {
   EXPECT_EQ(dropped_, "ac");
 }
 
-TEST_F(EtcdAnswerQueue, FewReadsOfHalfClosedConnectionsRunLast) {
+TEST_F(QueueOfAnswers, FewReadsOfHalfClosedConnectionsRunLast) {
   for (std::uint64_t connection = 0; connection < 10; ++connection) {
     queue_.read_begun({connection, 0}, true);
     queue_.abandon({connection, 0});
@@ -60,11 +62,22 @@ TEST_F(EtcdAnswerQueue, FewReadsOfHalfClosedConnectionsRunLast) {
   EXPECT_EQ(dropped_, "1");
 }
 
-TEST_F(EtcdAnswerQueue, IsBounded) {
-  for (std::uint64_t i = 0; i < 1026; ++i) add({i, 0}, 'a');
-  expect_in_order(std::string(1025, 'a'));
+TEST_F(QueueOfAnswers, RefusesOnlyTheClientThatFillsIt) {
+  for (std::uint64_t i = 0; i < 18; ++i) add({i, 0}, 'a');
+  add({20, 0}, 'x', 1);
+  expect_in_order("aax" + std::string(15, 'a'));
   EXPECT_EQ(dropped_, "a");
 }
 
+TEST_F(QueueOfAnswers, StopsRunningReadWhoseClientHasLeft) {
+  const std::stop_source stop;
+  queue_.read_begun({1, 0}, false);
+  queue_.add({1, 0}, {.work = [] {}, .done = [](const auto&) {}, .stop = stop});
+  EXPECT_FALSE(stop.stop_requested());
+  queue_.abandon({1, 0});
+  EXPECT_TRUE(stop.stop_requested());
+  expect_in_order("");
+}
+
 }  // namespace
-}  // namespace anchor::etcd::etcd_answer_queue_test
+}  // namespace anchor::server::answer_queue_test

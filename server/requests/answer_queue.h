@@ -6,25 +6,39 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <stop_token>
 
+#include "core/base/fair_queue.h"
+#include "core/base/shares.h"
 #include "io/http/http_connection.h"
 #include "io/loop/work_lane.h"
 
-namespace anchor::etcd {
+namespace anchor::server {
 
-// Encodes large answers on a worker thread, one at a time. Connections take turns.
+// Makes large answers on a worker thread, one at a time. Clients share it fairly.
 //
 // Reads whose clients have left are dropped. A client of HTTP/1.1 may have closed only its own
 // side, so a few such reads still run, when no other job waits.
 class AnswerQueue {
  public:
+  struct Ended {
+    bool has_run = false;
+    Duration queued{};
+    Duration worked{};
+  };
   struct Job {
     std::function<void()> work;
-    // Called on the loop: after `work`, or with false if the job is dropped.
-    std::function<void(bool has_run)> done;
+    // Called on the loop: after `work`, or when the job is dropped.
+    std::function<void(const Ended&)> done;
+    std::uint64_t client = 0;
+    std::uint64_t cost = 0;  // in any unit
+    // Is asked to stop if the client of a read leaves while `work` runs.
+    std::stop_source stop{std::nostopstate};
+    Instant added{};
   };
 
-  explicit AnswerQueue(uv_loop_t* loop) : lane_(loop) {}
+  AnswerQueue(uv_loop_t* loop, std::size_t waiting_most)
+      : lane_(loop, io::WorkLane::Serves::kClients), waiting_most_(waiting_most) {}
 
   // Call when a read begins whose answer may be large, and when any call is answered.
   void read_begun(io::HttpTicket ticket, bool may_half_close) { reads_[ticket] = {may_half_close}; }
@@ -41,19 +55,23 @@ class AnswerQueue {
   struct Read {
     bool may_half_close = false;
     bool abandoned = false;
+    std::stop_source stop{std::nostopstate};
   };
 
-  void add_abandoned(Read read, Job job);
-  bool has_waiting(std::uint64_t connection) const;
+  void add_abandoned(const Read& read, Job job);
+  // Requires: the job waits.
+  Job take(io::HttpTicket ticket);
   void run(Job job);
   void run_next();
 
   io::WorkLane lane_;
+  const std::size_t waiting_most_;
   bool busy_ = false;
   std::map<io::HttpTicket, Job> waiting_;
-  std::deque<std::uint64_t> turns_;  // each connection with waiting jobs, once
+  Shares shares_;
+  FairQueue<io::HttpTicket> turns_;  // also has some that were dropped
   std::deque<Job> abandoned_;
   std::map<io::HttpTicket, Read> reads_;
 };
 
-}  // namespace anchor::etcd
+}  // namespace anchor::server

@@ -1,0 +1,164 @@
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "cli/backup/backup_source.h"
+#include "cli/http/answer.h"
+#include "cli/snapshot/backup_file.h"
+#include "cli/verbs/verbs.h"
+#include "core/base/text.h"
+#include "io/http/usage_json.h"
+#include "io/monitor/client_load.h"
+#include "io/monitor/format.h"
+
+// Who loads the cluster, and what fills it.
+namespace anchor::cli {
+namespace {
+
+std::expected<Json, Failure> ask_for_load(const std::string& target, const Context& context) {
+  auto answer = ask_json(context.client, {.target = target});
+  if (!answer && answer.error().code == ExitCode::kNotFound) {
+    answer.error() = {ExitCode::kFailed, "the server is too old for this command",
+                      "upgrade it, or name a newer one with --endpoints"};
+  }
+  return answer;
+}
+
+class ClientsVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"clients", "show who loads the cluster now, over all servers",
+            "anchorctl clients                          the heaviest client comes first"};
+  }
+  ExitCode run(const Context& context) const override {
+    const auto answer = ask_for_load("/clients", context);
+    if (!answer) return report(answer.error(), context);
+    const auto loads = monitor::parse_clients(answer->dump());
+    if (!loads) return report(foreign_reply("clients"), context);
+    for (const Json& id : list_in(*answer, "missing")) {
+      if (!id.is_string()) continue;
+      print_note("the clients of " + printable(id.get<std::string>()) +
+                     " are missing: it does not answer, or has an older version",
+                 context);
+    }
+    if (context.options.format == OutputFormat::kJson) {
+      print_json(*answer, context);
+      return ExitCode::kOk;
+    }
+    std::vector<std::vector<Cell>> rows;
+    for (const std::vector<std::string>& texts : monitor::client_rows(*loads)) {
+      std::vector<Cell>& row = rows.emplace_back();
+      for (const std::string& text : texts) {
+        row.push_back({.text = cell_text(text, context.console),
+                       .right = row.size() >= 2 && row.size() + 1 < texts.size()});
+      }
+    }
+    print_table(rows, context);
+    return ExitCode::kOk;
+  }
+};
+
+std::vector<Cell> usage_row(const Json& folder, std::string name) {
+  const auto right = [](std::string text) { return Cell{.text = std::move(text), .right = true}; };
+  return {right(grouped(number_in(folder, "keys"))),
+          right(monitor::amount(number_in(folder, "bytes"))),
+          right(grouped(number_in(folder, "changes"))),
+          right(monitor::amount(number_in(folder, "history_bytes"))),
+          {std::move(name)}};
+}
+
+ExitCode print_usage(const Json& usage, const Context& context) {
+  std::vector<std::vector<Cell>> rows(1);
+  for (const char* heading : {"KEYS", "SIZE", "CHANGES", "HISTORY"})
+    rows.front().push_back({.text = heading, .right = true});
+  rows.front().push_back({"PREFIX"});
+  for (const Json& folder : list_in(usage, "folders")) {
+    const auto prefix = bytes_in(folder, "prefix", "prefix_encoding");
+    if (!prefix) return report(prefix.error(), context);
+    rows.push_back(usage_row(folder, cell_text(*prefix, context.console)));
+  }
+  rows.push_back(usage_row(usage["total"], "(total)"));
+  print_table(rows, context);
+  if (const std::uint64_t omitted = number_in(usage, "omitted"); omitted > 0) {
+    print_note("smaller folders that are only in the total: " + grouped(omitted), context,
+               "raise --limit, or name a prefix");
+  }
+  return ExitCode::kOk;
+}
+
+class DuVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"du", "show keys, bytes and history by prefix, the largest first",
+            "anchorctl du\n"
+            "anchorctl du /registry/ --depth 2\n"
+            "anchorctl du --from anchor.snap            needs no server"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.text("prefix", "PREFIX", "count only the keys with this prefix", query_.prefix);
+    arguments.number("-d,--depth", "levels of folders below the prefix (default 1)",
+                     {.high = kv::UsageQuery::kDepthMost}, query_.depth);
+    arguments.number("--limit", "show this many folders (default 100)",
+                     {.low = 1, .high = kv::UsageQuery::kLimitMost}, query_.limit);
+    const auto one_byte = [](const std::string& text) -> Result<char> {
+      if (text.size() != 1) return failure("must be one byte");
+      return text.front();
+    };
+    arguments.parsed("--separator", "CHAR", "what ends a folder (default /)", one_byte,
+                     query_.separator);
+    source_.declare(arguments, "FILE|URL|-", "read a snapshot file, or the end of a backup");
+  }
+  Result<void> check(const GlobalOptions& /*options*/) const override {
+    return reads_backup() ? Result<void>() : source_.check_without_backup({});
+  }
+  bool asks_servers() const override { return !source_.url; }
+  ExitCode run(const Context& context) const override {
+    const auto usage = source_.url ? from_source(*source_.url, context) : from_cluster(context);
+    if (!usage) return report(usage.error(), context);
+    if (!usage->contains("total")) return report(foreign_reply("total"), context);
+    if (context.options.format != OutputFormat::kJson) return print_usage(*usage, context);
+    print_json(*usage, context);
+    return ExitCode::kOk;
+  }
+
+ private:
+  bool reads_backup() const { return source_.url && backup::names_backup(*source_.url); }
+
+  std::expected<Json, Failure> from_cluster(const Context& context) const {
+    return ask_for_load(Target("/usage")
+                            .add("prefix", query_.prefix)
+                            .add("depth", query_.depth)
+                            .add("limit", query_.limit)
+                            .add("separator", std::string(1, query_.separator))
+                            .text(),
+                        context);
+  }
+
+  std::expected<Json, Failure> from_source(const std::string& url, const Context& context) const {
+    const auto of = [this](const kv::Store& store) {
+      return io::usage_json(kv::usage_of(store.tree(), store.history(), query_));
+    };
+    if (!reads_backup()) {
+      const auto snapshot = load_snapshot(url, context);
+      if (!snapshot) return std::unexpected(snapshot.error());
+      return of(snapshot->store);
+    }
+    const auto source = backup::Source::open(source_, context);
+    if (!source) return std::unexpected(source.error());
+    auto replay = source->replay_to({});
+    if (!replay) return std::unexpected(replay.error());
+    print_note("counting " + backup::describe_state(*replay), context);
+    return of(std::move(*replay).take_store());
+  }
+
+  kv::UsageQuery query_;
+  backup::SourceFlags source_;
+};
+
+}  // namespace
+
+Verbs load_verbs() {
+  return make_verbs<ClientsVerb, DuVerb>();
+}
+
+}  // namespace anchor::cli

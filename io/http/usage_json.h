@@ -1,0 +1,30 @@
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include "core/kv/keys/usage.h"
+#include "io/http/json_bytes.h"
+
+namespace anchor::io {
+
+// Returns the answer to GET /usage. anchorctl makes the same from a file.
+inline nlohmann::ordered_json usage_json(const kv::Usage& usage) {
+  const auto row = [](const kv::PrefixUsage& each) {
+    nlohmann::ordered_json json;
+    put_bytes(json, "prefix", "prefix_encoding", each.prefix);
+    json["depth"] = each.depth;
+    json["keys"] = each.keys;
+    json["bytes"] = each.bytes;
+    json["changes"] = each.changes;
+    json["history_bytes"] = each.history_bytes;
+    return json;
+  };
+  nlohmann::ordered_json json{{"revision", usage.revision.value()},
+                              {"total", row(usage.total)},
+                              {"folders", nlohmann::ordered_json::array()},
+                              {"omitted", usage.omitted}};
+  for (const kv::PrefixUsage& folder : usage.folders) json["folders"].push_back(row(folder));
+  return json;
+}
+
+}  // namespace anchor::io

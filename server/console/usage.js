@@ -1,0 +1,59 @@
+// Shows the space that each folder of keys takes. Counting is costly, so it is not repeated.
+import { ask } from './api.js';
+import { escaped, toUrl, unescaped } from './bytes.js';
+import { byId, element, messageOf, onSubmit, setChildren, setText, shareCell } from './dom.js';
+import { amount, grouped } from './format.js';
+import { currentRoute, linkTo } from './route.js';
+import { decoded } from './store.js';
+
+/**
+ * @typedef {object} Folder
+ * @property {string} prefix @property {string} [prefix_encoding]
+ * @property {number} keys @property {number} bytes
+ * @property {number} changes @property {number} history_bytes
+ */
+
+/** @param {Folder} folder @param {Folder} total */
+function row(folder, total) {
+  const prefix = decoded(folder.prefix, folder.prefix_encoding);
+  const name = folder === total ? 'total'
+    : element('a', { href: linkTo({ prefix, key: '' }) }, escaped(prefix));
+  return element('tr', {},
+    element('th', { scope: 'row' }, name),
+    shareCell(folder.bytes + folder.history_bytes, total.bytes + total.history_bytes),
+    ...[grouped(folder.keys), amount(folder.bytes), grouped(folder.changes),
+      amount(folder.history_bytes)].map((text) => element('td', {}, text)));
+}
+
+/** @param {AbortSignal} signal */
+async function count(signal) {
+  const depth = byId('usage-depth', HTMLInputElement).value;
+  const target = `usage?prefix=${toUrl(currentRoute().prefix)}&depth=${depth}`;
+  setChildren(byId('usage'), []);
+  setText(byId('usage-note'), '');
+  setText(byId('usage-state'), 'counting');
+  try {
+    /** @type {{revision: number, total: Folder, folders: Folder[], omitted: number}} */
+    const { revision, total, folders, omitted } = (await ask(target, { timeoutMs: 30000 })).json;
+    if (signal.aborted) return;
+    setChildren(byId('usage'), [total, ...folders].map((folder) => row(folder, total)));
+    setText(byId('usage-state'), `at revision ${grouped(revision)}${
+      omitted > 0 ? `; ${grouped(omitted)} smaller folders are only in the total` : ''}`);
+  } catch (error) {
+    if (signal.aborted) return;
+    setText(byId('usage-state'), '');
+    setText(byId('usage-note'), messageOf(error));
+  }
+}
+
+/** Counts the keys with the route's prefix. @param {AbortSignal} signal */
+export function showUsage(signal) {
+  const input = byId('usage-prefix', HTMLInputElement);
+  input.value = escaped(currentRoute().prefix);
+  onSubmit(byId('usage-form'), async () => {
+    const prefix = unescaped(input.value);
+    if (prefix === currentRoute().prefix) await count(signal);
+    else location.hash = linkTo({ prefix, key: '' });
+  });
+  count(signal);
+}

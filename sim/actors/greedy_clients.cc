@@ -1,0 +1,70 @@
+#include "sim/actors/greedy_clients.h"
+
+#include <algorithm>
+#include <memory>
+
+namespace anchor::sim {
+
+void GreedyClients::start() {
+  if (every_ == Duration()) return;
+  driver_.after(choices_.between(0us, 2 * every_, Stream::kSlices, 1), [this] {
+    send_burst();
+    start();
+  });
+}
+
+void GreedyClients::send_burst() {
+  const Server server{draw(driver_.size())};
+  driver_.perform(
+      Request{.server = server, .body = kv::Command(put_many(false)), .caller = users_.root()});
+  const RequestId first = driver_.world().desk().next_id();
+  const Request burst{.server = server,
+                      .body = choose_request(),
+                      .caller = users_.root(),
+                      .timeout = 1s,
+                      .clients = 2 + draw(24)};
+  if (!driver_.perform(burst) || draw(2) == 0) return;
+  driver_.after(Duration(draw(5000)), [this, first, count = burst.clients] {
+    for (std::uint64_t i = 0; i < count; ++i) driver_.perform(Abandon{first + i});
+  });
+}
+
+kv::Transaction GreedyClients::put_many(bool keeps_values) {
+  constexpr std::size_t kKeys = 10;
+  std::string value = "g" + std::to_string(++ordinal_);
+  value.resize(keeps_values ? 0 : kv::Work::kCopiedBytes, '.');
+  kv::Transaction transaction;
+  for (std::size_t key = 0; key < kKeys; ++key) {
+    transaction.success.emplace_back(kv::PutOperation{.key = "g/" + std::to_string(key),
+                                                      .value = Bytes::copy_of(value),
+                                                      .keeps_value = keeps_values});
+  }
+  return transaction;
+}
+
+RequestBody GreedyClients::choose_request() {
+  const kv::KeyRange all = kv::KeyRange::of_prefix("g/");
+  kv::Transaction scan;
+  scan.compare.assign(1 + draw(8),
+                      {.key = {}, .compare = kv::CompareOperator::kGreater, .range = all});
+  switch (draw(6)) {
+    case 0:
+      return Read{.of = std::make_shared<const kv::Transaction>(scan)};
+    case 1:
+      scan.success.push_back(put_many(false).success.front());
+      return kv::Command(scan);
+    case 2:
+      return kv::Command(put_many(true));
+    case 3:
+      return kv::Command(kv::DeleteRange{all});
+    case 4:
+      return kv::Command(
+          kv::Put{"g/0", Bytes::copy_of("g" + std::to_string(++ordinal_)), kv::Always{}});
+    default:
+      const std::uint64_t newest =
+          driver_.model().revision(driver_.checker().commit_index()).value();
+      return Read{.of = all, .at_revision = kv::Revision(newest - std::min(newest - 1, draw(60)))};
+  }
+}
+
+}  // namespace anchor::sim
