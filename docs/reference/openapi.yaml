@@ -1327,6 +1327,91 @@ paths:
         '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /clients:
+    get:
+      operationId: getClients
+      tags: [cluster]
+      summary: Lists the clients of all servers, the heaviest first
+      description: Rates are averages of the last few seconds.
+      responses:
+        '200': {$ref: '#/components/responses/Clients'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    head:
+      operationId: headClients
+      tags: [cluster]
+      summary: Returns the headers of that list
+      responses:
+        '200': {$ref: '#/components/responses/JsonHead'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /usage:
+    parameters:
+      - name: prefix
+        in: query
+        description: Counts only the keys with this prefix.
+        schema: {type: string}
+      - name: depth
+        in: query
+        description: Levels of folders below the prefix.
+        schema: {type: integer, minimum: 0, maximum: 16, default: 1}
+      - name: limit
+        in: query
+        description: The number of folders.
+        schema: {type: integer, minimum: 1, maximum: 10000, default: 100}
+      - name: separator
+        in: query
+        description: The byte that ends a folder.
+        schema: {type: string, default: /}
+    get:
+      operationId: getUsage
+      tags: [cluster]
+      summary: Lists keys, bytes and history by folder, the largest first
+      description: Needs the right to read all keys with the prefix.
+      responses:
+        '200': {$ref: '#/components/responses/Usage'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    head:
+      operationId: headUsage
+      tags: [cluster]
+      summary: Returns the headers of that list
+      responses:
+        '200': {$ref: '#/components/responses/JsonHead'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /members:
     get:
       operationId: getMembers
@@ -2192,6 +2277,18 @@ components:
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Cluster'}
+    Clients:
+      description: The load of each client.
+      headers: *uncached
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/Clients'}
+    Usage:
+      description: The space that the keys take.
+      headers: *uncached
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/Usage'}
     SnapshotTaken:
       description: >-
         The snapshot contains everything that the server had when it received the request.
@@ -3383,6 +3480,49 @@ components:
               tone: &tone {$ref: '#/components/schemas/Tone'}
               text: *text
               next: *text
+    Clients:
+      type: object
+      required: [clients, missing]
+      properties:
+        clients:
+          type: array
+          items:
+            type: object
+            required: [kind, name, work_per_second]
+            properties:
+              kind: {type: string, enum: [user, certificate, address, others]}
+              name: *text
+              address: {type: string, description: The host of one of its connections.}
+              requests_per_second: {type: number}
+              work_per_second: {type: number}
+              received_bytes_per_second: {type: number}
+              sent_bytes_per_second: {type: number}
+              refusals_per_second: {type: number}
+              watches: {$ref: '#/components/schemas/Number'}
+              prefix: {type: string, description: Present only if the caller may read its keys.}
+              prefix_encoding: {$ref: '#/components/schemas/Encoding'}
+        missing: *texts
+    Usage:
+      type: object
+      required: [revision, total, folders, omitted]
+      properties:
+        revision: {$ref: '#/components/schemas/Number'}
+        total: {$ref: '#/components/schemas/PrefixUsage'}
+        folders:
+          type: array
+          items: {$ref: '#/components/schemas/PrefixUsage'}
+        omitted: {$ref: '#/components/schemas/Number'}
+    PrefixUsage:
+      type: object
+      required: [prefix, depth, keys, bytes, changes, history_bytes]
+      properties:
+        prefix: *text
+        prefix_encoding: {$ref: '#/components/schemas/Encoding'}
+        depth: {$ref: '#/components/schemas/Number'}
+        keys: {$ref: '#/components/schemas/Number'}
+        bytes: {$ref: '#/components/schemas/Number'}
+        changes: {$ref: '#/components/schemas/Number'}
+        history_bytes: {$ref: '#/components/schemas/Number'}
     Cluster:
       type: object
       required: [health, verdict, missing, next, findings, via, boot, nodes, history, events]
@@ -3527,6 +3667,9 @@ components:
             seconds. Says why.
           type: string
           enum: [log_too_long, overloaded, over_quota]
+        overloaded_by:
+          description: Present only while the server is overloaded. Names the heaviest client.
+          type: string
         slow_disk: {type: boolean, description: Commits to the disk often take 100 ms or more.}
         scrub:
           description: The reading of this server's files since it started. Only for a member.

@@ -26,7 +26,7 @@ class LoadOfClients : public testing::TestWithParam<int> {
     root_ = enable_access_control(cluster_);
     shop_ = add_user(cluster_[0], "shop",
                      R"({"read": [{"prefix": "orders/"}], "write": [{"prefix": "orders/"}]})");
-    viewer_ = add_user(cluster_[0], "viewer", R"({"monitor": true})");
+    viewer_ = add_user(cluster_[0], "viewer", R"({"rights": ["monitor"]})");
     wait_until_applied(cluster_);
   }
   cli::CliResult run(const TestUser& user, const std::vector<std::string>& words) {
@@ -34,7 +34,7 @@ class LoadOfClients : public testing::TestWithParam<int> {
                         {{"ANCHOR_ENDPOINTS", cluster_[0].http_address()},
                          {"ANCHOR_TOKEN", user.bearer.substr(user.bearer.find(' ') + 1)}});
   }
-  HttpClient shop_at(std::size_t node) { return cluster_[node].client(shop_.bearer); }
+  HttpClient shop_at(std::size_t node) { return cluster_[node].client_as(shop_.bearer); }
 
   Cluster cluster_{3};
   TestUser root_;
@@ -83,7 +83,7 @@ TEST_P(LoadOfClients, VerdictAndSlowLogNameHeaviestClient) {
         "the heaviest client is user shop");
   }));
   EXPECT_TRUE(cluster_[0].logs(R"("user":"shop","prefix":"orders/","work":)"));
-  const std::string events = expect_ok(cluster_[0].client(viewer_.bearer), "GET /events").dump();
+  const std::string events = expect_ok(cluster_[0].client_as(viewer_.bearer), "GET /events").dump();
   EXPECT_TRUE(events.contains("waiting_ms") && !events.contains(R"("prefix":)")) << events;
 }
 

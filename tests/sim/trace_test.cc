@@ -38,7 +38,7 @@ TEST(Trace, RecordingDoesNotChangeRun) {
 TEST(Trace, NoRemovalOfLinesInventsViolation) {
   Random random(1);
   for (const char* profile :
-       {"access", "churn", "copies", "clones", "damage", "etcd", "members", "restored"}) {
+       {"access", "churn", "copies", "clones", "damage", "etcd", "greedy", "members", "restored"}) {
     Trace trace = record({.seed = 3, .time = 4s, .profile = find_profile(profile)}).trace;
     std::erase_if(trace.lines, [&](const TraceLine& line) {
       return line.verb() != "recover" && random.one_in(3);
