@@ -13,6 +13,8 @@ bench_usage() {
                            directory. --s3: into MinIO, as for s3
   bench cpu [OPTIONS]      measure CPU time and system calls per operation, for each thread
   bench overload           measure a cluster under up to ten times the load that it can handle
+  bench neighbours [OPTIONS]
+                           measure a quiet client beside greedy ones, on anchor and on etcd
   bench listing            measure how listing a million keys delays writes
   bench stalls [OPTIONS]   measure how long commands on a million keys stall the loop
   bench metrics            measure the cost of scraping /metrics every second
@@ -39,7 +41,7 @@ cmd_bench() {
       [[ $1 == build ]] || build/bench_history "${@:2}"
       return
       ;;
-    compare | etcd | objects | backup)
+    compare | etcd | objects | backup | neighbours)
       [[ $1 != compare ]] || targets+=(bench_watch_load)
       [[ ${2:-} != --s3 ]] || find_minio
       install_missing "${bench_packages[@]}" time

@@ -1,0 +1,165 @@
+// The load generator of neighbours.sh, which explains the measurement. It also runs by hand, on a
+// disposable cluster without TLS:
+//
+//	GO111MODULE=off GOPATH=/usr/share/gocode go build -o build/neighbours ./tests/bench/neighbours
+//	build/neighbours --endpoints HOST:PORT,... prepare
+//	export ANCHOR_ENDPOINTS=HOST:PORT,... ANCHOR_USER=root ANCHOR_PASSWORD=neighbours
+//	anchorctl auth enable --insecure-peers
+//	build/neighbours --endpoints HOST:PORT,... --duration 1m NEIGHBOUR
+//
+// "prepare" writes the keys, and adds the users root, quiet and greedy.
+// Repeat it when the history has been compacted. A neighbour's name prints one row of the table,
+// and "header" prints the table's head. Errors go to standard error.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+)
+
+const (
+	allowedLatency = 500 * time.Millisecond // without a neighbour
+	recoveryTime   = 2 * time.Second
+	requestTimeout = 5 * time.Second
+
+	exitMissed    = 3
+	exitNotNormal = 4 // a miss after which the cluster has not recovered
+)
+
+type options struct {
+	endpoints []string
+	password  string
+	store     string
+	duration  time.Duration
+	limit     time.Duration
+}
+
+// A result is a row of the table. Its strings are "?" if no server has answered.
+type result struct {
+	elections string
+	lockLost  string
+	quiet     *tally
+	greedy    *tally
+	single    time.Duration
+	singleErr error // if set, `single` is only the time until this error
+	normal    bool
+}
+
+func (r result) bound() time.Duration { return allowedLatency + 2*r.single }
+
+func (r result) holds() bool {
+	_, p99 := r.quiet.worstP99()
+	return r.elections == "0" && r.lockLost == "no" && r.quiet.failed == 0 && p99 <= r.bound() &&
+		r.normal
+}
+
+func printRow(cells ...string) { fmt.Println("|", strings.Join(cells, " | "), "|") }
+
+func printHeader() {
+	titles := []string{"store", "neighbour", "elections", "lock lost", "quiet: failed",
+		"quiet: worst p99", "single command", "bound", "neighbour: completed", "normal after 2 s",
+		"verdict"}
+	printRow(titles...)
+	fmt.Println(strings.Repeat("|---", len(titles)) + "|")
+}
+
+func (r result) print(store, name string) {
+	kind, p99 := r.quiet.worstP99()
+	above := choose(r.singleErr != nil, "> ", "")
+	printRow(store, name, r.elections, r.lockLost,
+		fmt.Sprintf("%d of %d", r.quiet.failed, r.quiet.failed+r.quiet.completed),
+		fmt.Sprintf("%s (%s)", format(p99), kind),
+		choose(r.single == 0, "-", above+format(r.single)), above+format(r.bound()),
+		fmt.Sprint(r.greedy.completed)+
+			choose(r.greedy.failed > 0, fmt.Sprintf(" (%d failed)", r.greedy.failed), ""),
+		choose(r.normal, "yes", "no"), choose(r.holds(), "holds", "**misses**"))
+}
+
+func format(d time.Duration) string { return fmt.Sprintf("%.0f ms", 1000*d.Seconds()) }
+
+func choose(condition bool, yes, no string) string {
+	if condition {
+		return yes
+	}
+	return no
+}
+
+// Prints the error, if there is one.
+func succeeded(what string, err error) bool {
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "%s: %v\n", what, err)
+	}
+	return err == nil
+}
+
+func check(what string, err error) {
+	if !succeeded(what, err) {
+		os.Exit(1)
+	}
+}
+
+func within(timeout time.Duration, request func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	return request(ctx)
+}
+
+func measure(o options, n neighbour) (r result) {
+	servers := leaderFirst(connect(o.endpoints, logIn(o, "quiet")))
+	used := servers
+	if len(used) > 2 {
+		used = used[:2]
+	}
+	greedy := newGreedyClient(n, used, logIn(o, "greedy"))
+	firstTerm := highestTerm(servers)
+	// A single command may already break the cluster, so the lock and the watches come first.
+	quiet := newQuietClient(used)
+	r.single, r.singleErr = greedy.timeSingleCommand(o.limit)
+	succeeded("single command", r.singleErr)
+
+	quiet.start(o.duration, r.bound())
+	r.greedy = greedy.run(o.duration)
+	time.Sleep(recoveryTime)
+	r.normal = isNormal(servers)
+	r.lockLost = quiet.lockLost(servers)
+	r.quiet = quiet.finish()
+	lastTerm := highestTerm(servers)
+	r.elections = choose(firstTerm == 0 || lastTerm == 0, "?", fmt.Sprint(lastTerm-firstTerm))
+	return r
+}
+
+func main() {
+	var o options
+	endpoints := flag.String("endpoints", "", "HOST:PORT of all servers, with commas (required)")
+	flag.StringVar(&o.password, "password", "neighbours", "password of root, quiet and greedy")
+	flag.StringVar(&o.store, "store", "-", "text of the first column")
+	flag.DurationVar(&o.duration, "duration", 7*time.Second, "time for which the neighbour stays")
+	flag.DurationVar(&o.limit, "limit", 20*time.Second, "maximum time for the single command")
+	flag.Parse()
+	o.endpoints = strings.Split(*endpoints, ",")
+	step := strings.Join(flag.Args(), " ")
+	n, known := neighbours()[step]
+	switch {
+	case step == "header":
+		printHeader()
+	case *endpoints != "" && step == "prepare":
+		prepare(o)
+	case *endpoints != "" && known:
+		r := measure(o, n)
+		r.print(o.store, step)
+		if !r.normal {
+			os.Exit(exitNotNormal)
+		} else if !r.holds() {
+			os.Exit(exitMissed)
+		}
+	default:
+		fmt.Fprintln(os.Stderr, "usage: neighbours [FLAG...] header|prepare|NEIGHBOUR\n"+
+			"./dev bench neighbours --help lists the neighbours.")
+		flag.PrintDefaults()
+		os.Exit(2)
+	}
+}

@@ -1,0 +1,211 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/clientv3"
+	"go.etcd.io/etcd/etcdserver/api/v3lock/v3lockpb"
+	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
+)
+
+const (
+	lockSeconds   = 5
+	renewInterval = time.Second
+	listInterval  = 500 * time.Millisecond
+	writeInterval = 50 * time.Millisecond
+)
+
+// A quietClient sends requests at fixed rates, to each of its servers in turn. It does not wait for
+// earlier answers, so a stall counts for all requests that it delays.
+type quietClient struct {
+	servers []*clientv3.Client
+	tally   *tally
+	timeout atomic.Int64 // of a request, in nanoseconds
+	running sync.WaitGroup
+
+	lease        clientv3.LeaseID
+	lockKey      string
+	leaseExpired atomic.Bool
+	stopRenewing context.CancelFunc
+
+	writes  atomic.Int64
+	awaited sync.Map // for each written value, a channel for the time of its event
+}
+
+// Takes the lock, starts to renew it, and opens a watch on each server.
+func newQuietClient(servers []*clientv3.Client) *quietClient {
+	q := &quietClient{servers: servers, tally: newTally("quiet client")}
+	q.timeout.Store(int64(requestTimeout))
+	check("cannot take the lock", within(requestTimeout, q.lock))
+	var renewing context.Context
+	renewing, q.stopRenewing = context.WithCancel(context.Background())
+	q.repeat(renewing, renewInterval, q.renew)
+	for _, c := range servers {
+		created := make(chan struct{})
+		go q.watch(c, created)
+		select {
+		case <-created:
+		case <-time.After(requestTimeout):
+			check("cannot watch", context.DeadlineExceeded)
+		}
+	}
+	return q
+}
+
+// Writes and lists in the background. A request that stays within the bound does not time out.
+func (q *quietClient) start(duration, bound time.Duration) {
+	if bound > requestTimeout {
+		q.timeout.Store(int64(bound))
+	}
+	active, stop := context.WithCancel(context.Background())
+	time.AfterFunc(duration, stop)
+	q.repeat(active, writeInterval, q.write)
+	q.repeat(active, listInterval, func(ctx context.Context, c *clientv3.Client) {
+		began := time.Now()
+		err := list(ctx, c)
+		q.tally.record("list", time.Since(began), err)
+	})
+}
+
+// Waits for the open requests, and leaves the lock to expire.
+func (q *quietClient) finish() *tally {
+	q.stopRenewing()
+	q.running.Wait()
+	return q.tally
+}
+
+func (q *quietClient) repeat(active context.Context, interval time.Duration,
+	request func(context.Context, *clientv3.Client)) {
+	send := func(c *clientv3.Client) {
+		defer q.running.Done()
+		ctx, cancel := context.WithTimeout(context.Background(), time.Duration(q.timeout.Load()))
+		defer cancel()
+		request(ctx, c)
+	}
+	q.running.Add(1)
+	go func() {
+		defer q.running.Done()
+		due := time.Now()
+		for turn := 0; active.Err() == nil; turn++ {
+			q.running.Add(1)
+			go send(q.servers[turn%len(q.servers)])
+			due = due.Add(interval)
+			time.Sleep(time.Until(due))
+		}
+	}()
+}
+
+func (q *quietClient) lock(ctx context.Context) error {
+	lease, err := q.servers[0].Grant(ctx, lockSeconds)
+	if err != nil {
+		return err
+	}
+	held, err := v3lockpb.NewLockClient(q.servers[0].ActiveConnection()).Lock(ctx,
+		&v3lockpb.LockRequest{Name: []byte(fmt.Sprint("quiet/lock/", lease.ID)), Lease: int64(lease.ID)})
+	q.lease, q.lockKey = lease.ID, string(held.GetKey())
+	return err
+}
+
+// Unlike clientv3's KeepAliveOnce, makes only one attempt.
+func (q *quietClient) renew(ctx context.Context, c *clientv3.Client) {
+	began := time.Now()
+	var answer *pb.LeaseKeepAliveResponse
+	stream, err := pb.NewLeaseClient(c.ActiveConnection()).LeaseKeepAlive(ctx)
+	if err == nil {
+		// If this fails, Recv returns the cause.
+		_ = stream.Send(&pb.LeaseKeepAliveRequest{ID: int64(q.lease)})
+		answer, err = stream.Recv()
+	}
+	if err == nil && answer.TTL <= 0 {
+		q.leaseExpired.Store(true)
+		err = errors.New("the lease has expired")
+	}
+	q.tally.record("renewal", time.Since(began), err)
+}
+
+// Returns "yes", "no", or "?" if none of these servers answers.
+func (q *quietClient) lockLost(servers []*clientv3.Client) string {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	var held, gone atomic.Bool
+	inParallel(len(servers), func(i int) {
+		if answer, err := servers[i].Get(ctx, q.lockKey); err == nil {
+			held.CompareAndSwap(false, answer.Count > 0)
+			gone.CompareAndSwap(false, answer.Count == 0)
+			cancel()
+		}
+	})
+	return choose(gone.Load() || q.leaseExpired.Load(), "yes", choose(held.Load(), "no", "?"))
+}
+
+func watchedKey(c *clientv3.Client) string { return "quiet/watched/" + c.Endpoints()[0] }
+
+// If the watch ends, all later writes through this server lack their events, and count as failed.
+func (q *quietClient) watch(c *clientv3.Client, created chan struct{}) {
+	for answer := range c.Watch(context.Background(), watchedKey(c), clientv3.WithCreatedNotify()) {
+		if succeeded("quiet client's watch", answer.Err()) && created != nil {
+			close(created)
+			created = nil
+		}
+		for _, event := range answer.Events {
+			if seen, found := q.awaited.LoadAndDelete(string(event.Kv.Value)); found {
+				seen.(chan time.Time) <- time.Now()
+			}
+		}
+	}
+}
+
+// Writes the watched key, and waits for the event.
+func (q *quietClient) write(ctx context.Context, c *clientv3.Client) {
+	value, seen := fmt.Sprint(q.writes.Add(1)), make(chan time.Time, 1)
+	q.awaited.Store(value, seen)
+	defer q.awaited.Delete(value)
+	began := time.Now()
+	_, err := c.Put(ctx, watchedKey(c), value)
+	q.tally.record("write", time.Since(began), err)
+	if err != nil {
+		return
+	}
+	select {
+	case arrived := <-seen:
+		q.tally.record("event", arrived.Sub(began), nil)
+	case <-ctx.Done():
+		q.tally.record("event", time.Since(began), ctx.Err())
+	}
+}
+
+func list(ctx context.Context, c *clientv3.Client) error {
+	answer, err := c.Get(ctx, listPrefix, clientv3.WithPrefix())
+	if err == nil && len(answer.Kvs) != listCount {
+		return fmt.Errorf("got %d of %d keys", len(answer.Kvs), listCount)
+	}
+	return err
+}
+
+// Returns whether each server answers a write and a list in time. Prints the first failure.
+func isNormal(servers []*clientv3.Client) bool {
+	failures := make([]error, len(servers))
+	inParallel(len(servers), func(i int) {
+		write := func(ctx context.Context) error {
+			_, err := servers[i].Put(ctx, "quiet/probe", "")
+			return err
+		}
+		read := func(ctx context.Context) error { return list(ctx, servers[i]) }
+		if err := within(allowedLatency, write); err != nil {
+			failures[i] = fmt.Errorf("write: %w", err)
+		} else if err := within(allowedLatency, read); err != nil {
+			failures[i] = fmt.Errorf("list: %w", err)
+		}
+	})
+	for _, err := range failures {
+		if !succeeded("after the neighbour has left", err) {
+			return false
+		}
+	}
+	return true
+}
