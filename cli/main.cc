@@ -11,6 +11,7 @@
 #include "cli/command/output.h"
 #include "cli/verbs/command_line.h"
 #include "io/storage/file.h"
+#include "io/system/crash_message.h"
 
 namespace {
 
@@ -54,6 +55,7 @@ int main(int argument_count, char** arguments) {
   const std::vector<std::string> words(arguments + 1, arguments + argument_count);
   anchor::cli::hide_tokens({arguments + 1, arguments + argument_count});
   anchor::io::occupy_standard_streams();
+  anchor::io::report_crashing_entries("anchorctl");
   // Shells have background jobs of scripts ignore SIGINT; it then stays ignored.
   if (std::signal(SIGINT, SIG_IGN) != SIG_IGN) std::signal(SIGINT, exit_interrupted);
   // If the parent process ignored SIGCHLD, this one could not get the exit codes of its children.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "io/storage/file.h"
+#include "io/system/crash_message.h"
 #include "server/discovery/start_up.h"
 #include "server/node/replica_sizes.h"
 #include "server/options/options.h"
@@ -73,10 +74,13 @@ int run(anchor::server::Options options, const anchor::server::RunHooks& hooks) 
   namespace server = anchor::server;
   server::hold_back_hangups();
   server::explain_failed_reads();
+  anchor::io::report_crashing_entries("anchor");
   start_allocator_thread();
   options.ends_with_terminal = server::ends_with_terminal();
   server::MemoryWatch memory([&options](const std::string& message) {
-    ::_exit(ends({server::kExitOutOfMemory, "anchor: " + message + "\n"}, options));
+    const std::string entry = anchor::io::describe_unfinished_entry();
+    const std::string text = entry.empty() ? message : message + ". The memory ran out " + entry;
+    ::_exit(ends({server::kExitOutOfMemory, "anchor: " + text + "\n"}, options));
   });
   memory.expect(server::stored_state_bytes(options.dir));
   auto begun = server::start_up(options);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/kv/store/entry_note.h"
+
 namespace anchor::cli::backup {
 namespace {
 
@@ -174,8 +176,11 @@ Result<void> Replay::apply(const kv::Command& command, Interval time, const Obse
   // A copy of the tree makes each write slower.
   const kv::Tree before =
       observer != nullptr && !keeps_last_changes(store_.settings()) ? store_.tree() : kv::Tree();
+  kv::note_entry(index() + 1);
+  kv::note_command(command, store_.access());
   const kv::CommandResult result = store_.apply(command);
   store_.release_memory(SIZE_MAX);
+  kv::end_entry_note();
   if (std::holds_alternative<kv::DigestNoted>(result)) checked_revision_ = revision.value();
   if (const auto* judged = std::get_if<kv::DigestJudged>(&result)) {
     if (judged->verdict == kv::DigestVerdict::kAgrees) {

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/kv/store/entry_note.h"
 #include "core/raft/inspect/invariants.h"
 #include "core/raft/transfer.h"
 
@@ -298,10 +299,12 @@ void Replica::apply_committed() {
          !state_.raft.state().needs_snapshot()) {
     if (!commands_.has_work_left()) break;
     const raft::Entry& entry = state_.raft.log().at(state_.applied_index.next());
+    kv::note_entry(entry.index.value());
     const auto* encoded = std::get_if<raft::Command>(&entry.payload);
     const auto command = encoded != nullptr
                              ? kv::command_to_apply(encoded->payload, entry.term.value())
                              : std::nullopt;
+    if (command) kv::note_command(*command, state_.store.access());
     if (command && unseen_.are_threatened_by(command->body, state_.store)) break;
     auto result = command ? commands_.apply(state_, *command) : std::nullopt;
     if (command && !result) break;
@@ -321,6 +324,7 @@ void Replica::apply_committed() {
   }
   state_.unapplied.applied(state_.applied_index, state_.now);
   state_.raft.set_applies_late(apply_delay_.is_late(state_.raft.state(), state_.applied_index));
+  kv::end_entry_note(state_.applies_slices);
   digests_.send_report(state_);
 }
 

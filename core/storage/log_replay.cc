@@ -4,16 +4,19 @@
 #include <iterator>
 #include <utility>
 
+#include "core/kv/store/entry_note.h"
+
 namespace anchor::storage {
 namespace {
 
 // Applies an entry, and notes its verdict. Returns false, and has changed nothing, if the verdict
 // is that the state differs from the majority's.
-bool replay_entry(const raft::Entry& entry, kv::Store& store, raft::Recovered& recovered) {
+bool apply_logged(const raft::Entry& entry, kv::Store& store, raft::Recovered& recovered) {
   const auto* logged = std::get_if<raft::Command>(&entry.payload);
   if (logged == nullptr) return true;
   const auto command = kv::command_to_apply(logged->payload, entry.term.value());
   if (!command) return true;
+  kv::note_command(*command, store.access());
   const kv::CommandResult result = store.apply(*command);
   // A replica frees the compacted history in its steps, and there are none yet.
   store.release_memory(SIZE_MAX);
@@ -22,6 +25,14 @@ bool replay_entry(const raft::Entry& entry, kv::Store& store, raft::Recovered& r
   if (judged->verdict == kv::DigestVerdict::kDiffers) return false;
   recovered.no_majority = judged->verdict == kv::DigestVerdict::kNoMajority;
   return true;
+}
+
+// Like apply_logged(), but a crash names the entry.
+bool replay_entry(const raft::Entry& entry, kv::Store& store, raft::Recovered& recovered) {
+  kv::note_entry(entry.index.value());
+  const bool applied = apply_logged(entry, store, recovered);
+  kv::end_entry_note();
+  return applied;
 }
 
 }  // namespace

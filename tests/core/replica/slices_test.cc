@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "core/kv/store/entry_note.h"
 #include "tests/core/replica/replicas.h"
 
 namespace anchor::slices_test {
@@ -64,6 +65,18 @@ TEST_F(Slices, HalfOfCommandIsNeverVisible) {
   EXPECT_FALSE(leader_.answered(later));
   step_until_answered(later);
   EXPECT_EQ(result<kv::PutDone>(later).revision, result<kv::RangeDeleted>(erase).revision.next());
+}
+
+TEST_F(Slices, EntryIsNotedUntilItsLastSlice) {
+  EXPECT_FALSE(kv::noted_entry());
+  const RequestId erase = commit(kv::DeleteRange{});
+  leader_.step();
+  const auto noted = kv::noted_entry();
+  ASSERT_TRUE(noted);
+  EXPECT_STREQ(noted->kind, "delete_range");
+  EXPECT_TRUE(noted->between_slices);
+  step_until_answered(erase);
+  EXPECT_FALSE(kv::noted_entry());
 }
 
 TEST_F(Slices, HeartbeatsGoOnDuringCommand) {
