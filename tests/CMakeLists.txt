@@ -166,12 +166,13 @@ anchor_compile_together(anchor_harness)
 anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*:*/Disaster.*
   LIBRARIES anchor_client_api anchor_cli anchor_harness)
 anchor_compile_together(tests_cluster 2)
-foreach(name slow_disk slept_clock stop_after_fork name_server)
+foreach(name slow_disk slept_clock stop_after_fork name_server crashing_put)
   anchor_preloaded_library(${name} cluster/harness/${name}_preload.cc)
 endforeach()
 target_link_libraries(slow_disk PRIVATE anchor_warnings)
 set_target_properties(slow_disk PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-add_dependencies(tests_cluster anchor anchorctl slow_disk slept_clock stop_after_fork name_server)
+add_dependencies(tests_cluster anchor anchorctl slow_disk slept_clock stop_after_fork name_server
+  crashing_put)
 add_subdirectory(chaos)
 add_subdirectory(crash)
 

@@ -11,13 +11,13 @@
 #include "cli/formats/text_formats.h"
 #include "cli/snapshot/backup_download.h"
 #include "cli/snapshot/backup_file.h"
+#include "cli/snapshot/partial_replay.h"
 #include "cli/verbs/key_list.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "io/etcd/etcd_rights.h"
 #include "io/etcd/etcd_snapshot.h"
 #include "io/storage/file.h"
-#include "io/storage/offline_directory.h"
 
 namespace anchor::cli {
 namespace {
@@ -147,10 +147,11 @@ Exported list_store(const kv::Store& store, const std::string& prefix,
 
 // Reads a snapshot file or a stopped server's directory.
 std::expected<storage::Snapshot, Failure> load_state(const std::string& path,
+                                                     const storage::ReplayStop& stop,
                                                      const Context& context) {
   if (std::error_code missing; !std::filesystem::is_directory(path, missing))
     return load_snapshot(path, context);
-  const auto data = io::read_data_directory(path);
+  const auto data = replay_directory(path, stop);
   if (!data)
     return std::unexpected(Failure{ExitCode::kLocalFile, path + ": " + data.error().message});
   if (data->incomplete || data->diverged) {
@@ -159,11 +160,26 @@ std::expected<storage::Snapshot, Failure> load_state(const std::string& path,
                 "'anchorctl recover --keep DIR' saves what can be read in a new directory"});
   }
   for (const std::string& damage : data->damage) print_note(damage, context);
-  if (data->log.last().index > data->commit_index)
+  const raft::Index last = data->applied_index;
+  if (stop.before && !data->stopped_early()) return std::unexpected(beyond_log(*stop.before, last));
+  if (stop.before) warn_of_dropped(*data, path, context);
+  // The directory may have more revisions than this state, which knows only one of the bounds.
+  if (stop.revision && *stop.revision > data->state.revision()) {
+    return std::unexpected(
+        Failure{ExitCode::kNotFound, "the source has only the revisions up to " +
+                                         std::to_string(data->state.revision().value())});
+  }
+  if (stop.revision && *stop.revision < data->state.oldest_readable()) {
+    return std::unexpected(Failure{
+        ExitCode::kNotFound, "the source has only the revisions from " +
+                                 std::to_string(data->state.oldest_readable().value()) + " on"});
+  }
+  if (last > data->commit_index)
     print_note("the export includes log entries that this server did not know to be committed",
                context);
-  const storage::SnapshotMeta meta{data->cluster_id, data->log.last(),
-                                   data->log.configuration_index(), data->log.configuration()};
+  const auto& members = data->log.configuration_at(last);
+  const storage::SnapshotMeta meta{
+      data->cluster_id, {last, *data->log.term_at(last)}, members.index, members.configuration};
   return storage::Snapshot{meta, data->state, {}};
 }
 
@@ -192,6 +208,7 @@ class ExportVerb final : public Verb {
                     "read a snapshot file, a stopped server's data directory, or a backup");
     arguments.parsed("--rev", "REV", "export this revision; from a backup, it may be a time",
                      backup::parse_point, point_);
+    declare_stop_before(arguments, before_).excludes("--rev");
     arguments.choice("--format", "jsonl|csv|dir|consul|etcd",
                      "the format (default jsonl, or csv for a file *.csv)", format_);
     arguments.flag("--exact", "csv: put no apostrophe before cells that a spreadsheet would run",
@@ -208,6 +225,8 @@ class ExportVerb final : public Verb {
       return failure("--format etcd writes the whole store, and takes no prefix");
     if (format_ == "etcd" && point_.revision && !reads_backup())
       return failure("--format etcd takes --rev only with a backup");
+    if (before_ && !reads_directory())
+      return failure("--before requires --from with a server's data directory");
     if (auto fits = reads_backup() ? Result<void>() : source_.check_without_backup({point_}); !fits)
       return fits;
     if (source_.url && path_ != "-" && is_within(path_, *source_.url))
@@ -227,6 +246,10 @@ class ExportVerb final : public Verb {
     return !format_.empty() ? format_ : lower_case(path_).ends_with(".csv") ? "csv" : "jsonl";
   }
   bool reads_backup() const { return source_.url && backup::names_backup(*source_.url); }
+  bool reads_directory() const {
+    std::error_code missing;
+    return source_.url && std::filesystem::is_directory(*source_.url, missing) && !reads_backup();
+  }
   // Requires: --from is given.
   std::expected<storage::Snapshot, Failure> load(const Context& context) const;
   Exported for_each_key(const Context& context,
@@ -238,13 +261,16 @@ class ExportVerb final : public Verb {
   std::string prefix_;
   backup::SourceFlags source_;
   backup::Point point_;
+  std::optional<raft::Index> before_;
   std::string format_;
   std::string path_ = "-";
   bool exact_ = false;
 };
 
 std::expected<storage::Snapshot, Failure> ExportVerb::load(const Context& context) const {
-  if (!reads_backup()) return load_state(source_.url.value_or(""), context);
+  storage::ReplayStop stop{.before = before_};
+  if (point_.revision) stop.revision = kv::Revision(*point_.revision);
+  if (!reads_backup()) return load_state(source_.url.value_or(""), stop, context);
   const auto source = backup::Source::open(source_, context);
   if (!source) return std::unexpected(source.error());
   auto replay = source->replay_to(point_);

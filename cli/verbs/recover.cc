@@ -9,6 +9,7 @@
 #include "cli/http/answer.h"
 #include "cli/http/endpoint.h"
 #include "cli/snapshot/new_cluster.h"
+#include "cli/snapshot/partial_replay.h"
 #include "cli/verbs/verbs.h"
 #include "core/raft/types/successor.h"
 #include "io/storage/file.h"
@@ -20,7 +21,7 @@ namespace {
 // The directory of a surviving server, or the reason why it cannot be read.
 struct Survivor {
   std::string path;
-  Result<storage::Salvaged> data;
+  Result<ReplayedDirectory> data;
 
   // Orders logs as an election does. Data that is known to be wrong comes last.
   auto rank() const {
@@ -31,16 +32,11 @@ struct Survivor {
 };
 
 // A cluster that is made from a directory without any entry would be empty.
-Result<storage::Salvaged> read_usable(const std::string& path) {
-  Result<storage::Salvaged> data = io::read_data_directory(path);
+Result<ReplayedDirectory> read_usable(const std::string& path, const storage::ReplayStop& stop) {
+  Result<ReplayedDirectory> data = replay_directory(path, stop);
   if (!data || data->log.last().index > raft::Index()) return data;
   return failure("no entry can be recovered" +
                  (data->damage.empty() ? "" : ": " + data->damage.front()));
-}
-
-std::string entries_text(raft::Index after, raft::Index last) {
-  if (last == after.next()) return "entry " + std::to_string(last.value());
-  return "entries " + std::to_string(after.next().value()) + " to " + std::to_string(last.value());
 }
 
 // Returns the last entry that both logs have. Entries before a base are committed, and so equal.
@@ -51,16 +47,16 @@ raft::Index last_common_entry(const raft::LogOutline& a, const raft::LogOutline&
   return index;
 }
 
-std::string kept_text(const storage::Salvaged& data) {
-  const raft::Index last = data.log.last().index;
+std::string kept_text(const ReplayedDirectory& data) {
+  const raft::Index last = data.applied_index;
   std::string text = "all entries up to " + std::to_string(last.value());
   if (last <= data.commit_index) return text;
   return text + ". Not known to be committed: " + entries_text(data.commit_index, last) +
          ", which may hold acknowledged writes, and writes that were answered \"not applied\"";
 }
 
-std::string lost_text(const storage::Salvaged& data, const std::vector<Survivor>& survivors) {
-  std::string text;
+std::string lost_text(const ReplayedDirectory& data, const std::vector<Survivor>& survivors) {
+  std::string text = data.stopped_early() ? dropped_text(data) + "; " : "";
   for (const Survivor& other : survivors) {
     if (!other.data) {
       text += "any writes that only " + other.path + " holds; ";
@@ -83,22 +79,24 @@ Json survivor_json(const Survivor& survivor, const std::vector<Survivor>& surviv
     return {{"directory", survivor.path},
             {"usable", false},
             {"damage", {survivor.data.error().message}}};
-  const storage::Salvaged& data = *survivor.data;
+  const ReplayedDirectory& data = *survivor.data;
   Json members = Json::array();
   for (const raft::Member& member : data.log.configuration()->members)
     members.push_back(member.id.name());
-  return {{"directory", survivor.path},
-          {"usable", true},
-          {"id", data.id.name()},
-          {"cluster_id", hex16(data.cluster_id.value())},
-          {"last_term", data.log.last().term.value()},
-          {"last_index", data.log.last().index.value()},
-          {"commit_index", data.commit_index.value()},
-          {"snapshot_index", data.snapshot_index.value()},
-          {"members", members},
-          {"damage", data.damage},
-          {"keeps", kept_text(data)},
-          {"loses", lost_text(data, survivors)}};
+  Json json{{"directory", survivor.path},
+            {"usable", true},
+            {"id", data.id.name()},
+            {"cluster_id", hex16(data.cluster_id.value())},
+            {"last_term", data.log.last().term.value()},
+            {"last_index", data.log.last().index.value()},
+            {"commit_index", data.commit_index.value()},
+            {"snapshot_index", data.snapshot_index.value()},
+            {"members", members},
+            {"damage", data.damage},
+            {"keeps", kept_text(data)},
+            {"loses", lost_text(data, survivors)}};
+  if (data.stopped_early()) json["dropped"] = dropped_json(data);
+  return json;
 }
 
 void print_survivor(Json fields, const Context& context) {
@@ -191,7 +189,8 @@ class RecoverVerb final : public Verb {
   VerbHelp help() const override {
     return {"recover", "after the loss of a quorum, make a new cluster from a stopped server",
             "anchorctl recover node1 node2                     compares data directories\n"
-            "anchorctl recover node1 node2 --keep node2 --yes  writes node2.recovered"};
+            "anchorctl recover node1 node2 --keep node2 --yes  writes node2.recovered\n"
+            "anchorctl recover node1 node2 --before 812        drops entries from 812 on"};
   }
   void declare(Arguments& arguments) override {
     arguments.words("directories", "DIR",
@@ -200,6 +199,7 @@ class RecoverVerb final : public Verb {
                    keep_);
     arguments.text("--into", "DIR", "write this directory instead of DIR.recovered",
                    cluster_.directory);
+    declare_stop_before(arguments, stop_.before);
     arguments.flag("-y,--yes", "do not ask for confirmation", yes_);
     cluster_.declare_revision_gap(arguments);
   }
@@ -223,6 +223,7 @@ class RecoverVerb final : public Verb {
 
   std::vector<std::string> paths_;
   std::optional<std::string> keep_;
+  storage::ReplayStop stop_;
   bool yes_ = false;
   NewCluster cluster_;
 };
@@ -238,7 +239,7 @@ std::expected<std::vector<Survivor>, Failure> RecoverVerb::read_survivors() cons
     // A mistyped, protected or busy directory may be the best one, so it is not skipped as damaged.
     if (const auto readable = io::check_accessible(path); !readable)
       return std::unexpected(Failure{ExitCode::kLocalFile, path + ": " + readable.error().message});
-    Survivor next{path, read_usable(path)};
+    Survivor next{path, read_usable(path, stop_)};
     for (const Survivor& known : survivors) {
       if (!next.data || !known.data || next.data->cluster_id == known.data->cluster_id) continue;
       return std::unexpected(Failure{ExitCode::kUsage,
@@ -271,6 +272,7 @@ std::expected<Json, Failure> RecoverVerb::keep(const std::vector<Survivor>& surv
   if (allowed) allowed = check_no_leader(survivors, kept.data->cluster_id, context);
   if (!allowed) return std::unexpected(allowed.error());
   context.console.out.flush();
+  if (kept.data->stopped_early()) warn_of_dropped(*kept.data, kept.path, context);
   if (!yes_ && !(asks_first(context.console) &&
                  confirmed("Write a new cluster to " + cluster.directory + "?", context.console))) {
     return std::unexpected(
@@ -299,6 +301,9 @@ ExitCode RecoverVerb::run(const Context& context) const {
                    "folder snapshots"},
                   context);
   }
+  if (stop_.before && !best.data->stopped_early())
+    return report(beyond_log(*stop_.before, best.data->applied_index), context);
+  if (stop_.before && !keep_) warn_of_dropped(*best.data, best.path, context);
   const std::string warning =
       "The old cluster's servers must stay off until their directories are moved aside: if a "
       "majority of them returns and "

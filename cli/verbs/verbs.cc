@@ -28,6 +28,7 @@ std::span<const VerbFamily> verb_families() {
       {"Backups and undo", revert_verbs},
       {"Moving data", snapshot_verbs},
       {"Moving data", recover_verbs},
+      {"Moving data", log_verbs},
       {"Moving data", export_verbs},
       {"Moving data", import_verbs},
       {"Tools", demo_verbs},

@@ -43,6 +43,7 @@ Verbs backup_verbs();
 Verbs history_verbs();
 Verbs revert_verbs();
 Verbs recover_verbs();
+Verbs log_verbs();
 Verbs export_verbs();
 Verbs import_verbs();
 Verbs events_verbs();

@@ -1,0 +1,89 @@
+#include <algorithm>
+
+#include "cli/snapshot/entry_listing.h"
+#include "cli/verbs/verbs.h"
+#include "core/storage/unapplied_log.h"
+#include "io/storage/stopped_member.h"
+
+namespace anchor::cli {
+namespace {
+
+std::string log_extent_text(const storage::Salvaged& data) {
+  const raft::Index base = data.log.base().index;
+  const raft::Index last = data.log.last().index;
+  return "the log has " + (base == last ? "no entries" : entries_text(base, last)) +
+         (data.snapshot_index == raft::Index()
+              ? "; there is no snapshot"
+              : "; the snapshot ends with entry " + std::to_string(data.snapshot_index.value()));
+}
+
+class LogVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"log", "list a stopped server's Raft log, without applying it",
+            "anchorctl log node1                       the last 100 entries\n"
+            "anchorctl log node1 --from 812 --limit 1  one entry"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.text("directory", "DIR", "the data directory; it is only read", path_).required();
+    arguments.number("--from", "begin with this index (default: list the last entries)", {}, from_);
+    arguments.number("--limit", "maximum number of entries (default 100; with --from, all)",
+                     {.low = 1}, limit_);
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    if (path_.empty()) return failure("the name of the directory is empty");
+    return {};
+  }
+  bool asks_servers() const override { return false; }
+  ExitCode run(const Context& context) const override {
+    const Result<void> listed = list(context);
+    if (listed) return ExitCode::kOk;
+    return report({ExitCode::kLocalFile, path_ + ": " + listed.error().message}, context);
+  }
+
+ private:
+  Result<void> list(const Context& context) const;
+
+  std::string path_;
+  std::optional<std::uint64_t> from_;
+  std::optional<std::uint64_t> limit_;
+};
+
+Result<void> LogVerb::list(const Context& context) const {
+  auto member = io::StoppedMember::open(path_);
+  if (!member) return std::unexpected(member.error());
+  const auto log = storage::UnappliedLog::open(member->stored, member->snapshots);
+  if (!log) return std::unexpected(log.error());
+  const storage::Salvaged& data = log->data();
+  for (const std::string& damage : data.damage) print_warning(damage, context);
+  print_note(log_extent_text(data), context);
+
+  constexpr std::uint64_t kLastEntries = 100;
+  // A long log is printed as several tables, which limits the memory.
+  constexpr std::size_t kTableRows = 10'000;
+  std::uint64_t left = limit_.value_or(from_ ? UINT64_MAX : kLastEntries);
+  const std::uint64_t end = data.log.last().index.next().value();
+  const raft::Index first(from_.value_or(end - std::min(end, left)));
+  std::vector<std::vector<Cell>> rows;
+  Result<void> read = log->read(first, [&](const raft::Entry& entry) {
+    const Json described = log_entry_json(entry, data);
+    if (context.options.format == OutputFormat::kJson) {
+      print_json(described, context);
+    } else {
+      if (rows.empty()) rows.push_back(log_entry_headings());
+      rows.push_back(log_entry_row(described));
+      if (rows.size() > kTableRows) print_table(std::exchange(rows, {}), context);
+    }
+    return --left > 0;
+  });
+  print_table(rows, context);
+  return read;
+}
+
+}  // namespace
+
+Verbs log_verbs() {
+  return make_verbs<LogVerb>();
+}
+
+}  // namespace anchor::cli
