@@ -2532,8 +2532,8 @@ components:
       content: *error
     SessionOrder:
       description: >-
-        The number is neither the session's last number nor the next one, or the request needs a
-        higher feature level (`feature_level`).
+        The number is neither the session's last number nor the next one, the request needs a
+        higher feature level (`feature_level`), or its kept values do not fit (`limit_reached`).
       content: *error
     AdminConflict:
       description: >-

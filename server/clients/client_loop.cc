@@ -32,7 +32,7 @@ ClientLoop::ClientLoop(io::SideLoop& side, const io::HttpServerOptions& options,
       window_bytes_(options.turn_bytes / options.group->server_count) {}
 
 void ClientLoop::connected(std::uint64_t connection, const io::HttpPeer& peer) {
-  clients_.emplace(connection, Client{.name = ClientName::of(peer)});
+  clients_[connection].name = ClientName::of(peer);
   side_.to_main().call(
       [this, connection](const io::HttpPeer& copy) { context_.peers.emplace(connection, copy); },
       peer);

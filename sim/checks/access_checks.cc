@@ -108,7 +108,7 @@ void AccessChecks::stepped(std::size_t node, const Replica& replica,
               }));
   check_level(process, replica, inputs, output);
   check_note(process, replica);
-  for (const auto& [id, outcome] : output.replies) {
+  for (const auto& [id, outcome, work, queued] : output.replies) {
     const Request& request = requests_.at(id);
     etcd_.answered(request.body, outcome, process.follows);
     if (shows_verdict(outcome)) check_answer(process, request, outcome);
