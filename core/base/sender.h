@@ -10,6 +10,8 @@ struct Sender {
   std::uint64_t client = 0;
   std::uint64_t connection = 0;
   std::uint64_t call = 0;  // on that connection
+  // Its protocol promises no order of calls, as in gRPC.
+  bool unordered = false;
 };
 
 }  // namespace anchor

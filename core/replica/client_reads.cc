@@ -36,11 +36,13 @@ std::optional<kv::Denied> check_read(const kv::Access& access, const Read& read,
   return access.check(caller, state != nullptr ? state->right : kv::Right::kUser);
 }
 
-std::uint64_t work_of_answer(const kv::Store& store, const kv::KeyRange& range,
-                             std::uint64_t keys) {
-  if (keys == 0) return 0;
-  if (!range.is_one_key())
-    return kv::Work::kPerReadItem * std::min<std::uint64_t>(keys, store.count(range));
+std::uint64_t work_of_answer(const kv::Store& store, const kv::KeyRange& range, const Read& read) {
+  if (read.examined_keys == 0) return 0;
+  if (!range.is_one_key()) {
+    // The range may have had more keys in the past.
+    const std::uint64_t keys = store.count(range) + (read.at_revision ? store.history().size() : 0);
+    return kv::Work::kPerReadItem * std::min(read.examined_keys, keys);
+  }
   const kv::ItemRef* item = store.tree().find(range.start);
   return item != nullptr ? (*item)->value().size() / kv::Work::kCopiedBytes : 0;
 }
@@ -177,7 +179,7 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
     const bool unreliable = may_lack_keys && std::holds_alternative<ReadTransaction>(read.of) &&
                             !check_read(replica.store.access(), read, request->caller);
     if (!unreliable) {
-      if (!may_lack_keys && defer(replica, requests, id, read)) continue;
+      if (defer(replica, requests, id, read)) continue;
       Outcome outcome = result_of(replica, read, request->caller);
       if (!may_lack_keys || !finds_nothing(outcome)) {
         requests.answer(id, std::move(outcome), replica.now);
@@ -197,7 +199,7 @@ std::uint64_t ClientReads::work_of(const kv::Store& store,
   const Read& read = std::get<Read>(request.body);
   std::uint64_t work = 0;
   if (const auto* range = std::get_if<kv::KeyRange>(&read.of)) {
-    work = work_of_answer(store, *range, read.examined_keys);
+    work = work_of_answer(store, *range, read);
     if (read.at_revision) work += past_views_.work_of(store, *range, *read.at_revision);
   } else if (const auto* transaction = std::get_if<ReadTransaction>(&read.of)) {
     work = kv::cost_of(store, **transaction).work;
@@ -227,7 +229,11 @@ void ClientReads::serve_deferred(ReplicaState& replica, ClientRequests& requests
     }
     work.spend(needed);
     requests.charge(id, needed);
-    requests.answer(id, result_of(replica, read, request->caller), replica.now);
+    Outcome outcome = result_of(replica, read, request->caller);
+    if (read.consistency == Consistency::kStale && !age_.at(replica.now) &&
+        newest_wanted(read) == kv::Revision() && finds_nothing(outcome))
+      outcome = NotApplied{Refusal::kAgeUnknown};
+    requests.answer(id, std::move(outcome), replica.now);
   }
   sliced_.advance(replica, requests);
   past_views_.advance(replica.now);

@@ -176,16 +176,26 @@ std::optional<ClientRequests::Unsent> ClientRequests::take_due(Lane lane, Instan
 
 ClientRequests::Unsent ClientRequests::hand_over(RequestId id, Request& request) {
   request.handed_over = true;
-  sent_work_[request.lane] += request.cost.work;
+  // The leader may hold a write behind a long one of its line. That must not stop other lines.
+  const std::uint64_t line = line_number(request.caller.sender, request.lane);
+  request.sent_work = sent_work_[Lane::kLong] > 0 && line == long_line_ ? 0 : request.cost.work;
+  if (request.lane == Lane::kLong) long_line_ = line;
+  sent_work_[request.lane] += request.sent_work;
   set_expiry(id, request, request.deadline);
   return {id, std::get<raft::Proposal>(request.body), request.caller, request.lane, request.cost};
+}
+
+void ClientRequests::leader_changed() {
+  requests_.for_each([](std::uint64_t /*id*/, Request& request) { request.sent_work = 0; });
+  sent_work_ = {};
 }
 
 void ClientRequests::await_leader(const ReplicaState& replica, RequestId id) {
   Request* found = requests_.find(id.value());
   if (found == nullptr) return;
   Request& request = *found;
-  if (std::exchange(request.handed_over, false)) sent_work_[request.lane] -= request.cost.work;
+  sent_work_[request.lane] -= std::exchange(request.sent_work, 0);
+  request.handed_over = false;
   set_expiry(id, request, std::min(request.deadline, replica.now + replica.options.leader_wait));
   (writes(request) ? unsent_writes_ : unsent_others_).push_back(id);
 }
@@ -203,7 +213,9 @@ void ClientRequests::reply(RequestId id, Outcome&& outcome, Instant now) {
   if (found != nullptr) {
     if (!std::holds_alternative<NotApplied>(outcome) || !writes(*found)) work = found->cost.work;
     if (found->queued_at) queued = work > 0 ? found->queued : now - *found->queued_at;
-    if (found->handed_over) sent_work_[found->lane] -= found->cost.work;
+    if (found->queued_at && !found->handed_over && writes(*found))
+      queued_.erase(id.value(), found->caller.sender, found->lane);
+    sent_work_[found->lane] -= found->sent_work;
     erase_expiry({found->expires, id});
     bytes_.remove(found->caller.sender, found->command_bytes());
     if (!Locks::is_internal_request(id)) counts_.remove(found->caller.sender, 1);
@@ -288,9 +300,6 @@ void ClientRequests::expire(const ReplicaState& replica) {
   for (std::deque<RequestId>* unsent : {&unsent_writes_, &unsent_others_}) {
     forget_answered(*unsent, [&](auto answered) { std::erase_if(*unsent, answered); });
   }
-  forget_answered(queued_, [&](auto answered) {
-    queued_.erase_if([&](std::uint64_t id) { return answered(RequestId(id)); });
-  });
 }
 
 std::optional<Instant> ClientRequests::deadline(const ReplicaState& replica) const {

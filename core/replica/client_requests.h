@@ -39,7 +39,8 @@ class ClientRequests {
     Lane lane = Lane::kNoCommand;
     // What a command may cost, or what a read has cost so far.
     kv::Cost cost{};
-    // When it began to wait for its turn, and how long that took.
+    std::uint64_t sent_work = 0;  // its part of the work that is on its way to the leader
+                                  // When it began to wait for its turn, and how long that took.
     std::optional<Instant> queued_at{};
     Duration queued{};
     // It is dropped if its turn comes later.
@@ -84,6 +85,8 @@ class ClientRequests {
   std::optional<Unsent> take_due(Lane lane, Instant now);
   // Call when the proposal was certainly not applied: it waits for the next leader.
   void await_leader(const ReplicaState& replica, RequestId id);
+  // Call when the leader or the term has changed. The new leader has none of the sent requests.
+  void leader_changed();
   // Makes the request time out at `expires`, unless it already times out earlier.
   void expire_by(RequestId id, Instant expires);
   // Lets the request wait until its deadline, because the leader was asked.
@@ -148,8 +151,9 @@ class ClientRequests {
   std::deque<RequestId> unsent_writes_;
   std::deque<RequestId> unsent_others_;
   WriteQueue queued_;
-  // The work of the requests that are handed over.
+  // The work of the requests that are handed over, and the line of the last long one.
   ByLane<std::uint64_t> sent_work_;
+  std::uint64_t long_line_ = 0;
   Locks locks_;
   // The unanswered requests for locks.
   std::map<RequestId, Sender> lock_senders_;

@@ -117,13 +117,13 @@ void LeaderContact::forward(ReplicaState& replica, ClientRequests::Unsent reques
   const std::uint64_t sequence = ++last_sequence_;
   forwarded_.emplace_hint(forwarded_.end(), sequence, Forwarded{request.id, leader, term});
   const bool command = std::holds_alternative<raft::Command>(request.proposal);
-  replica.raft.send(leader.peer,
-                    raft::ForwardRequest{.sequence = sequence,
-                                         .leader_boot = leader.boot,
-                                         .leader_term = term,
-                                         .proposal = std::move(request.proposal),
-                                         .caller = command ? Caller() : request.caller,
-                                         .connection = request.caller.sender.connection});
+  replica.raft.send(leader.peer, raft::ForwardRequest{.sequence = sequence,
+                                                      .leader_boot = leader.boot,
+                                                      .leader_term = term,
+                                                      .proposal = std::move(request.proposal),
+                                                      .caller = command ? Caller() : request.caller,
+                                                      .connection = line_number(
+                                                          request.caller.sender, request.lane)});
 }
 
 void LeaderContact::receive(const ReplicaState& replica, ClientRequests& requests,
@@ -255,35 +255,38 @@ void ReceivedForwards::hold(ReplicaState& replica, Received request) {
   counts_.add(sender, 1);
   bytes_.add(sender, raft::command_bytes(request.proposal));
   queued_.push({++last_id_, sender, request.lane, request.cost.work});
-  // A long command may have to wait for one of each other server.
-  expiries_.set(last_id_,
-                replica.now + options.leader_wait * (request.lane == Lane::kLong ? 2 : 1));
+  // A wait for other clients' work may use most of a request's time. Other waits may not end.
+  constexpr Duration kWaitForTurn = 3s;
+  const bool awaits_turn = !replica.raft.transferring() && !replica.writes_delayed_until();
+  expiries_.set(last_id_, replica.now + (awaits_turn ? kWaitForTurn : options.leader_wait));
   held_.emplace(last_id_, std::move(request));
 }
 
-std::optional<ReceivedForwards::Received> ReceivedForwards::release(std::uint64_t id) {
+ReceivedForwards::Received ReceivedForwards::release(std::uint64_t id) {
   auto held = held_.extract(id);
-  if (held.empty()) return std::nullopt;
   expiries_.erase(id);
   counts_.remove(held.mapped().caller.sender, 1);
   bytes_.remove(held.mapped().caller.sender, raft::command_bytes(held.mapped().proposal));
   return std::move(held.mapped());
 }
 
+void ReceivedForwards::turn_back(ReplicaState& replica, std::uint64_t id,
+                                 const std::optional<Outcome>& outcome) {
+  const Received request = release(id);
+  queued_.erase(id, request.caller.sender, request.lane);
+  reply_to_forward(replica, request.origin, outcome);
+}
+
 void ReceivedForwards::expire(ReplicaState& replica) {
   if (!has_queued()) return;
   if (!replica.raft.is_leader()) return return_all(replica);
   while (!held_.empty() && expiries_.next() <= replica.now) {
-    reply_to_forward(replica, release(expiries_.first())->origin, NotApplied{Refusal::kOverloaded});
+    turn_back(replica, expiries_.first(), NotApplied{Refusal::kOverloaded});
   }
-  if (queued_.size() > 2 * held_.size())
-    queued_.erase_if([&](std::uint64_t id) { return !held_.contains(id); });
 }
 
 void ReceivedForwards::return_all(ReplicaState& replica) {
-  while (!held_.empty())
-    reply_to_forward(replica, release(held_.begin()->first)->origin, std::nullopt);
-  queued_ = {};
+  while (!held_.empty()) turn_back(replica, held_.begin()->first, std::nullopt);
 }
 
 std::optional<Instant> ReceivedForwards::deadline(const ReplicaState& replica) const {
@@ -294,7 +297,7 @@ std::optional<Instant> ReceivedForwards::deadline(const ReplicaState& replica) c
 void ReceivedForwards::check_invariants() const {
   std::size_t bytes = 0;
   for (const auto& [id, held] : held_) bytes += raft::command_bytes(held.proposal);
-  ANCHOR_ASSERT(bytes == bytes_.total() && held_.size() <= queued_.size());
+  ANCHOR_ASSERT(bytes == bytes_.total() && held_.size() == queued_.size());
 }
 
 }  // namespace anchor

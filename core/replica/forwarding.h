@@ -150,9 +150,8 @@ class ReceivedForwards {
   std::size_t servers_due(const ReplicaState& replica, Lane lane) const {
     return has_queued() && replica.admits(lane) ? queued_.clients_in(lane) : 0;
   }
-  // Removes and returns the next of these requests; nullopt if it was answered. Requires:
-  // servers_due() > 0.
-  std::optional<Received> take_due(Lane lane) { return release(queued_.pop(lane)); }
+  // Removes and returns the next of these requests. Requires: servers_due() > 0.
+  Received take_due(Lane lane) { return release(queued_.pop(lane)); }
   // Answers all held requests as not applied, so that their servers retry with the next leader.
   // Call just before stepping down in a transfer: afterwards, replies would wait for the new term
   // to reach the disk. That disk may be slow, which may be the reason for the transfer.
@@ -164,7 +163,9 @@ class ReceivedForwards {
 
  private:
   void hold(ReplicaState& replica, Received request);
-  std::optional<Received> release(std::uint64_t id);
+  Received release(std::uint64_t id);
+  // Answers a held request without proposing it.
+  void turn_back(ReplicaState& replica, std::uint64_t id, const std::optional<Outcome>& outcome);
 
   TakenForwards taken_;
   std::uint64_t last_id_ = 0;

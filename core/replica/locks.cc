@@ -74,7 +74,7 @@ void Locks::take(RequestId id, AcquireLock request, Instant deadline, Instant no
 }
 
 void Locks::take(RequestId id, ReleaseLock request, Instant deadline, Caller caller) {
-  Read read{.of = kv::KeyRange::of_prefix(line_of(request.name))};
+  Read read{.of = kv::KeyRange::of_prefix(line_of(request.name)), .examined_keys = UINT64_MAX};
   releases_.emplace(
       id, Release{.request = std::move(request), .deadline = deadline, .caller = for_lock(caller)});
   ask(id, std::move(read), deadline, for_lock(caller));

@@ -110,6 +110,10 @@ std::optional<Instant> Replica::deadline() const {
   std::optional<Instant> due = raft.deadline();
   if (applies || state_.store.history().has_unused()) due = earlier(due, state_.now);
   if (!state_.unused_stores.empty()) due = earlier(due, state_.now);
+  // A request that has timed out may have held up others.
+  if (requests_.has_queued() && leader_contact_.takes_requests(state_) &&
+      std::ranges::any_of(kLanes, [&](Lane lane) { return requests_.has_due(state_, lane); }))
+    due = earlier(due, state_.now);
   due = earlier(due, requests_.deadline(state_));
   due = earlier(due, received_forwards_.deadline(state_));
   due = earlier(due, reads_.deadline(state_));
@@ -216,6 +220,7 @@ void Replica::take(const SnapshotReceived& input) {
 
 void Replica::update_leader() {
   if (!leader_contact_.update(state_, requests_)) return;
+  requests_.leader_changed();
   // The last entry of a new leader is its own.
   state_.unapplied.begin(
       state_.raft.is_leader() ? state_.raft.log().last().index.previous() : raft::Index(),
@@ -257,9 +262,10 @@ bool Replica::hand_over_queued(Lane lane) {
       lead += static_cast<std::int64_t>(next->cost.work);
       hand_over(*std::move(next));
     }
-  } else if (const auto next = received_forwards_.take_due(lane)) {
-    lead -= static_cast<std::int64_t>(next->cost.work / others);
-    propose(next->origin, *next);
+  } else {
+    const auto next = received_forwards_.take_due(lane);
+    lead -= static_cast<std::int64_t>(next.cost.work / others);
+    propose(next.origin, next);
   }
   if (!own || others == 0) lead = 0;
   return true;

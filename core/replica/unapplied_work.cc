@@ -54,6 +54,8 @@ kv::Cost UnappliedWork::afterwards(kv::Cost cost) const {
       std::min<std::uint64_t>(sum_.size_bytes, cost.kept_values * kv::kLargeValueBytes);
   cost.copied_bytes += grown;
   cost.work += grown / kv::Work::kCopiedBytes + cost.scans * sum_.puts;
+  // The applied state may be far behind, so only a few such commands are admitted.
+  if (applied_ < inherited_) cost.work += limit_ / 8;
   return cost;
 }
 

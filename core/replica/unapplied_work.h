@@ -23,7 +23,8 @@ class UnappliedWork {
   void applied(raft::Index index, Instant now);
 
   Lane lane_of(const kv::Cost& cost) const {
-    const bool may_be_long = cost.work > limit_ / 4 || applied_ < inherited_;
+    const bool may_be_long =
+        cost.work > limit_ / 2 || (cost.kept_values > 1 && applied_ < inherited_);
     return cost.depends_on_state() && may_be_long ? Lane::kLong : Lane::kShort;
   }
   // Requires: this server leads.

@@ -1,41 +1,52 @@
 #include "core/replica/write_queue.h"
 
+#include <algorithm>
+
 namespace anchor {
 
 void WriteQueue::push(const Write& write) {
-  std::list<Write>& writes = connections_[write.sender.connection];
+  std::list<Write>& writes = lines_[line_number(write.sender, write.lane)];
   if (writes.empty()) enter_lane(write);
   writes.push_back(write);
   ++size_;
 }
 
 void WriteQueue::enter_lane(const Write& write) {
-  lanes_[write.lane].push(write.sender, write.work, write.sender.connection);
+  lanes_[write.lane].push(write.sender, write.work, write);
+  ++heads_[write.lane];
+}
+
+bool WriteQueue::is_head(const Write& write) const {
+  const auto line = lines_.find(line_number(write.sender, write.lane));
+  return line != lines_.end() && line->second.front().id == write.id;
 }
 
 std::uint64_t WriteQueue::pop(Lane lane) {
-  const auto connection = connections_.find(lanes_[lane].pop());
-  std::list<Write>& writes = connection->second;
-  const std::uint64_t id = writes.front().id;
-  writes.pop_front();
+  Write next = lanes_[lane].pop();
+  while (!is_head(next)) next = lanes_[lane].pop();
+  erase(next.id, next.sender, lane);
+  return next.id;
+}
+
+void WriteQueue::erase(std::uint64_t id, const Sender& sender, Lane lane) {
+  constexpr std::size_t kFew = 64;
+  const auto line = lines_.find(line_number(sender, lane));
+  if (line == lines_.end()) return;
+  std::list<Write>& writes = line->second;
+  const auto found = std::ranges::find(writes, id, &Write::id);
+  if (found == writes.end()) return;
+  const bool was_head = found == writes.begin();
+  writes.erase(found);
   --size_;
+  if (!was_head) return;
+  if (--heads_[lane] == 0) lanes_[lane] = {};
   if (writes.empty()) {
-    connections_.erase(connection);
+    lines_.erase(line);
   } else {
     enter_lane(writes.front());
   }
-  return id;
-}
-
-void WriteQueue::erase_if(const std::function<bool(std::uint64_t)>& is_unwanted) {
-  WriteQueue old = std::exchange(*this, {});
-  for (FairQueue<std::uint64_t>& lane : old.lanes_.values) {
-    while (!lane.empty()) {
-      for (const Write& write : old.connections_.at(lane.pop())) {
-        if (!is_unwanted(write.id)) push(write);
-      }
-    }
-  }
+  if (lanes_[lane].size() > 2 * heads_[lane] + kFew)
+    lanes_[lane].erase_if([this](const Write& write) { return !is_head(write); });
 }
 
 }  // namespace anchor

@@ -3,7 +3,6 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <list>
 #include <map>
 #include <utility>
@@ -25,8 +24,13 @@ struct ByLane {
   std::array<Value, kLanes.size()> values{};
 };
 
-// Requests that wait for their lane. Senders share each lane fairly. Pipelined writes must keep
-// their order, so only the oldest request of a connection is in its lane.
+// Writes with the same number keep their order: all pipelined ones of a connection.
+inline std::uint64_t line_number(const Sender& sender, Lane lane) {
+  return 2 * sender.connection + (sender.unordered && lane == Lane::kLong ? 1 : 0);
+}
+
+// Requests that wait for their lane. Senders share each lane fairly. Only the head of each line is
+// in its lane.
 class WriteQueue {
  public:
   struct Write {
@@ -37,23 +41,27 @@ class WriteQueue {
   };
 
   std::size_t size() const { return size_; }
-  // Returns the number of clients for which pop() has a request.
+  // Returns about the number of clients for which pop() has a request; zero if there is none.
   std::size_t clients_in(Lane lane) const { return lanes_[lane].client_count(); }
   // Returns whether a new request would overtake another if it did not wait.
   bool is_ahead_of(const Sender& sender, Lane lane) const {
-    return size_ > 0 && (!lanes_[lane].empty() || connections_.contains(sender.connection));
+    return size_ > 0 && (!lanes_[lane].empty() || lines_.contains(line_number(sender, lane)));
   }
 
   void push(const Write& write);
   // Returns the id of the next request. Requires: clients_in(lane) > 0.
   std::uint64_t pop(Lane lane);
-  void erase_if(const std::function<bool(std::uint64_t id)>& is_unwanted);
+  // Has no effect unless the request waits here.
+  void erase(std::uint64_t id, const Sender& sender, Lane lane);
 
  private:
   void enter_lane(const Write& write);
+  bool is_head(const Write& write) const;
 
-  std::map<std::uint64_t, std::list<Write>> connections_;
-  ByLane<FairQueue<std::uint64_t>> lanes_;  // of connections
+  std::map<std::uint64_t, std::list<Write>> lines_;
+  // A lane may still have erased heads, unless it has no others.
+  ByLane<FairQueue<Write>> lanes_;
+  ByLane<std::size_t> heads_;
   std::size_t size_ = 0;
 };
 

@@ -167,7 +167,6 @@ void ClientLoop::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
   Client& client = clients_.at(ticket.connection);
   if (client.number == 0 || client.name.user != caller->user)
     set_user(ticket.connection, client, caller->user);
-  caller->sender = {client.number, ticket.connection, ticket.sequence};
   ParsedRequest parsed = parse_request(request, context_.web_origins);
   if (auto* response = std::get_if<io::HttpResponse>(&parsed)) {
     return http_.respond(ticket, std::move(*response));
@@ -180,6 +179,7 @@ void ClientLoop::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
   }
   if (const auto* call = std::get_if<etcd::Request>(&parsed))
     client.uses_grpc = call->form == etcd::Form::kGrpc;
+  caller->sender = {client.number, ticket.connection, ticket.sequence, client.uses_grpc};
   side_.to_main().call(&ClientHandler::handle, &context_.handler, std::move(parsed), ticket,
                        *caller);
 }

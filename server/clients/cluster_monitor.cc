@@ -31,6 +31,7 @@ io::PeerReport ClusterMonitor::own_report(const io::PeerQuestion& question) {
 }
 
 void ClusterMonitor::tick() {
+  load_.reset();
   const bool due = ++ticks_ % kTicksPerSecond == 0;
   if (due) add_sample();
   const auto leader = node_.leader();
@@ -93,8 +94,9 @@ monitor::Status ClusterMonitor::status_of_older(const raft::ServerId& peer) cons
           .has_figures = false};
 }
 
-ClusterLoad ClusterMonitor::load() const {
-  ClusterLoad load;
+const ClusterLoad& ClusterMonitor::load() {
+  if (load_) return *load_;
+  ClusterLoad& load = load_.emplace(ClusterLoad());
   for (const monitor::Node& node : cluster_.nodes()) {
     const auto report = clients_.find(node.id);
     const auto clients = node.answers() && report != clients_.end()

@@ -33,7 +33,7 @@ class ClusterMonitor final : public io::PeerReporter {
 
   const monitor::Cluster& cluster() const { return cluster_; }
   // Returns the clients of all servers that answer.
-  ClusterLoad load() const;
+  const ClusterLoad& load();
   // Returns one sample per second of the last two minutes, the oldest first.
   const std::deque<ChartSample>& history() const { return history_; }
 
@@ -55,6 +55,7 @@ class ClusterMonitor final : public io::PeerReporter {
   std::deque<ChartSample> history_;
   // The last report of each server on its clients. Few are ever parsed.
   std::map<std::string, std::string> clients_;
+  std::optional<ClusterLoad> load_;  // until the next tick
   // Time is counted in ticks, so that a pause of this server is not blamed on the others.
   std::uint64_t ticks_ = 0;
   std::map<std::string, std::uint64_t> unanswered_since_;

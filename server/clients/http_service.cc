@@ -279,7 +279,7 @@ NodeStatus HttpService::status() {
   // A log that is too long delays writes too, and is reported as such.
   if (member_ && node_->requests().is_overloaded(boottime_now()) &&
       status.write_trouble != WriteTrouble::kLogTooLong) {
-    const monitor::ClientLoads clients = member_->monitor.load().clients;
+    const monitor::ClientLoads& clients = member_->monitor.load().clients;
     if (!clients.empty()) status.overloaded_by = clients.front().title();
   }
   status.tls = handlers_.tls();

@@ -81,11 +81,13 @@ void ReplicaCalls::take(const LogRequest& request, io::HttpTicket ticket, const 
 // The read checks the right, and makes this server current.
 void ReplicaCalls::take(const kv::UsageQuery& request, io::HttpTicket ticket,
                         const Caller& caller) {
+  usages_.read_begun(ticket, true);
   node_.submit(Read{.of = kv::KeyRange::of_prefix(request.prefix)}, caller,
                [this, request, ticket, caller](Outcome&& read) {
-                 if (refuses(ticket, caller, read, ErrorStyle::kJson, true)) return;
-                 if (std::holds_alternative<RangeRead>(read))
+                 if (std::holds_alternative<RangeRead>(read) && !waits_ended_)
                    return count_usage(request, ticket, caller);
+                 usages_.answered(ticket);
+                 if (refuses(ticket, caller, read, ErrorStyle::kJson, true)) return;
                  http_.answer(ticket, std::move(read), {.error_style = ErrorStyle::kJson});
                });
 }
@@ -106,7 +108,6 @@ void ReplicaCalls::count_usage(const kv::UsageQuery& request, io::HttpTicket tic
         ticket, job.has_run ? std::move(*response) : render_error(overloaded(), ErrorStyle::kJson));
   };
   node_.requests().costs().of(caller.sender).folder = KeyFolder(request.prefix);
-  usages_.read_begun(ticket, true);
   usages_.add(ticket,
               {std::move(work), std::move(done), caller.sender.client,
                store.count(kv::KeyRange::of_prefix(request.prefix)) + store.history().size()});

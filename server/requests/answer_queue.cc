@@ -11,20 +11,26 @@ void AnswerQueue::abandon(io::HttpTicket ticket) {
   const auto read = reads_.find(ticket);
   if (read == reads_.end()) return;
   read->second.abandoned = true;
-  if (!read->second.may_half_close) read->second.stop.request_stop();
+  stop_if_unwanted();
   if (!waiting_.contains(ticket)) return;
-  add_abandoned(read->second, take(ticket));
+  add_abandoned(ticket, take(ticket));
   if (turns_.size() > 2 * waiting_.size() + waiting_most_)
     turns_.erase_if([this](io::HttpTicket each) { return !waiting_.contains(each); });
 }
 
-void AnswerQueue::add_abandoned(const Read& read, Job job) {
+void AnswerQueue::stop_if_unwanted() {
+  const auto read = reads_.find(running_);
+  if (!busy_ || read == reads_.end() || !read->second.abandoned) return;
+  if (!read->second.may_half_close || !waiting_.empty()) read->second.stop.request_stop();
+}
+
+void AnswerQueue::add_abandoned(io::HttpTicket ticket, Job job) {
   constexpr std::size_t kAbandonedMost = 8;
-  if (!read.may_half_close) return job.done({});
-  abandoned_.push_back(std::move(job));
+  if (!reads_.at(ticket).may_half_close) return job.done({});
+  abandoned_.emplace_back(ticket, std::move(job));
   if (!busy_) run_next();
   if (abandoned_.size() <= kAbandonedMost) return;
-  const Job oldest = std::move(abandoned_.front());
+  const Job oldest = std::move(abandoned_.front().second);
   abandoned_.pop_front();
   oldest.done({});
 }
@@ -32,15 +38,15 @@ void AnswerQueue::add_abandoned(const Read& read, Job job) {
 void AnswerQueue::add(io::HttpTicket ticket, Job job) {
   job.added = boottime_now();
   const auto read = reads_.find(ticket);
-  if (read != reads_.end() && read->second.abandoned)
-    return add_abandoned(read->second, std::move(job));
   if (read != reads_.end()) read->second.stop = job.stop;
-  if (!busy_) return run(std::move(job));
+  if (read != reads_.end() && read->second.abandoned) return add_abandoned(ticket, std::move(job));
+  if (!busy_) return run(ticket, std::move(job));
   const Sender sender{job.client, ticket.connection};
   if (!shares_.has_room(sender, waiting_most_)) return job.done({});
   shares_.add(sender, 1);
   turns_.push(sender, job.cost, ticket);
   waiting_.emplace(ticket, std::move(job));
+  stop_if_unwanted();
 }
 
 AnswerQueue::Job AnswerQueue::take(io::HttpTicket ticket) {
@@ -49,7 +55,8 @@ AnswerQueue::Job AnswerQueue::take(io::HttpTicket ticket) {
   return job;
 }
 
-void AnswerQueue::run(Job job) {
+void AnswerQueue::run(io::HttpTicket ticket, Job job) {
+  running_ = ticket;
   busy_ = true;
   lane_.run(std::move(job.work),
             [this, done = std::move(job.done), added = job.added, begun = boottime_now()] {
@@ -61,11 +68,11 @@ void AnswerQueue::run(Job job) {
 void AnswerQueue::run_next() {
   while (!turns_.empty()) {
     const io::HttpTicket next = turns_.pop();
-    if (waiting_.contains(next)) return run(take(next));
+    if (waiting_.contains(next)) return run(next, take(next));
   }
   busy_ = false;
   if (abandoned_.empty()) return;
-  run(std::move(abandoned_.front()));
+  run(abandoned_.front().first, std::move(abandoned_.front().second));
   abandoned_.pop_front();
 }
 

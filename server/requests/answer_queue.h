@@ -18,7 +18,7 @@ namespace anchor::server {
 // Makes large answers on a worker thread, one at a time. Clients share it fairly.
 //
 // Reads whose clients have left are dropped. A client of HTTP/1.1 may have closed only its own
-// side, so a few such reads still run, when no other job waits.
+// side, so a few such reads still run, as long as no other job waits.
 class AnswerQueue {
  public:
   struct Ended {
@@ -40,7 +40,7 @@ class AnswerQueue {
   AnswerQueue(uv_loop_t* loop, std::size_t waiting_most)
       : lane_(loop, io::WorkLane::Serves::kClients), waiting_most_(waiting_most) {}
 
-  // Call when a read begins whose answer may be large, and when any call is answered.
+  // Call when a call begins that may read much, and when any call is answered.
   void read_begun(io::HttpTicket ticket, bool may_half_close) { reads_[ticket] = {may_half_close}; }
   void answered(io::HttpTicket ticket) { reads_.erase(ticket); }
   // Call when the client no longer waits. Has an effect only on those reads.
@@ -58,19 +58,21 @@ class AnswerQueue {
     std::stop_source stop{std::nostopstate};
   };
 
-  void add_abandoned(const Read& read, Job job);
+  void add_abandoned(io::HttpTicket ticket, Job job);
   // Requires: the job waits.
   Job take(io::HttpTicket ticket);
-  void run(Job job);
+  void run(io::HttpTicket ticket, Job job);
+  void stop_if_unwanted();
   void run_next();
 
   io::WorkLane lane_;
   const std::size_t waiting_most_;
   bool busy_ = false;
+  io::HttpTicket running_;
   std::map<io::HttpTicket, Job> waiting_;
   Shares shares_;
   FairQueue<io::HttpTicket> turns_;  // also has some that were dropped
-  std::deque<Job> abandoned_;
+  std::deque<std::pair<io::HttpTicket, Job>> abandoned_;
   std::map<io::HttpTicket, Read> reads_;
 };
 

@@ -69,6 +69,17 @@ TEST_F(QueueOfAnswers, RefusesOnlyTheClientThatFillsIt) {
   EXPECT_EQ(dropped_, "a");
 }
 
+TEST_F(QueueOfAnswers, StopsReadOfHalfClosedConnectionOnlyForAnother) {
+  const std::stop_source stop;
+  queue_.read_begun({1, 0}, true);
+  queue_.abandon({1, 0});
+  queue_.add({1, 0}, {.work = [] {}, .done = [](const auto&) {}, .stop = stop});
+  EXPECT_FALSE(stop.stop_requested());
+  add({2, 0}, 'a');
+  EXPECT_TRUE(stop.stop_requested());
+  expect_in_order("a");
+}
+
 TEST_F(QueueOfAnswers, StopsRunningReadWhoseClientHasLeft) {
   const std::stop_source stop;
   queue_.read_begun({1, 0}, false);

@@ -20,7 +20,8 @@ struct CostCounter {
     return store.value_bytes_of(put);
   }
   std::uint64_t operator()(const ViewOperation& view) {
-    if (!view.range.is_one_key()) viewed_keys += store.count(view.range);
+    if (!view.range.is_one_key())
+      viewed_keys += view.revision == Revision() ? store.count(view.range) : Work::kViewedKeysMost;
     if (!view.range.is_one_key() || view.revision != Revision()) ++cost.scans;
     return 0;
   }

@@ -36,8 +36,8 @@ void run_transaction(Calls& calls, const Call& call,
   }
   finished->uses_views = translated->uses_views;
   RequestBody body;
+  if (kv::returns_items(transaction)) calls.read_begun(call);
   if (kv::only_reads(transaction)) {
-    calls.read_begun(call);
     body = calls.backend().read_of(std::make_shared<const kv::Transaction>(std::move(transaction)),
                                    is_serializable(finished->request, calls.store().revision()));
   } else {

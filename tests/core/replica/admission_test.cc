@@ -66,6 +66,19 @@ TEST_F(Admission, OnlyWritesOfOtherConnectionsOvertake) {
   EXPECT_EQ(place_of(2, pipelined), 3U);
 }
 
+TEST_F(Admission, WriteWaitsNeitherForDroppedCommandNorForUnorderedOne) {
+  ask_long(1, client(1));
+  const RequestId dropped = ask_long(1, client(2));
+  leader_.ask(put("a"), 10s, client(2));
+  EXPECT_EQ(unapplied(), 1U);
+  leader_.step({ClientGone{dropped}});
+  EXPECT_EQ(unapplied(), 2U);
+  const Caller grpc{.sender = {.client = 3, .connection = 3, .unordered = true}};
+  ask_long(1, grpc);
+  leader_.ask(put("b"), 10s, grpc);
+  EXPECT_EQ(unapplied(), 3U);
+}
+
 TEST_F(Admission, ClientsAndServersTakeTurns) {
   for (std::uint64_t i = 0; i < 30; ++i) ask_long(1, client(1, i));
   for (std::uint64_t i = 0; i < 30; ++i) ask_long(2, client(1, i));
