@@ -271,7 +271,7 @@ bool Replica::hand_over_queued(Lane lane) {
   return true;
 }
 
-void Replica::hand_over(ClientRequests::Unsent request) {
+void Replica::hand_over(ClientRequests::Unsent&& request) {
   if (state_.raft.is_leader()) return propose(request.id, request);
   leader_contact_.forward(state_, std::move(request));
 }

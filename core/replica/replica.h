@@ -99,7 +99,7 @@ class Replica {
   void update_leader();
   void hand_over_requests();
   bool hand_over_queued(Lane lane);
-  void hand_over(ClientRequests::Unsent request);
+  void hand_over(ClientRequests::Unsent&& request);
   // `request` is an Unsent or a Received.
   template <typename Request>
   void propose(const Proposer& proposer, const Request& request);

@@ -93,12 +93,13 @@ bool ClientLoop::admit(const io::HttpRequest& request, std::uint64_t connection)
     awaiting_window_.push_back(connection);
     return false;
   }
+  Client& client = clients_.at(connection);
+  admitted_ = &client;
   const Needs needs = needs_of(request);
   if (needs == Needs::kNothing) {
     admission_ = Caller();
     return true;
   }
-  Client& client = clients_.at(connection);
   const bool uses_pass = right_for(needs) == kv::Right::kUser && needs != Needs::kAnyone &&
                          needs != Needs::kUserEvenIfOff;
   if (!admission_) {
@@ -164,7 +165,7 @@ void ClientLoop::leave_window(std::size_t bytes) {
 void ClientLoop::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
   Admission caller = *std::exchange(admission_, std::nullopt);
   if (!caller) return http_.respond(ticket, render_refusal(caller.error(), request));
-  Client& client = clients_.at(ticket.connection);
+  Client& client = *admitted_;
   if (client.number == 0 || client.name.user != caller->user)
     set_user(ticket.connection, client, caller->user);
   ParsedRequest parsed = parse_request(request, context_.web_origins);

@@ -124,6 +124,7 @@ class ClientLoop final : public io::HttpHandler {
   std::optional<LeaderInfo> leader_;
   // The admission of the request that is being taken, until handle().
   std::optional<Admission> admission_;
+  Client* admitted_ = nullptr;  // of that request
   bool requesting_admission_ = false;
 
   // The window limits the bytes of requests for which the main loop has not sent a receipt. That

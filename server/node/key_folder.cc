@@ -46,9 +46,12 @@ KeyFolder::KeyFolder(std::string_view key) {
 
 std::optional<KeyFolder> KeyFolder::of(const RequestBody& body) {
   MainKey main;
-  std::visit(main, body);
+  // The most frequent request takes a shortcut.
+  const auto* command = std::get_if<kv::Command>(&body);
+  const auto* put = command != nullptr ? std::get_if<kv::Put>(&command->body) : nullptr;
+  put != nullptr ? main(put->key) : std::visit(main, body);
   if (main.key == nullptr) return std::nullopt;
-  return KeyFolder(*main.key);
+  return std::make_optional<KeyFolder>(*main.key);
 }
 
 }  // namespace anchor::server
