@@ -40,7 +40,10 @@ std::uint64_t work_of_answer(const kv::Store& store, const kv::KeyRange& range, 
   if (read.examined_keys == 0) return 0;
   if (!range.is_one_key()) {
     // The range may have had more keys in the past.
-    const std::uint64_t keys = store.count(range) + (read.at_revision ? store.history().size() : 0);
+    const kv::History& history = store.history();
+    const std::uint64_t keys =
+        store.count(range) +
+        (read.at_revision ? history.size() - history.first_after(*read.at_revision) : 0);
     return kv::Work::kPerReadItem * std::min(read.examined_keys, keys);
   }
   const kv::ItemRef* item = store.tree().find(range.start);

@@ -158,6 +158,13 @@ std::optional<ClientRequests::Unsent> ClientRequests::take_unsent(const ReplicaS
     if (!writes(request)) return hand_over(id, request);
     const Sender& sender = request.caller.sender;
     request.lane = replica.unapplied.lane_of(request.cost);
+    // Scans behind a long write must stay here, since hand_over() does not count them.
+    if (request.cost.depends_on_state() &&
+        request.cost.work > replica.options.unapplied_work / 128 && !sender.unordered &&
+        !replica.raft.is_leader() && sent_work_[Lane::kLong] > 0 &&
+        (line_number(sender, Lane::kLong) == long_line_ ||
+         queued_.is_ahead_of(sender, Lane::kNoCommand)))
+      request.lane = Lane::kLong;
     if (!queued_.is_ahead_of(sender, request.lane) && is_open(replica, request.lane))
       return hand_over(id, request);
     queued_.push({id.value(), sender, request.lane, request.cost.work});

@@ -16,8 +16,9 @@ std::optional<Outcome> refuse_copies(const ReplicaState& replica, const Bytes& e
   constexpr std::uint64_t kBesideKey = 32;
   const kv::Store& store = replica.store;
   const std::uint64_t limit = replica.options.memory_bytes;
-  const std::uint64_t room =
-      limit - std::min(limit, store.snapshot_bytes() + kBesideKey * store.tree().size());
+  const std::uint64_t used = store.snapshot_bytes() + kBesideKey * store.tree().size();
+  // A snapshot that any server is saving may keep a third version of the values.
+  const std::uint64_t room = (limit - std::min(limit, used)) / 2;
   const std::uint64_t most = replica.unapplied.afterwards(cost).copied_bytes;
   // Any write may bring this much.
   if (most <= kv::kLargeValueBytes || most + replica.unapplied.growth_bytes() <= room)

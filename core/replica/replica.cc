@@ -30,6 +30,14 @@ std::uint64_t cost_of(const kv::CommandResult& result) {
   return kv::result_bytes(result);
 }
 
+// Counts a command's work towards the next snapshot, like an entry of its own. A start repeats that
+// work, and a short log of long commands would take hours.
+void count_work(SnapshotSchedule& snapshots, const kv::Store& store, const kv::Command& command) {
+  constexpr std::uint64_t kLittleWork = 4096;
+  const std::uint64_t work = store.work_of(command.body);
+  if (work >= kLittleWork) snapshots.applied(work / 4);
+}
+
 }  // namespace
 
 Replica::Replica(Options options, raft::Recovered recovered, kv::Store store)
@@ -312,6 +320,7 @@ void Replica::apply_committed() {
                              : std::nullopt;
     if (command) kv::note_command(*command, state_.store.access());
     if (command && unseen_.are_threatened_by(command->body, state_.store)) break;
+    if (command && !state_.applies_slices) count_work(snapshots_, state_.store, *command);
     auto result = command ? commands_.apply(state_, *command) : std::nullopt;
     if (command && !result) break;
     ++state_.applied_index;

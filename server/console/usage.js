@@ -50,6 +50,7 @@ async function count(signal) {
 export function showUsage(signal) {
   const input = byId('usage-prefix', HTMLInputElement);
   input.value = escaped(currentRoute().prefix);
+  signal.onabort = () => setChildren(byId('usage'), []);
   onSubmit(byId('usage-form'), async () => {
     const prefix = unescaped(input.value);
     if (prefix === currentRoute().prefix) await count(signal);

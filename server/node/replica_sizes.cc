@@ -71,7 +71,7 @@ ReplicaOptions fitting_replica_options(const Options& options, std::uint64_t fea
                                   .log_bytes = sizes.log_bytes,
                                   .tail_bytes = io::LogStore::kTailBytes},
                          .leader_wait = 4 * options.election_timeout,
-                         .memory_bytes = memory.ample_bytes(),
+                         .memory_bytes = memory.limit_bytes() / 4 * 3,
                          .snapshot_bytes = sizes.snapshot_bytes,
                          .two_states_bytes = memory.state_bytes(),
                          .dropped_history_bytes = kDroppedHistoryBytes,

@@ -28,9 +28,11 @@ void RequestDesk::submit(Node& node, const Request& request) {
   for (std::uint64_t client = 0; client < request.clients; ++client) {
     ClientRequest each{++last_id_, node.clock.at(state_.now()) + timeout, request.body,
                        request.caller};
-    // Each user is a client, and its crowds are another, with a few connections.
-    each.caller.sender = {2 * request.caller.user.value() + (request.clients > 1 ? 1 : 0),
-                          request.clients > 1 ? 1 + client % 4 : 0};
+    // Each user is a client, and its crowds are another. Each has a few connections of both kinds.
+    const std::uint64_t sender = 2 * request.caller.user.value() + (request.clients > 1 ? 1 : 0);
+    each.caller.sender = {.client = sender,
+                          .connection = 4 * sender + each.id.value() % 4,
+                          .unordered = each.id.value() % 2 == 0};
     auto* command = std::get_if<kv::Command>(&each.body);
     if (auto* put = command != nullptr ? std::get_if<kv::Put>(&command->body) : nullptr;
         put != nullptr && client > 0)

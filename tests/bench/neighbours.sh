@@ -23,7 +23,7 @@
 #   sorted-txn              8   128 such sorts in a transaction; each returns one key
 #   pages-64               64   read ten keys at a past revision
 #   pages-256             256   the same
-#   watches                 8   500 watches that read the history; 205,000 events count as one command
+#   watches                 8   500 watches that read the history; 205,000 events are one command
 #   comparisons            16   a put that depends on 16 comparisons of all keys
 #   large-txn              16   a transaction that puts 1.3 MB
 #

@@ -191,7 +191,7 @@ test('pages, selects and edits with the keyboard alone', async (t) => {
   };
   await type('Tab Tab Enter');
   await shows(page, '#key-count', '121');
-  await type('Tab Tab k /');
+  await type('Tab Tab Tab Tab k /');
   await shows(page, '#key-count', '120');
   assert.equal(await page.locator('#key-list a').count(), 100);
   await type('Tab Tab Tab Enter');

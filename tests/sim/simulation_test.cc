@@ -25,9 +25,9 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0xe40435fa8dee8082, 0x78f4a7a6ca35998b,
-                                                    0x17bceae8b747e577, 0x5fad6b43ebfab160,
-                                                    0xc73d2b1bc602a1a1};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0x13388097792ecdbe, 0x78f4a7a6ca35998b,
+                                                    0x5cc597185cf9e525, 0x5fad6b43ebfab160,
+                                                    0xfbbe32dd392389c6};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

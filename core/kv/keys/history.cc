@@ -108,14 +108,16 @@ void History::compact(std::uint64_t revisions, std::uint64_t size_bytes, bool ke
     compacted_ = last;
   }
   while (!runs_.empty() && runs_.front().end <= serial_of(0)) runs_.pop_front();
+  const Revision oldest_tree = trees_.front().revision;
   for (; trees_.size() > 1 && trees_[1].revision <= compacted_; trees_.pop_front()) {
     unused_trees_.add(std::move(trees_.front().tree));
   }
   // Otherwise up to a chunk of large values would stay in memory until more changes fill it.
-  if (trees_.front().revision != newest_) return;
+  const Revision unused = trees_.front().revision;
+  if (unused != newest_ && unused == oldest_tree) return;
   for (Kept& each : std::views::reverse(growing_)) {
     if (!each.change.before && !each.change.after) break;
-    each.change = {each.change.revision, {}, {}};
+    if (each.change.revision <= unused) each.change = {each.change.revision, {}, {}};
   }
 }
 

@@ -20,8 +20,12 @@ struct CostCounter {
     return store.value_bytes_of(put);
   }
   std::uint64_t operator()(const ViewOperation& view) {
-    if (!view.range.is_one_key())
-      viewed_keys += view.revision == Revision() ? store.count(view.range) : Work::kViewedKeysMost;
+    if (!view.range.is_one_key()) {
+      viewed_keys += store.count(view.range);
+      // The range may have had more keys then.
+      if (view.revision != Revision())
+        viewed_keys += store.history().size() - store.history().first_after(view.revision);
+    }
     if (!view.range.is_one_key() || view.revision != Revision()) ++cost.scans;
     return 0;
   }

@@ -3,6 +3,9 @@
 # fonts-inter and fonts-dejavu-core, and in the build directory anchorctl and launcher.
 #
 #   docs/operate/console/pictures.sh build
+#
+# clients.png and usage.png show a cluster under the neighbour "comparisons", which
+# tests/bench/neighbours/main.go says how to start.
 set -euo pipefail
 
 programs=${1:?usage: pictures.sh BUILD-DIRECTORY}

@@ -1,4 +1,5 @@
 #include <gtest/gtest.h>
+#include <malloc.h>
 
 #include <string>
 #include <vector>
@@ -125,8 +126,35 @@ TEST_F(Admission, LongCommandWaitsForLateFollowerForLimitedTime) {
   EXPECT_TRUE(leader_.answer<WriteApplied>(next));
 }
 
+TEST(LongCommands, MakeSnapshotDueThatSparesNextStartTheirWork) {
+  Servers servers(1, {.snapshot_bytes = 1 << 20});
+  servers.elect(1);
+  for (int i = 0; i < 2000; ++i) servers[1].write(std::to_string(i), "");
+  servers.settle();
+  ASSERT_FALSE(servers[1].take_snapshot_save());
+  const kv::Transaction scan{{}, {kv::GetOperation{}, kv::PutOperation{"0", {}}}, {}};
+  for (int i = 0; i < 500; ++i) {
+    servers[1].ask(kv::Command(scan), 10s);
+    servers.settle();
+  }
+  EXPECT_LT(servers[1].replica().raft().log().bytes(), 1U << 20);
+  EXPECT_TRUE(servers[1].take_snapshot_save());
+}
+
+TEST(KeptValues, LeaveMemoryWhenTheyAreCompacted) {
+  kv::Store store;
+  store.apply(kv::ChangeSettings{{{"history_bytes", 8 << 20}}});
+  const auto allocated = [] {
+    const auto heap = ::mallinfo2();
+    return heap.uordblks + heap.hblkhd;
+  };
+  const std::size_t before = allocated();
+  for (int i = 0; i < 200; ++i) store.apply(put("a", 1 << 20));
+  EXPECT_LT(allocated() - before, 32U << 20);
+}
+
 TEST(KeptValues, AreRefusedUnlessTheyFitBesideUnappliedWrites) {
-  Servers servers(1, {.memory_bytes = 9 << 20});
+  Servers servers(1, {.memory_bytes = 12 << 20});
   servers.elect(1);
   Server& leader = servers[1];
   const auto keep = [&](int count) {
