@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <tuple>
 
 namespace anchor::sim {
 
@@ -9,7 +10,24 @@ void GreedyClients::start() {
   if (every_ == Duration()) return;
   driver_.after(choices_.between(0us, 2 * every_, Stream::kSlices, 1), [this] {
     send_burst();
+    if (draw(4) == 0) renew_at_last_moment();
     start();
+  });
+}
+
+void GreedyClients::renew_at_last_moment() {
+  constexpr Duration kTtl = 1s;
+  const Request grant{.body = kv::Command(kv::GrantLease{kTtl}), .caller = users_.root()};
+  // The request fails if there is no leader.
+  std::ignore = driver_.ask(grant, [this](const Outcome* outcome) {
+    const auto* applied = std::get_if<WriteApplied>(outcome);
+    const auto* lease =
+        applied != nullptr ? std::get_if<kv::LeaseGranted>(&applied->result) : nullptr;
+    if (lease == nullptr) return;
+    const Duration life = lengthened(lease->ttl, driver_.world().setup().raft.max_clock_drift_ppm);
+    driver_.after(life - Duration(draw(2000)), [this, id = lease->id] {
+      driver_.perform(Request{.body = kv::LeaseQuery{id, true}, .caller = users_.root()});
+    });
   });
 }
 
@@ -24,6 +42,10 @@ void GreedyClients::send_burst() {
                       .timeout = 1s,
                       .clients = 2 + draw(24)};
   if (!driver_.perform(burst) || draw(2) == 0) return;
+  const kv::Transaction other{{}, {kv::GetOperation{kv::KeyRange::of_prefix("g/")}}, {}};
+  driver_.perform(Request{.server = server,
+                          .body = Read{.of = std::make_shared<const kv::Transaction>(other)},
+                          .caller = users_.root()});
   driver_.after(Duration(draw(5000)), [this, first, count = burst.clients] {
     for (std::uint64_t i = 0; i < count; ++i) driver_.perform(Abandon{first + i});
   });

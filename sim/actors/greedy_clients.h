@@ -10,7 +10,7 @@
 namespace anchor::sim {
 
 // Clients that send bursts of costly requests on keys of their own, and often leave before the
-// answers.
+// answers. Others renew leases and read behind these bursts.
 class GreedyClients {
  public:
   GreedyClients(const Mix& mix, Driver& driver, Users& users, Choices& choices)
@@ -21,6 +21,7 @@ class GreedyClients {
  private:
   std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kSlices, 1); }
   void send_burst();
+  void renew_at_last_moment();
   RequestBody choose_request();
   kv::Transaction put_many(bool keeps_values);
 

@@ -288,6 +288,7 @@ Mix draw_greedy(Choices& choices) {
   mix.bursts_every = one_of({100ms, 400ms}, choices);
   mix.work_per_step = one_of({8, 40, 200}, choices);
   mix.unapplied_work = one_of({64, 200, 1000}, choices);
+  mix.background.slice_most = 1ms;
   mix.etcd_level_from = 0s;
   if (coin(choices) && coin(choices)) add_changes(mix, choices);
   if (coin(choices)) add_network_faults(mix, choices);

@@ -61,23 +61,24 @@ void WorkChecks::check_views(const Node& node, const Output& output) {
 // Applies the step's commands again, except the last, which may exceed the work or be sliced.
 void WorkChecks::check_commands(const Node& node, kv::Store store) const {
   std::uint64_t work = 0;
-  std::uint64_t stored = 0;
-  std::uint64_t received = 0;
+  std::uint64_t copied = 0;
   const raft::Log& log = node.replica->raft().log();
   for (raft::Index index = applied_.next(); index < node.replica->applied_index(); ++index) {
     const auto command = command_at(log, index);
     if (!command) continue;
     work += store.work_of(command->body);
-    received += raft::entry_bytes(log.at(index));
     const kv::Revision before = store.revision();
     store.apply(*command);
     const kv::History& history = store.history();
     if (history.compacted() > before) continue;
+    const std::string_view carried = std::get<raft::Command>(log.at(index).payload).payload.text();
     for (std::size_t at = history.first_after(before); at < history.size(); ++at) {
-      if (history[at].after) stored += history[at].after->value().size() / kv::Work::kCopiedBytes;
+      const kv::Change& change = history[at];
+      // A value that the entry does not carry was copied from the store.
+      if (change.after && !carried.contains(as_text(change.after->value())))
+        copied += change.after->value().size() / kv::Work::kCopiedBytes;
     }
   }
-  const std::uint64_t copied = stored - std::min(stored, received / kv::Work::kCopiedBytes);
   check(std::max(work, copied) <= setup_.work_per_step, "step-is-bounded", [&] {
     return node.id.name() + " applies " + std::to_string(std::max(work, copied)) +
            " units of work in one step";
