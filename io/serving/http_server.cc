@@ -409,6 +409,9 @@ void HttpServer::make_parts() {
     connection.part_cost = std::max(kPartCost, after - std::min(before, after));
     made += connection.part_cost;
     after_progress(connection);
+    // The next part is due only after a write. With one part in each turn, a large answer would
+    // wait for the requests of all other connections again and again.
+    if (awaiting_parts_.empty() && connection.part_cost >= kPartBytes / 2) flush();
   }
   if (awaiting_parts_.empty()) uv_idle_stop(&more_parts_);
 }

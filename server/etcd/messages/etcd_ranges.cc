@@ -183,12 +183,13 @@ Effort Effort::of_list(std::size_t count) {
 
 void Effort::add(const kv::RangeView& view, const Range& request) {
   std::size_t left = examined_keys_of(request);
-  keys_ += view.range().is_one_key() ? 1 : std::min(left, view.count());
   kv::RangeView::Reader reader(view, request.sort_order() == Range::DESCEND);
   for (; left > 0 && reader.peek() && !exceeds_limit(); --left) {
     const kv::Item& item = *reader.next();
     cost_ += kCostPerItem + item.key().size() + (request.keys_only() ? 0 : item.value().size());
   }
+  // Counting a past view takes time, and only large answers need it.
+  if (exceeds_limit()) keys_ += std::min(examined_keys_of(request), view.count());
 }
 
 Elements elements_of(const kv::RangeView& view) {
