@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "io/storage/offline_directory.h"
 #include "io/storage/stopped_member.h"
 
 namespace anchor::cli {
@@ -41,27 +40,24 @@ Failure beyond_log(raft::Index before, raft::Index last) {
 
 Result<ReplayedDirectory> replay_directory(const std::string& path,
                                            const storage::ReplayStop& stop) {
-  if (!stop.before && !stop.revision) {
-    // This reads the log only once.
-    Result<storage::Salvaged> whole = io::read_data_directory(path);
-    if (!whole) return std::unexpected(whole.error());
-    const raft::Index last = whole->log.last().index;
-    return ReplayedDirectory{*std::move(whole), last, {}};
-  }
   auto member = io::StoppedMember::open(path);
   if (!member) return std::unexpected(member.error());
-  auto log = storage::UnappliedLog::open(member->stored, member->snapshots);
-  if (!log) return std::unexpected(log.error());
-  DroppedWrites dropped;
-  Result<void> done = log->apply_until(stop);
-  if (done && stop.before) {
-    done = log->read(*stop.before, [&](const raft::Entry& entry) {
-      add_dropped(entry, log->data(), dropped);
-      return true;
-    });
+  auto salvaged = storage::salvage(member->stored, member->snapshots, stop);
+  if (!salvaged) return std::unexpected(salvaged.error());
+  ReplayedDirectory data{*std::move(salvaged), {}};
+  if (!stop.before) return data;
+  if (*stop.before <= data.snapshot_index) {
+    return failure("cannot stop before entry " + std::to_string(stop.before->value()) +
+                   ": the snapshot already contains all entries up to " +
+                   std::to_string(data.snapshot_index.value()));
   }
-  if (!done) return std::unexpected(done.error());
-  return ReplayedDirectory{log->data(), log->applied_index(), std::move(dropped)};
+  const Result<void> read = storage::read_entries(data, member->stored.records, *stop.before,
+                                                  [&](const raft::Entry& entry) {
+                                                    add_dropped(entry, data, data.dropped);
+                                                    return true;
+                                                  });
+  if (!read) return std::unexpected(read.error());
+  return data;
 }
 
 std::string dropped_text(const ReplayedDirectory& data) {

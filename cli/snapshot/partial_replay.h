@@ -7,7 +7,7 @@
 
 #include "cli/command/arguments.h"
 #include "cli/snapshot/entry_listing.h"
-#include "core/storage/unapplied_log.h"
+#include "core/storage/salvage.h"
 
 // Replays a stopped server's log up to a chosen point, and says which writes that drops.
 namespace anchor::cli {
@@ -22,7 +22,6 @@ struct DroppedWrites {
 
 // The outline is that of the whole log, but the state is that after `applied_index`.
 struct ReplayedDirectory : storage::Salvaged {
-  raft::Index applied_index;
   DroppedWrites dropped;
 
   bool stopped_early() const { return applied_index < log.last().index; }

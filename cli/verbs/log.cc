@@ -2,7 +2,7 @@
 
 #include "cli/snapshot/entry_listing.h"
 #include "cli/verbs/verbs.h"
-#include "core/storage/unapplied_log.h"
+#include "core/storage/salvage.h"
 #include "io/storage/stopped_member.h"
 
 namespace anchor::cli {
@@ -52,9 +52,10 @@ class LogVerb final : public Verb {
 Result<void> LogVerb::list(const Context& context) const {
   auto member = io::StoppedMember::open(path_);
   if (!member) return std::unexpected(member.error());
-  const auto log = storage::UnappliedLog::open(member->stored, member->snapshots);
+  // Applies no entry, since one may crash the process.
+  const auto log = storage::salvage(member->stored, member->snapshots, {.before = raft::Index()});
   if (!log) return std::unexpected(log.error());
-  const storage::Salvaged& data = log->data();
+  const storage::Salvaged& data = *log;
   for (const std::string& damage : data.damage) print_warning(damage, context);
   print_note(log_extent_text(data), context);
 
@@ -65,17 +66,18 @@ Result<void> LogVerb::list(const Context& context) const {
   const std::uint64_t end = data.log.last().index.next().value();
   const raft::Index first(from_.value_or(end - std::min(end, left)));
   std::vector<std::vector<Cell>> rows;
-  Result<void> read = log->read(first, [&](const raft::Entry& entry) {
-    const Json described = log_entry_json(entry, data);
-    if (context.options.format == OutputFormat::kJson) {
-      print_json(described, context);
-    } else {
-      if (rows.empty()) rows.push_back(log_entry_headings());
-      rows.push_back(log_entry_row(described));
-      if (rows.size() > kTableRows) print_table(std::exchange(rows, {}), context);
-    }
-    return --left > 0;
-  });
+  Result<void> read =
+      storage::read_entries(data, member->stored.records, first, [&](const raft::Entry& entry) {
+        const Json described = log_entry_json(entry, data);
+        if (context.options.format == OutputFormat::kJson) {
+          print_json(described, context);
+        } else {
+          if (rows.empty()) rows.push_back(log_entry_headings());
+          rows.push_back(log_entry_row(described));
+          if (rows.size() > kTableRows) print_table(std::exchange(rows, {}), context);
+        }
+        return --left > 0;
+      });
   print_table(rows, context);
   return read;
 }

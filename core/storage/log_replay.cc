@@ -58,7 +58,11 @@ void LogReplay::add(raft::Entry entry) {
 bool LogReplay::release_oldest() {
   const raft::Entry& entry = tail_.front();
   if (entry.index > last_to_apply_) return false;
-  if (entry.index > snapshot_index_ && !replay_entry(entry, store_, recovered_) &&
+  const ReplayStop& stop = options_.stop;
+  const bool stops = (stop.before && entry.index >= *stop.before) ||
+                     (stop.revision && store_.revision() >= *stop.revision);
+  if (entry.index > snapshot_index_ && stops && !stopped_at_) stopped_at_ = entry.index;
+  if (entry.index > snapshot_index_ && !stops && !replay_entry(entry, store_, recovered_) &&
       !options_.applies_all) {
     // The replica must apply this entry itself, to act on the verdict.
     last_to_apply_ = entry.index.previous();

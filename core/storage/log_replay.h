@@ -2,11 +2,20 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 
 #include "core/kv/store/store.h"
 #include "core/raft/types/step.h"
 
 namespace anchor::storage {
+
+// Where a replay ends. By default it applies the whole log.
+struct ReplayStop {
+  // Neither this entry nor a later one is applied.
+  std::optional<raft::Index> before{};
+  // No entry is applied once the state has reached this revision.
+  std::optional<kv::Revision> revision{};
+};
 
 // Takes the entries of a log that is being recovered. It applies the oldest ones and keeps only
 // their outline, so that a start needs no more memory than a running server. The replica applies
@@ -19,6 +28,8 @@ class LogReplay {
     // Also applies entries that are not known to be committed, and ignores verdicts. The result is
     // then only fit for a new cluster.
     bool applies_all = false;
+    // Only with `applies_all`. Later entries are added to the outline, but not applied.
+    ReplayStop stop{};
   };
 
   // `store` is the state of the newest snapshot in `recovered`, which has its hard state and commit
@@ -29,6 +40,8 @@ class LogReplay {
   void add(raft::Entry entry);
   // Sets the entries of `recovered`.
   void finish();
+  // Returns the first entry that `stop` has left out; nullopt if there is none.
+  std::optional<raft::Index> stopped_at() const { return stopped_at_; }
 
  private:
   bool release_oldest();
@@ -39,6 +52,7 @@ class LogReplay {
   raft::Index snapshot_index_;
   // Later entries stay in memory.
   raft::Index last_to_apply_;
+  std::optional<raft::Index> stopped_at_;
   std::deque<raft::Entry> tail_;
   std::uint64_t tail_bytes_ = 0;
 };

@@ -116,6 +116,7 @@ Result<void> recover_entries(const StoredMember& stored, const codec::StableStat
   member.records_obsolete = !continues;
   if (continues) {
     replay.finish();
+    member.stopped_at = replay.stopped_at();
   } else {
     raft.base = snapshot;
     raft.released.reset();

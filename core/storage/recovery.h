@@ -69,7 +69,8 @@ struct RecoveredMember {
   // removed durably before another is written.
   bool records_obsolete = false;
   std::vector<DamagedSnapshot> damaged_snapshots{};
-  std::string copy_damage{};  // as in NewestState
+  std::string copy_damage{};                // as in NewestState
+  std::optional<raft::Index> stopped_at{};  // as in LogReplay
 };
 
 // Restores the member for its next boot. An error says what is damaged or missing and what the

@@ -7,8 +7,6 @@
 namespace anchor::storage {
 namespace {
 
-constexpr LogReplay::Options kWholeLog{.tail_bytes = 0, .applies_all = true};
-
 // Consecutive records that are not damaged.
 struct IntactRun {
   raft::Index first;
@@ -53,7 +51,8 @@ raft::Index last_record_in(const ReadRecords& records) {
 }
 
 // Recovers the newest undamaged snapshot, and the records after it up to the first damaged one.
-Result<RecoveredMember> recover_intact_part(StoredMember stored, SnapshotFiles& snapshots) {
+Result<RecoveredMember> recover_intact_part(StoredMember stored, SnapshotFiles& snapshots,
+                                            const LogReplay::Options& replay) {
   const ReadRecords records = std::exchange(stored.records, records_in_memory({}));
   const std::optional<Bytes> commit_index = std::exchange(stored.commit_index, std::nullopt);
   stored.discarded_index = {};
@@ -69,7 +68,7 @@ Result<RecoveredMember> recover_intact_part(StoredMember stored, SnapshotFiles& 
     stored.records = records_of_run(records, cluster_id, run);
   }
   member->store = {};  // the memory may not hold two states
-  member = recover(stored, snapshots, kWholeLog);
+  member = recover(stored, snapshots, replay);
   if (member && commit_index) {
     member->raft.commit_index =
         decode_commit_index(member->raft.cluster_id, *commit_index).value_or(raft::Index());
@@ -79,16 +78,17 @@ Result<RecoveredMember> recover_intact_part(StoredMember stored, SnapshotFiles& 
 
 }  // namespace
 
-Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots) {
+Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots, const ReplayStop& stop) {
+  const LogReplay::Options replay{.tail_bytes = 0, .applies_all = true, .stop = stop};
   std::vector<std::string> damage;
-  Result<RecoveredMember> member = recover(stored, snapshots, kWholeLog);
+  Result<RecoveredMember> member = recover(stored, snapshots, replay);
   const bool incomplete = !member;
   const raft::Index last_record = incomplete ? last_record_in(stored.records) : raft::Index();
   if (!incomplete && !(stored.hard_state_file && read_hard_state_file(*stored.hard_state_file)))
     damage.emplace_back("the file hardstate is missing or damaged, which loses no keys");
   if (incomplete) {
     damage.push_back(cause_of(member.error()));
-    member = recover_intact_part(std::move(stored), snapshots);
+    member = recover_intact_part(std::move(stored), snapshots, replay);
   }
   if (!member || !check_members_known(member->raft)) {
     return failure(damage.empty() ? "the list of members is missing" : damage.front());
@@ -110,16 +110,39 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots) {
         "changes of users and roles are lost, so access control may be off, or revoked credentials "
         "may work: check 'anchorctl auth status' and 'anchorctl user list'");
   }
+  const raft::Index applied =
+      member->stopped_at ? member->stopped_at->previous() : found.last_index();
   return Salvaged{.cluster_id = found.cluster_id,
                   .id = found.self.id,
                   .log = found.take_outline(),
                   .last_record = last_record,
                   .commit_index = std::max(found.commit_index, snapshot),
                   .snapshot_index = snapshot,
+                  .applied_index = applied,
                   .state = std::move(member->store),
                   .damage = std::move(damage),
                   .incomplete = incomplete || shortened,
                   .diverged = diverged};
+}
+
+Result<void> read_entries(const Salvaged& data, const ReadRecords& records, raft::Index first,
+                          const std::function<bool(const raft::Entry&)>& take) {
+  const raft::Index last = data.log.last().index;
+  raft::Index next = std::max(first, data.log.base().index.next());
+  if (next > last) return {};
+  bool done = false;
+  const Result<void> ended = records([&](const StoredRecord& record) -> Result<void> {
+    if (record.index != next) return {};
+    const auto entry = codec::decode_log_record(data.cluster_id, record.index, record.bytes);
+    if (!entry) return {};
+    done = !take(*entry) || next == last;
+    if (done) return failure("done");  // only an error ends the reading
+    ++next;
+    return {};
+  });
+  if (done) return {};
+  return failure("cannot read entry " + std::to_string(next.value()) +
+                 (ended ? "" : ": " + cause_of(ended.error())));
 }
 
 }  // namespace anchor::storage

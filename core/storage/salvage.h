@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -21,7 +22,8 @@ struct Salvaged {
   raft::Index commit_index;
   // The newest undamaged snapshot; zero if there is none.
   raft::Index snapshot_index;
-  // The state after all entries of the log, including those after the commit index.
+  // The last entry that the state includes. It may be after the commit index.
+  raft::Index applied_index;
   kv::Store state;
   // Descriptions of everything that is wrong with the directory.
   std::vector<std::string> damage;
@@ -32,7 +34,13 @@ struct Salvaged {
 };
 
 // Reads as much of a member's data as forms a log without gaps. Unlike recover(), it accepts lost
-// entries and votes, so the result is only fit for a new cluster.
-Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots);
+// entries and votes, so the result is only fit for a new cluster. The state is never older than the
+// snapshot, whatever `stop` says.
+Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots,
+                         const ReplayStop& stop = {});
+
+// Passes the entries of the salvaged log from `first` on to `take`, until it returns false.
+Result<void> read_entries(const Salvaged& data, const ReadRecords& records, raft::Index first,
+                          const std::function<bool(const raft::Entry&)>& take);
 
 }  // namespace anchor::storage

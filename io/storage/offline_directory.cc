@@ -41,12 +41,6 @@ Result<void> check_accessible(const std::string& directory) {
   return lock ? Result<void>() : std::unexpected(lock.error());
 }
 
-Result<storage::Salvaged> read_data_directory(const std::string& directory) {
-  Result<StoppedMember> member = StoppedMember::open(directory);
-  if (!member) return std::unexpected(member.error());
-  return storage::salvage(std::move(member->stored), member->snapshots);
-}
-
 Result<void> write_data_directory(const std::string& directory, raft::ClusterId cluster_id,
                                   const raft::Member& member, kv::Store store) {
   const auto locked = DataDirectory::open(directory);

@@ -4,17 +4,14 @@
 
 #include "core/base/result.h"
 #include "core/raft/types/configuration.h"
-#include "core/storage/salvage.h"
+#include "core/storage/recovery.h"
 
 namespace anchor::io {
 
-// Reading and writing data directories without a server.
+// Checking and writing data directories without a server.
 
 // Returns an error if the path is not a data directory, may not be read, or is in use by a server.
 Result<void> check_accessible(const std::string& directory);
-
-// Reads a stopped server's directory, and changes nothing in it.
-Result<storage::Salvaged> read_data_directory(const std::string& directory);
 
 // Returns when the snapshot is durable. Requires: the caller holds the directory.
 Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta meta,

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "io/storage/offline_directory.h"
+#include "cli/snapshot/partial_replay.h"
 #include "tests/cli/run_cli.h"
 #include "tests/cluster/harness/file_damage.h"
 #include "tests/cluster/harness/test_cluster.h"
@@ -117,7 +117,7 @@ TEST_F(Repair, DamagedMajorityChangesNothingAndNamesRecover) {
   EXPECT_EQ(cluster_[0].terminate(), Ended{.exit_code = 0});
   EXPECT_EQ(fs::file_size(cluster_[0].database_path()), 5000U);
   cluster_[2].kill();
-  EXPECT_EQ(io::read_data_directory(cluster_[2].data_directory()).value().state.tree().size(),
+  EXPECT_EQ(cli::replay_directory(cluster_[2].data_directory(), {}).value().state.tree().size(),
             kKeys);
 }
 
@@ -233,7 +233,7 @@ TEST_F(Repair, ScrubMendsEachFileOfRunningServer) {
     ASSERT_TRUE(eventually(is_clean) && eventually(has_replaced_snapshot)) << node.output();
   }
   for (const auto& each : cluster_.nodes()) each->kill();
-  const storage::Salvaged found = io::read_data_directory(directory).value();
+  const storage::Salvaged found = cli::replay_directory(directory, {}).value();
   EXPECT_EQ(found.damage, std::vector<std::string>());
   EXPECT_EQ(found.state.tree().size(), kKeys);
 }

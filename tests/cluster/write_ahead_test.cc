@@ -4,8 +4,8 @@
 #include <fstream>
 #include <string>
 
+#include "cli/snapshot/partial_replay.h"
 #include "io/storage/file.h"
-#include "io/storage/offline_directory.h"
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/cluster/harness/test_users.h"
 
@@ -33,7 +33,7 @@ class WriteAhead : public testing::Test {
     EXPECT_TRUE(node_.output().contains("put them back")) << node_.output();
   }
   storage::Salvaged read_offline() const {
-    return io::read_data_directory(node_.data_directory()).value();
+    return cli::replay_directory(node_.data_directory(), {}).value();
   }
 
   Cluster cluster_{1};

@@ -1,15 +1,14 @@
-#include "core/storage/unapplied_log.h"
-
 #include <gtest/gtest.h>
 
 #include "core/storage/hard_state_file.h"
+#include "core/storage/salvage.h"
 #include "sim/world/virtual_files.h"
 
-namespace anchor::storage::unapplied_log_test {
+namespace anchor::storage::replay_stop_test {
 namespace {
 
 // Entry 1 lists the members, and entries 2 to 6 are puts.
-UnappliedLog open_log(std::uint64_t damaged_index = 0) {
+Salvaged replay(const ReplayStop& stop, std::uint64_t damaged_index = 0) {
   const raft::Member member{raft::ServerId("n1"), {}, "n1:9001", "n1:8001"};
   const codec::StableState state{.cluster_id = raft::ClusterId(77),
                                  .self = member.peer(),
@@ -29,28 +28,25 @@ UnappliedLog open_log(std::uint64_t damaged_index = 0) {
   const StoredMember stored{.stable_state = codec::encode_stable_state(state),
                             .hard_state_file = new_hard_state_file(state),
                             .records = records_in_memory(std::move(records))};
-  return UnappliedLog::open(stored, files).value();
+  return salvage(stored, files, stop).value();
 }
 
-TEST(UnappliedLog, StopsBeforeIndexOrAtRevision) {
+TEST(ReplayStop, IsBeforeIndexOrAtRevision) {
   for (const ReplayStop& stop :
        {ReplayStop{.before = raft::Index(4)}, ReplayStop{.revision = kv::Revision(3)}}) {
-    UnappliedLog log = open_log();
-    EXPECT_TRUE(log.data().state.tree().empty());
-    ASSERT_TRUE(log.apply_until(stop));
-    EXPECT_EQ(log.applied_index(), raft::Index(3));
-    EXPECT_EQ(log.data().state.revision(), kv::Revision(3));
-    EXPECT_EQ(log.data().log.last().index, raft::Index(6));
+    const Salvaged data = replay(stop);
+    EXPECT_EQ(data.applied_index, raft::Index(3));
+    EXPECT_EQ(data.state.revision(), kv::Revision(3));
+    EXPECT_EQ(data.log.last().index, raft::Index(6));
   }
 }
 
-TEST(UnappliedLog, EndsBeforeDamagedEntry) {
-  UnappliedLog log = open_log(5);
-  EXPECT_TRUE(log.data().incomplete);
-  EXPECT_TRUE(log.data().state.tree().empty());
-  ASSERT_TRUE(log.apply_until({}));
-  EXPECT_EQ(log.applied_index(), raft::Index(4));
+TEST(ReplayStop, AppliesToDamagedLog) {
+  const Salvaged data = replay({.before = raft::Index()}, 5);
+  EXPECT_TRUE(data.incomplete);
+  EXPECT_TRUE(data.state.tree().empty());
+  EXPECT_EQ(replay({}, 5).applied_index, raft::Index(4));
 }
 
 }  // namespace
-}  // namespace anchor::storage::unapplied_log_test
+}  // namespace anchor::storage::replay_stop_test
