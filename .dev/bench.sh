@@ -12,6 +12,8 @@ bench_usage() {
                            measure a continuous backup of such objects; default: 2000 MB, into a
                            directory. --s3: into MinIO, as for s3
   bench cpu [OPTIONS]      measure CPU time and system calls per operation, for each thread
+  bench instructions [OPTIONS] [DIRECTORY...]
+                           count the instructions of a put, also for other versions
   bench overload           measure a cluster under up to ten times the load that it can handle
   bench neighbours [OPTIONS]
                            measure a quiet client beside greedy ones, on anchor and on etcd
@@ -47,6 +49,7 @@ cmd_bench() {
       install_missing "${bench_packages[@]}" time
       ;;
     cpu) install_missing linux-perf time ;;
+    instructions) install_missing valgrind ;;
     failover) targets=(anchor bench_failover) ;;
     overload | listing | stalls | metrics) ;;
     *) fail "bench: unknown measurement '$1'; see ./dev bench help" ;;

@@ -7,7 +7,7 @@
 # --systems NAME,...    anchor, etcd (default: both)
 # --seconds N           time for which each neighbour stays (default: 7)
 # --limit N             maximum seconds to wait for a neighbour's single command (default: 20)
-# --memory N            a process is killed when it has more than N MiB resident (default: 3072)
+# --memory N            a server is killed when it has more than N MiB resident (default: 3072)
 #
 # Each system runs three servers with default options, 205,000 keys and access control. The quiet
 # client and the neighbour are two users, and both use the leader and the same follower. Each
@@ -24,27 +24,31 @@
 #   pages-64               64   read ten keys at a past revision
 #   pages-256             256   the same
 #   watches                 8   500 watches that read the history; 205,000 events are one command
+#   pipelines             512   500 pipelined reads of one key through the JSON gateway
 #   comparisons            16   a put that depends on 16 comparisons of all keys
+#   fan-out                 8   12,500 watches and 16 writers of one key; 128 events are one command
 #   large-txn              16   a transaction that puts 1.3 MB
 #
 # The goals are:
 # - No election (counted in terms), no lost lock, and no failed request of the quiet client.
 # - The p99 of each kind of its requests is within the bound: 500 ms plus twice the neighbour's
-#   single command. That is the longest of up to three commands, or single watches, on the idle
+#   single command. That is the longest of up to three commands, watches or reads, on the idle
 #   leader. Below 100 requests, the p99 is the maximum. An event's latency begins with its write.
+# - Each request for the health or the status succeeds within 500 ms.
 # - All is normal 2 s after the neighbour has left: each server answers a write and a list within
 #   500 ms each.
 #
 # A cluster that is not normal and idle afterwards is replaced. neighbours/main.go says how to run
 # the load on another cluster.
 
-# large-txn is last, because it displaces the history that others read.
-neighbours='none sorted-page sorted-all sorted-txn pages-64 pages-256 watches comparisons large-txn'
+# The last two displace the history that others read.
+neighbours='none sorted-page sorted-all sorted-txn pages-64 pages-256 watches pipelines comparisons
+  fan-out large-txn'
 option systems anchor,etcd 'anchor|etcd|anchor,etcd|etcd,anchor'
 option seconds 7
 option limit 20
 option memory 3072
-allow_operands "${neighbours// /|}"
+allow_operands "$(xargs <<<"$neighbours" | tr ' ' '|')"
 parse_options "$@"
 readonly table=$data/table.md notes=$data/notes.md
 readonly missed=3 not_normal=4  # exit codes of the generator
@@ -114,7 +118,7 @@ measure() {
   case $outcome in
     0) ;;
     "$missed" | "$not_normal") [[ $system != anchor ]] || status=1 ;;
-    *) echo "| $system | $neighbour ||||||||| **not measured** |" >>"$table" && status=1 ;;
+    *) echo "| $system | $neighbour |||||||||| **not measured** |" >>"$table" && status=1 ;;
   esac
   { ((outcome == 0 || outcome == missed)) && becomes_idle; } || remove_cluster
 }

@@ -1,10 +1,16 @@
 package main
 
 import (
+	"bufio"
+	"bytes"
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
+	"io"
 	"math"
+	"net"
+	"strings"
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
@@ -13,8 +19,8 @@ import (
 )
 
 const (
-	watchesPerConnection = 500
-	retryPause           = 50 * time.Millisecond
+	perConnection = 500 // watches, or pipelined requests
+	retryPause    = 50 * time.Millisecond
 	// anchor keeps a tree for every 256 batches. Reading midway between two trees costs the most.
 	pastBatch = 5*256 + 128
 )
@@ -23,7 +29,9 @@ const (
 type call struct {
 	connection    *grpc.ClientConn
 	firstRevision int64 // of the items
-	watches       int
+	count         int   // of watches, or of pipelined requests
+	endpoint      string
+	user          token
 	completed     func() // counts a request, or as many events as one watch needs
 }
 
@@ -43,6 +51,8 @@ func neighbours() map[string]neighbour {
 		"pages-64":    {64, readPastPage},
 		"pages-256":   {256, readPastPage},
 		"watches":     {8, watchHistory},
+		"fan-out":     {8, watchOwnWrites},
+		"pipelines":   {512, pipelineReads},
 		"comparisons": {16, send("Txn", manyComparisons())},
 		"large-txn":   {16, send("Txn", largePuts())},
 	}
@@ -87,8 +97,7 @@ func largePuts() *pb.TxnRequest {
 	return txn
 }
 
-// An ignoredAnswer is received but not decoded. Decoding all keys would delay the quiet client,
-// which runs in the same process.
+// An ignoredAnswer is received but not decoded. Decoding all keys would take the servers' cores.
 type ignoredAnswer struct{}
 
 func (*ignoredAnswer) ProtoMessage()          {}
@@ -123,25 +132,44 @@ func (*watchAnswer) ProtoMessage()  {}
 func (w *watchAnswer) Reset()       { *w = watchAnswer{} }
 func (*watchAnswer) String() string { return "" }
 
-// Returns when each watch has received all items. clientv3's watches would buffer without limit.
 func watchHistory(ctx context.Context, c call) error {
+	return watchAll(ctx, c, itemCount, &pb.WatchCreateRequest{Key: []byte(itemPrefix),
+		RangeEnd: itemsEnd(), StartRevision: c.firstRevision})
+}
+
+func watchOwnWrites(ctx context.Context, c call) error {
+	const key, writers = "greedy/watched", 16
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go inParallel(writers, func(int) {
+		for ctx.Err() == nil {
+			if _, err := pb.NewKVClient(c.connection).Put(ctx, put(key, 1).GetRequestPut()); err != nil {
+				time.Sleep(retryPause)
+			}
+		}
+	})
+	c.count *= 25
+	return watchAll(ctx, c, batchSize, &pb.WatchCreateRequest{Key: []byte(key)})
+}
+
+// Returns when the watches have received this many events on average. clientv3's watches would
+// buffer without limit.
+func watchAll(ctx context.Context, c call, events int, wanted *pb.WatchCreateRequest) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := pb.NewWatchClient(c.connection).Watch(ctx)
 	if err != nil {
 		return err
 	}
-	create := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{
-		CreateRequest: &pb.WatchCreateRequest{Key: []byte(itemPrefix), RangeEnd: itemsEnd(),
-			StartRevision: c.firstRevision}}}
+	create := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: wanted}}
 	go func() {
-		for i := 0; i < c.watches; i++ {
+		for i := 0; i < c.count; i++ {
 			// If this fails, RecvMsg returns the cause.
 			_ = stream.Send(create)
 		}
 	}()
 	received := 0
-	for behind := c.watches; behind > 0; {
+	for behind := c.count; behind > 0; {
 		var answer watchAnswer
 		if err := stream.RecvMsg(&answer); err != nil {
 			return err
@@ -149,7 +177,7 @@ func watchHistory(ctx context.Context, c call) error {
 		if answer.Canceled {
 			return errors.New("watch cancelled: " + choose(answer.Compacted > 0, "compacted", answer.Reason))
 		}
-		for received += len(answer.Events); received >= itemCount; received -= itemCount {
+		for received += len(answer.Events); received >= events; received -= events {
 			c.completed()
 			behind--
 		}
@@ -157,7 +185,42 @@ func watchHistory(ctx context.Context, c call) error {
 	return nil
 }
 
+// Sends reads to the JSON gateway on a new connection of HTTP/1.1, without waiting for answers.
+func pipelineReads(ctx context.Context, c call) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	socket, err := (&net.Dialer{}).DialContext(ctx, "tcp", c.endpoint)
+	if err != nil {
+		return err
+	}
+	go func() {
+		<-ctx.Done()
+		socket.Close()
+	}()
+	body := fmt.Sprintf(`{"key":%q,"serializable":true}`, base64.StdEncoding.EncodeToString([]byte(markerKey)))
+	request := fmt.Sprintf("POST /v3/kv/range HTTP/1.1\r\nHost: %s\r\nAuthorization: %s\r\n"+
+		"Content-Length: %d\r\n\r\n%s", c.endpoint, c.user, len(body), body)
+	// If this fails, reading fails too.
+	go func() { _, _ = io.WriteString(socket, strings.Repeat(request, c.count)) }()
+	answers := bufio.NewReaderSize(socket, 16<<10)
+	for left := c.count; left > 0; {
+		line, err := answers.ReadSlice('\n')
+		if err != nil {
+			return err
+		}
+		if _, status, found := bytes.Cut(line, []byte("HTTP/1.1 ")); found {
+			if !bytes.HasPrefix(status, []byte("200")) {
+				return fmt.Errorf("status %s", bytes.TrimSpace(status))
+			}
+			c.completed()
+			left--
+		}
+	}
+	return nil
+}
+
 type greedyClient struct {
+	user          token
 	command       command
 	connections   []*clientv3.Client
 	firstRevision int64
@@ -165,7 +228,7 @@ type greedyClient struct {
 
 // Spreads the neighbour's connections evenly over the servers.
 func newGreedyClient(n neighbour, servers []*clientv3.Client, user token) *greedyClient {
-	g := &greedyClient{command: n.command}
+	g := &greedyClient{user: user, command: n.command}
 	for i := 0; i < n.connections; i++ {
 		g.connections = append(g.connections, connect(servers[i%len(servers)].Endpoints(), user)...)
 	}
@@ -187,12 +250,17 @@ func (g *greedyClient) findFirstRevision(ctx context.Context) error {
 	return nil
 }
 
+func (g *greedyClient) callOn(connection, count int, completed func()) call {
+	c := g.connections[connection]
+	return call{c.ActiveConnection(), g.firstRevision, count, c.Endpoints()[0], g.user, completed}
+}
+
 // Returns the longest time of three commands. One that takes over a second is not repeated.
 func (g *greedyClient) timeSingleCommand(limit time.Duration) (longest time.Duration, err error) {
 	for i := 0; g.command != nil && i < 3 && err == nil && longest < time.Second; i++ {
 		began := time.Now()
 		err = within(limit, func(ctx context.Context) error {
-			return g.command(ctx, call{g.connections[0].ActiveConnection(), g.firstRevision, 1, func() {}})
+			return g.command(ctx, g.callOn(0, 1, func() {}))
 		})
 		if took := time.Since(began); took > longest {
 			longest = took
@@ -209,8 +277,7 @@ func (g *greedyClient) run(duration time.Duration) *tally {
 	time.AfterFunc(duration, leave)
 	inParallel(len(g.connections), func(i int) {
 		defer g.connections[i].Close()
-		c := call{g.connections[i].ActiveConnection(), g.firstRevision, watchesPerConnection,
-			func() { t.count("command", nil) }}
+		c := g.callOn(i, perConnection, func() { t.count("command", nil) })
 		for ctx.Err() == nil {
 			if err := g.command(ctx, c); err != nil && ctx.Err() == nil {
 				t.count("command", err)

@@ -17,8 +17,11 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"strings"
 	"time"
+
+	"go.etcd.io/etcd/clientv3"
 )
 
 const (
@@ -40,43 +43,49 @@ type options struct {
 
 // A result is a row of the table. Its strings are "?" if no server has answered.
 type result struct {
-	elections string
-	lockLost  string
-	quiet     *tally
-	greedy    *tally
-	single    time.Duration
-	singleErr error // if set, `single` is only the time until this error
-	normal    bool
+	elections    string
+	lockLost     string
+	quiet        *tally
+	probes       *tally
+	greedy       *tally
+	single       time.Duration
+	singleFailed bool // if so, `single` is only the time until the error
+	normal       bool
 }
 
 func (r result) bound() time.Duration { return allowedLatency + 2*r.single }
 
 func (r result) holds() bool {
 	_, p99 := r.quiet.worstP99()
+	_, probe := r.probes.worstP99()
 	return r.elections == "0" && r.lockLost == "no" && r.quiet.failed == 0 && p99 <= r.bound() &&
-		r.normal
+		r.probes.failed == 0 && probe <= allowedLatency && r.normal
 }
 
 func printRow(cells ...string) { fmt.Println("|", strings.Join(cells, " | "), "|") }
 
 func printHeader() {
 	titles := []string{"store", "neighbour", "elections", "lock lost", "quiet: failed",
-		"quiet: worst p99", "single command", "bound", "neighbour: completed", "normal after 2 s",
-		"verdict"}
+		"quiet: worst p99", "single command", "bound", "slowest probe", "neighbour: completed",
+		"normal after 2 s", "verdict"}
 	printRow(titles...)
 	fmt.Println(strings.Repeat("|---", len(titles)) + "|")
 }
 
 func (r result) print(store, name string) {
 	kind, p99 := r.quiet.worstP99()
-	above := choose(r.singleErr != nil, "> ", "")
+	_, probe := r.probes.worstP99()
+	above := choose(r.singleFailed, "> ", "")
 	printRow(store, name, r.elections, r.lockLost,
 		fmt.Sprintf("%d of %d", r.quiet.failed, r.quiet.failed+r.quiet.completed),
 		fmt.Sprintf("%s (%s)", format(p99), kind),
 		choose(r.single == 0, "-", above+format(r.single)), above+format(r.bound()),
-		fmt.Sprint(r.greedy.completed)+
-			choose(r.greedy.failed > 0, fmt.Sprintf(" (%d failed)", r.greedy.failed), ""),
+		format(probe)+failures(r.probes), fmt.Sprint(r.greedy.completed)+failures(r.greedy),
 		choose(r.normal, "yes", "no"), choose(r.holds(), "holds", "**misses**"))
+}
+
+func failures(t *tally) string {
+	return choose(t.failed > 0, fmt.Sprintf(" (%d failed)", t.failed), "")
 }
 
 func format(d time.Duration) string { return fmt.Sprintf("%.0f ms", 1000*d.Seconds()) }
@@ -108,25 +117,53 @@ func within(timeout time.Duration, request func(context.Context) error) error {
 	return request(ctx)
 }
 
-func measure(o options, n neighbour) (r result) {
+// Plays the neighbour. Prints a line for measure() before its stay, and one after it.
+func beGreedy(o options, n neighbour) {
+	user := logIn(o, "greedy")
+	greedy := newGreedyClient(n, connect(o.endpoints, user), user)
+	single, err := greedy.timeSingleCommand(o.limit)
+	fmt.Println(int64(single), !succeeded("single command", err))
+	done := greedy.run(o.duration)
+	fmt.Println(done.completed, done.failed)
+}
+
+// The neighbour has its own process, or its garbage and its goroutines would delay the quiet client.
+func greedyProcess(o options, name string, servers []*clientv3.Client) *exec.Cmd {
+	var endpoints []string
+	for _, c := range servers {
+		endpoints = append(endpoints, c.Endpoints()...)
+	}
+	process := exec.Command(os.Args[0], "--only-neighbour", "--endpoints", strings.Join(endpoints, ","),
+		"--password", o.password, "--duration", o.duration.String(), "--limit", o.limit.String(), name)
+	process.Stderr = os.Stderr
+	return process
+}
+
+func measure(o options, name string) (r result) {
 	servers := leaderFirst(connect(o.endpoints, logIn(o, "quiet")))
 	used := servers
 	if len(used) > 2 {
 		used = used[:2]
 	}
-	greedy := newGreedyClient(n, used, logIn(o, "greedy"))
 	firstTerm := highestTerm(servers)
 	// A single command may already break the cluster, so the lock and the watches come first.
 	quiet := newQuietClient(used)
-	r.single, r.singleErr = greedy.timeSingleCommand(o.limit)
-	succeeded("single command", r.singleErr)
+	greedy := greedyProcess(o, name, used)
+	report, err := greedy.StdoutPipe()
+	check("cannot make a pipe", err)
+	check("cannot start the neighbour", greedy.Start())
+	_, err = fmt.Fscanln(report, &r.single, &r.singleFailed)
+	check("the neighbour has ended", err)
 
 	quiet.start(o.duration, r.bound())
-	r.greedy = greedy.run(o.duration)
+	r.greedy = newTally("neighbour")
+	_, err = fmt.Fscanln(report, &r.greedy.completed, &r.greedy.failed)
+	check("the neighbour has ended", err)
+	check("the neighbour has failed", greedy.Wait())
 	time.Sleep(recoveryTime)
 	r.normal = isNormal(servers)
 	r.lockLost = quiet.lockLost(servers)
-	r.quiet = quiet.finish()
+	r.quiet, r.probes = quiet.finish(), quiet.probes
 	lastTerm := highestTerm(servers)
 	r.elections = choose(firstTerm == 0 || lastTerm == 0, "?", fmt.Sprint(lastTerm-firstTerm))
 	return r
@@ -139,6 +176,7 @@ func main() {
 	flag.StringVar(&o.store, "store", "-", "text of the first column")
 	flag.DurationVar(&o.duration, "duration", 7*time.Second, "time for which the neighbour stays")
 	flag.DurationVar(&o.limit, "limit", 20*time.Second, "maximum time for the single command")
+	alone := flag.Bool("only-neighbour", false, "run the neighbour without the quiet client")
 	flag.Parse()
 	o.endpoints = strings.Split(*endpoints, ",")
 	step := strings.Join(flag.Args(), " ")
@@ -148,8 +186,10 @@ func main() {
 		printHeader()
 	case *endpoints != "" && step == "prepare":
 		prepare(o)
+	case *endpoints != "" && known && *alone:
+		beGreedy(o, n)
 	case *endpoints != "" && known:
-		r := measure(o, n)
+		r := measure(o, step)
 		r.print(o.store, step)
 		if !r.normal {
 			os.Exit(exitNotNormal)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,6 +18,7 @@ const (
 	lockSeconds   = 5
 	renewInterval = time.Second
 	listInterval  = 500 * time.Millisecond
+	probeInterval = 250 * time.Millisecond
 	writeInterval = 50 * time.Millisecond
 )
 
@@ -25,6 +27,7 @@ const (
 type quietClient struct {
 	servers []*clientv3.Client
 	tally   *tally
+	probes  *tally
 	timeout atomic.Int64 // of a request, in nanoseconds
 	running sync.WaitGroup
 
@@ -39,13 +42,17 @@ type quietClient struct {
 
 // Takes the lock, starts to renew it, and opens a watch on each server.
 func newQuietClient(servers []*clientv3.Client) *quietClient {
-	q := &quietClient{servers: servers, tally: newTally("quiet client")}
+	q := &quietClient{servers: servers, tally: newTally("quiet client"), probes: newTally("monitor")}
 	q.timeout.Store(int64(requestTimeout))
 	check("cannot take the lock", within(requestTimeout, q.lock))
 	var renewing context.Context
 	renewing, q.stopRenewing = context.WithCancel(context.Background())
 	q.repeat(renewing, renewInterval, q.renew)
 	for _, c := range servers {
+		// The client was there before its neighbour, so gRPC has adapted its window to the lists.
+		for i := 0; i < 3; i++ {
+			check("cannot list", within(requestTimeout, func(ctx context.Context) error { return list(ctx, c) }))
+		}
 		created := make(chan struct{})
 		go q.watch(c, created)
 		select {
@@ -57,7 +64,7 @@ func newQuietClient(servers []*clientv3.Client) *quietClient {
 	return q
 }
 
-// Writes and lists in the background. A request that stays within the bound does not time out.
+// Writes, lists and probes in the background. A request that stays within the bound does not time out.
 func (q *quietClient) start(duration, bound time.Duration) {
 	if bound > requestTimeout {
 		q.timeout.Store(int64(bound))
@@ -65,6 +72,7 @@ func (q *quietClient) start(duration, bound time.Duration) {
 	active, stop := context.WithCancel(context.Background())
 	time.AfterFunc(duration, stop)
 	q.repeat(active, writeInterval, q.write)
+	q.repeat(active, probeInterval, q.probe)
 	q.repeat(active, listInterval, func(ctx context.Context, c *clientv3.Client) {
 		began := time.Now()
 		err := list(ctx, c)
@@ -177,6 +185,26 @@ func (q *quietClient) write(ctx context.Context, c *clientv3.Client) {
 	case <-ctx.Done():
 		q.tally.record("event", time.Since(began), ctx.Err())
 	}
+}
+
+// Asks for the health on a new connection, as a supervisor does, and then for the status.
+func (q *quietClient) probe(ctx context.Context, c *clientv3.Client) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet,
+		"http://"+c.Endpoints()[0]+"/health", nil)
+	check("cannot make a probe", err)
+	request.Close = true
+	began := time.Now()
+	answer, err := http.DefaultClient.Do(request)
+	if err == nil {
+		answer.Body.Close()
+		if answer.StatusCode != http.StatusOK {
+			err = errors.New(answer.Status)
+		}
+	}
+	q.probes.record("health", time.Since(began), err)
+	began = time.Now()
+	_, err = pb.NewMaintenanceClient(c.ActiveConnection()).Status(ctx, &pb.StatusRequest{})
+	q.probes.record("status", time.Since(began), err)
 }
 
 func list(ctx context.Context, c *clientv3.Client) error {
