@@ -85,6 +85,7 @@ struct Message {
       }
       caller @67 :Command.Caller;  # null: anonymous
       connection @74 :UInt64;
+      withdraws @75 :Bool;
     }
     forwardReply :group {
       requesterBoot @32 :UInt64;

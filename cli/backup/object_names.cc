@@ -5,7 +5,7 @@
 #include <ranges>
 
 #include "core/base/text.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 
 namespace anchor::cli::backup {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 
 namespace CLI {
 class App;

@@ -8,7 +8,7 @@
 #include "cli/formats/csv.h"
 #include "cli/formats/records.h"
 #include "core/base/text.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 
 namespace anchor::cli {
 namespace {

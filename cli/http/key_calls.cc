@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/base/text.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 
 namespace anchor::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include "cli/http/key_calls.h"
 #include "cli/library/client_pool.h"
 #include "cli/library/conversions.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 
 namespace anchor::client {
 namespace {

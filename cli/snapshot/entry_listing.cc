@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/kv/commands/command_kind.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 
 namespace anchor::cli {
 namespace {
@@ -72,9 +72,7 @@ Json log_entry_json(const raft::Entry& entry, const storage::Salvaged& data) {
   std::visit(WrittenKeys{json["keys"]}, command->body);
   const UserId id = command->caller.user;
   if (id != UserId()) json["user_id"] = id.value();
-  // The id as the credential finds the user even if the entry's token was revoked.
-  if (const kv::User* user = data.state.access().user_of({.user = id, .credential = id.value()}))
-    json["user"] = user->name;
+  if (const kv::User* user = data.state.access().find_user(id)) json["user"] = user->name;
   return json;
 }
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "cli/http/key_calls.h"
-#include "io/http/json_bytes.h"
 #include "io/monitor/format.h"
+#include "io/text/json_bytes.h"
 
 namespace anchor::cli::undo {
 namespace {

@@ -5,7 +5,7 @@
 #include "cli/http/key_calls.h"
 #include "core/base/text.h"
 #include "core/replica/locks.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 
 namespace anchor::cli::undo {
 namespace {

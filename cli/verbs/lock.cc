@@ -23,7 +23,7 @@
 #include "core/base/assert.h"
 #include "core/base/text.h"
 #include "core/kv/types/limits.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 
 namespace anchor::cli {
 namespace {

@@ -19,7 +19,7 @@
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/kv/types/limits.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 
 namespace anchor::cli {
 namespace {

@@ -20,7 +20,10 @@ struct Caller {
     kServer,  // a server's own request, which needs no rights
   };
 
-  static constexpr Caller server() { return {.kind = Kind::kServer}; }
+  // `cause` is the client in whose turn the request runs.
+  static constexpr Caller server(const Sender& cause = {}) {
+    return {.kind = Kind::kServer, .sender = cause};
+  }
   bool is_server() const { return kind == Kind::kServer; }
 
   UserId user{};

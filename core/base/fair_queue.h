@@ -39,6 +39,17 @@ class FairQueue {
   // Requires: !empty().
   Item pop() { return take().item; }
 
+  // Call when an item has cost more than was expected. Delays the client's waiting items.
+  void charge(std::uint64_t id, std::uint64_t cost) {
+    const auto found = clients_.find(id);
+    if (found == clients_.end()) return;
+    found->second.waits_since += cost;
+    // Or items that claim to be cheap would overtake the client's others without end.
+    found->second.clock += cost / found->second.last_due.size();
+    turns_.erase(found->second.turn);
+    schedule(found->second, id);
+  }
+
   // The other items lose the credit for their wait.
   template <typename Predicate>
   void erase_if(Predicate is_unwanted) {
@@ -78,9 +89,9 @@ class FairQueue {
     // A cheap item that has overtaken a costly one does not use up the credit of that one.
     client.waits_since = client.turn.first;
     auto first = client.items.extract(client.items.begin());
-    client.clock = first.key();
+    client.clock = std::max(client.clock, first.key());
     const auto connection = client.last_due.find(first.mapped().sender.connection);
-    if (connection->second == client.clock) client.last_due.erase(connection);
+    if (connection->second == first.key()) client.last_due.erase(connection);
     --size_;
     if (client.items.empty()) {
       clients_.erase(id);

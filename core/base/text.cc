@@ -143,18 +143,21 @@ std::string lower_case(std::string_view text) {
 }
 
 std::string base64(ByteView bytes) {
-  std::string text;
-  text.reserve((bytes.size() + 2) / 3 * 4);
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    const std::size_t count = std::min<std::size_t>(3, bytes.size() - i);
-    unsigned group = 0;
-    for (std::size_t j = 0; j < 3; ++j) {
-      group = group << 8 | (j < count ? std::to_integer<unsigned>(bytes[i + j]) : 0);
-    }
-    for (std::size_t j = 0; j < 4; ++j) {
-      text.push_back(j <= count ? kBase64Digits[group >> (18 - 6 * j) & 63] : '=');
-    }
-  }
+  std::string text((bytes.size() + 2) / 3 * 4, '=');
+  char* out = text.data();
+  const auto encode = [&](std::size_t at, std::size_t count) {
+    const auto byte = [&](std::size_t i) {
+      return i < count ? std::to_integer<unsigned>(bytes[at + i]) : 0;
+    };
+    const unsigned group = byte(0) << 16 | byte(1) << 8 | byte(2);
+    *out++ = kBase64Digits[group >> 18];
+    *out++ = kBase64Digits[group >> 12 & 63];
+    if (count > 1) *out++ = kBase64Digits[group >> 6 & 63];
+    if (count > 2) *out++ = kBase64Digits[group & 63];
+  };
+  const std::size_t whole = bytes.size() / 3 * 3;
+  for (std::size_t at = 0; at < whole; at += 3) encode(at, 3);
+  if (whole < bytes.size()) encode(whole, bytes.size() - whole);
   return text;
 }
 

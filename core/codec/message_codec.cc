@@ -135,6 +135,7 @@ struct Writer {
     to.setLeaderBoot(request.leader_boot.value());
     to.setLeaderTerm(request.leader_term.value());
     to.setConnection(request.connection);
+    to.setWithdraws(request.withdraws);
     if (request.caller != Caller()) kv::write_caller(to.initCaller(), request.caller);
     if (const auto* command = std::get_if<raft::Command>(&request.proposal)) {
       to.getBody().setCommand(wire::as_data(command->payload.view()));
@@ -265,7 +266,8 @@ Result<raft::MessageBody> read_forward_request(Body::ForwardRequest::Reader from
                                .leader_boot = raft::Boot(from.getLeaderBoot()),
                                .leader_term = raft::Term(from.getLeaderTerm()),
                                .caller = kv::read_caller(from.getCaller()),
-                               .connection = from.getConnection()};
+                               .connection = from.getConnection(),
+                               .withdraws = from.getWithdraws()};
   switch (from.getBody().which()) {
     case Body::ForwardRequest::Body::COMMAND:
       request.proposal = raft::Command{slice_of(buffer, from.getBody().getCommand())};

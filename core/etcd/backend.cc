@@ -1,6 +1,7 @@
 #include "core/etcd/backend.h"
 
 #include <string>
+#include <vector>
 
 namespace anchor::etcd {
 namespace {
@@ -30,7 +31,7 @@ void Backend::submit_when_current(RequestBody&& body, const Caller& caller, Answ
     submit(std::move(body), caller, when_current(std::move(answered)));
     return;
   }
-  submit(Read{.of = std::string()}, Caller::server(),
+  submit(Read{.of = std::string()}, Caller::server(caller.sender),
          [this, request = std::move(body), caller,
           answer = std::move(answered)](Outcome&& read) mutable {
            if (!std::holds_alternative<ReadDone>(read)) return answer(std::move(read));
@@ -45,7 +46,7 @@ Backend::Answered Backend::when_current(Answered answered) {
     const bool succeeded = result_in<kv::LeaseGranted>(outcome) != nullptr ||
                            std::holds_alternative<LeaseQueryDone>(outcome);
     if (!succeeded || replica_.raft().term() == term) return answered(std::move(outcome));
-    catch_up([done = std::move(outcome), answer = std::move(answered)](bool current) mutable {
+    catch_up({}, [done = std::move(outcome), answer = std::move(answered)](bool current) mutable {
       answer(current ? std::move(done) : Outcome(OutcomeUnknown{}));
     });
   };
@@ -56,14 +57,13 @@ Backend::Answered Backend::when_compacted(kv::Revision revision, Answered answer
   return [this, revision, answered = std::move(answered)](Outcome&& outcome) mutable {
     if (result_in<kv::CompactionDone>(outcome) == nullptr || store().compaction() >= revision)
       return answered(std::move(outcome));
-    catch_up([done = std::move(outcome), answer = std::move(answered)](bool /*current*/) mutable {
-      answer(std::move(done));
-    });
+    catch_up({}, [done = std::move(outcome), answer = std::move(answered)](
+                     bool /*current*/) mutable { answer(std::move(done)); });
   };
 }
 
-void Backend::catch_up(std::move_only_function<void(bool)> done) {
-  submit(Read{.of = std::string()}, Caller::server(),
+void Backend::catch_up(const Sender& sender, std::move_only_function<void(bool)> done) {
+  submit(Read{.of = std::string()}, Caller::server(sender),
          [done = std::move(done)](const Outcome& read) mutable {
            done(std::holds_alternative<ReadDone>(read));
          });
@@ -79,7 +79,10 @@ Read Backend::read_of(decltype(Read::of) what, bool serializable) const {
 }
 
 void Backend::tick() {
-  for (const auto& retry : std::exchange(retries_, {})) retry();
+  constexpr std::size_t kRetriesMost = 4096;
+  std::vector<std::function<void()>> due;
+  while (!retries_.empty() && due.size() < kRetriesMost) due.push_back(retries_.pop());
+  for (const auto& retry : due) retry();
 }
 
 }  // namespace anchor::etcd

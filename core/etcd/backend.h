@@ -4,8 +4,8 @@
 #include <functional>
 #include <utility>
 #include <variant>
-#include <vector>
 
+#include "core/base/fair_queue.h"
 #include "core/replica/replica.h"
 
 namespace anchor::etcd {
@@ -37,8 +37,8 @@ class Backend {
   // revision_for() is then at least each revision that was acknowledged before this call.
   void call(RequestBody&& body, const Caller& caller, Answered&& answered);
   // Calls `done` later, with true if this server then has all writes that were acknowledged before
-  // this call.
-  void catch_up(std::move_only_function<void(bool)> done);
+  // this call. Name a sender only if its call may fail when that client overloads the server.
+  void catch_up(const Sender& sender, std::move_only_function<void(bool)> done);
   // Returns the read that sees at least what this server has told its clients.
   Read read_of(decltype(Read::of) what, bool serializable) const;
 
@@ -59,8 +59,10 @@ class Backend {
   // Call while the state may be wrong: the right one may have a lower revision.
   void forget_told_revision() { told_ = {}; }
 
-  // Calls `retry` in the next tick().
-  void later(std::function<void()> retry) { retries_.push_back(std::move(retry)); }
+  // Calls `retry` in the next tick(), or later if thousands wait.
+  void later(std::function<void()> retry, const Sender& sender = {}) {
+    retries_.push(sender, 1, std::move(retry));
+  }
   // Call about ten times a second.
   void tick();
 
@@ -72,7 +74,7 @@ class Backend {
   const Replica& replica_;
   const Submit submit_;
   kv::Revision told_;
-  std::vector<std::function<void()>> retries_;
+  FairQueue<std::function<void()>> retries_;
 };
 
 }  // namespace anchor::etcd

@@ -32,9 +32,11 @@ void Observer::take_queue(const Outcome& outcome) {
   if (const kv::Denied* denied = denial_in(outcome)) return end(*denied);
   const auto* read = std::get_if<RangeRead>(&outcome);
   if (read == nullptr) {
-    return backend_.later([this, alive = std::weak_ptr(alive_)] {
-      if (!alive.expired()) look();
-    });
+    return backend_.later(
+        [this, alive = std::weak_ptr(alive_)] {
+          if (!alive.expired()) look();
+        },
+        wanted_.caller.sender);
   }
   if (read->view.count() > wanted_.most_keys) return end(TooManyKeys{});
   const kv::ItemRef leader = first_in(read->view);

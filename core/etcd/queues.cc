@@ -52,7 +52,7 @@ class Queues::Waiter final : public std::enable_shared_from_this<Waiter>,
                                const Outcome& outcome) { answered(outcome); });
   }
   void look_later() {
-    backend_.later([self = shared_from_this()] { self->look(); });
+    backend_.later([self = shared_from_this()] { self->look(); }, entry_.caller.sender);
   }
   std::string key() const { return kv::key_in_queue(entry_.name, kv::etcd_id_of(entry_.lease)); }
 

@@ -12,6 +12,7 @@ namespace {
 // More watches than these share the memory for reading ahead. If they are of one client, they take
 // turns with other clients even for new changes.
 constexpr std::size_t kFewWatches = 4096;
+constexpr std::size_t kCostPerRead = 4;
 
 }  // namespace
 
@@ -24,6 +25,7 @@ WatchPump::Watch& WatchPump::at(WatchId id) const {
 WatchId WatchPump::open(Wanted wanted, Reader& reader) {
   // Otherwise the new watch would be notified of earlier changes.
   notice_changes();
+  free_closed(1);
   Load& load = loads_[wanted.caller.sender.client];
   ++load.watches;
   load.key = wanted.keys.key;
@@ -40,11 +42,16 @@ WatchId WatchPump::open(Wanted wanted, Reader& reader) {
 }
 
 void WatchPump::close(WatchId id) {
-  positions_.close(id);
   const auto* watch = watches_.find(id.value());
   if (watch == nullptr) return;
   if (--(*watch)->load->watches == 0) loads_.erase((*watch)->sender.client);
   watches_.erase(id.value());
+  closed_.push_back(id);
+}
+
+void WatchPump::free_closed(std::size_t most) {
+  for (; most > 0 && !closed_.empty(); --most, closed_.pop_front())
+    positions_.close(closed_.front());
 }
 
 std::map<std::uint64_t, WatchPump::Load> WatchPump::take_loads() {
@@ -57,7 +64,8 @@ WatchPump::Taken WatchPump::take(WatchId id, std::size_t bytes_most, bool whole_
   notice_changes();
   Watch& watch = at(id);
   auto* held = std::get_if<Watches::Events>(&watch.held);
-  if (held != nullptr && (held->more || held->events.empty())) {
+  // Reading also checks the rights, which a sweep may not have done yet.
+  if (held != nullptr && (held->more || held->events.empty() || !positions_.is_swept())) {
     read(id, watch, bytes_most, whole_revisions);
     held = std::get_if<Watches::Events>(&watch.held);
   }
@@ -73,15 +81,23 @@ void WatchPump::wake(WatchId id) {
 }
 
 void WatchPump::notice_changes() {
-  for (const WatchId id : positions_.notice(store_)) {
-    Watch& watch = at(id);
+  note_due(positions_.notice(store_));
+}
+
+void WatchPump::note_due(const std::vector<WatchId>& due) {
+  for (const WatchId id : due) {
+    const auto* found = watches_.find(id.value());
+    if (found == nullptr) continue;
+    Watch& watch = **found;
     if (auto* held = std::get_if<Watches::Events>(&watch.held)) held->more = true;
     if (watch.state == State::kIdle) settle(id, watch, watch.load->watches <= kFewWatches);
   }
 }
 
 void WatchPump::turn() {
+  free_closed(limits_.visits);
   notice_changes();
+  if (!positions_.is_swept()) note_due(positions_.sweep(store_));
   for (std::size_t cost = 0; cost < limits_.cost_per_turn && !woken_.empty(); woken_.pop_front())
     cost += search(woken_.front());
   for (std::size_t cost = 0; cost < limits_.cost_per_turn && !searching_.empty();)
@@ -90,7 +106,7 @@ void WatchPump::turn() {
 
 std::size_t WatchPump::search(WatchId id) {
   const auto* found = watches_.find(id.value());
-  if (found == nullptr || (*found)->state != State::kSearching) return 0;
+  if (found == nullptr || (*found)->state != State::kSearching) return kCostPerRead;
   Watch& watch = **found;
   const std::size_t bytes = limits_.held_bytes * kFewWatches / std::max(size(), kFewWatches);
   const std::size_t cost = read(id, watch, std::max<std::size_t>(bytes, 1), false);
@@ -102,13 +118,11 @@ std::size_t WatchPump::search(WatchId id) {
 
 std::size_t WatchPump::read(WatchId id, Watch& watch, std::size_t bytes_most,
                             bool whole_revisions) {
-  constexpr std::size_t kCostPerRead = 4;
   std::vector<Watches::Event> earlier = std::move(std::get<Watches::Events>(watch.held).events);
   watch.held = positions_.read(id, store_, bytes_most, whole_revisions);
   auto* found = std::get_if<Watches::Events>(&watch.held);
   if (found == nullptr) return kCostPerRead;
-  const std::size_t cost =
-      found->more && found->events.empty() ? limits_.changes_per_read : found->events.size();
+  const std::size_t cost = found->examined;
   if (!earlier.empty()) {
     std::ranges::move(found->events, std::back_inserter(earlier));
     found->events = std::move(earlier);

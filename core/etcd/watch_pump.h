@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "core/base/fair_queue.h"
 #include "core/base/id_table.h"
@@ -22,6 +23,8 @@ struct PumpLimits {
   std::size_t held_bytes = 4 << 10;
   // Approximate number of changes that a turn examines; a few milliseconds.
   std::size_t cost_per_turn = 64 << 10;
+  // Maximum watches that are told about changes at once, and that are woken or freed in a turn.
+  std::size_t visits = 8 << 10;
 };
 
 // The watches of both APIs: finds those that have something to send, and tells their readers. A
@@ -29,7 +32,7 @@ struct PumpLimits {
 class WatchPump {
  public:
   enum class State : std::uint8_t {
-    kIdle,       // has returned everything up to the store's revision
+    kIdle,       // has returned everything up to the store's revision; but see lags()
     kSearching,  // turn() looks for its next events
     kReady,      // take() may return events, or the end of the watch
   };
@@ -62,6 +65,9 @@ class WatchPump {
   void close(WatchId id);
   std::size_t size() const { return watches_.size(); }
   State state(WatchId id) const { return at(id).state; }
+  // As in Watches: an idle watch may yet be woken for changes that the store has already.
+  bool lags() const { return positions_.lags(); }
+  bool has_missed(WatchId id) const { return positions_.has_missed(id); }
 
   // Returns the next events, as Watches::read() does.
   Taken take(WatchId id, std::size_t bytes_most, bool whole_revisions);
@@ -74,7 +80,9 @@ class WatchPump {
   // Does the same, and searches for events, up to a limit. Call in each turn of the loop.
   void turn();
   // Returns whether turn() has left work for the next turn.
-  bool has_work() const { return !woken_.empty() || !searching_.empty(); }
+  bool has_work() const {
+    return !woken_.empty() || !searching_.empty() || !closed_.empty() || !positions_.is_swept();
+  }
 
   struct Load {
     std::size_t watches = 0;
@@ -97,6 +105,8 @@ class WatchPump {
 
   // Requires: the watch is open.
   Watch& at(WatchId id) const;
+  void note_due(const std::vector<WatchId>& due);
+  void free_closed(std::size_t most);
   // Reads ahead if the watch still searches. Returns the cost.
   std::size_t search(WatchId id);
   // Adds the next events to those that the watch holds. Returns the cost.
@@ -106,12 +116,13 @@ class WatchPump {
 
   const kv::Store& store_;
   const PumpLimits limits_;
-  Watches positions_{limits_.changes_per_read};
+  Watches positions_{limits_.changes_per_read, limits_.visits};
   IdTable<std::unique_ptr<Watch>> watches_;  // by WatchId
   // Watches that were idle until a new change, and those that search the history. Each kind has the
   // limit of a turn for itself.
   std::deque<WatchId> woken_;
   FairQueue<WatchId> searching_;
+  std::deque<WatchId> closed_;  // still in `positions_`: a client may leave with a million watches
   std::map<std::uint64_t, Load> loads_;  // by client
 };
 

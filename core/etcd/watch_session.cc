@@ -107,14 +107,15 @@ std::optional<WatchResponse::Refused> WatchSession::refusal_of(const CreateWatch
     return Refused{*std::move(denied)};
   if (range.empty()) return Refused{kEmptyRange};
   if (create.name != 0 && ids_.contains(create.name)) return Refused{kNameTaken};
-  if (all_.watch_count_ >= all_.limits_.watches) return Refused{kTooManyWatches};
+  if (!all_.watch_counts_.has_room(caller_.sender, all_.limits_.watches))
+    return Refused{kTooManyWatches};
   return std::nullopt;
 }
 
 // The right may be newer than this server's state.
 void WatchSession::await_rights() {
   rights_ = Rights::kAwaited;
-  all_.backend_.catch_up([this, alive = std::weak_ptr(alive_)](bool /*current*/) {
+  all_.backend_.catch_up({}, [this, alive = std::weak_ptr(alive_)](bool /*current*/) {
     if (alive.expired()) return;
     rights_ = Rights::kCurrent;
     handlers_.wake();
@@ -144,7 +145,7 @@ std::int64_t WatchSession::open(const CreateWatch& create) {
                                .previous = create.previous,
                                .fragments = create.fragments,
                                .notifies_progress = create.notifies_progress});
-  ++all_.watch_count_;
+  all_.watch_counts_.add(caller_.sender, 1);
   return name;
 }
 
@@ -158,7 +159,7 @@ void WatchSession::close(std::int64_t name) {
   busy_count_ -= pump_.state(id) != State::kIdle;
   pump_.close(id);
   watches_.erase(id.value());
-  --all_.watch_count_;
+  all_.watch_counts_.remove(caller_.sender, 1);
 }
 
 // --- Events -------------------------------------------------------------------------------------
@@ -173,13 +174,14 @@ std::optional<WatchResponse> WatchSession::serve_ready_watch() {
   if (const auto* denied = std::get_if<kv::Denied>(&taken)) return end(watch->name, *denied);
   if (const auto* resync = std::get_if<Watches::Resync>(&taken))
     return end(watch->name, WatchResponse::Compacted{resync->compacted.next()});
-  auto& [events, revision, more, rest] = std::get<Watches::Events>(taken);
+  auto& [events, revision, more, rest, examined] = std::get<Watches::Events>(taken);
   if (events.empty() && rest.empty()) {
-    if (more) return std::nullopt;
+    if (more || revision < store_.revision()) return std::nullopt;
     // The watch was ready only to report its progress.
     return response_for(watch->name, WatchResponse::Progress{});
   }
   watch->was_quiet = false;
+  examined_ += examined;
   WatchResponse response = response_for(
       watch->name,
       WatchResponse::Events{WatchEvents(std::move(events), std::move(rest)), watch->previous});
@@ -205,8 +207,14 @@ WatchResponse WatchSession::next_fragment() {
 bool WatchSession::has_sent_all() {
   if (busy_count_ != 0) return false;
   awaited_ = progress_from_;
-  for (const auto& [name, id] : ids_)
+  if (pump_.lags()) {
+    all_.behind_.insert(number_);
+    return false;
+  }
+  for (const auto& [name, id] : ids_) {
+    if (pump_.has_missed(id)) return false;
     awaited_ = std::max(awaited_, watches_.find(id.value())->from.previous());
+  }
   if (store_.revision() >= awaited_) return true;
   all_.behind_.insert(number_);
   return false;

@@ -8,8 +8,10 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "core/base/id_table.h"
+#include "core/base/shares.h"
 #include "core/etcd/backend.h"
 #include "core/etcd/watch_messages.h"
 #include "core/etcd/watch_pump.h"
@@ -22,7 +24,7 @@ struct WatchLimits {
   Duration progress_interval{};
   // Approximate size of the events in a response, unless one revision has more.
   std::size_t event_bytes = 1 << 20;
-  // Maximum watches of a server.
+  // Maximum watches of a server. Clients that have few may exceed it (Shares).
   std::size_t watches = 1'000'000;
 };
 
@@ -47,7 +49,7 @@ class WatchSessions {
   std::map<std::uint64_t, WatchSession*> open_;
   // Sessions whose progress notice waits until this server has applied more.
   std::set<std::uint64_t> behind_;
-  std::size_t watch_count_ = 0;
+  Shares watch_counts_;
   Instant next_progress_{};
 };
 
@@ -70,6 +72,8 @@ class WatchSession final : private WatchPump::Reader {
   void take(WatchCommand command);
   // Returns nullopt if there is no response now.
   std::optional<WatchResponse> next();
+  // Returns how many changes next() has examined since the last call.
+  std::size_t take_examined() { return std::exchange(examined_, 0); }
   bool has_commands() const { return !inbox_.empty(); }
   bool has_watches() const { return !ids_.empty(); }
 
@@ -121,6 +125,7 @@ class WatchSession final : private WatchPump::Reader {
   IdTable<Watch> watches_;                   // by WatchId
   std::int64_t next_name_ = 0;
   std::deque<WatchId> ready_;
+  std::size_t examined_ = 0;
   std::ptrdiff_t busy_count_ = 0;  // watches that are not idle
   bool progress_requested_ = false;
   // The notice must not be older than an answer that this server has given before the request.

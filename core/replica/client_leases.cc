@@ -129,6 +129,7 @@ std::vector<Settled> ClientLeases::end() {
   unconfirmed_ = {};
   await_expiry_.clear();
   await_work_ = {};
+  large_counts_ = {};
   std::vector<Settled> not_applied;
   for (auto& [id, query] : std::exchange(queries_, {})) {
     if (query.holds_lease) expiry_.release(query.query.id);
@@ -167,9 +168,17 @@ std::optional<Outcome> ClientLeases::add_query(const ReplicaState& replica,
                                                const Caller& caller) {
   const auto decoded = kv::decode_lease_query(query.payload);
   if (!decoded) return OutcomeUnknown{};
-  if (queries_.size() >= 2 * replica.options.waiting_requests) {
+  // Each server limits its own clients fairly, so there is room here for all that it lets through.
+  // Only large queries would pile up, and take the room of renewals.
+  constexpr std::size_t kFewKeys = 16;
+  const std::size_t most = replica.options.waiting_requests;
+  const bool is_large =
+      !decoded->keep_alive && replica.store.leases().key_count(decoded->id) > kFewKeys;
+  if (queries_.size() >= 2 * most * replica.raft.configuration().members.size() ||
+      (is_large && !large_counts_.has_room(caller.sender, (most + 7) / 8))) {
     return NotApplied{Refusal::kOverloaded};
   }
+  if (is_large) large_counts_.add(caller.sender, 1);
   // A stranger must not keep a lease alive with requests that are denied later. The grant of an
   // unknown lease may not be applied yet.
   const auto lease = replica.store.leases().find(decoded->id);
@@ -177,55 +186,54 @@ std::optional<Outcome> ClientLeases::add_query(const ReplicaState& replica,
       decoded->keep_alive && (!lease || !replica.store.access().check_use(caller, lease->owner));
   if (holds) expiry_.hold(decoded->id);
   const RequestId id(++last_query_);
-  queries_.emplace_hint(queries_.end(), id, Query{proposer, *decoded, caller, holds});
+  queries_.emplace_hint(queries_.end(), id, Query{proposer, *decoded, caller, holds, is_large});
   unconfirmed_.add(id);
   return std::nullopt;
 }
 
-std::vector<RequestId> ClientLeases::take_ready(const ReplicaState& replica) {
-  const auto work_of = [&](const kv::LeaseQuery& query) -> std::uint64_t {
-    if (query.keep_alive) return 0;
-    return kv::Work::kPerReadItem *
-           std::min(replica.store.leases().key_count(query.id), kAnsweredKeysMost);
-  };
-  std::vector<RequestId> ready = std::exchange(await_expiry_, {});
-  for (const RequestId id : unconfirmed_.take_confirmed(replica.applied_index)) {
-    const Query& asked = queries_.at(id);
-    const std::uint64_t work = work_of(asked.query);
-    work == 0 ? ready.push_back(id) : await_work_.push(asked.caller.sender, work, id);
-  }
-  for (kv::Work work(replica.options.work_per_step); !await_work_.empty() && !work.exhausted();) {
-    ready.push_back(await_work_.pop());
-    work.spend(work_of(queries_.at(ready.back()).query));
-  }
-  return ready;
-}
-
-// If a lease's expiry is proposed, queries about the lease wait until the expiry is applied. It is
-// too late to renew the lease, but too early to report it as expired: the entry may be lost if this
-// leader fails.
 std::vector<Settled> ClientLeases::take_answers(const ReplicaState& replica,
                                                 const std::vector<raft::ConfirmedRead>& confirmed) {
   for (const raft::ConfirmedRead& answer : confirmed) {
     if (!answer.by_lease) unconfirmed_.confirm(answer);
   }
   std::vector<Settled> answers;
-  for (const RequestId id : take_ready(replica)) {
-    if (expiry_.expiring(queries_.at(id).query.id)) {
-      await_expiry_.push_back(id);
-      continue;
+  for (const RequestId id : std::exchange(await_expiry_, {})) serve(replica, id, answers);
+  for (const RequestId id : unconfirmed_.take_confirmed(replica.applied_index)) {
+    const Query& asked = queries_.at(id);
+    const std::size_t keys =
+        asked.query.keep_alive ? 0 : replica.store.leases().key_count(asked.query.id);
+    if (keys == 0) {
+      serve(replica, id, answers);
+    } else {
+      await_work_.push(asked.caller.sender, std::min(keys, kAnsweredKeysMost), id);
     }
-    auto query = queries_.extract(id);
-    Outcome outcome = OutcomeUnknown{};
-    if (replica.serves()) outcome = answer_to(query.mapped().query, query.mapped().caller, replica);
-    if (query.mapped().holds_lease) expiry_.release(query.mapped().query.id);
-    answers.push_back({std::move(query.mapped().proposer), std::move(outcome)});
   }
+  for (kv::Work work(replica.options.work_per_step); !await_work_.empty() && !work.exhausted();)
+    work.spend(serve(replica, await_work_.pop(), answers));
   return answers;
 }
 
+// If a lease's expiry is proposed, queries about the lease wait until the expiry is applied. It is
+// too late to renew the lease, but too early to report it as expired: the entry may be lost if this
+// leader fails.
+std::uint64_t ClientLeases::serve(const ReplicaState& replica, RequestId id,
+                                  std::vector<Settled>& answers) {
+  if (expiry_.expiring(queries_.at(id).query.id)) {
+    await_expiry_.push_back(id);
+    return 0;
+  }
+  Query asked = std::move(queries_.extract(id).mapped());
+  Outcome outcome = OutcomeUnknown{};
+  std::uint64_t work = 0;
+  if (replica.serves()) outcome = answer_to(asked.query, asked.caller, replica, work);
+  if (asked.holds_lease) expiry_.release(asked.query.id);
+  if (asked.is_large) large_counts_.remove(asked.caller.sender, 1);
+  answers.push_back({std::move(asked.proposer), std::move(outcome)});
+  return work;
+}
+
 Outcome ClientLeases::answer_to(const kv::LeaseQuery& query, const Caller& caller,
-                                const ReplicaState& replica) {
+                                const ReplicaState& replica, std::uint64_t& work) {
   const kv::Leases& leases = replica.store.leases();
   const auto lease = leases.find(query.id);
   const kv::Access& access = replica.store.access();
@@ -236,6 +244,8 @@ Outcome ClientLeases::answer_to(const kv::LeaseQuery& query, const Caller& calle
   kv::LeaseStatus status{.ttl = lease->ttl, .remaining = expiry_.remaining(*lease, replica.now)};
   if (query.keep_alive) return LeaseQueryDone{status};
   status.keys = leases.keys(query.id, {}, kAnsweredKeysMost);
+  for (const std::string& key : status.keys)
+    work += kv::Work::kPerReadItem + key.size() / kv::Work::kCopiedBytes;
   status.more_keys = leases.key_count(query.id) > status.keys.size();
   std::erase_if(status.keys, [&](const std::string& key) {
     return access.check(caller, kv::Right::kRead, key).has_value();

@@ -7,6 +7,7 @@
 #include <set>
 #include <vector>
 
+#include "core/base/shares.h"
 #include "core/base/time.h"
 #include "core/kv/commands/command.h"
 #include "core/kv/commands/lease_query.h"
@@ -137,18 +138,21 @@ class ClientLeases {
     kv::LeaseQuery query;
     Caller caller;
     bool holds_lease;
+    bool is_large;  // it asks for many keys
   };
 
   std::optional<Instant> expiry_due(const ReplicaState& replica) const;
-  // Removes the confirmed queries that fit into a step, and returns them.
-  std::vector<RequestId> take_ready(const ReplicaState& replica);
-  Outcome answer_to(const kv::LeaseQuery& query, const Caller& caller, const ReplicaState& replica);
+  // Answers a confirmed query, or lets it wait for an expiry. Returns the work.
+  std::uint64_t serve(const ReplicaState& replica, RequestId id, std::vector<Settled>& answers);
+  Outcome answer_to(const kv::LeaseQuery& query, const Caller& caller, const ReplicaState& replica,
+                    std::uint64_t& work);
 
   LeaseExpiry expiry_;
   // Queries of this server's clients and of other servers. The keys come from `last_query_` and are
   // unrelated to the ids of client requests.
   std::map<RequestId, Query> queries_;
   std::uint64_t last_query_ = 0;
+  Shares large_counts_;
   PendingReads unconfirmed_;
   // Queries about leases whose expiry is proposed but not applied.
   std::vector<RequestId> await_expiry_;

@@ -18,6 +18,12 @@ kv::Revision newest_wanted(const Read& read) {
   return std::max(read.min_revision, read.at_revision.value_or(kv::Revision()));
 }
 
+// Until a leader has reported its commit index, the state may lack writes that this server
+// acknowledged before it restarted. So "not found" is unreliable, unless the read names a revision.
+bool may_lack_keys(const Read& read, std::optional<Duration> age) {
+  return read.consistency == Consistency::kStale && !age && newest_wanted(read) == kv::Revision();
+}
+
 bool finds_nothing(const Outcome& outcome) {
   const auto* range = std::get_if<RangeRead>(&outcome);
   if (range != nullptr) return range->view.count() == 0;
@@ -40,10 +46,9 @@ std::uint64_t work_of_answer(const kv::Store& store, const kv::KeyRange& range, 
   if (read.examined_keys == 0) return 0;
   if (!range.is_one_key()) {
     // The range may have had more keys in the past.
-    const kv::History& history = store.history();
     const std::uint64_t keys =
         store.count(range) +
-        (read.at_revision ? history.size() - history.first_after(*read.at_revision) : 0);
+        (read.at_revision ? store.history().changes_after(*read.at_revision) : 0);
     return kv::Work::kPerReadItem * std::min(read.examined_keys, keys);
   }
   const kv::ItemRef* item = store.tree().find(range.start);
@@ -174,17 +179,14 @@ void ClientReads::serve_stale(const ReplicaState& replica, ClientRequests& reque
       linearizable_.add(id);
       continue;
     }
-    // Until a leader has reported its commit index, the state may lack writes that this server
-    // acknowledged before it restarted. So "not found" is unreliable, unless the read names a
-    // revision, which was checked above.
-    const bool may_lack_keys = !age && newest_wanted(read) == kv::Revision();
     // Any part of a transaction's result may depend on a missing key.
-    const bool unreliable = may_lack_keys && std::holds_alternative<ReadTransaction>(read.of) &&
+    const bool unreliable = may_lack_keys(read, age) &&
+                            std::holds_alternative<ReadTransaction>(read.of) &&
                             !check_read(replica.store.access(), read, request->caller);
     if (!unreliable) {
       if (defer(replica, requests, id, read)) continue;
       Outcome outcome = result_of(replica, read, request->caller);
-      if (!may_lack_keys || !finds_nothing(outcome)) {
+      if (!may_lack_keys(read, age) || !finds_nothing(outcome)) {
         requests.answer(id, std::move(outcome), replica.now);
         continue;
       }
@@ -233,8 +235,7 @@ void ClientReads::serve_deferred(ReplicaState& replica, ClientRequests& requests
     work.spend(needed);
     requests.charge(id, needed);
     Outcome outcome = result_of(replica, read, request->caller);
-    if (read.consistency == Consistency::kStale && !age_.at(replica.now) &&
-        newest_wanted(read) == kv::Revision() && finds_nothing(outcome))
+    if (may_lack_keys(read, age_.at(replica.now)) && finds_nothing(outcome))
       outcome = NotApplied{Refusal::kAgeUnknown};
     requests.answer(id, std::move(outcome), replica.now);
   }

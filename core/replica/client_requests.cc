@@ -130,8 +130,9 @@ void ClientRequests::client_gone(const ReplicaState& replica, const ClientGone& 
   if (!writes(*request) && !std::holds_alternative<Read>(request->body)) return;
   if (!gone.may_listen && !request->handed_over)
     return reply(gone.id, NotApplied{Refusal::kOverloaded}, replica.now);
-  request->wanted_until =
-      std::min(request->wanted_until, replica.now + replica.options.leader_wait);
+  const Duration grace = gone.may_listen ? replica.options.leader_wait : Duration();
+  request->wanted_until = std::min(request->wanted_until, replica.now + grace);
+  if (request->sequence != 0) withdrawals_.set(gone.id, request->wanted_until);
 }
 
 const ClientRequests::Request* ClientRequests::find(RequestId id) const {
@@ -158,13 +159,6 @@ std::optional<ClientRequests::Unsent> ClientRequests::take_unsent(const ReplicaS
     if (!writes(request)) return hand_over(id, request);
     const Sender& sender = request.caller.sender;
     request.lane = replica.unapplied.lane_of(request.cost);
-    // Scans behind a long write must stay here, since hand_over() does not count them.
-    if (request.cost.depends_on_state() &&
-        request.cost.work > replica.options.unapplied_work / 128 && !sender.unordered &&
-        !replica.raft.is_leader() && sent_work_[Lane::kLong] > 0 &&
-        (line_number(sender, Lane::kLong) == long_line_ ||
-         queued_.is_ahead_of(sender, Lane::kNoCommand)))
-      request.lane = Lane::kLong;
     if (!queued_.is_ahead_of(sender, request.lane) && is_open(replica, request.lane))
       return hand_over(id, request);
     queued_.push({id.value(), sender, request.lane, request.cost.work});
@@ -183,25 +177,45 @@ std::optional<ClientRequests::Unsent> ClientRequests::take_due(Lane lane, Instan
 
 ClientRequests::Unsent ClientRequests::hand_over(RequestId id, Request& request) {
   request.handed_over = true;
-  // The leader may hold a write behind a long one of its line. That must not stop other lines.
-  const std::uint64_t line = line_number(request.caller.sender, request.lane);
-  request.sent_work = sent_work_[Lane::kLong] > 0 && line == long_line_ ? 0 : request.cost.work;
-  if (request.lane == Lane::kLong) long_line_ = line;
-  sent_work_[request.lane] += request.sent_work;
   set_expiry(id, request, request.deadline);
-  return {id, std::get<raft::Proposal>(request.body), request.caller, request.lane, request.cost};
+  return {{std::get<raft::Proposal>(request.body), request.caller, request.lane, request.cost}, id};
+}
+
+void ClientRequests::forwarded(RequestId id, std::uint64_t sequence) {
+  Request& request = *requests_.find(id.value());
+  request.sequence = sequence;
+  sent_work_[request.lane] += request.cost.work;
+  if (request.wanted_until != Instant::max()) withdrawals_.set(id, request.wanted_until);
+  // The writes behind it would wait at the leader, and keep other clients' from being sent.
+  if (request.lane == Lane::kLong) queued_.pause(line_number(request.caller.sender, Lane::kLong));
+}
+
+void ClientRequests::end_forwarding(RequestId id, Request& request) {
+  if (std::exchange(request.sequence, 0) == 0) return;
+  sent_work_[request.lane] -= request.cost.work;
+  withdrawals_.erase(id);
+  if (request.lane == Lane::kLong) queued_.resume();
+}
+
+std::optional<std::uint64_t> ClientRequests::take_unwanted(Instant now) {
+  if (withdrawals_.next().value_or(Instant::max()) > now) return std::nullopt;
+  const RequestId id = withdrawals_.first();
+  withdrawals_.erase(id);
+  return find(id)->sequence;
 }
 
 void ClientRequests::leader_changed() {
-  requests_.for_each([](std::uint64_t /*id*/, Request& request) { request.sent_work = 0; });
-  sent_work_ = {};
+  requests_.for_each(
+      [this](std::uint64_t id, Request& request) { end_forwarding(RequestId(id), request); });
 }
 
 void ClientRequests::await_leader(const ReplicaState& replica, RequestId id) {
   Request* found = requests_.find(id.value());
   if (found == nullptr) return;
   Request& request = *found;
-  sent_work_[request.lane] -= std::exchange(request.sent_work, 0);
+  if (request.wanted_until <= replica.now)
+    return reply(id, NotApplied{Refusal::kOverloaded}, replica.now);
+  end_forwarding(id, request);
   request.handed_over = false;
   set_expiry(id, request, std::min(request.deadline, replica.now + replica.options.leader_wait));
   (writes(request) ? unsent_writes_ : unsent_others_).push_back(id);
@@ -222,7 +236,7 @@ void ClientRequests::reply(RequestId id, Outcome&& outcome, Instant now) {
     if (found->queued_at) queued = work > 0 ? found->queued : now - *found->queued_at;
     if (found->queued_at && !found->handed_over && writes(*found))
       queued_.erase(id.value(), found->caller.sender, found->lane);
-    sent_work_[found->lane] -= found->sent_work;
+    end_forwarding(id, *found);
     erase_expiry({found->expires, id});
     bytes_.remove(found->caller.sender, found->command_bytes());
     if (!Locks::is_internal_request(id)) counts_.remove(found->caller.sender, 1);
@@ -310,8 +324,8 @@ void ClientRequests::expire(const ReplicaState& replica) {
 }
 
 std::optional<Instant> ClientRequests::deadline(const ReplicaState& replica) const {
-  std::optional<Instant> due = locks_.due();
-  if (locks_.has_requests()) due = earlier(due, replica.now);
+  std::optional<Instant> due = earlier(locks_.due(), withdrawals_.next());
+  if (locks_.has_requests() || locks_.is_searching()) due = earlier(due, replica.now);
   if (!expiries_.empty()) due = earlier(due, expiries_.front().first);
   if (has_queued()) due = earlier(due, replica.writes_delayed_until());
   return due;

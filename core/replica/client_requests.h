@@ -13,11 +13,20 @@
 #include "core/base/id_table.h"
 #include "core/base/shares.h"
 #include "core/raft/types/message.h"
+#include "core/replica/deadlines.h"
 #include "core/replica/locks.h"
 #include "core/replica/replica_io.h"
 #include "core/replica/replica_state.h"
 
 namespace anchor {
+
+// A request for the leader, of this server's client or of another server's.
+struct LeaderRequest {
+  raft::Proposal proposal;
+  Caller caller;
+  Lane lane = Lane::kNoCommand;
+  kv::Cost cost{};
+};
 
 // The requests of this server's clients, each until it is answered. Limits their number, their size
 // and the time that they wait, and decides whose write is next.
@@ -39,8 +48,9 @@ class ClientRequests {
     Lane lane = Lane::kNoCommand;
     // What a command may cost, or what a read has cost so far.
     kv::Cost cost{};
-    std::uint64_t sent_work = 0;  // its part of the work that is on its way to the leader
-                                  // When it began to wait for its turn, and how long that took.
+    // Its number while the present leader has it from this follower; otherwise zero.
+    std::uint64_t sequence = 0;
+    // When it began to wait for its turn, and how long that took.
     std::optional<Instant> queued_at{};
     Duration queued{};
     // It is dropped if its turn comes later.
@@ -51,12 +61,8 @@ class ClientRequests {
       return proposal == nullptr ? 0 : raft::command_bytes(*proposal);
     }
   };
-  struct Unsent {
+  struct Unsent : LeaderRequest {
     RequestId id;
-    raft::Proposal proposal;
-    Caller caller;
-    Lane lane;
-    kv::Cost cost;
   };
 
   explicit ClientRequests(std::uint64_t seed) : locks_(seed) {}
@@ -83,6 +89,10 @@ class ClientRequests {
   bool has_queued() const { return queued_.size() > 0; }
   // Returns that write; nullopt if it is no longer wanted. Requires: has_due().
   std::optional<Unsent> take_due(Lane lane, Instant now);
+  // Call when a taken request is forwarded, under this sequence number.
+  void forwarded(RequestId id, std::uint64_t sequence);
+  // Returns the number of the next forwarded write that is no longer wanted; nullopt if none is.
+  std::optional<std::uint64_t> take_unwanted(Instant now);
   // Call when the proposal was certainly not applied: it waits for the next leader.
   void await_leader(const ReplicaState& replica, RequestId id);
   // Call when the leader or the term has changed. The new leader has none of the sent requests.
@@ -102,7 +112,12 @@ class ClientRequests {
   bool has_lock_requests() const { return locks_.has_requests(); }
   std::vector<ClientRequest> take_lock_requests() { return locks_.take_requests(); }
   // Lets lock requests continue. Call when the store or the time has advanced.
-  void advance_locks(const ReplicaState& replica) { locks_.advance(replica.store, replica.now); }
+  void advance_locks(const ReplicaState& replica) {
+    locks_.advance(replica.store, replica.now, kv::Work(replica.options.work_per_step));
+  }
+  void rights_changed(const ReplicaState& replica) {
+    locks_.check_rights(replica.store, replica.now);
+  }
 
   // Answers the requests that have waited too long. Call at the end of a step.
   void expire(const ReplicaState& replica);
@@ -135,6 +150,7 @@ class ClientRequests {
   bool add_for_lock(const ReplicaState& replica, const ClientRequest& input);
   bool is_open(const ReplicaState& replica, Lane lane) const;
   Unsent hand_over(RequestId id, Request& request);
+  void end_forwarding(RequestId id, Request& request);
   void add_expiry(const Expiry& expiry);
   void erase_expiry(const Expiry& expiry);
   void set_expiry(RequestId id, Request& request, Instant expires);
@@ -151,9 +167,9 @@ class ClientRequests {
   std::deque<RequestId> unsent_writes_;
   std::deque<RequestId> unsent_others_;
   WriteQueue queued_;
-  // The work of the requests that are handed over, and the line of the last long one.
+  // Of forwarded requests: their work, and when those whose clients have left are withdrawn.
   ByLane<std::uint64_t> sent_work_;
-  std::uint64_t long_line_ = 0;
+  Deadlines<RequestId> withdrawals_;
   Locks locks_;
   // The unanswered requests for locks.
   std::map<RequestId, Sender> lock_senders_;

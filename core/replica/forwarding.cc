@@ -48,7 +48,7 @@ Outcome outcome_in(const raft::ForwardReply& reply, const raft::Proposal& propos
 Sender sender_of(const raft::Message& message, const raft::ForwardRequest& request) {
   const std::uint64_t server = hash_bytes(as_bytes(message.from.id.name()));
   const bool command = std::holds_alternative<raft::Command>(request.proposal);
-  return {server, command ? server + request.connection + 1 : server};
+  return {server, command ? server + request.connection + 1 : server - request.connection};
 }
 
 }  // namespace
@@ -111,11 +111,13 @@ void LeaderContact::limit_waits(ClientRequests& requests, Instant until) const {
   for (const auto& [sequence, sent] : forwarded_) requests.expire_by(sent.id, until);
 }
 
-void LeaderContact::forward(ReplicaState& replica, ClientRequests::Unsent request) {
+void LeaderContact::forward(ReplicaState& replica, ClientRequests& requests,
+                            ClientRequests::Unsent request) {
   const raft::KnownLeader& leader = *replica.leader;
   const raft::Term term = replica.raft.term();
   const std::uint64_t sequence = ++last_sequence_;
   forwarded_.emplace_hint(forwarded_.end(), sequence, Forwarded{request.id, leader, term});
+  requests.forwarded(request.id, sequence);
   const bool command = std::holds_alternative<raft::Command>(request.proposal);
   replica.raft.send(leader.peer, raft::ForwardRequest{.sequence = sequence,
                                                       .leader_boot = leader.boot,
@@ -124,6 +126,17 @@ void LeaderContact::forward(ReplicaState& replica, ClientRequests::Unsent reques
                                                       .caller = command ? Caller() : request.caller,
                                                       .connection = line_number(
                                                           request.caller.sender, request.lane)});
+}
+
+void LeaderContact::withdraw_unwanted(ReplicaState& replica, ClientRequests& requests) const {
+  while (const auto sequence = requests.take_unwanted(replica.now)) {
+    const Forwarded& sent = forwarded_.at(*sequence);
+    replica.raft.send(sent.leader.peer, raft::ForwardRequest{.sequence = *sequence,
+                                                             .leader_boot = sent.leader.boot,
+                                                             .leader_term = sent.term,
+                                                             .proposal = raft::Query{},
+                                                             .withdraws = true});
+  }
 }
 
 void LeaderContact::receive(const ReplicaState& replica, ClientRequests& requests,
@@ -216,6 +229,11 @@ std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
     return std::nullopt;
   const bool leads = replica.raft.is_leader() && replica.raft.term() == request.leader_term;
   const ForwardedFrom origin{message.from, message.from_boot, request.sequence};
+  if (request.withdraws) {
+    const auto held = held_ids_.find(origin);
+    if (held != held_ids_.end()) turn_back(replica, held->second, NotApplied{Refusal::kOverloaded});
+    return std::nullopt;
+  }
   if (!state.configuration().has(message.from) && !taken_.knows(message.from)) {
     // Servers that are not members are not remembered, since there may be any number of them. If
     // the sender may still be admitted, do not answer "not applied": this leader could later accept
@@ -230,7 +248,7 @@ std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
     reply_to_forward(replica, origin, std::nullopt);
     return std::nullopt;
   }
-  Received received{origin, request.proposal, request.caller};
+  Received received{{request.proposal, request.caller}, origin};
   received.caller.sender = sender_of(message, request);
   if (const auto* command = std::get_if<raft::Command>(&request.proposal)) {
     received.cost = kv::cost_of(replica.store, command->payload);
@@ -259,11 +277,13 @@ void ReceivedForwards::hold(ReplicaState& replica, Received request) {
   constexpr Duration kWaitForTurn = 3s;
   const bool awaits_turn = !replica.raft.transferring() && !replica.writes_delayed_until();
   expiries_.set(last_id_, replica.now + (awaits_turn ? kWaitForTurn : options.leader_wait));
+  held_ids_.emplace(request.origin, last_id_);
   held_.emplace(last_id_, std::move(request));
 }
 
 ReceivedForwards::Received ReceivedForwards::release(std::uint64_t id) {
   auto held = held_.extract(id);
+  held_ids_.erase(held.mapped().origin);
   expiries_.erase(id);
   counts_.remove(held.mapped().caller.sender, 1);
   bytes_.remove(held.mapped().caller.sender, raft::command_bytes(held.mapped().proposal));

@@ -35,7 +35,9 @@ class LeaderContact {
   bool takes_requests(const ReplicaState& replica) const;
 
   // Sends the request to the leader. Requires: takes_requests().
-  void forward(ReplicaState& replica, ClientRequests::Unsent request);
+  void forward(ReplicaState& replica, ClientRequests& requests, ClientRequests::Unsent request);
+  // Asks the leader to drop the writes whose clients have left. It still answers them.
+  void withdraw_unwanted(ReplicaState& replica, ClientRequests& requests) const;
   // Processes the leader's reply.
   void receive(const ReplicaState& replica, ClientRequests& requests, const raft::Message& message,
                const raft::ForwardReply& reply);
@@ -77,6 +79,8 @@ struct ForwardedFrom {
   raft::Peer peer;
   raft::Boot boot;
   std::uint64_t sequence = 0;
+
+  friend auto operator<=>(const ForwardedFrom&, const ForwardedFrom&) = default;
 };
 
 // Sends the outcome of a forwarded request. Nullopt means that the request was certainly not
@@ -128,12 +132,8 @@ class TakenForwards {
 // leader transfers leadership or their lane is closed; servers then take turns.
 class ReceivedForwards {
  public:
-  struct Received {
+  struct Received : LeaderRequest {
     ForwardedFrom origin;
-    raft::Proposal proposal;
-    Caller caller;
-    Lane lane = Lane::kNoCommand;
-    kv::Cost cost{};
   };
 
   // Call when this server becomes the leader.
@@ -170,6 +170,7 @@ class ReceivedForwards {
   TakenForwards taken_;
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Received> held_;
+  std::map<ForwardedFrom, std::uint64_t> held_ids_;
   Deadlines<std::uint64_t> expiries_;
   WriteQueue queued_;
   // Of the requests in `held_`.

@@ -8,7 +8,7 @@ namespace anchor {
 namespace {
 
 constexpr std::string_view kLines = "lock/";
-constexpr std::size_t kSuffixBytes = 17;  // a slash, and 16 digits
+constexpr std::size_t kSuffixBytes = 1 + LockSearches::kDigits;
 
 // A lock is granted only if its lease was renewed within the last recent(); otherwise the lease is
 // renewed first. While a request waits, its lease is renewed every keep_alive_interval().
@@ -25,24 +25,6 @@ constexpr Duration kRetryInterval = 100ms;
 constexpr Duration kLeavingTime = 4s;
 // How long to allow for a delayed put to create its key.
 constexpr Duration kLateTime = 8s;
-
-// Calls `visit` with the keys in the lock's queue. A key without a lease is skipped: a client has
-// written it, and it would block the queue forever. Requires: `view` is of this queue.
-template <typename Visit>
-void visit_line(const kv::RangeView& view, Visit visit) {
-  for (kv::RangeView::Reader reader(view); const kv::ItemRef item = reader.next();) {
-    const bool named = item->key().size() == view.range().start.size() + kSuffixBytes - 1;
-    if (named && item->lease() != kv::LeaseId()) visit(*item);
-  }
-}
-
-// Returns the tokens in a lock's queue in ascending order.
-std::vector<kv::Revision> tokens_in(const kv::RangeView& view) {
-  std::vector<kv::Revision> tokens;
-  visit_line(view, [&](const kv::Item& item) { tokens.push_back(item.create_revision()); });
-  std::ranges::sort(tokens);
-  return tokens;
-}
 
 Caller for_lock(Caller caller) {
   if (!caller.is_server()) caller.kind = Caller::Kind::kLock;
@@ -74,7 +56,7 @@ void Locks::take(RequestId id, AcquireLock request, Instant deadline, Instant no
 }
 
 void Locks::take(RequestId id, ReleaseLock request, Instant deadline, Caller caller) {
-  Read read{.of = kv::KeyRange::of_prefix(line_of(request.name)), .examined_keys = UINT64_MAX};
+  Read read{.of = kv::KeyRange::of_prefix(line_of(request.name))};
   releases_.emplace(
       id, Release{.request = std::move(request), .deadline = deadline, .caller = for_lock(caller)});
   ask(id, std::move(read), deadline, for_lock(caller));
@@ -160,7 +142,7 @@ void Locks::entered(RequestId id, Waiter& waiter, const Outcome& outcome, Instan
   waiter.token = done->revision;
   waiter.lease = done->lease;
   waiter.next = waiter.renewed_at + keep_alive_interval(waiter.request);
-  lines_[waiter.request.name].emplace(waiter.token, id);
+  lines_[waiter.request.name].by_token.emplace(waiter.token, id);
   moved_.insert(waiter.request.name);
   consider(id, waiter, now);
 }
@@ -192,15 +174,11 @@ void Locks::left(RequestId id, Waiter& waiter, const Outcome& outcome, Instant n
 
 void Locks::answered(RequestId id, Release& release, const Outcome& outcome) {
   if (denial_in(outcome) != nullptr) return finish(id, outcome);
-  if (const auto* line = std::get_if<RangeRead>(&outcome)) {
-    std::optional<std::string> key;
-    visit_line(line->view, [&](const kv::Item& item) {
-      if (item.create_revision() == release.request.token) key = item.key();
-    });
-    if (!key) return finish(id, LockAnswer(LockNotHeld{}));
-    release.deleting = true;
-    ask(id, kv::Command(kv::Delete{*std::move(key), kv::Always{}}), release.deadline,
-        release.caller);
+  if (std::holds_alternative<RangeRead>(outcome)) {
+    // The read has made this server's state current.
+    searches_.add(id.value(), line_of(release.request.name), release.request.token,
+                  release.caller.sender);
+    timers_.set(id, release.deadline);
   } else if (const auto* applied = std::get_if<WriteApplied>(&outcome)) {
     const auto* done = std::get_if<kv::DeleteDone>(&applied->result);
     const bool released = done != nullptr && done->deleted;
@@ -212,8 +190,23 @@ void Locks::answered(RequestId id, Release& release, const Outcome& outcome) {
   }
 }
 
+void Locks::delete_released(LockSearches::Found found) {
+  const RequestId id(found.id);
+  Release& release = releases_.at(id);
+  if (found.key.empty() || found.token != release.request.token)
+    return finish(id, LockAnswer(LockNotHeld{}));
+  timers_.erase(id);
+  release.deleting = true;
+  ask(id, kv::Command(kv::Delete{std::move(found.key), kv::Always{}}), release.deadline,
+      release.caller);
+}
+
 void Locks::distrust(Instant now) {
   for (auto& [id, waiter] : waiters_) give_up(id, waiter, now);
+  for (auto next = releases_.begin(); next != releases_.end();) {
+    const RequestId id = (next++)->first;
+    if (timers_.of(id)) finish(id, NotApplied{Refusal::kStateDistrusted});
+  }
 }
 
 std::size_t Locks::waiting() const {
@@ -223,29 +216,36 @@ std::size_t Locks::waiting() const {
 
 // --- Order of the queue -------------------------------------------------------------------------
 
-void Locks::advance(const kv::Store& store, Instant now) {
+void Locks::advance(const kv::Store& store, Instant now, kv::Work work) {
+  check_rights(store, now);
   notice(store);
   for (const std::string& name : std::exchange(moved_, {})) {
-    const auto line = lines_.find(name);
-    if (line == lines_.end()) continue;
-    const kv::RangeView view = store.view(kv::KeyRange::of_prefix(line_of(name)));
-    check_rights(line->second, view.range(), store, now);
-    judge(Line(line->second), tokens_in(view), store.revision(), now);
+    if (const auto line = lines_.find(name); line != lines_.end())
+      search(name, line->second, store);
   }
-  while (due() && *due() <= now) consider(timers_.first(), waiters_.at(timers_.first()), now);
+  while (auto found = searches_.advance(store, work)) {
+    if (const auto name = searched_lines_.extract(found->id)) {
+      work.spend(kv::Work::kPerElement * lines_.at(name.mapped()).by_token.size());
+      judge(name.mapped(), found->token, store, now);
+    } else {
+      delete_released(*std::move(found));
+    }
+  }
+  while (due() && *due() <= now) {
+    const RequestId id = timers_.first();
+    releases_.contains(id) ? finish(id, NotApplied{Refusal::kOverloaded})
+                           : consider(id, waiters_.at(id), now);
+  }
 }
 
 void Locks::notice(const kv::Store& store) {
-  if (std::exchange(seen_access_version_, store.access().version()) != store.access().version()) {
-    for (const auto& [name, line] : lines_) moved_.insert(name);
-  }
   if (seen_ == store.revision()) return;
   if (store.revision() < seen_) seen_ = {};  // a wrong state has been replaced
   const kv::History& history = store.history();
   // After a large revision, looking at all queues is cheaper than looking at all changes.
   constexpr std::size_t kManyChanges = 16 << 10;
   if (seen_ < history.compacted() ||
-      (!lines_.empty() && history.size() - history.first_after(seen_) > kManyChanges)) {
+      (!lines_.empty() && history.changes_after(seen_) > kManyChanges)) {
     for (const auto& [name, line] : lines_) moved_.insert(name);
   } else if (!lines_.empty()) {
     for (std::size_t at = history.first_after(seen_); at < history.size(); ++at) {
@@ -256,31 +256,53 @@ void Locks::notice(const kv::Store& store) {
   seen_ = std::max(seen_, store.revision());
 }
 
-// Skips requests whose keys are not in this state yet: their rights may be newer than the state.
-void Locks::check_rights(const Line& line, const kv::KeyRange& queue, const kv::Store& store,
-                         Instant now) {
-  if (!store.access().enabled()) return;
-  for (const auto& [token, id] : line) {
-    if (token > store.revision()) break;
-    Waiter& waiter = waiters_.at(id);
-    const auto denied = store.access().check(waiter.caller, kv::Right::kWrite, queue);
-    if (denied) give_up(id, waiter, now, *denied);
-  }
+void Locks::check_rights(const kv::Store& store, Instant now) {
+  if (std::exchange(seen_access_version_, store.access().version()) == store.access().version())
+    return;
+  for (auto& [id, waiter] : waiters_) check_right(id, waiter, store, now);
 }
 
-// Tokens only grow, so no key is ever inserted before an existing one: a key that is the first in
-// the queue stays the first.
-void Locks::judge(const Line& line, const std::vector<kv::Revision>& tokens, kv::Revision applied,
+// Skips a request whose key is not in this state yet: its rights may be newer than the state.
+void Locks::check_right(RequestId id, Waiter& waiter, const kv::Store& store, Instant now) {
+  if (!store.access().enabled() || waiter.token == kv::Revision() ||
+      waiter.token > store.revision())
+    return;
+  const auto denied = store.access().check(waiter.caller, kv::Right::kWrite,
+                                           kv::KeyRange::of_prefix(line_of(waiter.request.name)));
+  if (denied) give_up(id, waiter, now, *denied);
+}
+
+// A running search is not restarted, or that of a busy queue might never end.
+void Locks::search(const std::string& name, Line& line, const kv::Store& store) {
+  line.moved_since = line.search != 0;
+  if (line.moved_since) return;
+  line.search = kOwn | ++last_own_;
+  line.searched_at = store.revision();
+  searched_lines_.emplace(line.search, name);
+  searches_.add(line.search, line_of(name), {},
+                waiters_.at(line.by_token.begin()->second).caller.sender);
+}
+
+// `first` is the lowest token that the search has seen. Tokens only grow, so no key is ever
+// inserted before an existing one: a key that is the first in the queue stays the first.
+void Locks::judge(const std::string& name, kv::Revision first, const kv::Store& store,
                   Instant now) {
-  for (const auto& [token, id] : line) {
-    if (token > applied) break;
+  Line& line = lines_.at(name);
+  line.search = 0;
+  if (line.moved_since) moved_.insert(name);
+  // The search may have missed the keys before a newer one.
+  const std::vector waiting(line.by_token.begin(), line.by_token.upper_bound(std::min(
+                                                       line.searched_at, store.revision())));
+  for (const auto& [token, id] : waiting) {
     Waiter& waiter = waiters_.at(id);
-    if (!std::ranges::binary_search(tokens, token)) {
+    if (!waiter.judged) check_right(id, waiter, store, now);
+    const kv::ItemRef item = store.find(waiter.key);
+    if (!item || item->create_revision() != token || item->lease() == kv::LeaseId()) {
       // The lease has ended, or a client has deleted the key.
       finish(id, LockAnswer(LockBusy{}));
       continue;
     }
-    const bool turn = token == tokens.front() && !waiter.first;
+    const bool turn = token == first && !waiter.first;
     if (turn) {
       waiter.first = true;
       waiter.next = now;
@@ -324,14 +346,17 @@ void Locks::finish(RequestId id, Outcome outcome) {
   if (const auto waiter = waiters_.extract(id)) {
     answered = waiter.mapped().answered;
     const auto line = lines_.find(waiter.mapped().request.name);
-    if (line != lines_.end()) {
-      line->second.erase(waiter.mapped().token);
-      if (line->second.empty()) lines_.erase(line);
+    if (line != lines_.end()) line->second.by_token.erase(waiter.mapped().token);
+    if (line != lines_.end() && line->second.by_token.empty()) {
+      searches_.cancel(line->second.search);
+      searched_lines_.erase(line->second.search);
+      lines_.erase(line);
     }
-    timers_.erase(id);
   } else {
+    searches_.cancel(id.value());
     releases_.erase(id);
   }
+  timers_.erase(id);
   if (!answered) replies_.push_back({id, std::move(outcome)});
 }
 

@@ -14,6 +14,7 @@
 #include "core/kv/store/store.h"
 #include "core/replica/deadlines.h"
 #include "core/replica/lock_request.h"
+#include "core/replica/lock_searches.h"
 #include "core/replica/replica_io.h"
 
 namespace anchor {
@@ -49,8 +50,12 @@ class Locks {
   // Returns whether this class made the request.
   static bool is_internal_request(RequestId id) { return (id.value() & kOwn) != 0; }
   void answered(RequestId own, const Outcome& outcome, Instant now);
-  // Call when the store or the time has advanced.
-  void advance(const kv::Store& store, Instant now);
+  // Call when the store or the time has advanced. `work` limits the search of queues.
+  void advance(const kv::Store& store, Instant now, kv::Work work);
+  // Returns whether advance() has more to do.
+  bool is_searching() const { return !searches_.empty() || !moved_.empty(); }
+  // Gives up the requests whose clients have lost their right. Call after each change of rights.
+  void check_rights(const kv::Store& store, Instant now);
   // Call when this replica's state may be wrong. No lock may be granted on such a state, so all
   // requests that wait for a lock are given up.
   void distrust(Instant now);
@@ -103,8 +108,14 @@ class Locks {
     Caller caller;
     bool deleting = false;
   };
-  // Requests by token, which is the order of the queue.
-  using Line = std::map<kv::Revision, RequestId>;
+  // This server's requests in the queue of one lock.
+  struct Line {
+    std::map<kv::Revision, RequestId> by_token;
+    // The running search for the first key, or zero; and the revision at which it began.
+    std::uint64_t search = 0;
+    kv::Revision searched_at;
+    bool moved_since = false;
+  };
 
   RequestId ask(RequestId client, RequestBody body, Instant deadline, const Caller& caller);
   void enter(RequestId id, Waiter& waiter, Instant now);
@@ -117,10 +128,10 @@ class Locks {
   void left(RequestId id, Waiter& waiter, const Outcome& outcome, Instant now);
   void answered(RequestId id, Release& release, const Outcome& outcome);
   void notice(const kv::Store& store);
-  void check_rights(const Line& line, const kv::KeyRange& queue, const kv::Store& store,
-                    Instant now);
-  void judge(const Line& line, const std::vector<kv::Revision>& tokens, kv::Revision applied,
-             Instant now);
+  void check_right(RequestId id, Waiter& waiter, const kv::Store& store, Instant now);
+  void search(const std::string& name, Line& line, const kv::Store& store);
+  void delete_released(LockSearches::Found found);
+  void judge(const std::string& name, kv::Revision first, const kv::Store& store, Instant now);
   void consider(RequestId id, Waiter& waiter, Instant now);
   void set_timer(RequestId id, const Waiter& waiter);
   void finish(RequestId id, Outcome outcome);
@@ -135,7 +146,10 @@ class Locks {
   // moved.
   std::map<std::string, Line, std::less<>> lines_;
   std::set<std::string> moved_;
-  Deadlines<RequestId> timers_;
+  // The search for a release has the id of its request. Those for lines have these ids.
+  LockSearches searches_;
+  std::map<std::uint64_t, std::string> searched_lines_;
+  Deadlines<RequestId> timers_;  // of waiters, and of releases during their search
   // The newest revision of the store whose changes were processed.
   kv::Revision seen_;
   std::uint64_t seen_access_version_ = 0;

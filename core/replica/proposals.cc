@@ -60,6 +60,7 @@ std::optional<Outcome> Proposals::append(ReplicaState& replica, SessionExpiry& s
     }
   }
   if (cost.depends_on_state()) {
+    // The state may have changed while the command waited.
     cost = kv::cost_of(replica.store, command);
     if (auto refused = refuse_copies(replica, command, cost)) return refused;
     cost = replica.unapplied.afterwards(cost);

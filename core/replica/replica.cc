@@ -27,14 +27,16 @@ std::uint64_t cost_of(const kv::CommandResult& result) {
   if (const auto* expired = std::get_if<kv::LeasesExpired>(&result)) {
     return (expired->count + expired->deleted) * kv::kItemBytes;
   }
-  return kv::result_bytes(result);
+  // The tables of users are copied, and the rights of all who wait for locks are checked.
+  constexpr std::uint64_t kAccessBytes = 64 << 10;
+  return std::holds_alternative<kv::AccessChanged>(result) ? kAccessBytes
+                                                           : kv::result_bytes(result);
 }
 
 // Counts a command's work towards the next snapshot, like an entry of its own. A start repeats that
 // work, and a short log of long commands would take hours.
-void count_work(SnapshotSchedule& snapshots, const kv::Store& store, const kv::Command& command) {
+void count_work(SnapshotSchedule& snapshots, std::uint64_t work) {
   constexpr std::uint64_t kLittleWork = 4096;
-  const std::uint64_t work = store.work_of(command.body);
   if (work >= kLittleWork) snapshots.applied(work / 4);
 }
 
@@ -248,6 +250,7 @@ void Replica::update_leader() {
 
 // Sends waiting requests to the leader, or appends them if this server leads.
 void Replica::hand_over_requests() {
+  leader_contact_.withdraw_unwanted(state_, requests_);
   received_forwards_.expire(state_);
   for (bool more = requests_.has_queued() || received_forwards_.has_queued(); more;) {
     more = std::ranges::any_of(kLanes, [&](Lane lane) { return hand_over_queued(lane); });
@@ -281,12 +284,11 @@ bool Replica::hand_over_queued(Lane lane) {
 
 void Replica::hand_over(ClientRequests::Unsent&& request) {
   if (state_.raft.is_leader()) return propose(request.id, request);
-  leader_contact_.forward(state_, std::move(request));
+  leader_contact_.forward(state_, requests_, std::move(request));
 }
 
 // Requires: this server is the leader and does not transfer leadership.
-template <typename Request>
-void Replica::propose(const Proposer& proposer, const Request& request) {
+void Replica::propose(const Proposer& proposer, const LeaderRequest& request) {
   const raft::Proposal& proposal = request.proposal;
   const Caller& caller = request.caller;
   std::optional<Outcome> outcome;
@@ -320,13 +322,13 @@ void Replica::apply_committed() {
                              : std::nullopt;
     if (command) kv::note_command(*command, state_.store.access());
     if (command && unseen_.are_threatened_by(command->body, state_.store)) break;
-    if (command && !state_.applies_slices) count_work(snapshots_, state_.store, *command);
     auto result = command ? commands_.apply(state_, *command) : std::nullopt;
     if (command && !result) break;
     ++state_.applied_index;
     bytes += raft::entry_bytes(entry);
     snapshots_.applied(raft::entry_bytes(entry));
     if (command) {
+      count_work(snapshots_, commands_.last_work());
       applied(*command, *result);
       bytes += cost_of(*result);
     } else if (encoded != nullptr) {
@@ -349,7 +351,7 @@ void Replica::applied(const kv::Command& command, const kv::CommandResult& resul
   if (command.origin.process == state_.process() && serves() && !kv::fits_reply(result)) {
     requests_.answer(RequestId(command.origin.request), WriteApplied{result}, state_.now);
   }
-  if (std::holds_alternative<kv::AccessChanged>(result)) requests_.advance_locks(state_);
+  if (std::holds_alternative<kv::AccessChanged>(result)) requests_.rights_changed(state_);
   if (const auto* judged = std::get_if<kv::DigestJudged>(&result)) {
     const bool served = serves();
     apply_verdict(state_, *judged);

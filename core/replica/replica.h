@@ -100,9 +100,7 @@ class Replica {
   void hand_over_requests();
   bool hand_over_queued(Lane lane);
   void hand_over(ClientRequests::Unsent&& request);
-  // `request` is an Unsent or a Received.
-  template <typename Request>
-  void propose(const Proposer& proposer, const Request& request);
+  void propose(const Proposer& proposer, const LeaderRequest& request);
   void apply_committed();
   void applied(const kv::Command& command, const kv::CommandResult& result);
   void update_trust(bool served);

@@ -5,9 +5,9 @@ namespace anchor {
 std::optional<kv::CommandResult> SlicedCommands::apply(ReplicaState& replica,
                                                        const kv::Command& command) {
   if (!job_) {
-    const std::uint64_t needed = replica.store.work_of(command.body);
-    if (needed <= replica.options.work_per_step) {
-      work_.spend(needed);
+    last_work_ = replica.store.work_of(command.body);
+    if (last_work_ <= replica.options.work_per_step) {
+      work_.spend(last_work_);
       return replica.store.apply(command);
     }
     job_ = std::make_unique<kv::ApplyJob>(replica.store, command);

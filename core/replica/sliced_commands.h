@@ -22,11 +22,14 @@ class SlicedCommands {
   // the command is not complete: call again with the same command in the next step. Requires:
   // has_work_left().
   std::optional<kv::CommandResult> apply(ReplicaState& replica, const kv::Command& command);
+  // Returns the whole work of the last command that was begun.
+  std::uint64_t last_work() const { return last_work_; }
   // Drops the unfinished command, if there is one. Call when a snapshot replaces the store.
   void cancel(ReplicaState& replica);
 
  private:
   kv::Work work_{0};
+  std::uint64_t last_work_ = 0;
   std::unique_ptr<kv::ApplyJob> job_;
 };
 

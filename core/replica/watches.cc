@@ -30,12 +30,22 @@ WatchedKeys WatchedKeys::of_range(const kv::KeyRange& range) {
 // A new watch is due until a read has found that there is nothing to return.
 WatchId Watches::open(WatchedKeys keys, kv::Revision from, const Caller& caller) {
   const WatchId id = ++last_id_;
-  (keys.prefix ? of_prefix_ : of_key_)[keys.key].insert(id);
+  (keys.prefix ? of_prefix_ : of_key_)[keys.key].add(id, keys.bounds);
   if (keys.prefix) ++prefix_lengths_[keys.key.size()];
   // Revision 1 is that of the empty store.
   const kv::Revision next = std::max(from, kv::Revision(2));
   watches_.emplace(id, Watch{.keys = std::move(keys), .next = next, .due = true, .caller = caller});
   return id;
+}
+
+void Watches::Group::add(WatchId id, const std::optional<kv::KeyRange>& bounds) {
+  if (!bounds) hull.reset();
+  if (bounds && ids.empty()) hull = std::make_unique<kv::KeyRange>(*bounds);
+  if (bounds && hull) {
+    hull->start = std::min(hull->start, bounds->start);
+    hull->end = hull->end && bounds->end ? std::max(hull->end, bounds->end) : std::nullopt;
+  }
+  ids.insert(id);
 }
 
 void Watches::close(WatchId id) {
@@ -44,8 +54,8 @@ void Watches::close(WatchId id) {
   const WatchedKeys& keys = closed.mapped().keys;
   auto& others = keys.prefix ? of_prefix_ : of_key_;
   const auto found = others.find(keys.key);
-  found->second.erase(id);
-  if (found->second.empty()) others.erase(found);
+  found->second.ids.erase(id);
+  if (found->second.ids.empty()) others.erase(found);
   if (!keys.prefix) return;
   const auto length = prefix_lengths_.find(keys.key.size());
   if (--length->second == 0) prefix_lengths_.erase(length);
@@ -53,13 +63,26 @@ void Watches::close(WatchId id) {
 
 std::vector<WatchId> Watches::notice(const kv::Store& store) {
   std::vector<WatchId> due = notice_changes(store);
-  const kv::Access& access = store.access();
-  if (std::exchange(seen_access_version_, access.version()) == access.version()) return due;
-  for (auto& [id, watch] : watches_) {
-    if (!watch.due && check_rights(watch, access)) due.push_back(id);
-  }
+  if (rights_swept_ || seen_access_version_ == store.access().version()) return due;
+  sweep_rights(store.access(), due);
   std::ranges::sort(due);
   return due;
+}
+
+// Finds the idle watches that must end. Until that is done, only read() knows their rights.
+void Watches::sweep_rights(const kv::Access& access, std::vector<WatchId>& due) {
+  for (std::size_t left = visits_;;) {
+    if (!rights_swept_ && std::exchange(seen_access_version_, access.version()) == access.version())
+      return;
+    for (auto next = watches_.upper_bound(rights_swept_.value_or(WatchId()));
+         next != watches_.end(); ++next) {
+      auto& [id, watch] = *next;
+      if (!watch.due && check_rights(watch, access)) due.push_back(id);
+      rights_swept_ = id;
+      if (--left == 0) return;
+    }
+    rights_swept_.reset();
+  }
 }
 
 std::optional<kv::Denied> Watches::check_rights(Watch& watch, const kv::Access& access) {
@@ -73,9 +96,14 @@ std::vector<WatchId> Watches::notice_changes(const kv::Store& store) {
   std::vector<WatchId> due;
   if (seen_ == store.revision()) return due;
   // A wrong state was replaced by one with a lower revision.
-  if (store.revision() < seen_) seen_ = {};
+  if (store.revision() < seen_) {
+    seen_ = {};
+    while (lags()) drop_oldest_backlog();
+  }
+  visits_left_ = visits_;
   const kv::History& history = store.history();
   if (seen_ < history.compacted()) {
+    while (lags()) drop_oldest_backlog();
     // Changes after `seen_` were compacted, so every watch may have missed some. If the state
     // before was wrong, what a watch has read of its current revision may be wrong too.
     for (auto& [id, watch] : watches_) {
@@ -87,15 +115,9 @@ std::vector<WatchId> Watches::notice_changes(const kv::Store& store) {
       due.push_back(id);
     }
   } else {
-    Place place;
-    const std::size_t first = watches_.empty() ? history.size() : history.first_after(seen_);
-    for (std::size_t at = first; at < history.size();) {
-      const kv::History::Span run = history.rest_of_run(at);
-      if (history[at].revision != place.revision) place = {history[at].revision, 0};
-      note_run(history, run, place, due);
-      place.at += run.end - at;
-      at = run.end;
-    }
+    Unseen next{watches_.empty() ? history.size() : history.first_after(seen_)};
+    std::size_t lookups = lags() ? 0 : lookups_;
+    if (!look_up(history, next, lookups, due)) backlog_.emplace_back(history, next);
     std::ranges::sort(due);
   }
   seen_ = std::max(seen_, store.revision());
@@ -103,22 +125,38 @@ std::vector<WatchId> Watches::notice_changes(const kv::Store& store) {
 }
 
 // Looks up the watches of each change, or the changes of each watch, whichever are fewer.
+bool Watches::look_up(const kv::History& history, Unseen& next, std::size_t& lookups,
+                      std::vector<WatchId>& due) {
+  const std::size_t groups = of_key_.size() + of_prefix_.size();
+  auto& [at, place] = next;
+  while (at < history.size() && lookups > 0) {
+    const kv::History::Span run = history.rest_of_run(at);
+    if (history[at].revision != place.revision) place = {history[at].revision, 0};
+    if (groups < run.end - at && groups <= lookups) {
+      note_run(history, run, place, due);
+      lookups -= groups;
+      place.at += run.end - std::exchange(at, run.end);
+    }
+    for (; at < run.end && lookups > 0; --lookups, ++at, ++place.at) note(history[at], place, due);
+  }
+  return at == history.size();
+}
+
 void Watches::note_run(const kv::History& history, kv::History::Span run, const Place& place,
                        std::vector<WatchId>& due) {
   const auto place_of = [&](std::size_t at) {
     return Place{place.revision, place.at + at - run.begin};
   };
-  if (run.end - run.begin <= of_key_.size() + of_prefix_.size()) {
-    for (std::size_t at = run.begin; at < run.end; ++at) note(history[at], place_of(at), due);
-    return;
-  }
   const std::string_view first = history[run.begin].key();
   const std::string_view last = history[run.end - 1].key();
-  for (const auto* watched : {&of_key_, &of_prefix_}) {
-    for (const auto& [key, ids] : *watched) {
+  for (auto* watched : {&of_key_, &of_prefix_}) {
+    for (auto& [key, group] : *watched) {
       if (key > last) break;
       if (key < first && !first.starts_with(key)) continue;
-      for (const WatchId id : ids) {
+      const kv::History::Span part = history.part_in(
+          run, group.hull ? *group.hull : WatchedKeys{key, watched == &of_prefix_}.range());
+      if (part.begin >= part.end || !may_visit(group, place.revision)) continue;
+      for (const WatchId id : group.ids) {
         const auto [begin, end] = shown_part(watches_.at(id).keys, history, run);
         if (begin == end) continue;
         note(id, history[begin], place_of(begin), due);
@@ -130,14 +168,15 @@ void Watches::note_run(const kv::History& history, kv::History::Span run, const 
 
 void Watches::note(const kv::Change& change, const Place& place, std::vector<WatchId>& due) {
   const std::string_view key = change.key();
-  if (const auto found = of_key_.find(key); found != of_key_.end()) {
-    for (const WatchId id : found->second) note(id, change, place, due);
-  }
+  const auto tell = [&](Group& group) {
+    if ((group.hull && !group.hull->contains(key)) || !may_visit(group, place.revision)) return;
+    for (const WatchId id : group.ids) note(id, change, place, due);
+  };
+  if (const auto found = of_key_.find(key); found != of_key_.end()) tell(found->second);
   for (const auto& [length, count] : prefix_lengths_) {
     if (length > key.size()) break;
     const auto found = of_prefix_.find(key.substr(0, length));
-    if (found == of_prefix_.end()) continue;
-    for (const WatchId id : found->second) note(id, change, place, due);
+    if (found != of_prefix_.end()) tell(found->second);
   }
 }
 
@@ -154,6 +193,96 @@ void Watches::note(WatchId id, const kv::Change& change, const Place& place,
   due.push_back(id);
 }
 
+// --- Missed changes -----------------------------------------------------------------------------
+
+// A group that has missed a change misses all further ones, until it is swept.
+bool Watches::may_visit(Group& group, kv::Revision revision) {
+  if (group.missed_to == kv::Revision()) {
+    if (group.ids.size() <= visits_left_) {
+      visits_left_ -= group.ids.size();
+      return true;
+    }
+    group.missed_from = revision;
+    queue_sweep(group);
+  } else if (group.swept != WatchId() && group.again_from == kv::Revision()) {
+    group.again_from = revision;
+  }
+  // Revisions go back when a wrong state is replaced.
+  group.missed_from = std::min(group.missed_from, revision);
+  group.again_from = std::min(group.again_from, revision);
+  group.missed_to = revision;
+  return false;
+}
+
+void Watches::queue_sweep(const Group& group) {
+  const Watch& newest = watches_.at(*group.ids.rbegin());
+  sweeps_.push(newest.caller.sender, 1, {newest.keys.key, newest.keys.prefix});
+}
+
+std::optional<kv::Revision> Watches::Group::missed_by(WatchId id, const Watch& watch) const {
+  const kv::Revision from = id <= swept ? again_from : missed_from;
+  if (from == kv::Revision() || missed_to < watch.next) return std::nullopt;
+  return std::max(from, watch.next);
+}
+
+bool Watches::Group::catch_up(WatchId id, Watch& watch) const {
+  const std::optional<kv::Revision> from = missed_by(id, watch);
+  if (!from) return false;
+  watch.newest.reset();
+  if (std::exchange(watch.due, true)) return false;
+  watch.next = *from;
+  return true;
+}
+
+bool Watches::has_missed(WatchId id) const {
+  if (sweeps_.empty()) return false;
+  const Watch& watch = watches_.at(id);
+  return group_of(watch).missed_by(id, watch).has_value();
+}
+
+std::vector<WatchId> Watches::sweep(const kv::Store& store) {
+  std::vector<WatchId> due;
+  if (!unused_.empty()) unused_.front().release(visits_);
+  while (!unused_.empty() && !unused_.front().has_unused()) unused_.pop_front();
+  sweep_rights(store.access(), due);
+  visits_left_ = visits_;
+  for (std::size_t lookups = lookups_; lags(); drop_oldest_backlog()) {
+    if (!look_up(backlog_.front().first, backlog_.front().second, lookups, due)) return due;
+  }
+  for (visits_left_ = visits_; visits_left_ > 0 && !sweeps_.empty();) {
+    const auto [key, is_prefix] = sweeps_.pop();
+    auto& groups = is_prefix ? of_prefix_ : of_key_;
+    if (const auto found = groups.find(key); found != groups.end()) sweep_slice(found->second, due);
+  }
+  return due;
+}
+
+// The copy may be the last holder of a million deleted keys.
+void Watches::drop_oldest_backlog() {
+  unused_.emplace_back(std::move(backlog_.front().first)).discard();
+  backlog_.pop_front();
+}
+
+void Watches::sweep_slice(Group& group, std::vector<WatchId>& due) {
+  constexpr std::size_t kSliceWatches = 64;
+  if (group.missed_to == kv::Revision()) return;
+  auto next = group.ids.upper_bound(group.swept);
+  for (std::size_t left = std::min(kSliceWatches, visits_left_);
+       left > 0 && next != group.ids.end(); --left) {
+    if (group.catch_up(*next, watches_.at(*next))) due.push_back(*next);
+    group.swept = *next++;
+    --visits_left_;
+  }
+  if (next == group.ids.end()) {
+    group.swept = {};
+    group.missed_from = std::exchange(group.again_from, {});
+    if (group.missed_from == kv::Revision()) group.missed_to = {};
+  }
+  if (group.missed_to != kv::Revision()) queue_sweep(group);
+}
+
+// --- Reading ------------------------------------------------------------------------------------
+
 std::variant<Watches::Events, Watches::Resync, kv::Denied> Watches::read(WatchId id,
                                                                          const kv::Store& store,
                                                                          std::size_t bytes_most,
@@ -165,10 +294,17 @@ std::variant<Watches::Events, Watches::Resync, kv::Denied> Watches::read(WatchId
     close(id);
     return *std::move(denied);
   }
+  if (!sweeps_.empty()) group_of(watch).catch_up(id, watch);
   if (watch.due && watch.next <= history.compacted()) {
     close(id);
     return Resync{history.compacted(), store.revision()};
   }
+  if (lags() && !watch.due) {
+    const auto& [unseen, next] = backlog_.front();
+    const kv::Revision unread = std::max(unseen[next.at].revision, watch.next);
+    return Events{.revision = std::min(unread.previous(), store.revision())};
+  }
+  if (lags()) watch.newest.reset();
   Events read{.revision = store.revision()};
   if (watch.due && watch.next <= store.revision()) {
     read_on(watch, history, bytes_most, whole_revisions, read);
@@ -186,9 +322,11 @@ void Watches::read_on(Watch& watch, const kv::History& history, std::size_t byte
   const auto first_of = [&](kv::Revision revision) {
     return history.first_after(revision.previous());
   };
-  const std::size_t end =
-      watch.newest ? first_of(watch.newest->revision) + watch.newest->at + 1 : history.size();
   std::size_t begin = first_of(watch.next);
+  std::size_t end = history.size();
+  // The watch may have searched beyond its newest change before that was looked up.
+  if (watch.newest)
+    end = std::max(first_of(watch.newest->revision) + watch.newest->at + 1, begin + watch.skipped);
   std::size_t bytes = 0;
   const auto show = [&](bool last_of_revision) {
     const kv::Change& change = history[begin + *std::exchange(watch.held, std::nullopt)];
@@ -197,10 +335,9 @@ void Watches::read_on(Watch& watch, const kv::History& history, std::size_t byte
   };
 
   read.events.reserve(std::min<std::size_t>(end - std::min(end, begin), 128));
-  std::size_t looked_at = 0;
   for (std::size_t at = begin + watch.skipped; at < end || watch.held; ++at) {
     watch.skipped = at - begin;
-    const bool enough = bytes >= bytes_most || (at < end && looked_at++ >= changes_per_read_);
+    const bool enough = bytes >= bytes_most || (at < end && read.examined++ >= changes_per_read_);
     read.more = enough && !whole_revisions;
     if (read.more) return;
     const std::size_t far = at + changes_per_read_;

@@ -2,14 +2,18 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
+#include "core/base/fair_queue.h"
 #include "core/base/strong.h"
 #include "core/kv/store/store.h"
 
@@ -48,6 +52,11 @@ struct WatchedKeys {
 // only its position. Events are read from the store's history when the client has room for them, so
 // a slow client costs nothing; if changes that it has not read are compacted, its watch ends.
 // Writes to keys that a watch does not cover cost it nothing either.
+//
+// Telling each of many watches about each of many changes would stall the server. Beyond a limit,
+// the watches of a key only learn together that they have missed something. sweep() then wakes them
+// a few at a time, and each searches the history itself. If even looking up the watches of all
+// changes takes too long, sweep() continues with that too.
 class Watches {
  public:
   // A change, and whether it is the last watched change of its revision. A client that has seen the
@@ -66,6 +75,7 @@ class Watches {
     // Only if whole revisions are read: the remaining watched changes of a large revision. They
     // follow `events`, in which no change of that revision is marked as the last.
     kv::History::Excerpt rest{};
+    std::size_t examined = 0;  // changes
   };
   // Changes that the watch has not read were compacted. The watch is closed.
   struct Resync {
@@ -74,7 +84,9 @@ class Watches {
   };
 
   // `changes_per_read` is the maximum number of changes in the history that a read examines.
-  explicit Watches(std::size_t changes_per_read = 1000) : changes_per_read_(changes_per_read) {}
+  // `visits` limits how often one call of notice() or sweep() looks at a watch; it is not zero.
+  explicit Watches(std::size_t changes_per_read = 1000, std::size_t visits = UINT32_MAX)
+      : changes_per_read_(changes_per_read), visits_(visits) {}
 
   // Opens a watch for changes from revision `from` on, which may be a future one. Call read() to
   // find out whether there are events already.
@@ -85,6 +97,13 @@ class Watches {
   // Call when the store has advanced, or was replaced by a snapshot's. Returns the watches that had
   // nothing to read before this call and may have events now, in the order of their ids.
   std::vector<WatchId> notice(const kv::Store& store);
+  // Returns the next of such watches that notice() has left out. Call until is_swept().
+  std::vector<WatchId> sweep(const kv::Store& store);
+  bool is_swept() const { return !lags() && unused_.empty() && sweeps_.empty() && !rights_swept_; }
+  // Returns whether changes are yet to be looked up. An idle watch then reads an older revision.
+  bool lags() const { return !backlog_.empty(); }
+  // Returns whether the watch may have events of which it was not told yet. Requires: !lags().
+  bool has_missed(WatchId id) const;
   // Returns the next events, up to about `bytes_most` bytes; a long history is searched in several
   // reads. A revision may be split between two reads, unless `whole_revisions` is set. If the
   // watch's caller may not read its keys, the watch is closed. Requires: the watch is open, and
@@ -116,8 +135,44 @@ class Watches {
     // The kv::Access::version() at which the caller last had the right to read the keys.
     std::uint64_t checked_version = 0;
   };
-  using Ids = std::set<WatchId>;
+  // The watches of one key, or of one prefix.
+  struct Group {
+    std::set<WatchId> ids;
+    // Contains the bounds of all of them; null if one has none.
+    std::unique_ptr<kv::KeyRange> hull;
+    // The first and the last revision that they have missed; zero if there is none.
+    kv::Revision missed_from;
+    kv::Revision missed_to;
+    // The watches up to this one are swept, and have missed only revisions from `again_from` on.
+    WatchId swept;
+    kv::Revision again_from;
 
+    void add(WatchId id, const std::optional<kv::KeyRange>& bounds);
+    // Returns the first revision that the watch may have missed.
+    std::optional<kv::Revision> missed_by(WatchId id, const Watch& watch) const;
+    // Makes the watch search for what it has missed. Returns whether it had nothing to read before.
+    bool catch_up(WatchId id, Watch& watch) const;
+  };
+
+  // The next change to look up in a history, and its place.
+  struct Unseen {
+    std::size_t at = 0;
+    Place place{};
+  };
+
+  // Looks up changes while `lookups` last. Returns whether it has reached the history's end.
+  bool look_up(const kv::History& history, Unseen& next, std::size_t& lookups,
+               std::vector<WatchId>& due);
+  const Group& group_of(const Watch& watch) const {
+    return (watch.keys.prefix ? of_prefix_ : of_key_).at(watch.keys.key);
+  }
+  // Returns whether each watch of the group can be told about a change. If not, they have missed
+  // it.
+  bool may_visit(Group& group, kv::Revision revision);
+  void drop_oldest_backlog();
+  void queue_sweep(const Group& group);
+  void sweep_slice(Group& group, std::vector<WatchId>& due);
+  void sweep_rights(const kv::Access& access, std::vector<WatchId>& due);
   std::vector<WatchId> notice_changes(const kv::Store& store);
   static std::optional<kv::Denied> check_rights(Watch& watch, const kv::Access& access);
   void read_on(Watch& watch, const kv::History& history, std::size_t bytes_most,
@@ -131,12 +186,23 @@ class Watches {
   void note(WatchId id, const kv::Change& change, const Place& place, std::vector<WatchId>& due);
 
   std::size_t changes_per_read_;
+  std::size_t visits_;
+  std::size_t visits_left_ = 0;
+  // For one call. It must exceed what an ordinary step changes, or the backlog would never end.
+  std::size_t lookups_ = 4 * visits_;
+  // With these copies, a compaction ends only the watches whose own changes it removes.
+  std::deque<std::pair<kv::History, Unseen>> backlog_;
+  std::deque<kv::History> unused_;
   WatchId last_id_;
   std::map<WatchId, Watch> watches_;
   // Watches by key and by prefix; and the number of watches for each length of a prefix.
-  std::map<std::string, Ids, std::less<>> of_key_;
-  std::map<std::string, Ids, std::less<>> of_prefix_;
+  std::map<std::string, Group, std::less<>> of_key_;
+  std::map<std::string, Group, std::less<>> of_prefix_;
   std::map<std::size_t, std::size_t> prefix_lengths_;
+  // Groups that have missed changes: the key, and whether it is a prefix.
+  FairQueue<std::pair<std::string, bool>> sweeps_;
+  // While rights are being checked: the last checked watch.
+  std::optional<WatchId> rights_swept_;
   // The newest revision of the store whose changes were processed.
   kv::Revision seen_;
   std::uint64_t seen_access_version_ = 0;

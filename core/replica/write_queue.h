@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <list>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "core/base/fair_queue.h"
@@ -45,7 +46,8 @@ class WriteQueue {
   std::size_t clients_in(Lane lane) const { return lanes_[lane].client_count(); }
   // Returns whether a new request would overtake another if it did not wait.
   bool is_ahead_of(const Sender& sender, Lane lane) const {
-    return size_ > 0 && (!lanes_[lane].empty() || lines_.contains(line_number(sender, lane)));
+    const std::uint64_t line = line_number(sender, lane);
+    return line == paused_ || (size_ > 0 && (!lanes_[lane].empty() || lines_.contains(line)));
   }
 
   void push(const Write& write);
@@ -53,8 +55,12 @@ class WriteQueue {
   std::uint64_t pop(Lane lane);
   // Has no effect unless the request waits here.
   void erase(std::uint64_t id, const Sender& sender, Lane lane);
+  // Holds back the requests of a line until resume(). Requires: no other line is paused.
+  void pause(std::uint64_t line);
+  void resume();
 
  private:
+  void leave_lane(Lane lane);
   void enter_lane(const Write& write);
   bool is_head(const Write& write) const;
 
@@ -62,6 +68,7 @@ class WriteQueue {
   // A lane may still have erased heads, unless it has no others.
   ByLane<FairQueue<Write>> lanes_;
   ByLane<std::size_t> heads_;
+  std::optional<std::uint64_t> paused_;
   std::size_t size_ = 0;
 };
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "io/http/append_text.h"
+#include "io/text/append_text.h"
 
 namespace anchor::io {
 namespace {

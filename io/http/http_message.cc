@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "io/http/append_text.h"
+#include "io/text/append_text.h"
 
 namespace anchor::io {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "core/base/bytes.h"
 #include "core/kv/types/item.h"
-#include "io/http/append_text.h"
 #include "io/http/http_message.h"
+#include "io/text/append_text.h"
 
 namespace anchor::io {
 

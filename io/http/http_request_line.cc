@@ -17,11 +17,27 @@ HttpMethod method_of(std::string_view name) {
   return HttpMethod::kOther;
 }
 
-// RFC 3986 allows none of these four characters in a URI. A '#' would begin a fragment, which
-// clients do not send; another server might cut it off where anchor does not.
-bool allowed_in_target(char c) {
-  return c > ' ' && c < 0x7f && c != '#' && c != '"' && c != '<' && c != '>';
-}
+// Letters, digits and some other characters, as a table: each request is checked with it.
+class Characters {
+ public:
+  explicit constexpr Characters(std::string_view others) {
+    for (char c = 'a'; c <= 'z'; ++c) has_[c] = has_[c - 'a' + 'A'] = true;
+    for (char c = '0'; c <= '9'; ++c) has_[c] = true;
+    for (const char c : others) has_[c] = true;
+  }
+  bool include(std::string_view text) const {
+    return std::ranges::all_of(text, [this](unsigned char c) { return has_[c]; });
+  }
+
+ private:
+  std::array<bool, 256> has_{};
+};
+
+// Visible ASCII without the four characters "#<>, which RFC 3986 allows in no target. A '#' would
+// begin a fragment, which clients do not send; another server might cut it off where anchor does
+// not.
+constexpr Characters kTargetCharacters("!$%&'()*+,-./:;=?@[\\]^_`{|}~");
+constexpr Characters kHostCharacters("-._~%!$&'()*+,;=:[]");
 
 std::unexpected<HttpRefusal> bad(std::string_view message) {
   return std::unexpected(HttpRefusal{400, "bad_request", std::string(message)});
@@ -53,11 +69,7 @@ std::optional<TargetParts> split_url(std::string_view url) {
 }  // namespace
 
 bool valid_host(std::string_view host) {
-  return std::ranges::all_of(host, [](char c) {
-    const bool letter_or_digit =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    return letter_or_digit || std::string_view("-._~%!$&'()*+,;=:[]").contains(c);
-  });
+  return kHostCharacters.include(host);
 }
 
 std::expected<HttpRequestLine, HttpRefusal> parse_request_line(std::string_view line) {
@@ -75,7 +87,7 @@ std::expected<HttpRequestLine, HttpRefusal> parse_request_line(std::string_view 
     return bad("the protocol is neither HTTP/1.1 nor HTTP/1.0");
   }
   if (target.contains('#')) return bad("the target has a fragment");
-  if (!std::ranges::all_of(target, allowed_in_target)) {
+  if (!kTargetCharacters.include(target)) {
     return bad("the target has a character that must be percent-encoded");
   }
   std::optional<TargetParts> parts;

@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/kv/keys/usage.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 
 namespace anchor::io {
 

@@ -11,14 +11,17 @@ WorkLane::~WorkLane() {
   ANCHOR_ASSERT(idle());
 }
 
-void WorkLane::run(std::function<void()> work, std::function<void()> done) {
+void WorkLane::run(std::function<void()> work, std::function<void()> done, const Sender& sender) {
+  constexpr std::uint64_t kLeastCostUs = 1000;
   if (stopped_) return;
-  jobs_.push_back({std::move(work), std::move(done)});
-  if (jobs_.size() == 1) begin();
+  // The time is charged afterwards, which has no effect on a client without further jobs.
+  waiting_.push(sender, kLeastCostUs, {std::move(work), std::move(done), sender.client});
+  if (idle()) begin();
 }
 
 void WorkLane::begin() {
-  running_ = &jobs_.front();
+  running_ = waiting_.pop();
+  begun_ns_ = uv_hrtime();
   serves_ == Serves::kClients ? begin_on_own_thread() : begin_in_pool();
 }
 
@@ -51,17 +54,20 @@ void WorkLane::begin_in_pool() {
 }
 
 void WorkLane::finish() {
-  // The job stays the first one during `done`, so that jobs which `done` adds wait their turn.
-  if (!stopped_) jobs_.front().done();
-  jobs_.pop_front();
-  if (!jobs_.empty()) return begin();
+  // The job counts as running during `done`, so that jobs which `done` adds wait their turn.
+  if (!stopped_) running_->done();
+  // What the job holds may add jobs too, when it is destroyed.
+  const std::uint64_t client = std::exchange(*running_, {}).client;
+  waiting_.charge(client, (uv_hrtime() - begun_ns_) / 1000);
+  if (!waiting_.empty()) return begin();
+  running_.reset();
   if (idle_) std::exchange(idle_, nullptr)();
 }
 
 void WorkLane::stop(std::function<void()> idle) {
   stopped_ = true;
-  if (jobs_.empty()) return idle();
-  jobs_.resize(1);
+  if (!running_) return idle();
+  waiting_ = {};
   idle_ = std::move(idle);
 }
 

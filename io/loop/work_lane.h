@@ -4,8 +4,10 @@
 #include <uv.h>
 
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <optional>
+
+#include "core/base/fair_queue.h"
 
 namespace anchor::io {
 
@@ -26,8 +28,9 @@ class WorkLane {
   WorkLane(const WorkLane&) = delete;
   WorkLane& operator=(const WorkLane&) = delete;
 
-  void run(std::function<void()> work, std::function<void()> done);
-  bool idle() const { return jobs_.empty(); }
+  // Jobs of one sender keep their order. Clients share the lane by the time that their jobs take.
+  void run(std::function<void()> work, std::function<void()> done, const Sender& sender = {});
+  bool idle() const { return !running_; }
   // Drops jobs that have not begun, and calls `idle` when none runs; immediately if none runs now.
   void stop(std::function<void()> idle);
 
@@ -35,6 +38,7 @@ class WorkLane {
   struct Job {
     std::function<void()> work;
     std::function<void()> done;
+    std::uint64_t client = 0;
   };
 
   void begin();
@@ -47,10 +51,9 @@ class WorkLane {
   uv_work_t request_{};
   pthread_t thread_{};
   uv_async_t thread_ended_{};
-  // The first job is the running one.
-  std::deque<Job> jobs_;
-  // The running job, for its thread, which must not access the queue: that may grow meanwhile.
-  const Job* running_ = nullptr;
+  FairQueue<Job> waiting_;
+  std::optional<Job> running_;
+  std::uint64_t begun_ns_ = 0;
   bool stopped_ = false;
   std::function<void()> idle_;
 };

@@ -9,6 +9,7 @@
 
 #include "core/base/text.h"
 #include "io/monitor/format.h"
+#include "io/text/json_bytes.h"
 
 namespace anchor::monitor {
 namespace {
@@ -54,11 +55,7 @@ io::Json clients_json(const ClientLoads& loads) {
     io::Json json{{"kind", load.kind}, {"name", load.name}, {"address", load.address}};
     for (const auto& [name, rate] : kClientRates) json[name] = std::round(load.*rate * 10) / 10;
     json["watches"] = load.watches;
-    if (load.prefix) {
-      const bool is_text = valid_utf8(*load.prefix);
-      json["prefix"] = is_text ? *load.prefix : base64(as_bytes(*load.prefix));
-      if (!is_text) json["prefix_encoding"] = "base64";
-    }
+    if (load.prefix) io::put_bytes(json, "prefix", "prefix_encoding", *load.prefix);
     list.push_back(std::move(json));
   }
   return list;

@@ -101,7 +101,9 @@ TcpListener::~TcpListener() {
 void TcpListener::start() {
   for (const Socket& socket : sockets_) {
     uv_poll_start(&socket.poll->handle, UV_READABLE, [](uv_poll_t* poll, int, int) {
-      static_cast<Handle<uv_poll_t>*>(poll->data)->listener->accept_waiting();
+      // A stream of new connections must not keep the loop from its other work.
+      constexpr std::size_t kPerTurn = 256;
+      static_cast<Handle<uv_poll_t>*>(poll->data)->listener->accept_waiting(kPerTurn);
     });
   }
 }
@@ -114,20 +116,21 @@ void TcpListener::pause(std::uint64_t milliseconds) {
       milliseconds, /*repeat=*/0);
 }
 
-void TcpListener::accept_waiting() {
+void TcpListener::accept_waiting(std::size_t most) {
   for (const Socket& socket : sockets_) {
-    const int error = accept_from(socket.descriptor);
+    const int error = accept_from(socket.descriptor, most);
     if (error == 0) continue;
     pause(kPauseMs);
     return handlers_.failed(Error{describe_uv_error("cannot accept a connection", error)});
   }
 }
 
-int TcpListener::accept_from(int socket) {
+int TcpListener::accept_from(int socket, std::size_t most) {
   while (!handlers_.has_room || handlers_.has_room()) {
     const int connection = ::accept4(socket, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (connection >= 0) {
       hand_on(connection);
+      if (--most == 0) return 0;
     } else if (errno != EINTR && errno != ECONNABORTED) {
       return errno == EAGAIN ? 0 : -errno;
     }

@@ -46,7 +46,7 @@ class TcpListener {
 
   // Accepts all connections that wait, also those that the loop has not seen yet. Destroying the
   // listener would reset them.
-  void accept_waiting();
+  void accept_waiting(std::size_t most = SIZE_MAX);
 
  private:
   template <typename UvHandle>
@@ -71,7 +71,7 @@ class TcpListener {
   void start();
   void pause(std::uint64_t milliseconds);
   // Accepts the waiting connections. Returns zero, or libuv's error.
-  int accept_from(int socket);
+  int accept_from(int socket, std::size_t most);
   void hand_on(int connection);
 
   const Handlers handlers_;

@@ -3,10 +3,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include "core/base/assert.h"
-#include "io/grpc/grpc_connection.h"
+#include "core/base/hash.h"
 #include "io/net/socket_address.h"
 #include "io/net/tcp_liveness.h"
 
@@ -20,60 +21,12 @@ constexpr std::uint64_t kSweepsPerCheck = 4;
 }  // namespace
 
 // Exists until libuv has closed its handle. It has many fields because it is a plain record of a
-// socket, its TLS, its protocol, and its places in the server's queues.
-struct HttpServer::Connection {
+// socket, and of its places in the server's queues.
+struct HttpServer::Connection : ProtocolStack {
   Connection(HttpServer& owner, std::uint64_t connection_id)
-      : server(owner),
-        id(connection_id),
-        http(connection_id, owner.options_.limits, owner.common_lines_, owner.handler_,
-             owner.now()) {}
+      : ProtocolStack(connection_id, owner.shared_, owner.now()), server(owner) {}
 
-  // Returns how many more bytes may be read from this connection in this turn.
-  unsigned share_of_turn() {
-    if (std::exchange(turn, server.turn_) != server.turn_) share = server.share_of_turn();
-    const bool may_shake_hands = !received_any || awaits_handshake();
-    return may_shake_hands && server.handshakes_in_turn_ >= kHandshakesPerTurn ? 0 : share;
-  }
-
-  bool awaits_handshake() const {
-    return tls ? !tls->established() : !received_any && !allows_plain();
-  }
-  bool allows_plain() const { return peer.entrance.never_tls || server.tls_.allows_plain; }
-  bool has_output() const {
-    return (grpc ? grpc->has_output() : http.has_output()) || (tls && !tls->output().empty());
-  }
-
-  // Calls the function with the object that serves the connection's protocol.
-  template <typename Function>
-  auto with_protocol(const Function& function) {
-    return grpc ? function(*grpc) : function(http);
-  }
-  bool reads() const { return grpc ? grpc->reads() : http.reads(); }
-  bool part_due() const { return grpc ? grpc->part_due() : http.part_due(); }
-  bool broken() const { return turned_away || (grpc ? grpc->broken() : http.broken()); }
-  std::size_t protocol_bytes() const { return grpc ? grpc->held_bytes() : http.held_bytes(); }
-
-  // Takes plain or decrypted bytes. Until they show the protocol, `http` takes them and keeps time.
-  void receive(Instant now, std::string_view bytes) {
-    if (!preface_rest.empty()) detect_grpc(now, bytes);
-    if (turned_away) return;
-    with_protocol([&](auto& protocol) { protocol.receive(now, bytes); });
-  }
-
-  void detect_grpc(Instant now, std::string_view bytes) {
-    const std::string_view rest = std::exchange(preface_rest, {});
-    if (rest.starts_with(bytes)) preface_rest = rest.substr(bytes.size());
-    if (!bytes.starts_with(rest) || http.has_output() || http.finished()) return;
-    turned_away = !server.serves_grpc_;
-    if (turned_away) return;
-    grpc = std::make_unique<GrpcConnection>(id, server.options_.limits, server.handler_, now);
-    grpc->set_surplus(surplus);
-    grpc->set_port(peer.entrance.port);
-    grpc->set_counts(server.options_.grpc_counts);
-    if (scarce) grpc->limit_to_one_request();
-    if (server.draining_) grpc->drain(now);
-    grpc->receive(now, kHttp2PrefaceLine.substr(0, kHttp2PrefaceLine.size() - rest.size()));
-  }
+  bool needs_turn() const { return request_waits || input_waits || output_waits || part_due(); }
 
   // Tries once to send the last bytes of TLS, which are an alert.
   void send_alert() {
@@ -84,33 +37,26 @@ struct HttpServer::Connection {
   }
 
   HttpServer& server;
-  const std::uint64_t id;
-  std::uint64_t turn = 0;
-  unsigned share = 0;
   uv_tcp_t tcp{};
   uv_write_t write_request{};
   uv_shutdown_t shutdown_request{};
-  HttpConnection http;
-  std::unique_ptr<GrpcConnection> grpc;  // replaces `http` after the preface of HTTP/2
-  // What has yet to arrive for that; empty once the protocol is known.
-  std::string_view preface_rest = kHttp2PrefaceLine;
   const Instant accepted = server.now();
-  HttpPeer peer;
-  std::unique_ptr<TlsEngine> tls;  // null for a plain connection
-  bool received_any = false;
-  HttpOutput writing;                 // empty unless a write is in flight
-  std::size_t held_bytes = 0;         // as counted by the server
-  std::size_t part_cost = kPartCost;  // of the last part
+  HttpOutput writing;             // empty unless a write is in flight
+  std::size_t written_bytes = 0;  // of that output
+  std::size_t held_bytes = 0;     // as counted by the server
   HttpTraffic traffic;
+  std::uint64_t read_in_turn = 0;  // the last turn of the loop in which libuv has read
+  Duration last_slice{};
+  bool awaits_turn = false;
+  bool request_waits = false;
+  bool input_waits = false;
+  bool output_waits = false;
+  bool awaits_room = false;  // in the socket
   bool dirty = false;
-  bool awaits_part = false;
   bool reading = false;
   bool input_ended = false;
   bool shut_down = false;
   bool closing = false;
-  bool surplus = false;
-  bool scarce = false;
-  bool turned_away = false;
 };
 
 HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHandler& handler)
@@ -118,7 +64,7 @@ HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHa
       options_(options),
       handler_(handler),
       group_(options.group != nullptr ? *options.group : own_group_) {
-  prepare_.data = check_.data = more_parts_.data = sweep_timer_.data = this;
+  prepare_.data = check_.data = more_turns_.data = sweep_timer_.data = this;
   uv_prepare_init(loop_, &prepare_);
   uv_prepare_start(&prepare_,
                    [](uv_prepare_t* prepare) { static_cast<HttpServer*>(prepare->data)->flush(); });
@@ -126,16 +72,15 @@ HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHa
   uv_check_start(&check_, [](uv_check_t* check) {
     auto& server = *static_cast<HttpServer*>(check->data);
     ++server.turn_;
-    server.handshakes_in_turn_ = 0;
-    server.make_parts();
+    server.serve_round();
     server.flush();
   });
-  uv_idle_init(loop_, &more_parts_);
+  uv_idle_init(loop_, &more_turns_);
   uv_timer_init(loop_, &sweep_timer_);
   uv_timer_start(
       &sweep_timer_, [](uv_timer_t* timer) { static_cast<HttpServer*>(timer->data)->sweep(); },
       kSweepIntervalMs, kSweepIntervalMs);
-  common_lines_ = date_line();
+  shared_.common_lines = date_line();
 }
 
 HttpServer::~HttpServer() {
@@ -170,13 +115,14 @@ void HttpServer::adopt(int socket, std::uint64_t id, HttpEntrance entrance) {
   uv_tcp_nodelay(&connection.tcp, 1);
   probe_when_idle(connection.tcp);
   connection.peer.address = peer_address(connection.tcp);
+  connection.peer.client = hash_bytes(as_bytes(connection.peer.host()));
   // The last places are for one request each, so that clients take turns.
   connection.scarce =
       !served || *served > options_.connection_count - options_.connection_count / 64;
   if (connection.scarce) connection.http.limit_to_one_request();
   connection.peer.entrance = entrance;
   connection.http.set_port(entrance.port);
-  if (draining_) connection.http.drain(now());
+  if (shared_.draining) connection.http.drain(now());
   after_progress(connection);
 }
 
@@ -222,7 +168,7 @@ void HttpServer::respond(HttpTicket ticket, HttpResponse&& response) {
     answered_.back().sequence = ticket.sequence;
   } else if (const auto call = connection->grpc->respond(ticket.sequence, std::move(response))) {
     answered_.emplace_back(*call).sequence = ticket.sequence;
-    if (connection->part_due()) await_part(*connection);
+    if (connection->part_due()) await_turn(*connection);
   }
   count_held(*connection);
   mark_dirty(*connection);
@@ -242,7 +188,9 @@ Instant HttpServer::arrival_time() {
 void HttpServer::proceed(std::uint64_t connection) {
   Connection* waiting = find({connection});
   if (waiting == nullptr) return;
+  takes_next_request_ = true;
   waiting->with_protocol([&](auto& protocol) { protocol.proceed(arrival_time()); });
+  takes_next_request_ = false;
   after_progress(*waiting);
 }
 
@@ -251,7 +199,7 @@ void HttpServer::resume(HttpTicket ticket) {
   if (connection == nullptr) return;
   if (connection->grpc) {
     connection->grpc->resume(ticket.sequence);
-    if (connection->part_due()) await_part(*connection);
+    if (connection->part_due()) await_turn(*connection);
     return;
   }
   connection->http.resume(ticket.sequence);
@@ -310,13 +258,16 @@ void HttpServer::mark_dirty(Connection& connection) {
 void HttpServer::flush() {
   if (flushing_) return;
   flushing_ = true;
+  turns_.pause();
   // By index, because dirty_ grows if a waiting request is answered during this loop.
   for (std::size_t i = 0; i < dirty_.size(); ++i) {
     Connection& connection = *dirty_[i];
     connection.dirty = false;
-    report_answers();
-    write(connection);
+    connection.output_waits = !turns_.has_time(exact_now());
+    connection.output_waits ? await_turn(connection) : write(connection);
   }
+  report_answers();
+  turns_.pause();
   dirty_.clear();
   flushing_ = false;
   make_room();
@@ -341,80 +292,117 @@ void HttpServer::make_room() {
 }
 
 void HttpServer::write(Connection& connection) {
+  report_answers();
   if (connection.grpc && !connection.closing) connection.grpc->take_waiting(now());
   if (connection.closing) return;
-  if (!connection.writing.empty()) return after_progress(connection);
-  if (!connection.grpc && connection.http.part_due()) return await_part(connection);
-  if (connection.has_output()) {
-    connection.with_protocol(
-        [&](auto& protocol) { protocol.take_output(now(), connection.writing); });
-    if (connection.tls) encrypt(connection);
+  if (connection.writing.empty()) {
+    if (!connection.grpc && connection.http.part_due()) return await_turn(connection);
+    if (!connection.has_output()) {
+      if (!connection.grpc) connection.http.take_waiting(now());
+      return after_progress(connection);
+    }
+    if (!connection.take_output(now(), connection.writing)) return close_connection(connection);
     connection.traffic.sent_bytes += connection.writing.size_bytes();
-    if (connection.closing) return;
-    connection.writing.collect(0, pieces_);
-    to_uv_buffers(pieces_, buffers_);
-    uv_stream_t* stream = as_uv_stream(connection.tcp);
-    int written = uv_try_write(stream, buffers_.data(), static_cast<unsigned>(buffers_.size()));
-    if (written == UV_EAGAIN) written = 0;
-    if (written < 0) return close_connection(connection);
-    if (static_cast<std::size_t>(written) < connection.writing.size_bytes()) {
-      connection.writing.collect(static_cast<std::size_t>(written), pieces_);
-      to_uv_buffers(pieces_, buffers_);
-      connection.write_request.data = &connection;
-      const int error =
-          uv_write(&connection.write_request, stream, buffers_.data(),
-                   static_cast<unsigned>(buffers_.size()), [](uv_write_t* request, int status) {
-                     auto& written_to = *static_cast<Connection*>(request->data);
-                     written_to.server.write_done(written_to, status);
-                   });
-      return error != 0 ? close_connection(connection) : after_progress(connection);
-    }
+  }
+  if (!connection.awaits_room && !send(connection)) return close_connection(connection);
+  after_progress(connection);
+}
+
+bool HttpServer::send(Connection& connection) {
+  uv_stream_t* stream = as_uv_stream(connection.tcp);
+  const auto has_rest = [&] {
+    connection.writing.collect(connection.written_bytes, shared_.pieces);
+    to_uv_buffers(shared_.pieces, buffers_);
+    return !buffers_.empty();
+  };
+  const int written =
+      has_rest() ? uv_try_write(stream, buffers_.data(), static_cast<unsigned>(buffers_.size()))
+                 : 0;
+  if (written < 0 && written != UV_EAGAIN) return false;
+  connection.written_bytes += static_cast<std::size_t>(std::max(written, 0));
+  if (!has_rest()) {
     connection.writing.clear();
+    connection.written_bytes = 0;
     connection.with_protocol([&](auto& protocol) { protocol.written(now()); });
-  } else if (!connection.grpc) {
-    connection.http.take_waiting(now());
+    return true;
   }
-  after_progress(connection);
+  // libuv would write to all sockets with room at once. It gets only a little, to report that room.
+  constexpr std::size_t kLittle = 4 << 10;
+  buffers_.front().len = std::min(buffers_.front().len, kLittle);
+  connection.written_bytes += buffers_.front().len;
+  connection.awaits_room = true;
+  connection.write_request.data = &connection;
+  return uv_write(&connection.write_request, stream, buffers_.data(), 1,
+                  [](uv_write_t* request, int status) {
+                    auto& sent = *static_cast<Connection*>(request->data);
+                    sent.awaits_room = false;
+                    status == 0 ? sent.server.mark_dirty(sent) : sent.server.close_connection(sent);
+                  }) == 0;
 }
 
-void HttpServer::write_done(Connection& connection, int status) {
-  connection.writing.clear();
-  if (connection.closing) return;
-  if (status != 0) return close_connection(connection);
-  connection.with_protocol([&](auto& protocol) { protocol.written(now()); });
-  after_progress(connection);
+// --- Turns --------------------------------------------------------------------------------------
+
+bool HttpServer::defers_request(std::uint64_t connection) {
+  if (std::exchange(takes_next_request_, false) || turns_.has_time(exact_now())) return false;
+  Connection& deferred = *connections_.at(connection);
+  deferred.request_waits = true;
+  await_turn(deferred);
+  return true;
 }
 
-void HttpServer::await_part(Connection& connection) {
-  if (std::exchange(connection.awaits_part, true)) return;
-  awaiting_parts_.push({connection.peer.client, connection.id}, connection.part_cost,
-                       connection.id);
-  uv_idle_start(&more_parts_, [](uv_idle_t*) {});
+void HttpServer::await_turn(Connection& connection) {
+  if (connection.closing || std::exchange(connection.awaits_turn, true)) return;
+  turns_.wait({connection.peer.client, connection.id}, connection.last_slice);
+  uv_idle_start(&more_turns_, [](uv_idle_t*) {});
 }
 
-void HttpServer::make_parts() {
-  std::size_t made = 0;
-  while (!awaiting_parts_.empty() && made < options_.turn_bytes) {
-    Connection* next = find({awaiting_parts_.pop()});
-    if (next == nullptr) continue;
-    Connection& connection = *next;
-    connection.awaits_part = false;
-    const std::size_t before = connection.protocol_bytes();
-    connection.with_protocol([](auto& protocol) { protocol.make_part(); });
-    if (connection.broken()) {
-      close_connection(connection);
-      continue;
-    }
-    const std::size_t after = connection.protocol_bytes();
-    connection.part_cost = std::max(kPartCost, after - std::min(before, after));
-    made += connection.part_cost;
-    after_progress(connection);
-    // The next part is due only after a write. With one part in each turn, a large answer would
-    // wait for the requests of all other connections again and again.
-    if (awaiting_parts_.empty() && connection.part_cost >= kPartBytes / 2) flush();
+void HttpServer::serve_round() {
+  if (turns_.empty()) return;
+  turns_.begin_round(exact_now());
+  while (const auto id = turns_.begin_slice()) {
+    Connection* connection = find({*id});
+    if (connection == nullptr) continue;
+    const std::size_t bytes = serve_slice(*connection);
+    connection->last_slice = turns_.end_slice(exact_now(), bytes);
+    connection->awaits_turn = false;
+    if (connection->needs_turn()) await_turn(*connection);
   }
-  if (awaiting_parts_.empty()) uv_idle_stop(&more_parts_);
+  if (turns_.empty()) uv_idle_stop(&more_turns_);
 }
+
+std::size_t HttpServer::serve_slice(Connection& connection) {
+  std::size_t bytes = 0;
+  if (std::exchange(connection.request_waits, false)) proceed(connection.id);
+  // Further input would only pile up behind a waiting request.
+  if (connection.input_waits && !connection.request_waits) bytes += read_waiting(connection);
+  if (connection.part_due() && !connection.closing) bytes += make_part(connection);
+  // Parts that follow each other leave in one write.
+  if (std::exchange(connection.output_waits, false) || !connection.part_due()) write(connection);
+  return bytes;
+}
+
+std::size_t HttpServer::read_waiting(Connection& connection) {
+  connection.input_waits = false;
+  uv_os_fd_t socket = -1;
+  if (!connection.reads() || connection.input_ended ||
+      uv_fileno(as_uv_handle(connection.tcp), &socket) != 0)
+    return 0;
+  const ssize_t size = ::read(socket, read_buffer_.data(), read_size());
+  const int error = size == 0 ? UV_EOF : errno == EAGAIN || errno == EINTR ? 0 : -errno;
+  connection.input_waits = size == read_size();
+  received(connection, size > 0 ? size : error);
+  return static_cast<std::size_t>(std::max<ssize_t>(size, 0));
+}
+
+std::size_t HttpServer::make_part(Connection& connection) {
+  const std::size_t before = connection.protocol_bytes();
+  connection.with_protocol([](auto& protocol) { protocol.make_part(); });
+  const std::size_t after = connection.protocol_bytes();
+  after_progress(connection);
+  return std::max(kPartCost, after - std::min(before, after));
+}
+
+// --- Sockets ------------------------------------------------------------------------------------
 
 // Does what the connection's new state requires.
 void HttpServer::after_progress(Connection& connection) {
@@ -427,29 +415,13 @@ void HttpServer::after_progress(Connection& connection) {
   }
   count_held(connection);
   const bool part_due = connection.part_due();
-  if (part_due) await_part(connection);
+  if (part_due) await_turn(connection);
   const bool writes = connection.has_output() && connection.writing.empty();
   if (connection.grpc ? writes || connection.grpc->has_waiting() : writes && !part_due) {
     mark_dirty(connection);
   }
 
-  const bool reads = connection.reads() && !connection.input_ended;
-  if (reads && !connection.reading) {
-    uv_read_start(
-        as_uv_stream(connection.tcp),
-        [](uv_handle_t* handle, std::size_t, uv_buf_t* buffer) {
-          auto& reader = *static_cast<Connection*>(handle->data);
-          *buffer = uv_buf_init(reader.server.read_buffer_.data(), reader.share_of_turn());
-        },
-        [](uv_stream_t* stream, ssize_t size_or_error, const uv_buf_t*) {
-          auto& read_from = *static_cast<Connection*>(stream->data);
-          read_from.server.received(read_from, size_or_error);
-        });
-  } else if (!reads && connection.reading) {
-    uv_read_stop(as_uv_stream(connection.tcp));
-  }
-  connection.reading = reads;
-
+  follow_reading(connection);
   if (!connection.with_protocol([](auto& protocol) { return protocol.finished(); })) return;
   if (connection.tls && !connection.shut_down) {
     connection.tls->close();
@@ -463,38 +435,63 @@ void HttpServer::after_progress(Connection& connection) {
   if (error != 0) close_connection(connection);
 }
 
+void HttpServer::follow_reading(Connection& connection) {
+  const bool reads = connection.reads() && !connection.input_ended && !connection.input_waits;
+  if (reads && !connection.reading) {
+    uv_read_start(
+        as_uv_stream(connection.tcp),
+        [](uv_handle_t* handle, std::size_t, uv_buf_t* buffer) {
+          auto& reader = *static_cast<Connection*>(handle->data);
+          *buffer =
+              uv_buf_init(reader.server.read_buffer_.data(), reader.server.share_of_turn(reader));
+        },
+        [](uv_stream_t* stream, ssize_t size_or_error, const uv_buf_t*) {
+          auto& read_from = *static_cast<Connection*>(stream->data);
+          read_from.server.received(read_from, size_or_error);
+        });
+  } else if (!reads && connection.reading) {
+    uv_read_stop(as_uv_stream(connection.tcp));
+  }
+  connection.reading = reads;
+}
+
 // All connections get the same share, but at least enough to make a read worthwhile.
-unsigned HttpServer::share_of_turn() const {
+unsigned HttpServer::read_size() const {
   constexpr std::size_t kLeast = 4 << 10;
   const std::size_t share = options_.turn_bytes / connections_.size();
   return static_cast<unsigned>(std::clamp<std::size_t>(share, kLeast, kReadBufferBytes));
 }
 
+unsigned HttpServer::share_of_turn(Connection& connection) {
+  const bool is_first = std::exchange(connection.read_in_turn, turn_) != turn_;
+  return is_first && !connection.request_waits && turns_.has_time(exact_now()) ? read_size() : 0;
+}
+
 void HttpServer::received(Connection& connection, ssize_t size_or_error) {
-  // If the connection's share is used up, the input is read in the next turn.
-  if (size_or_error == 0 || size_or_error == UV_ENOBUFS || connection.closing) return;
-  if (size_or_error == UV_EOF) {
+  if (connection.closing) return;
+  if (size_or_error == UV_ENOBUFS) {
+    connection.input_waits = true;
+    await_turn(connection);
+  } else if (size_or_error == UV_EOF) {
     connection.input_ended = true;
     connection.with_protocol([](auto& protocol) { protocol.end_of_input(); });
   } else if (size_or_error < 0) {
     return close_connection(connection);
-  } else {
-    connection.share -= static_cast<unsigned>(size_or_error);
-    connection.traffic.received_bytes += static_cast<std::size_t>(size_or_error);
-    if (connection.surplus && take_place()) end_surplus(connection);
+  } else if (size_or_error > 0) {
     const std::string_view bytes(read_buffer_.data(), static_cast<std::size_t>(size_or_error));
-    if (!std::exchange(connection.received_any, true)) detect_tls(connection, bytes);
-    if (connection.tls) {
-      decrypt(connection, bytes);
-    } else {
-      connection.receive(arrival_time(), bytes);
+    connection.traffic.received_bytes += bytes.size();
+    if (connection.surplus && take_place()) end_surplus(connection);
+    // Input after the last answer is read only to be discarded.
+    if (!connection.shut_down && !connection.receive(arrival_time(), bytes)) {
+      connection.send_alert();
+      return close_connection(connection);
     }
   }
   after_progress(connection);
 }
 
 void HttpServer::sweep() {
-  common_lines_ = date_line();
+  shared_.common_lines = date_line();
   ++sweep_count_;
   const auto wall = std::chrono::system_clock::now();
   for (auto& [id, connection] : connections_) {
@@ -506,7 +503,10 @@ void HttpServer::sweep() {
     const bool stalls = connection->awaits_handshake() &&
                         now() - connection->accepted >= options_.limits.head_timeout;
     const auto expires = [this](auto& protocol) { return protocol.expire(now()); };
-    if (stalls || connection->with_protocol(expires) ||
+    // A client is not late while the server makes it wait.
+    const bool is_excused =
+        connection->input_waits && !connection->shut_down && !connection->awaits_room;
+    if ((!is_excused && (stalls || connection->with_protocol(expires))) ||
         (checks && has_lost_peer(connection->tcp))) {
       close_connection(*connection);
     } else {
@@ -533,7 +533,7 @@ void HttpServer::mind_certificate(Connection& connection,
 }
 
 void HttpServer::set_serves_grpc(bool serves) {
-  if (std::exchange(serves_grpc_, serves) == serves || serves) return;
+  if (std::exchange(shared_.serves_grpc, serves) == serves || serves) return;
   for (auto& [id, connection] : connections_) {
     if (connection->closing || !connection->grpc) continue;
     connection->grpc->drain(now());
@@ -542,7 +542,7 @@ void HttpServer::set_serves_grpc(bool serves) {
 }
 
 void HttpServer::begin_drain() {
-  draining_ = true;
+  shared_.draining = true;
   for (auto& [id, connection] : connections_) {
     if (connection->closing) continue;
     connection->with_protocol([&](auto& protocol) { protocol.drain(now()); });
@@ -551,7 +551,7 @@ void HttpServer::begin_drain() {
 }
 
 void HttpServer::stop_listening() {
-  if (!draining_) begin_drain();
+  if (!shared_.draining) begin_drain();
   if (listener_) listener_->accept_waiting();
   listener_.reset();
 }
@@ -560,7 +560,8 @@ void HttpServer::drain(std::function<void()> drained) {
   stop_listening();
   drained_ = std::move(drained);
   for (auto& [id, connection] : connections_) {
-    if (!connection->grpc && connection->http.idle()) close_connection(*connection);
+    if (!connection->grpc && connection->http.idle() && !connection->input_waits)
+      close_connection(*connection);
   }
   report_drained();
 }
@@ -575,7 +576,7 @@ void HttpServer::close(std::function<void()> closed) {
   listener_.reset();
   close_handle(prepare_);
   close_handle(check_);
-  close_handle(more_parts_);
+  close_handle(more_turns_);
   close_handle(sweep_timer_);
   for (auto& [id, connection] : connections_) close_connection(*connection);
   open_handles_.when_none_left(std::move(closed));
@@ -609,62 +610,6 @@ void HttpServer::close_handle(Handle& handle) {
   uv_close(as_uv_handle(handle), [](uv_handle_t* closed) {
     static_cast<HttpServer*>(closed->data)->open_handles_.remove();
   });
-}
-
-// --- TLS ----------------------------------------------------------------------------------------
-
-void HttpServer::detect_tls(Connection& connection, std::string_view bytes) {
-  const char first = bytes.front();
-  if (begins_tls(first) && tls_.context && !connection.peer.entrance.never_tls) {
-    connection.tls = std::make_unique<TlsEngine>(*tls_.context);
-    connection.peer.uses_tls = true;
-  } else if (begins_tls(first)) {
-    report_tls(
-        connection,
-        "TLS handshake on a plain HTTP port: use http://, or start this server with --tls-cert");
-  } else if (!connection.allows_plain()) {
-    report_tls(connection, "plain request to an HTTP port that requires TLS");
-    if (bytes.starts_with(kHttp2PrefaceLine)) connection.detect_grpc(arrival_time(), bytes);
-    connection.preface_rest = {};
-    connection.with_protocol([](auto& protocol) {
-      protocol.reject({400, "tls_required", "this port uses TLS: use https://"});
-    });
-  }
-  if (!connection.tls) handler_.connected(connection.id, connection.peer);
-}
-
-void HttpServer::decrypt(Connection& connection, std::string_view bytes) {
-  // Input after the last answer is read only to be discarded.
-  if (connection.shut_down) return;
-  const bool shakes_hands = connection.awaits_handshake();
-  handshakes_in_turn_ += shakes_hands ? 1 : 0;
-  decrypted_.clear();
-  if (const Result<void> received = connection.tls->receive(bytes, decrypted_); !received) {
-    report_tls(connection, "TLS: " + received.error().message);
-    connection.send_alert();
-    return close_connection(connection);
-  }
-  // A client that does not read could make TLS produce alerts without end.
-  if (connection.tls->output().size() > options_.limits.output_bytes)
-    return close_connection(connection);
-  if (shakes_hands && connection.tls->established()) {
-    connection.peer.certificate = connection.tls->certificate();
-    handler_.connected(connection.id, connection.peer);
-  }
-  if (!decrypted_.empty()) connection.receive(arrival_time(), decrypted_);
-}
-
-// Replaces the output that is about to be written by its encrypted form.
-void HttpServer::encrypt(Connection& connection) {
-  connection.writing.collect(0, pieces_);
-  for (const ByteView piece : pieces_) connection.tls->send(as_text(piece));
-  connection.writing.clear();
-  connection.writing.swap_text(connection.tls->output());
-  if (connection.tls->failed()) close_connection(connection);
-}
-
-void HttpServer::report_tls(const Connection& connection, const std::string& reason) const {
-  if (options_.tls_refused) options_.tls_refused(connection.peer.address, reason);
 }
 
 }  // namespace anchor::io

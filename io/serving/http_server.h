@@ -3,7 +3,6 @@
 #include <uv.h>
 
 #include <array>
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -15,75 +14,19 @@
 #include <unordered_map>
 #include <vector>
 
-#include "core/base/fair_queue.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "io/grpc/grpc_counts.h"
 #include "io/http/http_connection.h"
 #include "io/http/http_message.h"
 #include "io/http/http_output.h"
 #include "io/loop/loop_handles.h"
 #include "io/loop/uv_support.h"
 #include "io/net/tcp_listener.h"
+#include "io/serving/connection_turns.h"
+#include "io/serving/protocol_stack.h"
 #include "io/tls/tls_engine.h"
 
 namespace anchor::io {
-
-// The totals of HTTP servers on several threads that share their limits.
-struct HttpServerGroup {
-  const std::size_t server_count = 1;
-  std::atomic<std::size_t> served_count = 0;    // open connections, without those beyond the limit
-  std::atomic<std::uint64_t> closed_count = 0;  // connections that have ended
-  std::atomic<std::size_t> held_bytes = 0;
-  // Those of each client, rounded down for each connection. Clients may share a counter.
-  static constexpr std::size_t kCounters = 512;
-  std::array<std::atomic<std::size_t>, kCounters> held_by_client{};
-};
-
-struct HttpServerOptions {
-  HttpLimits limits{};
-  // Maximum number of connections. Each further one gets a single request, which is answered 503
-  // unless the handler answers it when full. Up to an eighth of this number of further connections
-  // are open, and the oldest makes room for the next.
-  std::size_t connection_count = 16384;
-  // Approximate number of bytes read in one turn of the loop, from all connections together, and
-  // number of bytes generated for answers in parts. Other work of the loop, such as a leader's
-  // heartbeats, does not wait for more than that.
-  std::size_t turn_bytes = 1 << 20;
-  // The server is crowded when requests and answers of all connections hold this many bytes. At
-  // twice as many, it closes connections, beginning with those that hold the most.
-  std::size_t held_bytes = 256 << 20;
-  // Called when a connection could not be accepted. May be empty.
-  std::function<void(const Error&)> accept_failed{};
-  // Called when a connection was accepted beyond `connection_count`. May be empty.
-  std::function<void()> full{};
-  // Called when a connection is refused because of TLS, or its lack. May be empty.
-  std::function<void(const std::string& address, const std::string& reason)> tls_refused{};
-  // If set, `connection_count` and `held_bytes` limit this group, which must outlive the server.
-  HttpServerGroup* group = nullptr;
-  // If set, counts the gRPC calls, and must outlive the server.
-  GrpcCounts* grpc_counts = nullptr;
-
-  // Returns how many connections beyond `connection_count` one server keeps open.
-  std::size_t surplus_count() const {
-    return connection_count / 8 / (group != nullptr ? group->server_count : 1) + 1;
-  }
-};
-
-// The port on which a connection was accepted.
-struct HttpEntrance {
-  HttpPort port = HttpPort::kUsual;
-  bool never_tls = false;  // whatever set_tls() says
-};
-
-// The other side of a connection.
-struct HttpPeer {
-  std::string address{};  // "host:port"
-  bool uses_tls = false;
-  std::optional<Certificate> certificate{};  // verified when it was first presented
-  HttpEntrance entrance{};
-  std::uint64_t client = 0;  // see HttpServer::set_client()
-};
 
 // Takes the answers to requests.
 class HttpResponder {
@@ -120,14 +63,17 @@ class HttpServer final : public HttpResponder {
   void adopt(int socket, std::uint64_t id, HttpEntrance entrance = {});
 
   // Sets how new connections use TLS.
-  void set_tls(TlsPolicy policy) { tls_ = std::move(policy); }
+  void set_tls(TlsPolicy policy) { shared_.tls = std::move(policy); }
 
   // While this is false, gRPC connections are drained, and new ones are closed before the first
   // frame. Clients then use their other servers; after a refused call they would keep this one.
   void set_serves_grpc(bool serves);
 
-  // Tells whose connection this is. Clients take turns when the parts of answers are made.
+  // Tells whose connection this is. Until then, it is its host's.
   void set_client(std::uint64_t connection, std::uint64_t client);
+  // Call from HttpHandler::admit(). Returns whether the connection's time is up. If so, do not
+  // admit the request: it is offered again in the connection's turn.
+  bool defers_request(std::uint64_t connection);
   // Continues with a request that the handler has not admitted. Calls the handler.
   void proceed(std::uint64_t connection);
   void respond(HttpTicket ticket, HttpResponse&& response) override;
@@ -142,10 +88,8 @@ class HttpServer final : public HttpResponder {
   // Returns whether the request's connection is open and the client's machine still responds. Check
   // this before you send an answer that must not be lost.
   bool reaches(HttpTicket ticket) const;
-  // Returns whether clients read their answers too slowly. If so, do not make large answers.
-  bool crowded() const { return held_by_group() >= options_.held_bytes; }
-  // Writes all output now, and not later in this turn of the loop. May call the handler, with
-  // requests that had to wait for room.
+  // Writes the output for which there is time now, and not later in this turn of the loop. May call
+  // the handler, with requests that had to wait for room.
   void flush();
 
   // Shutdown takes three steps, so that clients that do not know of it lose no request. After this
@@ -176,17 +120,20 @@ class HttpServer final : public HttpResponder {
   std::optional<std::size_t> take_place();
   void take_as_surplus(Connection& connection);
   void end_surplus(Connection& connection);
-  unsigned share_of_turn() const;
+  unsigned read_size() const;
+  // Returns how many bytes libuv may read from the connection now.
+  unsigned share_of_turn(Connection& connection);
   void received(Connection& connection, ssize_t size_or_error);
-  void detect_tls(Connection& connection, std::string_view bytes);
-  void decrypt(Connection& connection, std::string_view bytes);
-  void encrypt(Connection& connection);
-  void report_tls(const Connection& connection, const std::string& reason) const;
+  void follow_reading(Connection& connection);
   void write(Connection& connection);
-  void write_done(Connection& connection, int status);
-  void await_part(Connection& connection);
-  // Makes the next parts of answers, up to the limit for one turn.
-  void make_parts();
+  // Continues the write in flight. Returns false if the socket has failed.
+  bool send(Connection& connection);
+  void await_turn(Connection& connection);
+  void serve_round();
+  // These three functions return the number of bytes that they have read or made.
+  std::size_t serve_slice(Connection& connection);
+  std::size_t read_waiting(Connection& connection);
+  std::size_t make_part(Connection& connection);
   void after_progress(Connection& connection);
   void mark_dirty(Connection& connection);
   // Call after every change of what the connection holds.
@@ -209,18 +156,17 @@ class HttpServer final : public HttpResponder {
   HttpHandler& handler_;
   HttpServerGroup own_group_;  // used if the options name no group
   HttpServerGroup& group_;
+  ProtocolStack::Shared shared_{options_, handler_};
 
   HandleCount open_handles_;
   std::unique_ptr<TcpListener> listener_;
   // Run before and after the loop waits, so that the answers made in between leave.
   uv_prepare_t prepare_{};
   uv_check_t check_{};
-  // Active while there are parts to make, so that the loop does not wait.
-  uv_idle_t more_parts_{};
+  // Active while connections wait for their turn, so that the loop does not wait.
+  uv_idle_t more_turns_{};
   uv_timer_t sweep_timer_{};
   std::uint64_t sweep_count_ = 0;
-  bool draining_ = false;
-  bool serves_grpc_ = true;
   bool closing_ = false;
   std::uint16_t port_ = 0;
 
@@ -232,21 +178,14 @@ class HttpServer final : public HttpResponder {
   std::optional<Instant> arrival_time_;
   std::vector<HttpAnswered> answered_;  // not reported to the handler yet
   std::vector<Connection*> dirty_;
-  FairQueue<std::uint64_t> awaiting_parts_;  // connections with a part to make
+  ConnectionTurns turns_{options_.turn_time, options_.turn_bytes};
+  bool takes_next_request_ = false;  // even if the time is up
   bool flushing_ = false;
-  std::string common_lines_;
 
   // One buffer serves all connections: libuv asks for a buffer and fills it in one go.
   static constexpr unsigned kReadBufferBytes = 64 << 10;
   std::uint64_t turn_ = 1;
   std::array<char, kReadBufferBytes> read_buffer_;
-  TlsPolicy tls_;
-  std::string decrypted_;
-  // Maximum reads for TLS handshakes in one turn. Each takes up to a millisecond, and a thousand
-  // clients that connect together must not delay heartbeats.
-  static constexpr unsigned kHandshakesPerTurn = 16;
-  unsigned handshakes_in_turn_ = 0;
-  std::vector<ByteView> pieces_;
   std::vector<uv_buf_t> buffers_;
 
   std::function<void()> drained_;

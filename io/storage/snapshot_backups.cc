@@ -38,6 +38,7 @@ BackupPieces pieces_of_state(const storage::SnapshotMeta& meta, const kv::Store&
 struct SnapshotBackups::Verification {
   raft::LogPosition position;
   std::function<void(Result<Opened>)> opened;
+  Sender sender;
   // Two passes over the same bytes: for the verification, and for the client.
   BackupPieces verified{};
   BackupPieces sent{};
@@ -87,13 +88,14 @@ struct SnapshotBackups::Verification {
   }
 };
 
-void SnapshotBackups::open(raft::LogPosition position, std::function<void(Result<Opened>)> opened) {
-  go_on(std::make_shared<Verification>(position, std::move(opened)));
+void SnapshotBackups::open(raft::LogPosition position, std::function<void(Result<Opened>)> opened,
+                           const Sender& sender) {
+  go_on(std::make_shared<Verification>(position, std::move(opened), sender));
 }
 
 void SnapshotBackups::open(const storage::SnapshotMeta& meta, const kv::Store& store,
-                           std::function<void(Result<Opened>)> opened) {
-  go_on(std::make_shared<Verification>(meta.position, std::move(opened),
+                           std::function<void(Result<Opened>)> opened, const Sender& sender) {
+  go_on(std::make_shared<Verification>(meta.position, std::move(opened), sender,
                                        pieces_of_state(meta, store), pieces_of_state(meta, store),
                                        store));
 }
@@ -108,14 +110,15 @@ void SnapshotBackups::go_on(const std::shared_ptr<Verification>& verification) {
       [this, verification] {
         if (!verification->outcome) return go_on(verification);
         verification->opened(*std::move(verification->outcome));
-      });
+      },
+      verification->sender);
 }
 
 void SnapshotBackups::read(std::shared_ptr<const Backup> backup,
-                           std::function<void(Result<std::string>)> done) {
+                           std::function<void(Result<std::string>)> done, const Sender& sender) {
   auto piece = std::make_shared<Result<std::string>>();
   lane_.run([backup = std::move(backup), piece] { *piece = backup->next_piece(); },
-            [piece, done = std::move(done)] { done(std::move(*piece)); });
+            [piece, done = std::move(done)] { done(std::move(*piece)); }, sender);
 }
 
 }  // namespace anchor::io

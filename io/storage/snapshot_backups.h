@@ -41,13 +41,15 @@ class SnapshotBackups {
   SnapshotBackups& operator=(const SnapshotBackups&) = delete;
 
   // Verifies the snapshot of this position, and opens it.
-  void open(raft::LogPosition position, std::function<void(Result<Opened>)> opened);
+  void open(raft::LogPosition position, std::function<void(Result<Opened>)> opened,
+            const Sender& sender = {});
   // Does the same for a state in memory, without the disk. The state is encoded twice, first for
   // its size, so that only one frame is in memory.
   void open(const storage::SnapshotMeta& meta, const kv::Store& store,
-            std::function<void(Result<Opened>)> opened);
+            std::function<void(Result<Opened>)> opened, const Sender& sender = {});
   // Reads the next piece.
-  void read(std::shared_ptr<const Backup> backup, std::function<void(Result<std::string>)> done);
+  void read(std::shared_ptr<const Backup> backup, std::function<void(Result<std::string>)> done,
+            const Sender& sender = {});
 
   // Cancels all work. Calls `closed` when no thread works for this object.
   void close(std::function<void()> closed) { lane_.stop(std::move(closed)); }

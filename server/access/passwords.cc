@@ -79,18 +79,20 @@ void Passwords::finish(const std::string& fingerprint, const std::optional<Resul
 }
 
 // Has a limit of its own, so that wrong passwords cannot keep an administrator from setting one.
-bool Passwords::hash(std::string password, Setter setter,
+bool Passwords::hash(std::string password, Setter setter, const Sender& sender,
                      std::function<void(Result<std::string>)> done) {
-  if (hashing_ >= (setter == Setter::kOwner ? kMaxHashingForOwner : kMaxHashing)) return false;
-  ++hashing_;
+  if (!hashing_.has_room(sender, setter == Setter::kOwner ? kMaxHashingForOwner : kMaxHashing))
+    return false;
+  hashing_.add(sender, 1);
   const auto hashed = std::make_shared<Result<std::string>>();
   const auto compute =
       setter == Setter::kThroughEtcd ? io::hash_password_for_etcd : io::hash_password;
   lane_.run([hashed, compute, password = std::move(password)] { *hashed = compute(password); },
-            [this, hashed, done = std::move(done)] {
-              --hashing_;
+            [this, hashed, sender, done = std::move(done)] {
+              hashing_.remove(sender, 1);
               done(*hashed);
-            });
+            },
+            sender);
   return true;
 }
 

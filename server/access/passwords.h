@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/shares.h"
 #include "core/kv/users/access.h"
 #include "io/loop/work_lane.h"
 #include "server/access/credentials.h"
@@ -25,7 +26,7 @@ class Passwords {
   static constexpr std::size_t kMaxWaiting = 16'384;
   static constexpr std::size_t kMaxHashing = 16;
   // Users without rights must leave room for administrators.
-  static constexpr std::size_t kMaxHashingForOwner = 2;
+  static constexpr std::size_t kMaxHashingForOwner = 4;
 
   // Who sets a password. An administrator who uses etcd's API gets a hash that etcd can verify.
   enum class Setter : std::uint8_t { kAdministrator, kOwner, kThroughEtcd };
@@ -47,7 +48,8 @@ class Passwords {
   // correct password becomes known.
   bool verify(const Guess& guess, const std::string& password, const kv::Credential& stored,
               Waiter waiter);
-  bool hash(std::string password, Setter setter, std::function<void(Result<std::string>)> done);
+  bool hash(std::string password, Setter setter, const Sender& sender,
+            std::function<void(Result<std::string>)> done);
   // Ends the verifications whose result no waiter needs any more, without waiting for their turn.
   // Another server may have verified the password meanwhile.
   void drop_needless();
@@ -80,7 +82,7 @@ class Passwords {
   std::string last_network_;
   bool busy_ = false;
   std::size_t waiting_ = 0;
-  std::size_t hashing_ = 0;
+  Shares hashing_;
 };
 
 }  // namespace anchor::server

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "io/http/append_text.h"
-#include "io/http/json_bytes.h"
+#include "io/text/append_text.h"
+#include "io/text/json_bytes.h"
 
 namespace anchor::server {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/text.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 #include "server/options/written_text.h"
 
 namespace anchor::server {

@@ -8,7 +8,7 @@
 #include "core/base/text.h"
 #include "core/kv/keys/range_view.h"
 #include "core/kv/types/limits.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 #include "server/api/answer_parts.h"
 
 namespace anchor::server {

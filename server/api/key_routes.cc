@@ -6,9 +6,9 @@
 
 #include "core/base/text.h"
 #include "core/kv/types/limits.h"
-#include "io/http/append_text.h"
-#include "io/http/json_bytes.h"
 #include "io/http/percent_encoding.h"
+#include "io/text/append_text.h"
+#include "io/text/json_bytes.h"
 #include "server/api/answer_parts.h"
 #include "server/api/entity_tags.h"
 #include "server/api/key_ranges.h"

@@ -7,7 +7,7 @@
 #include "core/base/text.h"
 #include "core/kv/tables/leases.h"
 #include "core/kv/types/limits.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 #include "server/api/answer_parts.h"
 #include "server/options/written_text.h"
 

@@ -7,8 +7,8 @@
 
 #include "core/base/text.h"
 #include "core/replica/locks.h"
-#include "io/http/json_bytes.h"
 #include "io/http/percent_encoding.h"
+#include "io/text/json_bytes.h"
 #include "server/api/answer_parts.h"
 #include "server/api/lease_routes.h"
 

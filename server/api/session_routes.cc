@@ -3,7 +3,7 @@
 #include <string>
 
 #include "core/base/text.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 #include "server/api/answer_parts.h"
 #include "server/options/written_text.h"
 

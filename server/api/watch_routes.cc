@@ -5,8 +5,8 @@
 
 #include "core/base/text.h"
 #include "core/kv/types/limits.h"
-#include "io/http/append_text.h"
-#include "io/http/json_bytes.h"
+#include "io/text/append_text.h"
+#include "io/text/json_bytes.h"
 #include "server/api/answer_parts.h"
 
 namespace anchor::server {

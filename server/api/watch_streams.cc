@@ -54,7 +54,7 @@ class WatchStreams::Stream final : private WatchPump::Reader {
       append_resync(part, {owner_.pump_.store().oldest_readable(), resync->revision});
       return part;
     }
-    auto& [events, revision, more, rest] = std::get<Watches::Events>(taken);
+    auto& [events, revision, more, rest, examined] = std::get<Watches::Events>(taken);
     if (last_) {
       const auto later = [&](const Watches::Event& event) {
         return event.change.revision > *last_;

@@ -89,12 +89,9 @@ bool ClientLoop::Pass::fits(const io::HttpRequest& request) const {
 
 bool ClientLoop::admit(const io::HttpRequest& request, std::uint64_t connection) {
   // A request that comes back with its admission has entered the window before.
-  if (!admission_ && !enter_window(request)) {
-    awaiting_window_.push_back(connection);
+  if (!admission_ && (http_.defers_request(connection) || !enter_window(request, connection)))
     return false;
-  }
   Client& client = clients_.at(connection);
-  admitted_ = &client;
   const Needs needs = needs_of(request);
   if (needs == Needs::kNothing) {
     admission_ = Caller();
@@ -136,12 +133,23 @@ void ClientLoop::take_admission(std::uint64_t connection, Admission&& admission)
 
 // --- The window ---------------------------------------------------------------------------------
 
-bool ClientLoop::enter_window(const io::HttpRequest& request) {
-  // The cost of a request beside its target and its body.
+bool ClientLoop::enter_window(const io::HttpRequest& request, std::uint64_t connection) {
+  // The cost of a request beside its target and its body. The main loop passes most requests to the
+  // replica, but renders reports such as the metrics itself.
   constexpr std::size_t kRequestCost = 256;
+  constexpr std::size_t kReportCost = 16 << 10;
   if (!context_.threaded) return true;
-  if (bytes_in_window_ >= window_bytes_) return false;
-  const std::size_t cost = kRequestCost + request.target.size() + request.body.size();
+  const Needs needs = needs_of(request);
+  const bool is_cheap =
+      needs == Needs::kKeys || needs == Needs::kOwner || needs == Needs::kUser ||
+      (needs == Needs::kNothing && etcd_method_of(request) != etcd::Method::kMetrics);
+  const std::size_t cost =
+      (is_cheap ? kRequestCost : kReportCost) + request.target.size() + request.body.size();
+  if (bytes_in_window_ >= window_bytes_) {
+    const Sender sender{clients_.at(connection).name.number(), connection};
+    awaiting_window_.push(sender, cost, {sender, cost});
+    return false;
+  }
   bytes_in_window_ += cost;
   bytes_for_next_receipt_ += cost;
   if (bytes_for_next_receipt_ >= window_bytes_ / 4) {
@@ -155,8 +163,12 @@ bool ClientLoop::enter_window(const io::HttpRequest& request) {
 void ClientLoop::leave_window(std::size_t bytes) {
   bytes_in_window_ -= bytes;
   while (bytes_in_window_ < window_bytes_ && !awaiting_window_.empty()) {
-    http_.proceed(awaiting_window_.front());
-    awaiting_window_.pop_front();
+    const auto [sender, cost] = awaiting_window_.pop();
+    const std::size_t expected = bytes_in_window_ + cost;
+    http_.proceed(sender.connection);
+    // The requests behind the first have entered too.
+    if (bytes_in_window_ > expected)
+      awaiting_window_.charge(sender.client, bytes_in_window_ - expected);
   }
 }
 
@@ -165,7 +177,7 @@ void ClientLoop::leave_window(std::size_t bytes) {
 void ClientLoop::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
   Admission caller = *std::exchange(admission_, std::nullopt);
   if (!caller) return http_.respond(ticket, render_refusal(caller.error(), request));
-  Client& client = *admitted_;
+  Client& client = clients_.at(ticket.connection);
   if (client.number == 0 || client.name.user != caller->user)
     set_user(ticket.connection, client, caller->user);
   ParsedRequest parsed = parse_request(request, context_.web_origins);

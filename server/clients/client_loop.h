@@ -3,7 +3,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <mutex>
 #include <optional>
@@ -66,9 +65,8 @@ class ClientLoop final : public io::HttpHandler {
   struct Client {
     Pass pass{};
     std::uint64_t asked_in_epoch = 0;  // when the last admission was requested
-                                       // Of the last request.
-    ClientName name{};
-    std::uint64_t number = 0;
+    ClientName name{};                 // of the last request
+    std::uint64_t number = 0;          // of that name
     bool uses_grpc = false;
   };
 
@@ -111,8 +109,8 @@ class ClientLoop final : public io::HttpHandler {
   void respond(io::HttpTicket ticket, io::HttpResponse&& response);
   void set_user(std::uint64_t connection, Client& client, UserId user);
   void request_admission(const io::HttpRequest& request, std::uint64_t connection);
-  // Counts a request against the window. Returns false if the window is full.
-  bool enter_window(const io::HttpRequest& request);
+  // Counts a request against the window. Returns false if it must wait for room.
+  bool enter_window(const io::HttpRequest& request, std::uint64_t connection);
   void leave_window(std::size_t bytes);
 
   io::SideLoop& side_;
@@ -124,7 +122,6 @@ class ClientLoop final : public io::HttpHandler {
   std::optional<LeaderInfo> leader_;
   // The admission of the request that is being taken, until handle().
   std::optional<Admission> admission_;
-  Client* admitted_ = nullptr;  // of that request
   bool requesting_admission_ = false;
 
   // The window limits the bytes of requests for which the main loop has not sent a receipt. That
@@ -132,7 +129,7 @@ class ClientLoop final : public io::HttpHandler {
   const std::size_t window_bytes_;
   std::size_t bytes_in_window_ = 0;
   std::size_t bytes_for_next_receipt_ = 0;
-  std::deque<std::uint64_t> awaiting_window_;  // connections, oldest first
+  FairQueue<std::pair<Sender, std::size_t>> awaiting_window_;  // with the next request's cost
 };
 
 }  // namespace anchor::server

@@ -17,7 +17,7 @@ struct ClientName {
 
   static ClientName of(const io::HttpPeer& peer) {
     return {.certificate = peer.certificate ? peer.certificate->common_name : "",
-            .host = peer.address.substr(0, peer.address.rfind(':'))};
+            .host = peer.host()};
   }
 
   // Returns the number for Sender::client.

@@ -97,21 +97,15 @@ std::uint64_t ClientPort::client_of(std::uint64_t connection) const {
   return peer != nullptr ? peer->client : 0;
 }
 
-// A client that holds little may use half of the room between this limit and the one at which
-// connections are closed.
 bool ClientPort::crowded(const Caller& caller) const {
-  const std::size_t limit = options_.held_bytes;
-  const std::size_t own =
-      group_.held_by_client[caller.sender.client % io::HttpServerGroup::kCounters];
-  return group_.held_bytes >= limit + (own < limit / 16 ? limit / 2 : 0);
+  return group_.is_crowded_for(caller.sender.client, options_.held_bytes);
 }
 
 std::set<std::string> ClientPort::plain_hosts(std::size_t limit) const {
   std::set<std::string> hosts;
   for (const auto& [connection, peer] : context_.peers) {
     if (!allows_plain_ || hosts.size() == limit) break;
-    if (!peer.uses_tls && !peer.entrance.never_tls)
-      hosts.insert(peer.address.substr(0, peer.address.rfind(':')));
+    if (!peer.uses_tls && !peer.entrance.never_tls) hosts.insert(peer.host());
   }
   return hosts;
 }

@@ -68,7 +68,7 @@ void HttpService::tick() {
 }
 
 std::string HttpService::name_of(UserId user) const {
-  const kv::User* found = node_->access().user_of({user, user.value()});
+  const kv::User* found = node_->access().find_user(user);
   return found != nullptr ? found->name : "";
 }
 
@@ -358,7 +358,7 @@ void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
   if (!request.password) return propose("");
   const auto setter = request.command.is_of_own_credential() ? Passwords::Setter::kOwner
                                                              : Passwords::Setter::kAdministrator;
-  if (!passwords_.hash(*request.password, setter, propose)) fail(passwords_busy());
+  if (!passwords_.hash(*request.password, setter, caller_.sender, propose)) fail(passwords_busy());
 }
 
 // Completes the cases of ParsedRequest. ClientLoop sends such answers without the main loop.

@@ -64,7 +64,7 @@ void ReplicaCalls::take(const SnapshotRequest& asked, io::HttpTicket ticket, con
 // Reads first, so that a backup never takes a server that is cut off for a cluster without writes,
 // and a revoked right counts immediately.
 void ReplicaCalls::take(const LogRequest& request, io::HttpTicket ticket, const Caller& caller) {
-  node_.submit(Read{.of = std::string()}, Caller::server(),
+  node_.submit(Read{.of = std::string()}, Caller::server(caller.sender),
                [this, request, ticket, caller](Outcome&& read) {
                  if (!std::holds_alternative<ReadDone>(read)) {
                    return http_.answer(ticket, std::move(read), {.error_style = ErrorStyle::kJson});
@@ -74,7 +74,7 @@ void ReplicaCalls::take(const LogRequest& request, io::HttpTicket ticket, const 
                  };
                  const auto denied = node_.access().check(caller, kv::Right::kBackup);
                  if (denied) return answer(std::unexpected(deny_(ticket, caller, *denied)));
-                 entries_.take(request, answer);
+                 entries_.take(request, caller.sender, answer);
                });
 }
 

@@ -46,10 +46,7 @@ KeyFolder::KeyFolder(std::string_view key) {
 
 std::optional<KeyFolder> KeyFolder::of(const RequestBody& body) {
   MainKey main;
-  // The most frequent request takes a shortcut.
-  const auto* command = std::get_if<kv::Command>(&body);
-  const auto* put = command != nullptr ? std::get_if<kv::Put>(&command->body) : nullptr;
-  put != nullptr ? main(put->key) : std::visit(main, body);
+  std::visit(main, body);
   if (main.key == nullptr) return std::nullopt;
   return std::make_optional<KeyFolder>(*main.key);
 }

@@ -52,6 +52,7 @@ void NodeRequests::answer(Reply& reply, Instant now) {
   pending_.erase(reply.id.value());
   if (request.gathered) gatherer_.answered();
   if (request.writes) --pending_writes_;
+  if (request.writes && has_no_result(reply.outcome)) ++failed_writes_;
   if (request.writes && !request.abandoned) note_write(reply.outcome, now);
   note_cost(request, reply, now);
   request.answered(std::move(reply.outcome));
@@ -79,7 +80,6 @@ void NodeRequests::note_job(const Sender& sender, Duration queued, Duration work
 
 // Shortages of disk and memory are reported as such, and not as trouble.
 void NodeRequests::note_write(const Outcome& outcome, Instant now) {
-  if (has_no_result(outcome)) ++failed_writes_;
   const auto* refused = std::get_if<NotApplied>(&outcome);
   if (refused != nullptr && refused->reason == Refusal::kOverloaded) {
     write_trouble_.note(WriteTrouble::kOverloaded, now);

@@ -10,7 +10,7 @@
 #include "core/raft/types/admin.h"
 #include "core/replica/replica_io.h"
 #include "io/http/http_message.h"
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 #include "server/node/node_status.h"
 
 namespace anchor::server {

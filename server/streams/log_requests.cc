@@ -29,7 +29,8 @@ std::string records_of(raft::ClusterId cluster_id, std::span<const raft::Entry> 
 
 }  // namespace
 
-void LogRequests::take(const LogRequest& request, std::function<void(Answer)> answered) {
+void LogRequests::take(const LogRequest& request, const Sender& sender,
+                       std::function<void(Answer)> answered) {
   if (!node_.serves()) return answered(std::unexpected(state_distrusted()));
   const raft::Log& log = node_.raft().log();
   auto excerpt = std::make_shared<LogExcerpt>(LogExcerpt{
@@ -37,7 +38,8 @@ void LogRequests::take(const LogRequest& request, std::function<void(Answer)> an
   if (!request.from || *request.from > excerpt->applied_index.next()) return answered(*excerpt);
   const raft::Index first = *request.from;
   if (first <= log.base().index) return answered(std::unexpected(entry_compacted(first)));
-  if (waiting_ == kWaitingExcerpts) return answered(std::unexpected(clients_too_slow()));
+  if (!waiting_.has_room(sender, kWaitingExcerpts))
+    return answered(std::unexpected(clients_too_slow()));
 
   const raft::Index start = std::max(first.previous(), log.base().index.next());
   const raft::Index last =
@@ -48,7 +50,7 @@ void LogRequests::take(const LogRequest& request, std::function<void(Answer)> an
   std::vector<raft::Entry> in_memory;
   for (raft::Index index = std::max(start, last_on_disk.next()); index <= last; ++index)
     in_memory.push_back(log.at(index));
-  ++waiting_;
+  waiting_.add(sender, 1);
   lane_.run(
       [=, &disk = node_.log_store(), newer = std::move(in_memory)] {
         std::vector<raft::Entry> entries;
@@ -60,13 +62,14 @@ void LogRequests::take(const LogRequest& request, std::function<void(Answer)> an
         excerpt->records =
             records_of(excerpt->cluster_id, std::span(entries).subspan(has_previous ? 1 : 0));
       },
-      [this, excerpt, first, answered = std::move(answered)] {
-        --waiting_;
+      [this, excerpt, first, sender, answered = std::move(answered)] {
+        waiting_.remove(sender, 1);
         // The entry was compacted meanwhile, or is damaged.
         if (excerpt->records.empty() && first <= excerpt->applied_index)
           return answered(std::unexpected(entry_compacted(first)));
         answered(std::move(*excerpt));
-      });
+      },
+      sender);
 }
 
 }  // namespace anchor::server

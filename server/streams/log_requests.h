@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "core/base/shares.h"
 #include "io/loop/work_lane.h"
 #include "server/node/node.h"
 #include "server/requests/api_errors.h"
@@ -41,13 +42,13 @@ class LogRequests {
       : node_(node), lane_(loop, io::WorkLane::Serves::kClients) {}
 
   // Calls `answered` once, unless close() comes first.
-  void take(const LogRequest& request, std::function<void(Answer)> answered);
+  void take(const LogRequest& request, const Sender& sender, std::function<void(Answer)> answered);
   // Calls `closed` when no thread works for this object.
   void close(std::function<void()> closed) { lane_.stop(std::move(closed)); }
 
  private:
   const Node& node_;
-  std::size_t waiting_ = 0;
+  Shares waiting_;
   io::WorkLane lane_;
 };
 

@@ -23,9 +23,10 @@ std::optional<std::string> SnapshotRequests::Download::next() {
 void SnapshotRequests::Download::read() {
   if (offset_ == summary().file.size_bytes) return;
   reading_ = true;
-  owner_.backups_.read(backup_, [self = shared_from_this()](Result<std::string> piece) {
-    self->take(std::move(piece));
-  });
+  owner_.backups_.read(
+      backup_,
+      [self = shared_from_this()](Result<std::string> piece) { self->take(std::move(piece)); },
+      caller_.sender);
 }
 
 void SnapshotRequests::Download::take(Result<std::string> piece) {
@@ -60,7 +61,7 @@ void SnapshotRequests::turn() {
     const raft::LogPosition newest = files.back().position;
     const auto served = std::ranges::partition(
         waiting_, [&](const Waiting& each) { return each.committed > newest.index; });
-    for (const Waiting& each : served) backups_.open(newest, when_opened(each));
+    for (const Waiting& each : served) backups_.open(newest, when_opened(each), each.caller.sender);
     waiting_.erase(served.begin(), served.end());
   }
   if (waiting_.empty()) return;
@@ -82,7 +83,8 @@ void SnapshotRequests::serve_from_memory() {
     } else if (applied < std::max(each.committed, raft::Index(1))) {
       waiting_.push_back(each);
     } else {
-      backups_.open(node_.files().meta_of_state(), node_.store(), when_opened(each));
+      backups_.open(node_.files().meta_of_state(), node_.store(), when_opened(each),
+                    each.caller.sender);
     }
   }
 }

@@ -4,6 +4,8 @@
 #include <memory>
 #include <tuple>
 
+#include "core/etcd/backend.h"
+
 namespace anchor::sim {
 
 void GreedyClients::start() {
@@ -20,9 +22,7 @@ void GreedyClients::renew_at_last_moment() {
   const Request grant{.body = kv::Command(kv::GrantLease{kTtl}), .caller = users_.root()};
   // The request fails if there is no leader.
   std::ignore = driver_.ask(grant, [this](const Outcome* outcome) {
-    const auto* applied = std::get_if<WriteApplied>(outcome);
-    const auto* lease =
-        applied != nullptr ? std::get_if<kv::LeaseGranted>(&applied->result) : nullptr;
+    const auto* lease = outcome != nullptr ? etcd::result_in<kv::LeaseGranted>(*outcome) : nullptr;
     if (lease == nullptr) return;
     const Duration life = lengthened(lease->ttl, driver_.world().setup().raft.max_clock_drift_ppm);
     driver_.after(life - Duration(draw(2000)), [this, id = lease->id] {

@@ -47,7 +47,7 @@ struct EtcdLimits {
     const auto either = [seed](int bit, std::size_t small, std::size_t large) {
       return (seed >> bit & 1) != 0 ? small : large;
     };
-    return {.pump = {either(1, 2, 20), either(2, 1, 1000), either(3, 1, 1000)},
+    return {.pump = {either(1, 2, 20), either(2, 1, 1000), either(3, 1, 1000), either(0, 1, 1000)},
             .watches = {200ms, either(4, 1, 800), either(5, 5, 20)},
             .queues = {either(6, 4, 100), either(7, 2, 100)}};
   }

@@ -87,6 +87,26 @@ TEST_P(LoadOfClients, VerdictAndSlowLogNameHeaviestClient) {
   EXPECT_TRUE(events.contains("waiting_ms") && !events.contains(R"("prefix":)")) << events;
 }
 
+TEST_P(LoadOfClients, NewConnectionOvertakesPipelinedRequests) {
+  // Each connection's requests fit into one read, and their answers into one write.
+  std::string requests;
+  for (int i = 0; i < 100; ++i) {
+    requests += "HEAD /metrics HTTP/1.1\r\nHost: localhost\r\nAuthorization: " + viewer_.bearer +
+                "\r\n\r\n";
+  }
+  std::vector<HttpClient> greedy;
+  for (int i = 0; i < 64; ++i)
+    ASSERT_TRUE(greedy.emplace_back(cluster_[0].client_as(viewer_.bearer)).get("/status"));
+  HttpClient quiet = cluster_[0].client();
+  cluster_[0].pause();
+  for (HttpClient& client : greedy) ASSERT_TRUE(client.send_bytes(HttpMethod::kHead, requests));
+  ASSERT_TRUE(quiet.send(HttpMethod::kGet, "/metrics"));
+  cluster_[0].resume();
+  const std::string all = R"({method="HEAD",route="/metrics",code="200"} 6400)";
+  EXPECT_FALSE(quiet.receive().value().body.contains(all));
+  EXPECT_TRUE(eventually([&] { return quiet.get("/metrics").value().body.contains(all); }));
+}
+
 TEST_P(LoadOfClients, UsageNeedsRightToReadAndEqualsThatOfSnapshot) {
   for (const std::string key : {"orders/a/1", "orders/a/1", "orders/%FF%1B/2", "other/1"})
     expect_ok(cluster_[1].client(), "PUT /kv/" + key, "value");

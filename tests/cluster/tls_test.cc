@@ -397,6 +397,22 @@ TEST_F(Tls, RequiredClientCertificateExemptsOnlyHealthChecks) {
   EXPECT_EQ(verdict(client_with({}, root.bearer), "GET /kv/a"), kUnauthenticated);
 }
 
+TEST_F(Tls, ClientWithoutUserIsNamedByItsCertificateOrElseItsAddress) {
+  start(node_, {"--tls-client-auth", "request"});
+  expect_ok(client_with(authority_.client("anna")), "PUT /kv/a/1");
+  expect_ok(client_with({}), "PUT /kv/b/1");
+  const nlohmann::json expected{{"a/", {"certificate", "anna"}}, {"b/", {"address", "127.0.0.1"}}};
+  nlohmann::json named;
+  EXPECT_TRUE(eventually([&] {
+    const nlohmann::json load = expect_ok(node_.client(), "GET /clients");
+    for (const auto& client : load["clients"]) {
+      if (client.contains("prefix"))
+        named[client["prefix"].get<std::string>()] = {client["kind"], client["name"]};
+    }
+    return named == expected;
+  })) << named;
+}
+
 TEST_F(Tls, ClientCaAppliesOnlyToHttpPort) {
   const std::string file = cluster_.path_of("clients.crt");
   replace_file(file, foreign_.pem());

@@ -92,11 +92,13 @@ class Echo : public HttpHandler {
     idle.data = this;
   }
 
+  bool admit(const HttpRequest&, std::uint64_t connection) override {
+    return !server.defers_request(connection);
+  }
   void handle(const HttpRequest& request, HttpTicket ticket) override {
     ++handled;
     if (request.target == "/large") return server.respond(ticket, {.body = large});
     if (request.target == "/parts") return server.respond(ticket, {.body = parts()});
-    if (request.target == "/crowded") return answer(ticket, server.crowded() ? "yes" : "no");
     if (!request.target.starts_with("/later")) return answer(ticket, std::string(request.target));
     waiting.push_back({ticket, std::string(request.target)});
     uv_idle_start(&idle, [](uv_idle_t* handle) { static_cast<Echo*>(handle->data)->answer_all(); });

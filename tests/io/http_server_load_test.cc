@@ -6,6 +6,7 @@
 #include <thread>
 #include <vector>
 
+#include "core/base/hash.h"
 #include "tests/cluster/harness/eventually.h"
 #include "tests/io/http_server_fixture.h"
 
@@ -159,23 +160,39 @@ TEST_F(HttpServerLoad, CutsOffClientThatNeverReads) {
   EXPECT_LT(handled_, 1000U);
 }
 
-TEST_F(HttpServerLoad, IsCrowdedWhileClientsDoNotReadAnswers) {
+TEST_F(HttpServerLoad, IsCrowdedForClientThatDoesNotReadAnswers) {
+  HttpServerGroup group;
   run(
-      [](std::uint16_t port) {
-        const auto crowded = [port] {
-          Client asks(port);
-          asks.send(get("/crowded"));
-          return asks.receive_until(">").ends_with("<yes>");
-        };
-        EXPECT_FALSE(crowded());
+      [&](std::uint16_t port) {
+        const std::uint64_t client = hash_bytes(as_bytes("127.0.0.1"));
         {
           Client never_reads(port);
           never_reads.send(many_large(100));
-          EXPECT_TRUE(cluster::eventually(crowded));
+          EXPECT_TRUE(cluster::eventually([&] {
+            const std::size_t limit = group.held_bytes;
+            return limit > (4 << 20) && group.is_crowded_for(client, limit) &&
+                   !group.is_crowded_for(client + 1, limit);
+          }));
         }
-        EXPECT_TRUE(cluster::eventually([&] { return !crowded(); }));
+        EXPECT_TRUE(cluster::eventually([&] { return !group.is_crowded_for(client, 1 << 20); }));
       },
-      {.held_bytes = 4 << 20});
+      {.group = &group});
+}
+
+TEST_F(HttpServerLoad, ServesEverythingInSlicesIfThereIsNoOtherTime) {
+  run(
+      [](std::uint16_t port) {
+        Client client(port);
+        std::string requests;
+        for (int i = 0; i < 1000; ++i)
+          requests += get((i % 7 == 0 ? "/later" : "/") + std::to_string(i));
+        client.send(requests + get("/parts") + get("/large") + get("/last"));
+        client.stop_sending();
+        const std::string answers = client.receive_all();
+        EXPECT_TRUE(answers.contains("!!!") && answers.ends_with("</last>"));
+      },
+      {.turn_time = 0ms, .turn_bytes = 1});
+  EXPECT_EQ(handled_, 1003U);
 }
 
 TEST_F(HttpServerLoad, CutsOffClientThatNeverReadsWhenMemoryLimitIsExceeded) {

@@ -25,7 +25,7 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x7866f00e19b2bd0a, 0x78f4a7a6ca35998b,
+  constexpr std::array<std::uint64_t, 5> kHashes = {0x9f1d4bd2ecf16092, 0xc75f9d7539afbf6a,
                                                     0x5efb8b679bfc31bb, 0xfdc74e1e3d598f9f,
                                                     0x2aaa361e7131c502};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {

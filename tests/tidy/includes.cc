@@ -79,7 +79,7 @@ const std::vector<Part> kLayers{
     {"io/tls", {"io/net", "io/storage"}},
     {"io/etcd", {"io/tls"}},
     {"io/peer", {"io/loop", "io/monitor", "io/net", "io/tls"}},
-    {"io/http", {"io/loop"}},
+    {"io/http", {"io/loop", "io/text"}},
     {"io/grpc", {"io/http", "io/loop"}},
     {"io/serving", {"io/grpc", "io/http", "io/loop", "io/net", "io/tls"}},
 

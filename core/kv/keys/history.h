@@ -109,6 +109,7 @@ class History {
   }
   // Returns the index of the first change after `revision`; size() if there is none.
   std::size_t first_after(Revision revision) const;
+  std::size_t changes_after(Revision revision) const { return size() - first_after(revision); }
 
   // The indexes from `begin` (inclusive) to `end` (exclusive).
   struct Span {

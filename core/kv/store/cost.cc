@@ -23,8 +23,7 @@ struct CostCounter {
     if (!view.range.is_one_key()) {
       viewed_keys += store.count(view.range);
       // The range may have had more keys then.
-      if (view.revision != Revision())
-        viewed_keys += store.history().size() - store.history().first_after(view.revision);
+      if (view.revision != Revision()) viewed_keys += store.history().changes_after(view.revision);
     }
     if (!view.range.is_one_key() || view.revision != Revision()) ++cost.scans;
     return 0;

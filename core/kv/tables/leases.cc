@@ -51,6 +51,7 @@ std::optional<Lease> Leases::lease_of(const Item& item) {
 }
 
 std::optional<Lease> Leases::find(LeaseId id) const {
+  if (id == LeaseId()) return std::nullopt;  // as for most keys
   const ItemRef* item = table_.find(id.value());
   return item == nullptr ? std::nullopt : lease_of(**item);
 }

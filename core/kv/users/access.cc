@@ -55,10 +55,15 @@ const User* Access::find_user(std::string_view name) const {
   return found == users().end() ? nullptr : found->second.get();
 }
 
+const User* Access::find_user(UserId id) const {
+  const auto found = tables_->by_id.find(id);
+  return found == tables_->by_id.end() ? nullptr : &*found->second;
+}
+
 const User* Access::user_of(const Caller& caller) const {
-  const auto found = tables_->by_id.find(caller.user);
-  if (found == tables_->by_id.end()) return nullptr;
-  const User& user = *found->second;
+  const User* found = find_user(caller.user);
+  if (found == nullptr) return nullptr;
+  const User& user = *found;
   const auto presented = [&](const Credential& each) { return each.number == caller.credential; };
   const bool current = caller.credential == user.id.value() ||
                        std::ranges::any_of(user.tokens, presented) ||

@@ -260,6 +260,7 @@ class Access {
 
   // Returns null if there is no such user. The pointer is valid until the next change.
   const User* find_user(std::string_view name) const;
+  const User* find_user(UserId id) const;
   // Returns null also if the caller's credential was revoked.
   const User* user_of(const Caller& caller) const;
   // Returns the owner and the number of the token with this hash; nullopt if there is none.

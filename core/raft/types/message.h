@@ -221,6 +221,9 @@ struct ForwardRequest {
   Caller caller{};
   // Commands with the same number keep their order. Zero from older versions.
   std::uint64_t connection = 0;
+  // Asks the leader to refuse the earlier request with this `sequence`, if that still waits. The
+  // proposal is an empty query, so an older version takes this for a duplicate, or for invalid.
+  bool withdraws = false;
 
   friend bool operator==(const ForwardRequest&, const ForwardRequest&) = default;
 };

@@ -31,16 +31,13 @@ void Calls::turn() {
   if (node_->raft().configuration().has(self)) member_id_ = member_id_of(*node_, self.id);
 }
 
-void Calls::scan(std::function<void()> work, std::function<void()> done) {
-  if (stopped_) return;
-  scans_lane_.run(std::move(work), [this, done = std::move(done)] {
-    if (!stopped_) done();
-  });
+void Calls::scan(const Sender& sender, std::function<void()> work, std::function<void()> done) {
+  scans_lane_.run(std::move(work), std::move(done), sender);
 }
 
-void Calls::release(std::shared_ptr<const void> object) {
+void Calls::release(const Sender& sender, std::shared_ptr<const void> object) {
   const auto holder = std::make_shared<std::shared_ptr<const void>>(std::move(object));
-  scan([holder] { holder->reset(); }, [] {});
+  scan(sender, [holder] { holder->reset(); }, [] {});
 }
 
 pb::ResponseHeader Calls::header(kv::Revision revision) {

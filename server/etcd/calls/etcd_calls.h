@@ -106,9 +106,9 @@ class Calls {
   io::WorkLane& events_lane() { return events_lane_; }
 
   // Runs work on the whole store on a thread of its own, and then `done`, unless the server stops.
-  void scan(std::function<void()> work, std::function<void()> done);
+  void scan(const Sender& sender, std::function<void()> work, std::function<void()> done);
   // Destroys the object on that thread: it may be the last holder of many deleted keys.
-  void release(std::shared_ptr<const void> object);
+  void release(const Sender& sender, std::shared_ptr<const void> object);
 
   // Call in each turn of the loop.
   void turn();

@@ -39,7 +39,7 @@ void refuse_login(Calls& calls, const Call& call) {
                    ? Status{Code::kUnavailable, "access control was just switched on; try again"}
                    : etcd_error(Code::kFailedPrecondition, "authentication is not enabled"));
   };
-  calls.node().leader() ? calls.backend().catch_up(answer) : answer(false);
+  calls.node().leader() ? calls.backend().catch_up({}, answer) : answer(false);
 }
 
 }  // namespace

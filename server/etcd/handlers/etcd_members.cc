@@ -100,7 +100,7 @@ void administer(Calls& calls, const Call& call, const raft::AdminRequest& reques
       // The client's next list on this server must show the change.
       const bool shown = calls.node().raft().log().configuration_index() >= changed->index ||
                          !changed->configuration->has(calls.node().raft().state().self);
-      return shown ? answer(true) : calls.backend().catch_up(answer);
+      return shown ? answer(true) : calls.backend().catch_up({}, answer);
     }
     const auto* refused = std::get_if<raft::AdminRefused>(&done.answer);
     if (refused == nullptr) return calls.answer(call, calls.backend().known_revision());
@@ -117,12 +117,13 @@ void administer(Calls& calls, const Call& call, const raft::AdminRequest& reques
 void change_members(Calls& calls, const Call& call,
                     std::function<Chosen(const raft::Configuration&)> choose) {
   static constexpr Duration kPatience = 1s;
-  calls.backend().catch_up([&calls, call, choose = std::move(choose)](bool caught_up) {
-    if (!caught_up) return calls.fail(call, no_leader());
-    const Chosen request = choose(calls.node().raft().configuration());
-    if (!request) return calls.fail(call, request.error());
-    administer(calls, call, *request, server::boottime_now() + kPatience);
-  });
+  calls.backend().catch_up(call.caller.sender,
+                           [&calls, call, choose = std::move(choose)](bool caught_up) {
+                             if (!caught_up) return calls.fail(call, no_leader());
+                             const Chosen request = choose(calls.node().raft().configuration());
+                             if (!request) return calls.fail(call, request.error());
+                             administer(calls, call, *request, server::boottime_now() + kPatience);
+                           });
 }
 
 const raft::Member* member_with(const raft::Configuration& configuration, std::uint64_t id) {
@@ -175,7 +176,7 @@ void member_list(Calls& calls, const Call& call, const Request& request) {
     if (!current) return calls.fail(call, no_leader());
     answer_members(calls, call, calls.node().raft().configuration());
   };
-  asked.linearizable() ? calls.backend().catch_up(answer) : answer(true);
+  asked.linearizable() ? calls.backend().catch_up(call.caller.sender, answer) : answer(true);
 }
 
 void member_add(Calls& calls, const Call& call, const Request& request) {

@@ -21,7 +21,7 @@ class RangeStream final : public Stream {
         reader_(*view_, asked_.sort_order() == pb::RangeRequest::DESCEND),
         header_(calls_.header_for(found)),
         left_(asked_.limit() > 0 ? asked_.limit() : INT64_MAX) {}
-  ~RangeStream() override { calls_.release(std::move(view_)); }
+  ~RangeStream() override { calls_.release(call_.caller.sender, std::move(view_)); }
 
  private:
   std::optional<StreamResponse> next_response() override {
@@ -88,11 +88,11 @@ class Scans::SnapshotStream final : public Stream {
         owner_(owner),
         header_(calls_.header(calls_.store().revision())),
         job_(std::make_shared<Job>(std::move(meta), calls_.store())) {
-    ++owner_.snapshot_count_;
+    owner_.snapshots_.add(call_.caller.sender, 1);
   }
   ~SnapshotStream() override {
-    --owner_.snapshot_count_;
-    calls_.release(std::move(job_));
+    owner_.snapshots_.remove(call_.caller.sender, 1);
+    calls_.release(call_.caller.sender, std::move(job_));
   }
 
  private:
@@ -106,6 +106,7 @@ class Scans::SnapshotStream final : public Stream {
   void make_piece() {
     state_ = State::kMaking;
     calls_.scan(
+        call_.caller.sender,
         [job = job_] {
           if (!job->writer) job->writer.emplace(job->meta, std::move(job->store));
           job->piece = job->writer->next();
@@ -167,10 +168,11 @@ void Scans::hash_kv(const Call& call, const Request& request) {
   Read read = calls_.backend().read_of(kv::KeyRange(), true);
   if (asked.revision() > 0) read.at_revision = kv::Revision(asked.revision());
   // The route has checked the right operate, which does not include the keys.
-  const Call own{call.ticket, call.form, Caller::server()};
+  const Call own{call.ticket, call.form, Caller::server(call.caller.sender)};
   calls_.submit<RangeRead>(own, std::move(read), [this, call](const RangeRead& found) {
-    if (hash_count_ == kMostAtOnce) return calls_.fail(call, too_many_requests());
-    ++hash_count_;
+    if (!hashes_.has_room(call.caller.sender, kMostAtOnce))
+      return calls_.fail(call, too_many_requests());
+    hashes_.add(call.caller.sender, 1);
     const auto response = std::make_shared<pb::HashKVResponse>();
     const auto compacted = static_cast<std::int64_t>(calls_.store().compaction().value());
     *response->mutable_header() = calls_.header_for(found);
@@ -178,9 +180,10 @@ void Scans::hash_kv(const Call& call, const Request& request) {
     response->set_hash_revision(static_cast<std::int64_t>(found.view.revision().value()));
     const auto view = std::make_shared<std::optional<kv::RangeView>>(found.view);
     calls_.scan(
+        call.caller.sender,
         [view, response] { response->set_hash(hash_of(*std::exchange(*view, std::nullopt))); },
         [this, call, response] {
-          --hash_count_;
+          hashes_.remove(call.caller.sender, 1);
           calls_.answer(call, std::move(*response));
         });
   });
@@ -191,13 +194,14 @@ void Scans::snapshot(const Call& call, const Request& request) {
   const auto begin = [this, call, request](bool caught_up) {
     const auto meta = applied_meta_of(calls_.node());
     if (!meta || !calls_.node().serves()) return calls_.fail(call, no_leader());
-    if (snapshot_count_ == kMostAtOnce) return calls_.fail(call, too_many_requests());
+    if (!snapshots_.has_room(call.caller.sender, kMostAtOnce))
+      return calls_.fail(call, too_many_requests());
     if (!caught_up) warn_("sending a snapshot without a quorum: it may lack acknowledged writes");
     const std::string warning = io::etcd_password_warning(calls_.store().access());
     if (!warning.empty()) warn_("sending a snapshot in etcd's format; " + warning);
     streams_.open(std::make_shared<SnapshotStream>(*this, call, *meta), request);
   };
-  calls_.node().no_leader() ? begin(false) : calls_.backend().catch_up(begin);
+  calls_.node().no_leader() ? begin(false) : calls_.backend().catch_up({}, begin);
 }
 
 }  // namespace anchor::etcd

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "core/base/shares.h"
 #include "server/etcd/calls/etcd_streams.h"
 
 namespace anchor::etcd {
@@ -31,8 +32,8 @@ class Scans {
   Calls& calls_;
   Streams& streams_;
   const Warn warn_;
-  std::size_t snapshot_count_ = 0;
-  std::size_t hash_count_ = 0;
+  Shares snapshots_;
+  Shares hashes_;
 };
 
 }  // namespace anchor::etcd

@@ -192,7 +192,7 @@ void propose(Calls& calls, const Call& call, Method method, const kv::ChangeAcce
           return calls.fail(call, calls.status_of(call, outcome));
         // The client's next request on this server must find the new rights.
         calls.backend().catch_up(
-            [&calls, call](bool) { calls.answer(call, calls.backend().known_revision()); });
+            {}, [&calls, call](bool) { calls.answer(call, calls.backend().known_revision()); });
       });
 }
 
@@ -217,7 +217,8 @@ void hash_and_propose(Calls& calls, server::Passwords& passwords, const Call& ca
     if (auto* set = std::get_if<kv::ChangeUser>(&command.change)) set->password_hash = *hash;
     propose(calls, call, method, command);
   };
-  if (!passwords.hash(change.password, server::Passwords::Setter::kThroughEtcd, hashed))
+  if (!passwords.hash(change.password, server::Passwords::Setter::kThroughEtcd, call.caller.sender,
+                      hashed))
     calls.fail(call, too_many_requests());
 }
 
@@ -250,11 +251,11 @@ void change_access(Calls& calls, server::Passwords& passwords, const Call& call,
     return calls.fail(call,
                       {Code::kInvalidArgument, "a password has at most 1024 bytes in anchor"});
   // A server that has just started may not know the level yet.
-  calls.backend().catch_up(
-      [&calls, &passwords, call, method = request.method, change](bool current) {
-        if (!current) return calls.fail(call, no_leader());
-        hash_and_propose(calls, passwords, call, method, *change);
-      });
+  calls.backend().catch_up(call.caller.sender, [&calls, &passwords, call, method = request.method,
+                                                change](bool current) {
+    if (!current) return calls.fail(call, no_leader());
+    hash_and_propose(calls, passwords, call, method, *change);
+  });
 }
 
 }  // namespace anchor::etcd

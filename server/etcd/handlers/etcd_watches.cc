@@ -105,9 +105,11 @@ class WatchStream final : public Stream {
     auto make = [head = std::move(head), body = std::move(body), form = call_.form]() mutable {
       return encode_events(head, std::move(body.events), body.previous, form);
     };
+    // A small response may have needed a long search, which counts towards the turn like bytes.
+    const std::size_t cost = std::max(bytes, kv::Work::kPerReadItem * session_.take_examined());
     // A response of this size is never refused.
     if (bytes <= kLargeResponseBytes)
-      return StreamResponse{[make = std::move(make)]() mutable { return *make(); }, bytes};
+      return StreamResponse{[make = std::move(make)]() mutable { return *make(); }, cost};
     prepare(std::move(make));
     return std::nullopt;
   }
@@ -128,7 +130,8 @@ class WatchStream final : public Stream {
           if (!*encoded) return fail(encoded->error());
           prepared_.emplace([encoded] { return std::move(**encoded); }, io::kPartBytes, true);
           wake();
-        });
+        },
+        call_.caller.sender);
   }
 
   WatchSession session_;

@@ -11,7 +11,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "io/http/append_text.h"
+#include "io/text/append_text.h"
 
 namespace anchor::etcd {
 namespace {

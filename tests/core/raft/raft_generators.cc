@@ -243,6 +243,8 @@ Gen<anchor::raft::ForwardRequest> Arbitrary<anchor::raft::ForwardRequest>::arbit
   });
   return anchor::build<raft::ForwardRequest>(
       anchor::field(&raft::ForwardRequest::sequence),
+      anchor::field(&raft::ForwardRequest::connection),
+      anchor::field(&raft::ForwardRequest::withdraws),
       anchor::field(&raft::ForwardRequest::leader_boot),
       anchor::field(&raft::ForwardRequest::leader_term),
       anchor::field(&raft::ForwardRequest::caller, anchor::any_caller()),

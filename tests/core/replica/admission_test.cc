@@ -112,6 +112,46 @@ TEST_F(Admission, DropsUnappendedWritesOfClientThatHasLeftButNoRelease) {
   EXPECT_EQ(version_of(leader_, "k0"), 3U);
 }
 
+TEST_F(Admission, LeaderDropsForwardedWriteOfClientThatHasLeftUnlessItIsAppended) {
+  const std::vector asked{ask_long(2, client(1)), ask_long(3, client(1))};
+  for (const int server : {2, 3}) {
+    servers_[server].step({ClientGone{asked[server - 2]}});
+    for (raft::Message& message : servers_[server].take_sent()) servers_.carry(std::move(message));
+  }
+  servers_.settle();
+  EXPECT_TRUE(servers_[2].answer<WriteApplied>(asked[0]));
+  EXPECT_TRUE(servers_[3].refused(asked[1], Refusal::kOverloaded));
+  EXPECT_EQ(version_of(leader_, "k0"), 2U);
+}
+
+TEST_F(Admission, LeaderThatKnowsNoWithdrawalsAppendsNothingForOne) {
+  const RequestId asked = ask_long(2, client(1));
+  const raft::Message overtaken = servers_[2].take_sent().back();
+  servers_[2].step({ClientGone{asked}});
+  raft::Message withdrawal = servers_[2].take_sent().back();
+  ASSERT_TRUE(std::exchange(std::get<raft::ForwardRequest>(withdrawal.body).withdraws, false));
+  servers_.carry(withdrawal);
+  servers_.carry(overtaken);
+  EXPECT_EQ(unapplied(), 0U);
+  servers_.settle();
+  EXPECT_TRUE(servers_[2].answer<OutcomeUnknown>(asked));
+}
+
+TEST_F(Admission, QueriesThroughAllServersLeaveRoomForRenewal) {
+  const RequestId grant = leader_.ask(kv::GrantLease{60s}, 10s);
+  servers_.settle();
+  const kv::LeaseId lease =
+      std::get<kv::LeaseGranted>(leader_.answer<WriteApplied>(grant)->result).id;
+  for (int server = 1; server <= 3; ++server) {
+    for (int i = 0; i < 500; ++i) servers_[server].ask(kv::LeaseQuery{lease}, 10s, client(1));
+    if (server == 1) continue;
+    for (raft::Message& message : servers_[server].take_sent()) servers_.carry(std::move(message));
+  }
+  const RequestId renewal = leader_.ask(kv::LeaseQuery{lease, true}, 10s, client(2));
+  servers_.settle();
+  EXPECT_TRUE(leader_.answer<LeaseQueryDone>(renewal));
+}
+
 TEST_F(Admission, LongCommandWaitsForLateFollowerForLimitedTime) {
   ask_long(1, client(1));
   servers_.settle();

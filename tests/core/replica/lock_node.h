@@ -73,6 +73,8 @@ class LockNode {
   void apply_held() {
     for (const ClientRequest& request : held_) outcome_of(request.body);
   }
+  // Limits the search of queues in each further call.
+  void set_work(std::uint64_t units) { work_ = units; }
   // The node applies no entries until catch_up(), while the other nodes do.
   void lag() { lagging_ = store_; }
   void catch_up() {
@@ -115,7 +117,7 @@ class LockNode {
           locks_.answered(request.id, outcome_of(request.body), now_);
         }
       }
-      locks_.advance(lagging_ ? *lagging_ : store_, now_);
+      locks_.advance(lagging_ ? *lagging_ : store_, now_, kv::Work(work_));
     } while (locks_.has_requests());
     collect();
   }
@@ -142,6 +144,7 @@ class LockNode {
   kv::Store store_;
   std::optional<kv::Store> lagging_;
   Instant now_{};
+  std::uint64_t work_ = UINT64_MAX;
   bool holding_ = false;
   std::vector<ClientRequest> held_;
   std::map<RequestId, Outcome> answers_;

@@ -383,5 +383,52 @@ TEST(ReplicaLocks, HaveLimitedNumberOfWaitingClients) {
   EXPECT_TRUE(servers[2].refused(acquire(servers, 2, 20s), Refusal::kOverloaded));
 }
 
+// The queue of "a" shares its prefix with many keys, and each call examines a tenth of them.
+class CrowdedLock : public testing::Test {
+ protected:
+  CrowdedLock() {
+    for (int i = 0; i < 20'000; ++i)
+      node_.apply(kv::Put{"lock/a/z" + std::to_string(i), {}, kv::Always{}});
+    node_.set_work(2000);
+  }
+  void finish_searches() {
+    for (int i = 0; i < 50; ++i) node_.wait(1ms);
+  }
+
+  LockNode node_;
+};
+
+TEST_F(CrowdedLock, IsSearchedInSlicesWhileOtherLocksAreGranted) {
+  const RequestId crowded = node_.acquire("a");
+  EXPECT_NE(node_.token(node_.acquire("b")), kv::Revision());
+  EXPECT_FALSE(node_.answered(crowded));
+  finish_searches();
+  const RequestId release = node_.release("a", node_.token(crowded));
+  EXPECT_FALSE(node_.answered(release));
+  finish_searches();
+  EXPECT_NE(node_.lock_answer<LockReleased>(release), nullptr);
+}
+
+TEST_F(CrowdedLock, NoticesChangesBehindItsSearch) {
+  const RequestId first = node_.acquire("a", 60s);
+  const RequestId second = node_.acquire("a", 60s);
+  const RequestId third = node_.acquire("a", 60s);
+  node_.abandon(first);
+  finish_searches();
+  EXPECT_EQ(node_.token(first), kv::Revision());
+  EXPECT_NE(node_.token(second), kv::Revision());
+  EXPECT_FALSE(node_.answered(third));
+}
+
+TEST_F(CrowdedLock, ReleaseEndsAtDeadlineOrWithWrongState) {
+  const RequestId late = node_.release("a", kv::Revision(5));
+  node_.wait(5s);
+  const RequestId distrusted = node_.release("a", kv::Revision(5));
+  node_.distrust();
+  finish_searches();
+  for (const RequestId id : {late, distrusted}) EXPECT_NE(node_.answer<NotApplied>(id), nullptr);
+  EXPECT_EQ(node_.waiting(), 0U);
+}
+
 }  // namespace
 }  // namespace anchor::replica_locks_test

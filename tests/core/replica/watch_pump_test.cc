@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
 namespace anchor::watch_pump_test {
 namespace {
@@ -11,8 +12,8 @@ using State = WatchPump::State;
 
 class Pump : public testing::Test, private WatchPump::Reader {
  protected:
-  WatchId open(bool reads_ahead) {
-    return pump_.open({{.key = "a"}, store_.revision().next(), Caller(), reads_ahead}, *this);
+  WatchId open(bool reads_ahead, const WatchedKeys& keys = {.key = "a"}) {
+    return pump_.open({keys, store_.revision().next(), Caller(), reads_ahead}, *this);
   }
   void put(const std::string& key) { store_.apply(kv::Put{key, Bytes(), kv::Always{}}); }
   void drop_history() { store_.apply(kv::ChangeSettings{{{"history_revisions", 0}}}); }
@@ -22,7 +23,7 @@ class Pump : public testing::Test, private WatchPump::Reader {
   }
 
   kv::Store store_;
-  WatchPump pump_{store_};
+  WatchPump pump_{store_, {.visits = 10}};
   int made_ready_ = 0;
 
  private:
@@ -60,6 +61,64 @@ TEST_F(Pump, OnlyWatchThatReadsAheadSurvivesCompactionOfUntakenEvent) {
   pump_.turn();
   EXPECT_TRUE(std::holds_alternative<Watches::Resync>(pump_.take(lazy, 1 << 20, false)));
   EXPECT_EQ(take(eager), 1U);
+}
+
+TEST_F(Pump, WakesCrowdOverSeveralTurnsAndLosesNoEvent) {
+  std::vector<std::pair<WatchId, std::size_t>> crowd(100);
+  for (auto& [id, events] : crowd) id = open(true);
+  for (int turn = 0; turn < 25 || pump_.has_work(); ++turn) {
+    if (turn < 25) put("a");
+    made_ready_ = 0;
+    pump_.turn();
+    EXPECT_LE(made_ready_, 10);
+    for (auto& [id, events] : crowd) {
+      while (pump_.state(id) == State::kReady) events += take(id);
+      EXPECT_EQ(pump_.has_missed(id), events < store_.revision().value() - 1);
+    }
+  }
+  for (const auto& [id, events] : crowd) EXPECT_EQ(events, 25U);
+}
+
+TEST_F(Pump, CrowdMissesNoChangesOfOtherKeys) {
+  std::vector<WatchId> crowd;
+  for (int i = 0; i < 100; ++i) {
+    crowd.push_back(open(true, {.key = "m"}));
+    crowd.push_back(open(true, WatchedKeys::of_range({"k", "n" + std::to_string(i)})));
+  }
+  for (int i = 0; i < 1000; ++i) put((i % 2 == 0 ? "a" : "z") + std::to_string(i));
+  store_.apply(kv::DeleteRange{});
+  pump_.turn();
+  EXPECT_TRUE(pump_.lags());
+  drop_history();
+  while (pump_.has_work()) pump_.turn();
+  for (const WatchId id : crowd) EXPECT_EQ(take(id), 0U);
+}
+
+TEST_F(Pump, LooksUpLargeDeleteOfWatchedKeysOverSeveralTurns) {
+  std::vector<WatchId> crowd;
+  for (int i = 0; i < 500; ++i) {
+    put(std::to_string(i));
+    crowd.push_back(open(true, {.key = std::to_string(i)}));
+  }
+  store_.apply(kv::DeleteRange{});
+  pump_.turn();
+  EXPECT_TRUE(pump_.lags());
+  put("499");
+  EXPECT_EQ(take(crowd.back()), 0U);
+  while (pump_.has_work()) pump_.turn();
+  EXPECT_EQ(made_ready_, 500);
+  for (const WatchId id : crowd) EXPECT_EQ(take(id), id == crowd.back() ? 2U : 1U);
+}
+
+TEST_F(Pump, CompletesRevisionWhileLookupsLag) {
+  for (int i = 0; i < 500; ++i) put("a" + std::to_string(i));
+  const WatchId id = open(true, {.key = "a", .prefix = true});
+  store_.apply(kv::DeleteRange{});
+  pump_.turn();
+  for (int i = 0; i < 500; ++i) put("b");
+  EXPECT_EQ(std::get<Watches::Events>(pump_.take(id, 1 << 20, true)).events.size(), 500U);
+  EXPECT_EQ(std::get<Watches::Events>(pump_.take(id, 1, true)).revision, store_.revision());
+  EXPECT_TRUE(pump_.lags());
 }
 
 }  // namespace

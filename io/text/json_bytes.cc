@@ -1,10 +1,10 @@
-#include "io/http/json_bytes.h"
+#include "io/text/json_bytes.h"
 
 #include <algorithm>
 #include <array>
 #include <cstring>
 
-#include "io/http/append_text.h"
+#include "io/text/append_text.h"
 
 namespace anchor::io {
 namespace {

@@ -1,0 +1,91 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "core/base/fair_queue.h"
+#include "core/base/time.h"
+
+namespace anchor::io {
+
+// Divides the time of an event loop among its connections. Bytes are no measure for that: a request
+// of 30 bytes may take a millisecond, and thousands of connections may be ready at once.
+//
+// Connections are served as they come, until the time for that is up. The others wait for a round,
+// in which they get short slices. Clients share the rounds by the time that their slices take.
+class ConnectionTurns {
+ public:
+  // A round ends after `time`, or when its slices have moved `bytes`.
+  ConnectionTurns(Duration time, std::size_t bytes) : time_(time), bytes_(bytes) {}
+
+  // Returns whether a connection may be served, or may continue its slice.
+  bool has_time(Instant now) {
+    if (!until_) until_ = now + (is_contested_ ? time_ / kSlices : time_);
+    return now < *until_;
+  }
+  // Call when the loop goes on to other work. The time begins anew with the next connection.
+  void pause() { until_.reset(); }
+
+  // `expected` is the time of the connection's last slice. Requires: it does not wait already.
+  void wait(const Sender& connection, Duration expected) {
+    waiting_.push(connection, cost_of(expected), {connection, expected});
+  }
+  bool empty() const { return waiting_.empty(); }
+
+  void begin_round(Instant now) {
+    slice_begun_ = now;
+    round_ends_ = now + (is_contested_ ? time_ / 4 : time_);
+    if (waiting_.client_count() > 1) shared_until_ = now + 1s;
+    round_bytes_ = 0;
+  }
+  // Returns the next connection; nullopt if the round is over. A round has at least one slice.
+  std::optional<std::uint64_t> begin_slice() {
+    pause();
+    const bool is_over = slice_begun_ > round_ends_;
+    is_contested_ = is_over && !empty() && slice_begun_ < shared_until_;
+    if (empty() || is_over || round_bytes_ >= bytes_) return std::nullopt;
+    until_ = slice_begun_ + time_ / kSlices;
+    served_ = waiting_.pop();
+    return served_.sender.connection;
+  }
+  // Returns the time that the slice has taken.
+  Duration end_slice(Instant now, std::size_t bytes) {
+    const Duration took = now - std::exchange(slice_begun_, now);
+    round_bytes_ += bytes;
+    // Or a client could make each costly request on a new connection.
+    if (took > served_.expected)
+      waiting_.charge(served_.sender.client, cost_of(took - served_.expected));
+    return took;
+  }
+
+ private:
+  static constexpr int kSlices = 10;
+
+  struct Waiting {
+    Sender sender;
+    Duration expected{};
+  };
+
+  // In nanoseconds, since the queue divides it by thousands of connections.
+  static std::uint64_t cost_of(Duration time) {
+    return static_cast<std::uint64_t>(std::chrono::nanoseconds(time).count());
+  }
+
+  const Duration time_;
+  const std::size_t bytes_;
+  std::optional<Instant> until_;
+  // Several clients have waited lately, and the last round had too little time. Nearly all work is
+  // then left to the rounds, and these are short: a large gRPC answer may need a turn for each
+  // window.
+  bool is_contested_ = false;
+  Instant shared_until_{};
+  FairQueue<Waiting> waiting_;
+  Waiting served_;
+  Instant slice_begun_{};
+  Instant round_ends_{};
+  std::size_t round_bytes_ = 0;
+};
+
+}  // namespace anchor::io

@@ -1,0 +1,67 @@
+#include "io/serving/connection_turns.h"
+
+#include <gtest/gtest.h>
+
+namespace anchor::io::connection_turns_test {
+namespace {
+
+TEST(ConnectionTurns, TimeBeginsWithFirstConnectionAfterPause) {
+  ConnectionTurns turns(10ms, 1000);
+  EXPECT_TRUE(turns.has_time(Instant(1s)));
+  EXPECT_TRUE(turns.has_time(Instant(1009ms)));
+  EXPECT_FALSE(turns.has_time(Instant(1010ms)));
+  turns.pause();
+  EXPECT_TRUE(turns.has_time(Instant(1010ms)));
+}
+
+TEST(ConnectionTurns, RoundEndsAfterItsTimeOrItsBytes) {
+  ConnectionTurns turns(10ms, 1000);
+  for (std::uint64_t connection = 0; connection < 100; ++connection)
+    turns.wait({1, connection}, {});
+  const auto slices_of = [&](Duration time, std::size_t bytes) {
+    int count = 0;
+    for (turns.begin_round({}); turns.begin_slice();)
+      turns.end_slice(Instant(++count * time), bytes);
+    return count;
+  };
+  EXPECT_EQ(slices_of(3ms, 0), 4);
+  EXPECT_EQ(slices_of(1us, 100), 10);
+  EXPECT_EQ(slices_of(1s, 5000), 1);
+  turns.wait({2, 0}, {});
+  EXPECT_EQ(slices_of(1ms, 0), 11);
+  EXPECT_EQ(slices_of(1ms, 0), 3) << "two clients compete";
+  EXPECT_TRUE(turns.has_time(Instant(2s)));
+  EXPECT_FALSE(turns.has_time(Instant(2001ms))) << "those that wait come first";
+}
+
+TEST(ConnectionTurns, CostlyRequestsOnNewConnectionsGetOnlyTheirClientsShare) {
+  ConnectionTurns turns(100ms, 1000);
+  for (std::uint64_t connection = 1; connection < 1000; ++connection)
+    turns.wait({1, connection}, {});
+  turns.wait({2, 0}, {});
+  Instant now{};
+  Duration quiet{};
+  for (turns.begin_round(now); const auto connection = turns.begin_slice();) {
+    const Duration took = turns.end_slice(now += *connection == 0 ? 100us : 2000us, 0);
+    if (*connection != 0) continue;
+    quiet += took;
+    turns.wait({2, 0}, took);
+  }
+  EXPECT_GT(quiet, 45ms);
+  EXPECT_LT(quiet, 55ms);
+}
+
+TEST(ConnectionTurns, NewConnectionsDoNotStarveOlderOneOfTheirClient) {
+  ConnectionTurns turns(1h, 1000);
+  turns.wait({1, 0}, 200us);
+  std::uint64_t opened = 0;
+  while (opened < 1000) turns.wait({1, ++opened}, {});
+  Instant now{};
+  for (turns.begin_round(now); opened < 5000 && turns.begin_slice() != 0;
+       turns.wait({1, ++opened}, {}))
+    turns.end_slice(now += 100us, 0);
+  EXPECT_LT(opened, 5000U);
+}
+
+}  // namespace
+}  // namespace anchor::io::connection_turns_test
