@@ -52,7 +52,7 @@ TEST(ConnectionTurns, CostlyRequestsOnNewConnectionsGetOnlyTheirClientsShare) {
 }
 
 TEST(ConnectionTurns, NewConnectionsDoNotStarveOlderOneOfTheirClient) {
-  ConnectionTurns turns(1h, 1000);
+  ConnectionTurns turns(60s, 1000);
   turns.wait({1, 0}, 200us);
   std::uint64_t opened = 0;
   while (opened < 1000) turns.wait({1, ++opened}, {});
