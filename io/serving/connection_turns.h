@@ -25,7 +25,7 @@ class ConnectionTurns {
     if (!until_) until_ = now + (is_contested_ ? time_ / kSlices : time_);
     return now < *until_;
   }
-  // Call when the loop goes on to other work. The time begins anew with the next connection.
+  // Resets the time limit. Call when the loop stops serving connections.
   void pause() { until_.reset(); }
 
   // `expected` is the time of the connection's last slice. Requires: it does not wait already.
