@@ -50,6 +50,10 @@ void WatchPump::close(WatchId id) {
 }
 
 void WatchPump::free_closed(std::size_t most) {
+  while (closed_.size() < most && !closing_.empty()) {
+    const std::optional<WatchId> id = closing_.front()->take_watch();
+    id ? close(*id) : closing_.pop_front();
+  }
   for (; most > 0 && !closed_.empty(); --most, closed_.pop_front())
     positions_.close(closed_.front());
 }

@@ -5,6 +5,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -42,6 +43,12 @@ class WatchPump {
     // Called during the pump's functions, also with equal states. Must not call the pump.
     virtual void changed(WatchId id, State from, State to) = 0;
   };
+  // A reader that the pump can keep until it has closed all of the reader's watches.
+  class ClosingReader : public Reader {
+   public:
+    // Forgets one watch and returns it; nullopt if none is left. Must not call the pump.
+    virtual std::optional<WatchId> take_watch() = 0;
+  };
   struct Wanted {
     WatchedKeys keys;
     kv::Revision from;
@@ -63,11 +70,14 @@ class WatchPump {
   // `reader` must live until close().
   WatchId open(Wanted wanted, Reader& reader);
   void close(WatchId id);
+  // Closes the reader's watches in the next turns.
+  void close_later(std::unique_ptr<ClosingReader> reader) { closing_.push_back(std::move(reader)); }
   std::size_t size() const { return watches_.size(); }
   State state(WatchId id) const { return at(id).state; }
   // As in Watches: an idle watch may yet be woken for changes that the store has already.
   bool lags() const { return positions_.lags(); }
   bool has_missed(WatchId id) const { return positions_.has_missed(id); }
+  bool any_missed() const { return positions_.any_missed(); }
 
   // Returns the next events, as Watches::read() does.
   Taken take(WatchId id, std::size_t bytes_most, bool whole_revisions);
@@ -81,7 +91,8 @@ class WatchPump {
   void turn();
   // Returns whether turn() has left work for the next turn.
   bool has_work() const {
-    return !woken_.empty() || !searching_.empty() || !closed_.empty() || !positions_.is_swept();
+    return !woken_.empty() || !searching_.empty() || !closing_.empty() || !closed_.empty() ||
+           !positions_.is_swept();
   }
 
   struct Load {
@@ -122,6 +133,7 @@ class WatchPump {
   // limit of a turn for itself.
   std::deque<WatchId> woken_;
   FairQueue<WatchId> searching_;
+  std::deque<std::unique_ptr<ClosingReader>> closing_;
   std::deque<WatchId> closed_;  // still in `positions_`: a client may leave with a million watches
   std::map<std::uint64_t, Load> loads_;  // by client
 };

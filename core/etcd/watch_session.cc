@@ -4,19 +4,74 @@
 #include <utility>
 
 namespace anchor::etcd {
+namespace {
+
+// A session may visit or close this many watches without regard to the limit of a turn.
+constexpr std::size_t kFreeVisits = 32;
+
+}  // namespace
 
 void WatchSessions::turn(Instant now) {
+  visits_left_ = limits_.visits;
   std::erase_if(behind_, [this](std::uint64_t number) {
     const WatchSession& session = *open_.at(number);
     if (backend_.store().revision() < session.awaited_) return false;
     session.handlers_.wake();
     return true;
   });
-  if (now < next_progress_) return;
-  next_progress_ = now + limits_.progress_interval;
-  pump_.notice_changes();
-  for (const auto& [number, session] : open_) session->notify_progress();
+  if (!notifying_ && now >= next_progress_) {
+    next_progress_ = now + limits_.progress_interval;
+    notifying_ = 0;
+  }
+  if (notifying_) notify_progress();
 }
+
+void WatchSessions::notify_progress() {
+  pump_.notice_changes();
+  std::size_t visits = limits_.visits;
+  for (auto next = open_.lower_bound(*notifying_); next != open_.end(); ++next) {
+    notifying_ = next->first;
+    if (!next->second->notify_progress(visits)) return;
+  }
+  notifying_.reset();
+}
+
+bool WatchSessions::may_visit(std::size_t watches) {
+  if (watches > visits_left_) return false;
+  visits_left_ -= watches;
+  return true;
+}
+
+// Passes the pump's calls to the session. If that ends with many watches, this object takes over
+// their tables, which are then freed a little at a time.
+class WatchSession::Reader final : public WatchPump::ClosingReader {
+ public:
+  explicit Reader(WatchSession& session) : session_(&session) {}
+
+  void outlive_session() {
+    ids_ = std::move(session_->ids_);
+    watches_ = std::move(session_->watches_);
+    starts_ = std::move(session_->starts_);
+    session_ = nullptr;
+  }
+
+ private:
+  void changed(WatchId id, State from, State to) override {
+    if (session_ != nullptr) session_->changed(id, from, to);
+  }
+  std::optional<WatchId> take_watch() override {
+    if (ids_.empty()) return std::nullopt;
+    const WatchId id = ids_.extract(ids_.begin()).mapped();
+    watches_.erase(id.value());
+    if (!starts_.empty()) starts_.erase(starts_.begin());
+    return id;
+  }
+
+  WatchSession* session_;
+  std::map<std::int64_t, WatchId> ids_;
+  IdTable<Watch> watches_;
+  std::map<kv::Revision, std::size_t> starts_;
+};
 
 WatchSession::WatchSession(WatchSessions& all, const Caller& caller, Handlers handlers)
     : all_(all),
@@ -24,14 +79,22 @@ WatchSession::WatchSession(WatchSessions& all, const Caller& caller, Handlers ha
       store_(all.backend_.store()),
       number_(++all.last_number_),
       caller_(caller),
-      handlers_(std::move(handlers)) {
+      handlers_(std::move(handlers)),
+      reader_(std::make_unique<Reader>(*this)) {
   all_.open_.emplace(number_, this);
 }
 
 WatchSession::~WatchSession() {
-  while (!ids_.empty()) close(ids_.begin()->first);
   all_.open_.erase(number_);
   all_.behind_.erase(number_);
+  if (ids_.size() <= kFreeVisits) {
+    while (!ids_.empty()) close(ids_.begin()->first);
+    return;
+  }
+  // The pump frees a closed watch for each new one, so their room is available immediately.
+  all_.watch_counts_.remove(caller_.sender, ids_.size());
+  reader_->outlive_session();
+  pump_.close_later(std::move(reader_));
 }
 
 void WatchSession::take(WatchCommand command) {
@@ -45,7 +108,11 @@ std::optional<WatchResponse> WatchSession::next() {
   while (!inbox_.empty() && rights_ != Rights::kAwaited) {
     if (auto response = serve_command()) return response;
   }
-  while (!ready_.empty()) {
+  for (std::size_t visited = 0; !ready_.empty(); ++visited) {
+    if (visited >= kFreeVisits && !all_.may_visit(1)) {
+      wake_at(kv::Revision());
+      return std::nullopt;
+    }
     if (auto response = serve_ready_watch()) return response;
   }
   if (!progress_requested_ || !has_sent_all()) return std::nullopt;
@@ -138,7 +205,8 @@ std::int64_t WatchSession::open(const CreateWatch& create) {
                                  .caller = caller_,
                                  .reads_ahead = true,
                                  .outdated = from < store_.compaction()},
-                                *this);
+                                *reader_);
+  ++starts_[from];
   ids_.emplace(name, id);
   watches_.insert(id.value(), {.name = name,
                                .from = from,
@@ -158,6 +226,8 @@ void WatchSession::close(std::int64_t name) {
   const WatchId id = ids_.extract(name).mapped();
   busy_count_ -= pump_.state(id) != State::kIdle;
   pump_.close(id);
+  const auto start = starts_.find(watches_.find(id.value())->from);
+  if (--start->second == 0) starts_.erase(start);
   watches_.erase(id.value());
   all_.watch_counts_.remove(caller_.sender, 1);
 }
@@ -206,27 +276,38 @@ WatchResponse WatchSession::next_fragment() {
 // waits only for a revision, the session is woken when this server has applied that.
 bool WatchSession::has_sent_all() {
   if (busy_count_ != 0) return false;
-  awaited_ = progress_from_;
-  if (pump_.lags()) {
-    all_.behind_.insert(number_);
+  const bool must_visit = pump_.any_missed();
+  if (pump_.lags() || (must_visit && ids_.size() > kFreeVisits && !all_.may_visit(ids_.size()))) {
+    wake_at(progress_from_);
     return false;
   }
-  for (const auto& [name, id] : ids_) {
-    if (pump_.has_missed(id)) return false;
-    awaited_ = std::max(awaited_, watches_.find(id.value())->from.previous());
-  }
-  if (store_.revision() >= awaited_) return true;
-  all_.behind_.insert(number_);
+  const auto has_missed = [this](const auto& watch) { return pump_.has_missed(watch.second); };
+  if (must_visit && std::ranges::any_of(ids_, has_missed)) return false;
+  kv::Revision needed = progress_from_;
+  if (!starts_.empty()) needed = std::max(needed, starts_.rbegin()->first.previous());
+  if (store_.revision() >= needed) return true;
+  wake_at(needed);
   return false;
 }
 
-// Reports the revision to the watches that ask for it, and had no event since the last call.
-void WatchSession::notify_progress() {
-  for (const auto& [name, id] : ids_) {
+void WatchSession::wake_at(kv::Revision revision) {
+  awaited_ = revision;
+  all_.behind_.insert(number_);
+}
+
+// Reports the revision to the watches that ask for it, and had no event in the last interval.
+bool WatchSession::notify_progress(std::size_t& visits) {
+  for (auto next = ids_.lower_bound(next_notified_); next != ids_.end(); ++next) {
+    const auto [name, id] = *next;
+    next_notified_ = name;
+    if (visits == 0) return false;
+    --visits;
     Watch& watch = *watches_.find(id.value());
     if (!watch.notifies_progress || !std::exchange(watch.was_quiet, true)) continue;
     if (pump_.state(id) == State::kIdle && watch.from <= store_.revision().next()) pump_.wake(id);
   }
+  next_notified_ = INT64_MIN;
+  return true;
 }
 
 }  // namespace anchor::etcd

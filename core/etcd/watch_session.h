@@ -26,6 +26,8 @@ struct WatchLimits {
   std::size_t event_bytes = 1 << 20;
   // Maximum watches of a server. Clients that have few may exceed it (Shares).
   std::size_t watches = 1'000'000;
+  // Maximum watches that a turn visits for periodic progress notices, and again for requested ones.
+  std::size_t visits = 8 << 10;
 };
 
 // What the watch sessions of a server share.
@@ -38,24 +40,33 @@ class WatchSessions {
   // Wakes the sessions whose progress notices are due. Call after each step of the replica, and
   // several times a second.
   void turn(Instant now);
+  // Returns whether work is left for the next turn.
+  bool has_work() const { return notifying_ || visits_left_ == 0; }
 
  private:
   friend class WatchSession;
+
+  void notify_progress();
+  // Returns whether this turn has room for these visits, and if so counts them.
+  bool may_visit(std::size_t watches);
 
   Backend& backend_;
   WatchPump& pump_;
   const WatchLimits limits_;
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, WatchSession*> open_;
-  // Sessions whose progress notice waits until this server has applied more.
+  // Sessions that wait for a later turn, or until this server has applied more.
   std::set<std::uint64_t> behind_;
   Shares watch_counts_;
   Instant next_progress_{};
+  // While periodic notices are made: the number of the session that is next.
+  std::optional<std::uint64_t> notifying_;
+  std::size_t visits_left_ = limits_.visits;
 };
 
 // One stream of etcd's call Watch, which carries any number of watches. A response is made only
 // when the client has room for it.
-class WatchSession final : private WatchPump::Reader {
+class WatchSession {
  public:
   struct Handlers {
     // next() may have something new. Must not call the session.
@@ -65,7 +76,7 @@ class WatchSession final : private WatchPump::Reader {
   };
 
   WatchSession(WatchSessions& all, const Caller& caller, Handlers handlers);
-  ~WatchSession() override;
+  ~WatchSession();
   WatchSession(const WatchSession&) = delete;
   WatchSession& operator=(const WatchSession&) = delete;
 
@@ -89,7 +100,9 @@ class WatchSession final : private WatchPump::Reader {
     bool was_quiet = true;  // since the last interval began
   };
 
-  void changed(WatchId id, State from, State to) override;
+  class Reader;
+
+  void changed(WatchId id, State from, State to);
   WatchResponse response_for(std::int64_t name, WatchResponse::Body body) const;
 
   std::optional<WatchResponse> serve_command();
@@ -107,7 +120,10 @@ class WatchSession final : private WatchPump::Reader {
   WatchResponse next_fragment();
 
   bool has_sent_all();
-  void notify_progress();
+  // Makes a turn wake the session when this server has applied the revision.
+  void wake_at(kv::Revision revision);
+  // Continues while `visits` last. Returns whether it has reached the last watch.
+  bool notify_progress(std::size_t& visits);
 
   WatchSessions& all_;
   WatchPump& pump_;
@@ -117,20 +133,23 @@ class WatchSession final : private WatchPump::Reader {
   const Handlers handlers_;
   // Callbacks that may outlive this object hold a weak pointer to it.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  std::unique_ptr<Reader> reader_;
   std::deque<WatchCommand> inbox_;
   // For the first command in the inbox.
   enum class Rights : std::uint8_t { kMayBeOld, kAwaited, kCurrent } rights_{};
-  std::optional<WatchResponse> fragmented_;  // the events that are still to be sent
-  std::map<std::int64_t, WatchId> ids_;      // by name
-  IdTable<Watch> watches_;                   // by WatchId
+  std::optional<WatchResponse> fragmented_;     // the events that are still to be sent
+  std::map<std::int64_t, WatchId> ids_;         // by name
+  IdTable<Watch> watches_;                      // by WatchId
+  std::map<kv::Revision, std::size_t> starts_;  // the number of watches for each `from`
   std::int64_t next_name_ = 0;
+  std::int64_t next_notified_ = INT64_MIN;  // the name at which notify_progress() continues
   std::deque<WatchId> ready_;
   std::size_t examined_ = 0;
   std::ptrdiff_t busy_count_ = 0;  // watches that are not idle
   bool progress_requested_ = false;
   // The notice must not be older than an answer that this server has given before the request.
   kv::Revision progress_from_;
-  // While the session is behind: the revision at which the notice can be sent.
+  // While the session is behind: the revision at which it can continue.
   kv::Revision awaited_;
 };
 

@@ -129,6 +129,7 @@ std::vector<Settled> ClientLeases::end() {
   unconfirmed_ = {};
   await_expiry_.clear();
   await_work_ = {};
+  wanted_forwards_.clear();
   large_counts_ = {};
   std::vector<Settled> not_applied;
   for (auto& [id, query] : std::exchange(queries_, {})) {
@@ -187,37 +188,40 @@ std::optional<Outcome> ClientLeases::add_query(const ReplicaState& replica,
   if (holds) expiry_.hold(decoded->id);
   const RequestId id(++last_query_);
   queries_.emplace_hint(queries_.end(), id, Query{proposer, *decoded, caller, holds, is_large});
+  const auto* origin = std::get_if<ForwardedFrom>(&proposer);
+  if (origin != nullptr && !decoded->keep_alive) wanted_forwards_.insert(*origin);
   unconfirmed_.add(id);
   return std::nullopt;
 }
 
 std::vector<Settled> ClientLeases::take_answers(const ReplicaState& replica,
+                                                const ClientRequests& requests,
                                                 const std::vector<raft::ConfirmedRead>& confirmed) {
   for (const raft::ConfirmedRead& answer : confirmed) {
     if (!answer.by_lease) unconfirmed_.confirm(answer);
   }
   std::vector<Settled> answers;
-  for (const RequestId id : std::exchange(await_expiry_, {})) serve(replica, id, answers);
+  for (const RequestId id : std::exchange(await_expiry_, {})) serve(replica, requests, id, answers);
   for (const RequestId id : unconfirmed_.take_confirmed(replica.applied_index)) {
     const Query& asked = queries_.at(id);
     const std::size_t keys =
         asked.query.keep_alive ? 0 : replica.store.leases().key_count(asked.query.id);
     if (keys == 0) {
-      serve(replica, id, answers);
+      serve(replica, requests, id, answers);
     } else {
       await_work_.push(asked.caller.sender, std::min(keys, kAnsweredKeysMost), id);
     }
   }
   for (kv::Work work(replica.options.work_per_step); !await_work_.empty() && !work.exhausted();)
-    work.spend(serve(replica, await_work_.pop(), answers));
+    work.spend(serve(replica, requests, await_work_.pop(), answers));
   return answers;
 }
 
 // If a lease's expiry is proposed, queries about the lease wait until the expiry is applied. It is
 // too late to renew the lease, but too early to report it as expired: the entry may be lost if this
 // leader fails.
-std::uint64_t ClientLeases::serve(const ReplicaState& replica, RequestId id,
-                                  std::vector<Settled>& answers) {
+std::uint64_t ClientLeases::serve(const ReplicaState& replica, const ClientRequests& requests,
+                                  RequestId id, std::vector<Settled>& answers) {
   if (expiry_.expiring(queries_.at(id).query.id)) {
     await_expiry_.push_back(id);
     return 0;
@@ -225,11 +229,25 @@ std::uint64_t ClientLeases::serve(const ReplicaState& replica, RequestId id,
   Query asked = std::move(queries_.extract(id).mapped());
   Outcome outcome = OutcomeUnknown{};
   std::uint64_t work = 0;
-  if (replica.serves()) outcome = answer_to(asked.query, asked.caller, replica, work);
+  if (!is_wanted(asked, requests, replica.now)) {
+    outcome = NotApplied{Refusal::kOverloaded};
+  } else if (replica.serves()) {
+    outcome = answer_to(asked.query, asked.caller, replica, work);
+  }
+  if (const auto* origin = std::get_if<ForwardedFrom>(&asked.proposer)) withdraw(*origin);
   if (asked.holds_lease) expiry_.release(asked.query.id);
   if (asked.is_large) large_counts_.remove(asked.caller.sender, 1);
   answers.push_back({std::move(asked.proposer), std::move(outcome)});
   return work;
+}
+
+bool ClientLeases::is_wanted(const Query& asked, const ClientRequests& requests,
+                             Instant now) const {
+  if (asked.query.keep_alive) return true;
+  if (const auto* origin = std::get_if<ForwardedFrom>(&asked.proposer))
+    return wanted_forwards_.contains(*origin);
+  const ClientRequests::Request* request = requests.find(std::get<RequestId>(asked.proposer));
+  return request != nullptr && now < request->wanted_until;
 }
 
 Outcome ClientLeases::answer_to(const kv::LeaseQuery& query, const Caller& caller,

@@ -13,6 +13,7 @@
 #include "core/kv/commands/lease_query.h"
 #include "core/kv/tables/leases.h"
 #include "core/replica/client_reads.h"
+#include "core/replica/client_requests.h"
 #include "core/replica/deadlines.h"
 #include "core/replica/proposals.h"
 #include "core/replica/replica_state.h"
@@ -118,13 +119,16 @@ class ClientLeases {
   // take_answers() returns it later. Requires: this server leads.
   std::optional<Outcome> add_query(const ReplicaState& replica, const Proposer& proposer,
                                    const raft::Query& query, const Caller& caller);
+  // Call when the client of a forwarded request has left. No effect on a renewal.
+  void withdraw(const ForwardedFrom& origin) { wanted_forwards_.erase(origin); }
   // Starts to confirm this server's leadership, if queries wait for that.
   void confirm_leadership(ReplicaState& replica) { unconfirmed_.ask_leader(replica, false); }
   // Returns whether queries wait for confirm_leadership().
   bool ready_to_confirm() const { return unconfirmed_.ready_to_ask(); }
   // Returns the answers to queries that are confirmed, once the applied state has everything that
-  // was committed when they arrived.
-  std::vector<Settled> take_answers(const ReplicaState& replica,
+  // was committed when they arrived. Queries whose clients have left are refused, unless they
+  // renew.
+  std::vector<Settled> take_answers(const ReplicaState& replica, const ClientRequests& requests,
                                     const std::vector<raft::ConfirmedRead>& confirmed);
 
   // Proposes to delete leases that have expired. Call in every step.
@@ -143,7 +147,9 @@ class ClientLeases {
 
   std::optional<Instant> expiry_due(const ReplicaState& replica) const;
   // Answers a confirmed query, or lets it wait for an expiry. Returns the work.
-  std::uint64_t serve(const ReplicaState& replica, RequestId id, std::vector<Settled>& answers);
+  std::uint64_t serve(const ReplicaState& replica, const ClientRequests& requests, RequestId id,
+                      std::vector<Settled>& answers);
+  bool is_wanted(const Query& asked, const ClientRequests& requests, Instant now) const;
   Outcome answer_to(const kv::LeaseQuery& query, const Caller& caller, const ReplicaState& replica,
                     std::uint64_t& work);
 
@@ -152,6 +158,8 @@ class ClientLeases {
   // unrelated to the ids of client requests.
   std::map<RequestId, Query> queries_;
   std::uint64_t last_query_ = 0;
+  // The forwarded queries that do not renew and are not withdrawn.
+  std::set<ForwardedFrom> wanted_forwards_;
   Shares large_counts_;
   PendingReads unconfirmed_;
   // Queries about leases whose expiry is proposed but not applied.

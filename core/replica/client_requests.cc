@@ -112,6 +112,8 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
                              ? !kv::may_grow(command->body)
                              : std::holds_alternative<kv::RevokeLease>(command->body);
   }
+  if (const auto* query = std::get_if<kv::LeaseQuery>(&input.body))
+    request.reads_lease = !query->keep_alive;
   const bool delayed = writes(request) && replica.writes_delayed_until();
   const Instant patience =
       leader_answers && !delayed ? input.deadline : now + replica.options.leader_wait;
@@ -127,7 +129,8 @@ void ClientRequests::client_gone(const ReplicaState& replica, const ClientGone& 
   locks_.abandon(gone.id, replica.now);
   Request* request = requests_.find(gone.id.value());
   if (request == nullptr || request->only_frees) return;
-  if (!writes(*request) && !std::holds_alternative<Read>(request->body)) return;
+  const bool reads = request->reads_lease || std::holds_alternative<Read>(request->body);
+  if (!writes(*request) && !reads) return;
   if (!gone.may_listen && !request->handed_over)
     return reply(gone.id, NotApplied{Refusal::kOverloaded}, replica.now);
   const Duration grace = gone.may_listen ? replica.options.leader_wait : Duration();

@@ -45,6 +45,8 @@ class ClientRequests {
     bool handed_over = false;
     // Whether it is a command that may release a lock.
     bool only_frees = false;
+    // Whether it is a query that does not renew its lease.
+    bool reads_lease = false;
     Lane lane = Lane::kNoCommand;
     // What a command may cost, or what a read has cost so far.
     kv::Cost cost{};
@@ -91,7 +93,7 @@ class ClientRequests {
   std::optional<Unsent> take_due(Lane lane, Instant now);
   // Call when a taken request is forwarded, under this sequence number.
   void forwarded(RequestId id, std::uint64_t sequence);
-  // Returns the number of the next forwarded write that is no longer wanted; nullopt if none is.
+  // Returns the number of the next forwarded request that is no longer wanted; nullopt if none is.
   std::optional<std::uint64_t> take_unwanted(Instant now);
   // Call when the proposal was certainly not applied: it waits for the next leader.
   void await_leader(const ReplicaState& replica, RequestId id);

@@ -36,7 +36,7 @@ class LeaderContact {
 
   // Sends the request to the leader. Requires: takes_requests().
   void forward(ReplicaState& replica, ClientRequests& requests, ClientRequests::Unsent request);
-  // Asks the leader to drop the writes whose clients have left. It still answers them.
+  // Asks the leader to drop the requests whose clients have left. It still answers them.
   void withdraw_unwanted(ReplicaState& replica, ClientRequests& requests) const;
   // Processes the leader's reply.
   void receive(const ReplicaState& replica, ClientRequests& requests, const raft::Message& message,

@@ -139,6 +139,7 @@ void Replica::take(const PeerMessage& input) {
   raft::Raft& raft = state_.raft;
   if (const auto* request = std::get_if<raft::ForwardRequest>(&message.body)) {
     if (!raft.accepts(message)) return;
+    if (request->withdraws) leases_.withdraw({message.from, message.from_boot, request->sequence});
     const auto received = received_forwards_.receive(state_, message, *request);
     if (received) propose(received->origin, *received);
   } else if (const auto* reply = std::get_if<raft::ForwardReply>(&message.body)) {
@@ -383,7 +384,7 @@ void Replica::serve_reads() {
   std::erase_if(confirmed,
                 [&](const auto& each) { return each.context > state_.last_read_context; });
   reads_.serve_confirmed(state_, requests_, confirmed);
-  answer(leases_.take_answers(state_, confirmed));
+  answer(leases_.take_answers(state_, requests_, confirmed));
   reads_.serve_stale(state_, requests_);
 }
 

@@ -1,12 +1,20 @@
 #include "core/replica/watches.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "core/base/assert.h"
 
 namespace anchor {
 namespace {
+
+// A change is looked up once for each length of a watched prefix. Longer prefixes than this are
+// shortened to a power of two, and watched as ranges, which leaves 134 lengths.
+constexpr std::size_t kExactPrefixBytes = 128;
+// This many prefixes of one key count as a further lookup. A change then counts as four at most, so
+// that the lookups of a call still cover the puts of a step.
+constexpr std::size_t kPrefixesPerLookup = 40;
 
 // Returns the changes that a watch shows. If there are none, both indexes are the end of the run.
 kv::History::Span shown_part(const WatchedKeys& keys, const kv::History& history,
@@ -29,12 +37,18 @@ WatchedKeys WatchedKeys::of_range(const kv::KeyRange& range) {
 
 // A new watch is due until a read has found that there is nothing to return.
 WatchId Watches::open(WatchedKeys keys, kv::Revision from, const Caller& caller) {
+  if (keys.prefix && keys.key.size() > kExactPrefixBytes) {
+    keys.bounds = keys.range();
+    keys.key.resize(std::bit_floor(keys.key.size()));
+  }
   const WatchId id = ++last_id_;
   (keys.prefix ? of_prefix_ : of_key_)[keys.key].add(id, keys.bounds);
   if (keys.prefix) ++prefix_lengths_[keys.key.size()];
   // Revision 1 is that of the empty store.
   const kv::Revision next = std::max(from, kv::Revision(2));
-  watches_.emplace(id, Watch{.keys = std::move(keys), .next = next, .due = true, .caller = caller});
+  watches_.emplace(
+      id,
+      Watch{.keys = std::move(keys), .next = next, .due = true, .gaps = gaps_, .caller = caller});
   return id;
 }
 
@@ -104,16 +118,11 @@ std::vector<WatchId> Watches::notice_changes(const kv::Store& store) {
   const kv::History& history = store.history();
   if (seen_ < history.compacted()) {
     while (lags()) drop_oldest_backlog();
-    // Changes after `seen_` were compacted, so every watch may have missed some. If the state
-    // before was wrong, what a watch has read of its current revision may be wrong too.
-    for (auto& [id, watch] : watches_) {
-      watch.skipped = 0;
-      watch.held.reset();
-      watch.newest.reset();
-      if (watch.due || watch.next > history.newest()) continue;
-      watch.due = true;
-      due.push_back(id);
-    }
+    // Changes after `seen_` were compacted, so every watch may have missed some.
+    ++gaps_;
+    gap_end_ = history.newest();
+    gap_swept_ = WatchId();
+    sweep_gap(due);
   } else {
     Unseen next{watches_.empty() ? history.size() : history.first_after(seen_)};
     std::size_t lookups = lags() ? 0 : lookups_;
@@ -122,6 +131,25 @@ std::vector<WatchId> Watches::notice_changes(const kv::Store& store) {
   }
   seen_ = std::max(seen_, store.revision());
   return due;
+}
+
+void Watches::sweep_gap(std::vector<WatchId>& due) {
+  if (!gap_swept_) return;
+  auto next = watches_.upper_bound(*gap_swept_);
+  for (std::size_t left = visits_; left > 0 && next != watches_.end(); --left, ++next) {
+    if (pass_gap(next->second)) due.push_back(next->first);
+    gap_swept_ = next->first;
+  }
+  if (next == watches_.end()) gap_swept_.reset();
+}
+
+bool Watches::pass_gap(Watch& watch) const {
+  if (std::exchange(watch.gaps, gaps_) == gaps_) return false;
+  // If the state before was wrong, what the watch has read of its current revision may be too.
+  watch.skipped = 0;
+  watch.held.reset();
+  watch.newest.reset();
+  return watch.next <= gap_end_ && !std::exchange(watch.due, true);
 }
 
 // Looks up the watches of each change, or the changes of each watch, whichever are fewer.
@@ -137,7 +165,8 @@ bool Watches::look_up(const kv::History& history, Unseen& next, std::size_t& loo
       lookups -= groups;
       place.at += run.end - std::exchange(at, run.end);
     }
-    for (; at < run.end && lookups > 0; --lookups, ++at, ++place.at) note(history[at], place, due);
+    for (; at < run.end && lookups > 0; ++at, ++place.at)
+      lookups -= std::min(lookups, note(history[at], place, due));
   }
   return at == history.size();
 }
@@ -166,23 +195,27 @@ void Watches::note_run(const kv::History& history, kv::History::Span run, const 
   }
 }
 
-void Watches::note(const kv::Change& change, const Place& place, std::vector<WatchId>& due) {
+std::size_t Watches::note(const kv::Change& change, const Place& place, std::vector<WatchId>& due) {
   const std::string_view key = change.key();
   const auto tell = [&](Group& group) {
     if ((group.hull && !group.hull->contains(key)) || !may_visit(group, place.revision)) return;
     for (const WatchId id : group.ids) note(id, change, place, due);
   };
   if (const auto found = of_key_.find(key); found != of_key_.end()) tell(found->second);
+  std::size_t prefixes = 0;
   for (const auto& [length, count] : prefix_lengths_) {
     if (length > key.size()) break;
+    ++prefixes;
     const auto found = of_prefix_.find(key.substr(0, length));
     if (found != of_prefix_.end()) tell(found->second);
   }
+  return 1 + prefixes / kPrefixesPerLookup;
 }
 
 void Watches::note(WatchId id, const kv::Change& change, const Place& place,
                    std::vector<WatchId>& due) {
   Watch& watch = watches_.at(id);
+  if (pass_gap(watch)) due.push_back(id);
   // The watch may begin at a later revision.
   if (watch.next > place.revision || !watch.keys.shows(change)) return;
   watch.newest = place;
@@ -235,8 +268,9 @@ bool Watches::Group::catch_up(WatchId id, Watch& watch) const {
 }
 
 bool Watches::has_missed(WatchId id) const {
-  if (sweeps_.empty()) return false;
+  if (!any_missed()) return false;
   const Watch& watch = watches_.at(id);
+  if (watch.gaps != gaps_ && watch.next <= gap_end_) return true;
   return group_of(watch).missed_by(id, watch).has_value();
 }
 
@@ -245,6 +279,7 @@ std::vector<WatchId> Watches::sweep(const kv::Store& store) {
   if (!unused_.empty()) unused_.front().release(visits_);
   while (!unused_.empty() && !unused_.front().has_unused()) unused_.pop_front();
   sweep_rights(store.access(), due);
+  sweep_gap(due);
   visits_left_ = visits_;
   for (std::size_t lookups = lookups_; lags(); drop_oldest_backlog()) {
     if (!look_up(backlog_.front().first, backlog_.front().second, lookups, due)) return due;
@@ -269,7 +304,9 @@ void Watches::sweep_slice(Group& group, std::vector<WatchId>& due) {
   auto next = group.ids.upper_bound(group.swept);
   for (std::size_t left = std::min(kSliceWatches, visits_left_);
        left > 0 && next != group.ids.end(); --left) {
-    if (group.catch_up(*next, watches_.at(*next))) due.push_back(*next);
+    Watch& watch = watches_.at(*next);
+    if (pass_gap(watch)) due.push_back(*next);
+    if (group.catch_up(*next, watch)) due.push_back(*next);
     group.swept = *next++;
     --visits_left_;
   }
@@ -290,6 +327,7 @@ std::variant<Watches::Events, Watches::Resync, kv::Denied> Watches::read(WatchId
   Watch& watch = watches_.at(id);
   const kv::History& history = store.history();
   ANCHOR_ASSERT(seen_ == store.revision());
+  pass_gap(watch);
   if (auto denied = check_rights(watch, store.access())) {
     close(id);
     return *std::move(denied);

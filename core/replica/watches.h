@@ -56,7 +56,8 @@ struct WatchedKeys {
 // Telling each of many watches about each of many changes would stall the server. Beyond a limit,
 // the watches of a key only learn together that they have missed something. sweep() then wakes them
 // a few at a time, and each searches the history itself. If even looking up the watches of all
-// changes takes too long, sweep() continues with that too.
+// changes takes too long, sweep() continues with that too. It also wakes the watches after a gap,
+// which is a snapshot that replaces changes before they were seen.
 class Watches {
  public:
   // A change, and whether it is the last watched change of its revision. A client that has seen the
@@ -99,11 +100,13 @@ class Watches {
   std::vector<WatchId> notice(const kv::Store& store);
   // Returns the next of such watches that notice() has left out. Call until is_swept().
   std::vector<WatchId> sweep(const kv::Store& store);
-  bool is_swept() const { return !lags() && unused_.empty() && sweeps_.empty() && !rights_swept_; }
+  bool is_swept() const { return !lags() && unused_.empty() && !any_missed() && !rights_swept_; }
   // Returns whether changes are yet to be looked up. An idle watch then reads an older revision.
   bool lags() const { return !backlog_.empty(); }
   // Returns whether the watch may have events of which it was not told yet. Requires: !lags().
   bool has_missed(WatchId id) const;
+  // Returns false only if has_missed() is false for all watches.
+  bool any_missed() const { return !sweeps_.empty() || gap_swept_; }
   // Returns the next events, up to about `bytes_most` bytes; a long history is searched in several
   // reads. A revision may be split between two reads, unless `whole_revisions` is set. If the
   // watch's caller may not read its keys, the watch is closed. Requires: the watch is open, and
@@ -131,6 +134,8 @@ class Watches {
     // The newest watched change, after which no search is needed; nullopt if it is unknown.
     std::optional<Place> newest{};
     bool due = false;
+    // The value of `gaps_` that the fields above allow for. Call pass_gap() before using them.
+    std::uint32_t gaps = 0;
     Caller caller{};
     // The kv::Access::version() at which the caller last had the right to read the keys.
     std::uint64_t checked_version = 0;
@@ -173,6 +178,9 @@ class Watches {
   void queue_sweep(const Group& group);
   void sweep_slice(Group& group, std::vector<WatchId>& due);
   void sweep_rights(const kv::Access& access, std::vector<WatchId>& due);
+  void sweep_gap(std::vector<WatchId>& due);
+  // Makes the watch search after a gap. Returns whether it had nothing to read before.
+  bool pass_gap(Watch& watch) const;
   std::vector<WatchId> notice_changes(const kv::Store& store);
   static std::optional<kv::Denied> check_rights(Watch& watch, const kv::Access& access);
   void read_on(Watch& watch, const kv::History& history, std::size_t bytes_most,
@@ -182,7 +190,8 @@ class Watches {
   // `place` is that of the run's first change.
   void note_run(const kv::History& history, kv::History::Span run, const Place& place,
                 std::vector<WatchId>& due);
-  void note(const kv::Change& change, const Place& place, std::vector<WatchId>& due);
+  // Returns the cost, in lookups.
+  std::size_t note(const kv::Change& change, const Place& place, std::vector<WatchId>& due);
   void note(WatchId id, const kv::Change& change, const Place& place, std::vector<WatchId>& due);
 
   std::size_t changes_per_read_;
@@ -203,6 +212,11 @@ class Watches {
   FairQueue<std::pair<std::string, bool>> sweeps_;
   // While rights are being checked: the last checked watch.
   std::optional<WatchId> rights_swept_;
+  // The number of gaps so far, and the store's revision after the last one.
+  std::uint32_t gaps_ = 0;
+  kv::Revision gap_end_;
+  // While watches are woken after a gap: the last one that was visited.
+  std::optional<WatchId> gap_swept_;
   // The newest revision of the store whose changes were processed.
   kv::Revision seen_;
   std::uint64_t seen_access_version_ = 0;

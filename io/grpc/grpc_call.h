@@ -30,7 +30,7 @@ struct GrpcCall {
   bool is_endless() const { return in_parts && parts_hold_bytes == 0; }
   // Returns whether the client can send the rest of an incomplete message.
   bool awaits_client() const {
-    if (!takes_input || awaits_room) return false;
+    if (!takes_input || awaits_room || message_waits) return false;
     if (stage == Stage::kArriving) return true;
     return stage == Stage::kHandled && untaken.empty() && input.size_bytes() > 0;
   }
@@ -54,6 +54,7 @@ struct GrpcCall {
   bool input_ended = false;
   RingQueue<std::size_t> untaken{};  // the sizes of messages
   std::size_t untaken_bytes = 0;
+  bool message_waits = false;  // for HttpHandler::admit_message()
   bool awaits_room = false;
   std::size_t reserved_bytes = 0;  // for a large message, until it is handled or taken
 

@@ -50,6 +50,16 @@ void GrpcConnection::proceed(Instant now) {
   take_waiting(now);
 }
 
+void GrpcConnection::proceed_messages(Instant now) {
+  for (const std::int32_t stream : std::exchange(undelivered_, {})) {
+    Call* call = find(static_cast<std::uint64_t>(stream));
+    if (call == nullptr) continue;
+    call->message_waits = false;
+    mark_changed(*call);
+  }
+  take_waiting(now);
+}
+
 void GrpcConnection::reject(const HttpRefusal& refusal) {
   rejection_ = GrpcRefusal{GrpcCode::kFailedPrecondition, refusal};
 }
@@ -287,10 +297,18 @@ void GrpcConnection::take_only_message(Call& call) {
   ready_.push_back(&call);
 }
 
+// Returns whether the handler admits the call's first message. If not, the call waits behind
+// others.
+bool GrpcConnection::may_deliver(Call& call) {
+  if (undelivered_.empty() && handler_.admit_message(id_, *call.input.first_bytes())) return true;
+  if (!std::exchange(call.message_waits, true)) undelivered_.push_back(call.stream);
+  return false;
+}
+
 void GrpcConnection::deliver_messages(Call& call) {
   const HttpTicket ticket{id_, static_cast<std::uint64_t>(call.stream)};
   while (call.takes_input && call.untaken.size() < kUntakenMessages &&
-         call.untaken_bytes < kUntakenBytes && check_message(call)) {
+         call.untaken_bytes < kUntakenBytes && check_message(call) && may_deliver(call)) {
     Bytes message = call.input.take();
     call.untaken.push_back(message.size());
     call.untaken_bytes += message.size();

@@ -50,6 +50,8 @@ class GrpcConnection final : private Http2Session::Events {
   // Offers the call that the handler has not admitted again, even if its client has cancelled it
   // since: the handler may have prepared an admission that holds only for that call.
   void proceed(Instant now);
+  // Offers the messages that the handler has not admitted again.
+  void proceed_messages(Instant now);
   // Ends each call with this refusal, and the connection after the first.
   void reject(const HttpRefusal& refusal);
   // Tells the client to start no more calls, and ends the connection with its last call.
@@ -125,6 +127,7 @@ class GrpcConnection final : private Http2Session::Events {
   // Returns whether the call's first message is complete. Ends the call if it is not acceptable.
   bool check_message(Call& call);
   void take_only_message(Call& call);
+  bool may_deliver(Call& call);
   void deliver_messages(Call& call);
   void stop_input(Call& call);
   void give_window(Call& call);
@@ -160,6 +163,8 @@ class GrpcConnection final : private Http2Session::Events {
   std::deque<Call*> changed_;    // to attend to
   std::deque<Call*> ready_;      // to pass to the handler
   std::deque<Call*> parts_due_;  // to ask for a part
+  // Streams whose next message waits for proceed_messages(). Some may have ended.
+  std::vector<std::int32_t> undelivered_;
   // For unary calls and for streams, so that messages that are not taken delay no unary call.
   std::array<LargeMessages, 2> large_;
   std::vector<HttpHeader> headers_;  // of the request that the handler is given

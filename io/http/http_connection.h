@@ -78,6 +78,9 @@ class HttpHandler {
   // admitted and handled as soon as its headers have arrived. This function and kind_of() are asked
   // before a call's message arrives, and must not call the server.
   virtual bool streams_input(const HttpRequest& /*request*/) { return false; }
+  // Called before each message of such a call. If the result is false, the messages of all calls of
+  // the connection wait for HttpServer::proceed_messages(). Must not call the server.
+  virtual bool admit_message(std::uint64_t /*connection*/, std::size_t /*bytes*/) { return true; }
   // Takes the next message of such a call, after handle(). The number of further messages is
   // limited until HttpServer::messages_taken() is called. `kind` is kind_of() the call.
   // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep the message

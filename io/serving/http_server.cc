@@ -194,6 +194,13 @@ void HttpServer::proceed(std::uint64_t connection) {
   after_progress(*waiting);
 }
 
+void HttpServer::proceed_messages(std::uint64_t connection) {
+  Connection* waiting = find({connection});
+  if (waiting == nullptr || !waiting->grpc) return;
+  waiting->grpc->proceed_messages(arrival_time());
+  after_progress(*waiting);
+}
+
 void HttpServer::resume(HttpTicket ticket) {
   Connection* connection = find(ticket);
   if (connection == nullptr) return;

@@ -76,6 +76,8 @@ class HttpServer final : public HttpResponder {
   bool defers_request(std::uint64_t connection);
   // Continues with a request that the handler has not admitted. Calls the handler.
   void proceed(std::uint64_t connection);
+  // Continues with the messages that wait because of HttpHandler::admit_message().
+  void proceed_messages(std::uint64_t connection);
   void respond(HttpTicket ticket, HttpResponse&& response) override;
   void resume(HttpTicket ticket) override;
   // These two functions have no effect unless the ticket is of an open gRPC call. Like respond()

@@ -12,6 +12,9 @@
 namespace anchor::server {
 namespace {
 
+// The cost in the window of a request or a message, beside its own bytes.
+constexpr std::size_t kRequestCost = 256;
+
 io::HttpServerOptions with_callbacks_through(io::CallChannel& channel,
                                              io::HttpServerOptions options) {
   const auto relayed = [&channel](const auto& callback) {
@@ -134,9 +137,8 @@ void ClientLoop::take_admission(std::uint64_t connection, Admission&& admission)
 // --- The window ---------------------------------------------------------------------------------
 
 bool ClientLoop::enter_window(const io::HttpRequest& request, std::uint64_t connection) {
-  // The cost of a request beside its target and its body. The main loop passes most requests to the
-  // replica, but renders reports such as the metrics itself.
-  constexpr std::size_t kRequestCost = 256;
+  // The main loop passes most requests to the replica, but renders reports such as the metrics
+  // itself.
   constexpr std::size_t kReportCost = 16 << 10;
   if (!context_.threaded) return true;
   const Needs needs = needs_of(request);
@@ -145,13 +147,21 @@ bool ClientLoop::enter_window(const io::HttpRequest& request, std::uint64_t conn
       (needs == Needs::kNothing && etcd_method_of(request) != etcd::Method::kMetrics);
   const std::size_t cost =
       (is_cheap ? kRequestCost : kReportCost) + request.target.size() + request.body.size();
+  return enter_window({connection, cost});
+}
+
+bool ClientLoop::admit_message(std::uint64_t connection, std::size_t bytes) {
+  return !context_.threaded || enter_window({connection, kRequestCost + bytes, true});
+}
+
+bool ClientLoop::enter_window(const Entrant& entrant) {
   if (bytes_in_window_ >= window_bytes_) {
-    const Sender sender{clients_.at(connection).name.number(), connection};
-    awaiting_window_.push(sender, cost, {sender, cost});
+    const Sender sender{clients_.at(entrant.connection).name.number(), entrant.connection};
+    awaiting_window_.push(sender, entrant.cost, {sender.client, entrant});
     return false;
   }
-  bytes_in_window_ += cost;
-  bytes_for_next_receipt_ += cost;
+  bytes_in_window_ += entrant.cost;
+  bytes_for_next_receipt_ += entrant.cost;
   if (bytes_for_next_receipt_ >= window_bytes_ / 4) {
     side_.to_main().call([this, bytes = std::exchange(bytes_for_next_receipt_, 0)] {
       side_.from_main().call(&ClientLoop::leave_window, this, bytes);
@@ -163,12 +173,11 @@ bool ClientLoop::enter_window(const io::HttpRequest& request, std::uint64_t conn
 void ClientLoop::leave_window(std::size_t bytes) {
   bytes_in_window_ -= bytes;
   while (bytes_in_window_ < window_bytes_ && !awaiting_window_.empty()) {
-    const auto [sender, cost] = awaiting_window_.pop();
-    const std::size_t expected = bytes_in_window_ + cost;
-    http_.proceed(sender.connection);
+    const auto [client, next] = awaiting_window_.pop();
+    const std::size_t expected = bytes_in_window_ + next.cost;
+    next.is_message ? http_.proceed_messages(next.connection) : http_.proceed(next.connection);
     // The requests behind the first have entered too.
-    if (bytes_in_window_ > expected)
-      awaiting_window_.charge(sender.client, bytes_in_window_ - expected);
+    if (bytes_in_window_ > expected) awaiting_window_.charge(client, bytes_in_window_ - expected);
   }
 }
 

@@ -70,6 +70,13 @@ class ClientLoop final : public io::HttpHandler {
     bool uses_grpc = false;
   };
 
+  // A request, or a message of a stream, that is to enter the window.
+  struct Entrant {
+    std::uint64_t connection = 0;
+    std::size_t cost = 0;
+    bool is_message = false;
+  };
+
   // io::HttpHandler:
   void connected(std::uint64_t connection, const io::HttpPeer& peer) override;
   void disconnected(std::uint64_t connection) override;
@@ -79,6 +86,7 @@ class ClientLoop final : public io::HttpHandler {
   bool streams_input(const io::HttpRequest& request) override {
     return etcd::is_stream(*etcd_method_of(request));
   }
+  bool admit_message(std::uint64_t connection, std::size_t bytes) override;
   void message(io::HttpTicket ticket, std::size_t kind, Bytes message) override {
     side_.to_main().call(
         &ClientHandler::stream_message, &context_.handler, ticket,
@@ -111,6 +119,7 @@ class ClientLoop final : public io::HttpHandler {
   void request_admission(const io::HttpRequest& request, std::uint64_t connection);
   // Counts a request against the window. Returns false if it must wait for room.
   bool enter_window(const io::HttpRequest& request, std::uint64_t connection);
+  bool enter_window(const Entrant& entrant);
   void leave_window(std::size_t bytes);
 
   io::SideLoop& side_;
@@ -124,12 +133,12 @@ class ClientLoop final : public io::HttpHandler {
   std::optional<Admission> admission_;
   bool requesting_admission_ = false;
 
-  // The window limits the bytes of requests for which the main loop has not sent a receipt. That
-  // bounds both the channel and the main loop's work in one turn.
+  // The window limits the bytes of requests and messages for which the main loop has not sent a
+  // receipt. That bounds both the channel and the main loop's work in one turn.
   const std::size_t window_bytes_;
   std::size_t bytes_in_window_ = 0;
   std::size_t bytes_for_next_receipt_ = 0;
-  FairQueue<std::pair<Sender, std::size_t>> awaiting_window_;  // with the next request's cost
+  FairQueue<std::pair<std::uint64_t, Entrant>> awaiting_window_;  // with the client's number
 };
 
 }  // namespace anchor::server

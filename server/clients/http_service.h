@@ -53,7 +53,9 @@ class HttpService final : public ClientHandler {
   // Sends the output of a turn of the loop.
   void turn(Instant now);
   // Returns whether turn() has left work for the next turn.
-  bool has_work() const { return http_.has_parts_due() || (member_ && member_->pump.has_work()); }
+  bool has_work() const {
+    return http_.has_parts_due() || etcd_->has_work() || (member_ && member_->pump.has_work());
+  }
   // Refuses new requests, and ends streams and waits. Each answer closes its connection.
   void begin_drain();
   // Aborts all connections. Calls `closed` when no thread works for this object. Requires: the node

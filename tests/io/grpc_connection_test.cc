@@ -53,6 +53,9 @@ class GrpcConnectionTest : public testing::Test, public HttpHandler {
     if (request.target != "/echo") return;
     grpc().respond(ticket.sequence, {.body = framed(request.body.text())});
   }
+  bool admit_message(std::uint64_t /*connection*/, std::size_t /*bytes*/) override {
+    return --message_room_ >= 0;
+  }
   void message(HttpTicket ticket, std::size_t /*kind*/, Bytes message) override {
     handled_.at(ticket.sequence).messages.emplace_back(message.text());
     if (takes_messages_) grpc().messages_taken(ticket.sequence, 1);
@@ -166,6 +169,7 @@ class GrpcConnectionTest : public testing::Test, public HttpHandler {
   std::size_t read_bytes_ = 64 << 10;
   http2::Peer client_;
   bool admits_ = true;
+  int message_room_ = INT32_MAX;
   bool takes_messages_ = false;
   Texts offered_;
   std::map<std::uint64_t, Handled> handled_;
@@ -360,6 +364,29 @@ TEST_F(GrpcConnectionTest, LimitsNumberOfUntakenMessages) {
   exchange();
   EXPECT_EQ(call.messages.size(), 300U);
   EXPECT_TRUE(call.messages_ended);
+}
+
+TEST_F(GrpcConnectionTest, MessagesWaitUntilHandlerAdmitsThem) {
+  const Streams streams{open("/stream"), open("/stream"), open("/stream")};
+  message_room_ = 2;
+  for (const std::uint64_t stream : streams) {
+    client_.send(static_cast<std::uint32_t>(stream), framed("a") + framed("b") + framed("c"), true);
+    exchange();
+  }
+  EXPECT_EQ(message_room_, -1) << "the handler is not asked again";
+  EXPECT_FALSE(wait(limits_.request_timeout));
+  EXPECT_EQ(handled_.at(streams[0]).messages, (Texts{"a", "b"}));
+  EXPECT_FALSE(handled_.at(streams[0]).messages_ended);
+  EXPECT_EQ(handled_.at(streams[1]).messages, Texts{});
+  EXPECT_EQ(at(call("/echo")).data, framed("m"));
+  for (int i = 0; i < 4; ++i) {
+    message_room_ = 2;
+    grpc().proceed_messages(now_);
+  }
+  for (const std::uint64_t stream : streams) {
+    EXPECT_EQ(handled_.at(stream).messages, (Texts{"a", "b", "c"}));
+    EXPECT_TRUE(handled_.at(stream).messages_ended);
+  }
 }
 
 TEST_F(GrpcConnectionTest, GivesWindowOnlyForTakenMessages) {

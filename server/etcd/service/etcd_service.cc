@@ -136,6 +136,10 @@ void Service::turn(Instant now) {
   parts.watches->turn(now);
 }
 
+bool Service::has_work() const {
+  return parts_->watches && parts_->watches->has_work();
+}
+
 void Service::begin_drain() {
   parts_->draining = true;
   parts_->fail_waiting_calls(server_stopped());

@@ -50,6 +50,8 @@ class Service {
   void turn(Instant now);
   // Call after the pump's turn.
   void follow_pump();
+  // Returns whether turn() has left work for the next turn.
+  bool has_work() const;
 
   // Ends all streams and refuses new ones: their clients should use another server.
   void begin_drain();

@@ -152,6 +152,27 @@ TEST_F(Admission, QueriesThroughAllServersLeaveRoomForRenewal) {
   EXPECT_TRUE(leader_.answer<LeaseQueryDone>(renewal));
 }
 
+TEST_F(Admission, DropsLeaseQueryOfClientThatHasLeftButNoRenewal) {
+  const RequestId grant = leader_.ask(kv::GrantLease{60s}, 10s);
+  servers_.settle();
+  const kv::LeaseId lease =
+      std::get<kv::LeaseGranted>(leader_.answer<WriteApplied>(grant)->result).id;
+  for (const int number : {1, 2}) {
+    Server& server = servers_[number];
+    const RequestId query = server.ask(kv::LeaseQuery{lease}, 10s);
+    const RequestId renewal = server.ask(kv::LeaseQuery{lease, true}, 10s);
+    const RequestId half_closed = server.ask(kv::LeaseQuery{lease}, 10s);
+    server.step({ClientGone{query}, ClientGone{renewal}, ClientGone{half_closed, true}});
+    const ClientRequest unsent{server.next_request(), server.now() + 10s, kv::LeaseQuery{lease}};
+    server.step({unsent, ClientGone{unsent.id}});
+    EXPECT_TRUE(server.refused(unsent.id, Refusal::kOverloaded));
+    servers_.settle();
+    EXPECT_TRUE(server.refused(query, Refusal::kOverloaded));
+    for (const RequestId id : {renewal, half_closed})
+      EXPECT_TRUE(server.answer<LeaseQueryDone>(id));
+  }
+}
+
 TEST_F(Admission, LongCommandWaitsForLateFollowerForLimitedTime) {
   ask_long(1, client(1));
   servers_.settle();

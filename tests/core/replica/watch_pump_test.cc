@@ -121,5 +121,43 @@ TEST_F(Pump, CompletesRevisionWhileLookupsLag) {
   EXPECT_TRUE(pump_.lags());
 }
 
+TEST_F(Pump, NestedPrefixesCountAsFewLookups) {
+  std::vector<WatchId> nested;
+  for (std::size_t length = 1; length <= 1000; ++length)
+    nested.push_back(open(true, {.key = std::string(length, 'a'), .prefix = true}));
+  for (const int changes : {10, 11}) {
+    for (int i = 0; i < changes; ++i) put(std::string(600, 'a') + "b");
+    pump_.notice_changes();
+    EXPECT_EQ(pump_.lags(), changes == 11);
+    while (pump_.has_work()) pump_.turn();
+  }
+  for (std::size_t i = 0; i < nested.size(); ++i) EXPECT_EQ(take(nested[i]), i < 600 ? 21U : 0U);
+}
+
+TEST_F(Pump, WakesWatchesOverSeveralTurnsAfterSnapshot) {
+  std::vector<WatchId> crowd;
+  crowd.reserve(100);
+  for (int i = 0; i < 100; ++i) crowd.push_back(open(true, {.key = std::to_string(i)}));
+  put("98");
+  drop_history();
+  store_.apply(kv::ChangeSettings{{{"history_revisions", 100}}});
+  pump_.turn();
+  EXPECT_LE(made_ready_, 20);
+  EXPECT_TRUE(pump_.has_missed(crowd[97]));
+  // Neither a newer change nor a read moves a watch past the gap.
+  put("98");
+  EXPECT_TRUE(std::holds_alternative<Watches::Resync>(pump_.take(crowd[99], 1, false)));
+  pump_.close(crowd.back());
+  crowd.pop_back();
+  const WatchId later = open(true);
+  put("a");
+  while (pump_.has_work()) pump_.turn();
+  for (const WatchId id : crowd) {
+    EXPECT_EQ(pump_.state(id), State::kReady);
+    EXPECT_TRUE(std::holds_alternative<Watches::Resync>(pump_.take(id, 1, false)));
+  }
+  EXPECT_EQ(take(later), 1U);
+}
+
 }  // namespace
 }  // namespace anchor::watch_pump_test
