@@ -7,6 +7,8 @@ bench_usage() {
   cat <<'END'
   bench [ARGUMENTS]        compare anchor's speed with etcd's
   bench etcd [OPTIONS]     compare anchor's etcd API with etcd, through the same client
+  bench kubernetes [OPTIONS] [RECORDING]
+                           compare anchor with etcd on the recorded writes of a control plane
   bench objects [OPTIONS]  compare anchor with etcd on gigabytes of Kubernetes' objects
   bench backup [--s3] [MEGABYTES [SECONDS]]
                            measure a continuous backup of such objects; default: 2000 MB, into a
@@ -48,6 +50,7 @@ cmd_bench() {
       [[ ${2:-} != --s3 ]] || find_minio
       install_missing "${bench_packages[@]}" time
       ;;
+    kubernetes) install_missing "${bench_packages[@]}" xz-utils ;;
     cpu) install_missing linux-perf time ;;
     instructions) install_missing valgrind ;;
     failover) targets=(anchor bench_failover) ;;

@@ -14,7 +14,8 @@ import (
 
 	"go.etcd.io/etcd/clientv3"
 	"go.etcd.io/etcd/etcdserver/api/v3rpc/rpctypes"
-	"go.uber.org/zap"
+
+	"../measure"
 )
 
 const (
@@ -22,7 +23,6 @@ const (
 	clientCount        = 64
 	connectionCount    = 4
 	compactionInterval = 5 * time.Second
-	requestTimeout     = 10 * time.Second
 	retryPause         = 50 * time.Millisecond
 )
 
@@ -59,15 +59,11 @@ func newLoad(o options) *load {
 		revisionsFile: o.revisionsFile}
 	rand.New(rand.NewSource(time.Now().UnixNano())).Read(l.noise)
 	if file, err := os.Open(l.revisionsFile); err == nil {
-		check(binary.Read(file, binary.LittleEndian, l.revisions))
-		check(file.Close())
+		measure.Check(binary.Read(file, binary.LittleEndian, l.revisions))
+		measure.Check(file.Close())
 	}
-	quiet := zap.NewProductionConfig()
-	quiet.Level.SetLevel(zap.ErrorLevel)
 	for len(l.connections) < connectionCount {
-		connection, err := clientv3.New(clientv3.Config{Endpoints: o.endpoints(), LogConfig: &quiet})
-		check(err)
-		l.connections = append(l.connections, connection)
+		l.connections = append(l.connections, measure.Connect(o.servers))
 	}
 	l.end.Store(int64(1<<63 - 1))
 	return l
@@ -129,9 +125,9 @@ func (l *load) stop() {
 	l.end.Store(int64(l.now()))
 	l.clients.Wait()
 	file, err := os.Create(l.revisionsFile)
-	check(err)
-	check(binary.Write(file, binary.LittleEndian, l.revisions))
-	check(file.Close())
+	measure.Check(err)
+	measure.Check(binary.Write(file, binary.LittleEndian, l.revisions))
+	measure.Check(file.Close())
 }
 
 // Gives the object a new value. Returns false if an attempt fails after the end of the load.
@@ -141,7 +137,7 @@ func (l *load) write(client int, random *rand.Rand, object int, due time.Duratio
 	put.WithValueBytes(l.noise[random.Intn(len(l.noise)-valueBytes):][:valueBytes])
 	expected := &l.revisions[object]
 	for {
-		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), measure.RequestTimeout)
 		reply, err := l.connections[client%connectionCount].Txn(ctx).
 			If(clientv3.Compare(clientv3.ModRevision(key), "=", *expected)).
 			Then(put).
@@ -164,7 +160,7 @@ func (l *load) write(client int, random *rand.Rand, object int, due time.Duratio
 		default:
 			current := reply.Responses[0].GetResponseRange().Kvs
 			if len(current) == 0 || current[0].ModRevision < *expected {
-				check(fmt.Errorf("the write of %s at revision %d is lost", key, *expected))
+				measure.Check(fmt.Errorf("the write of %s at revision %d is lost", key, *expected))
 			}
 			*expected = current[0].ModRevision
 		}
@@ -199,7 +195,7 @@ func (l *load) compact() {
 		}
 		next := l.revision.Load()
 		if target > 0 {
-			ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+			ctx, cancel := context.WithTimeout(context.Background(), measure.RequestTimeout)
 			_, err := l.connections[0].Compact(ctx, target)
 			cancel()
 			// anchor compacts by itself when the history reaches its limit.
@@ -232,12 +228,12 @@ func (l *load) reportLatencies(prefix string, from, to time.Duration) {
 		return
 	}
 	last := len(latencies) - 1
-	report(prefix+"p50_ms", 1000*latencies[last/2].Seconds())
-	report(prefix+"p99_ms", 1000*latencies[last*99/100].Seconds())
-	report(prefix+"max_ms", 1000*latencies[last].Seconds())
+	measure.Report(prefix+"p50_ms", 1000*latencies[last/2].Seconds())
+	measure.Report(prefix+"p99_ms", 1000*latencies[last*99/100].Seconds())
+	measure.Report(prefix+"max_ms", 1000*latencies[last].Seconds())
 }
 
 func (l *load) reportErrors() {
-	report("refused", float64(l.refused.Load()))
-	report("failed", float64(l.failed.Load()))
+	measure.Report("refused", float64(l.refused.Load()))
+	measure.Report("failed", float64(l.failed.Load()))
 }

@@ -8,15 +8,14 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"math"
 	"os"
 	"os/signal"
 	"runtime"
 	"runtime/debug"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
+
+	"../measure"
 )
 
 // Time from the start of the updates to the start of a measurement.
@@ -26,7 +25,7 @@ const warmup = 2 * time.Second
 const joinWarmup = 5 * time.Second
 
 type options struct {
-	servers       []server
+	servers       []measure.Server
 	anchor        bool
 	objects       int
 	revisionsFile string
@@ -38,32 +37,10 @@ type options struct {
 	started       int64
 }
 
-func (o options) endpoints() (addresses []string) {
-	for _, s := range o.servers {
-		addresses = append(addresses, s.address)
-	}
-	return addresses
-}
-
-func report(name string, value float64) {
-	if !math.IsNaN(value) && !math.IsInf(value, 0) {
-		fmt.Printf("%s\t%s\n", name, strconv.FormatFloat(value, 'f', -1, 64))
-	}
-}
-
-func reportCPU(servers, generator cpuTime, writes float64) {
-	report("servers_us", 1e6*servers.total()/writes)
-	report("kernel_us", 1e6*servers.kernel/writes)
-	report("generator_us", 1e6*generator.total()/writes)
-}
-
-func self() server { return server{pid: os.Getpid()} }
-
-func check(err error) {
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "objects_load:", err)
-		os.Exit(1)
-	}
+func reportCPU(servers, generator measure.CPUTime, writes float64) {
+	measure.Report("servers_us", 1e6*servers.Total()/writes)
+	measure.Report("kernel_us", 1e6*servers.Kernel/writes)
+	measure.Report("generator_us", 1e6*generator.Total()/writes)
 }
 
 // Creates all objects, and reports the rate for each tenth of them.
@@ -75,12 +52,12 @@ func fill(o options) {
 	l.startFilling()
 	var written int64
 	for written < int64(o.objects) {
-		advanced := poll(50*time.Millisecond, 30*time.Second,
+		advanced := measure.Poll(50*time.Millisecond, 30*time.Second,
 			func() bool { return l.written.Load() > written })
 		written = l.written.Load()
 		if !advanced || l.now() > o.limit {
 			l.reportErrors()
-			check(fmt.Errorf("only %d of %d objects were created in %.0f s",
+			measure.Check(fmt.Errorf("only %d of %d objects were created in %.0f s",
 				written, o.objects, l.now().Seconds()))
 		}
 		time.Sleep(50 * time.Millisecond)
@@ -90,12 +67,12 @@ func fill(o options) {
 	var previous time.Duration
 	for tenth := 1; tenth <= 10; tenth++ {
 		end := ends[len(ends)*tenth/10-1]
-		report(fmt.Sprint("rate_", tenth), float64(len(ends))/10/(end-previous).Seconds())
+		measure.Report(fmt.Sprint("rate_", tenth), float64(len(ends))/10/(end-previous).Seconds())
 		previous = end
 	}
-	report("seconds", previous.Seconds())
-	reportCPU(cpuTimeOf(o.servers...), cpuTimeOf(self()), float64(o.objects))
-	report("amplification", amplification(progress{}, progressOf(o.servers[0], l)))
+	measure.Report("seconds", previous.Seconds())
+	reportCPU(measure.CPUTimeOf(o.servers...), measure.CPUTimeOf(measure.Self()), float64(o.objects))
+	measure.Report("amplification", amplification(progress{}, progressOf(o.servers[0], l)))
 	l.reportErrors()
 	seen.reportPeaks()
 }
@@ -105,7 +82,7 @@ func update(o options) {
 	l, seen := newLoad(o), newObserver()
 	l.startUpdating(0)
 	time.Sleep(warmup)
-	first := map[server]progress{}
+	first := map[measure.Server]progress{}
 	for _, s := range o.servers {
 		first[s] = progressOf(s, l)
 		go seen.watchResources(s)
@@ -114,13 +91,13 @@ func update(o options) {
 		}
 	}
 	begin, writtenBefore := l.now(), l.written.Load()
-	serversBefore, selfBefore := cpuTimeOf(o.servers...), cpuTimeOf(self())
+	serversBefore, selfBefore := measure.CPUTimeOf(o.servers...), measure.CPUTimeOf(measure.Self())
 	time.Sleep(o.duration)
-	poll(250*time.Millisecond, o.limit-o.duration,
+	measure.Poll(250*time.Millisecond, o.limit-o.duration,
 		func() bool { return !o.anchor || seen.fewestSnapshots(o.servers) >= o.snapshots })
 	end, updates := l.now(), float64(l.written.Load()-writtenBefore)
-	reportCPU(cpuTimeOf(o.servers...).minus(serversBefore), cpuTimeOf(self()).minus(selfBefore),
-		updates)
+	reportCPU(measure.CPUTimeOf(o.servers...).Minus(serversBefore),
+		measure.CPUTimeOf(measure.Self()).Minus(selfBefore), updates)
 	for _, s := range o.servers {
 		from, to := first[s], progressOf(s, l)
 		// Whole cycles make the figure independent of where the snapshots fall in the measurement.
@@ -129,12 +106,12 @@ func update(o options) {
 		}
 		seen.record("amplification", amplification(from, to))
 	}
-	report("snapshots", float64(seen.fewestSnapshots(o.servers)))
+	measure.Report("snapshots", float64(seen.fewestSnapshots(o.servers)))
 	seen.reportPeaks()
 	l.stop()
 
-	report("seconds", (end - begin).Seconds())
-	report("rate", updates/(end-begin).Seconds())
+	measure.Report("seconds", (end - begin).Seconds())
+	measure.Report("rate", updates/(end-begin).Seconds())
 	l.reportLatencies("", begin, end)
 	l.reportErrors()
 }
@@ -148,72 +125,38 @@ func crash(o options) {
 	if o.anchor {
 		nearlySaved := func() bool {
 			for i, s := range o.servers {
-				if s.unfinishedSnapshotBytes() >= 0.9*float64(o.objects)*valueBytes {
+				if s.UnfinishedSnapshotBytes() >= 0.9*float64(o.objects)*valueBytes {
 					victim = i
 					return true
 				}
 			}
 			return false
 		}
-		if poll(10*time.Millisecond, o.limit, nearlySaved) {
-			report("during_snapshot", 1)
+		if measure.Poll(10*time.Millisecond, o.limit, nearlySaved) {
+			measure.Report("during_snapshot", 1)
 		}
-		last, err := o.servers[victim].metrics()
-		check(err)
-		report("log_bytes", last.logBytes)
-		report("state_bytes", last.stateBytes)
+		last, err := o.servers[victim].Metrics()
+		measure.Check(err)
+		measure.Report("log_bytes", last.LogBytes)
+		measure.Report("state_bytes", last.StateBytes)
 	}
 	l.expectErrors.Store(true)
-	check(syscall.Kill(o.servers[victim].pid, syscall.SIGKILL))
+	measure.Check(syscall.Kill(o.servers[victim].PID, syscall.SIGKILL))
 	l.stop()
-	report("victim", float64(victim+1))
+	measure.Report("victim", float64(victim+1))
 }
 
-// Waits until the servers serve reads, save no snapshot and use little CPU time, so that they do not
-// slow down the next step. Reports their revision.
-func settle(o options) {
-	used := cpuTimeOf(o.servers...)
-	time.Sleep(time.Second)
-	poll(time.Second, time.Minute, func() bool {
-		before := used
-		used = cpuTimeOf(o.servers...)
-		for _, s := range o.servers {
-			if s.unfinishedSnapshotBytes() > 0 {
-				return false
-			}
-		}
-		return used.minus(before).total() < 0.1
-	})
-	var revision int64
-	var err error
-	poll(100*time.Millisecond, o.limit, func() bool {
-		revision, err = o.servers[0].read(false)
-		return err == nil
-	})
-	check(err)
-	report("revision", float64(revision))
-}
+func settle(o options) { measure.Settle(o.servers, o.limit) }
 
 // Waits until a server that has just been started has applied the revision, and has answered a
 // linearizable read.
 func recovery(o options) {
 	s, seen := o.servers[0], newObserver()
 	go seen.watchResources(s)
-	serves := func() bool {
-		applied, err := s.read(true)
-		if err != nil || applied < o.revision {
-			return false
-		}
-		_, err = s.read(false)
-		return err == nil
-	}
-	if !poll(10*time.Millisecond, o.limit, serves) {
-		check(errors.New("the restarted server did not serve a read within the time limit"))
-	}
-	report("seconds", time.Since(time.UnixMicro(o.started)).Seconds())
-	seen.record("memory_bytes", s.anonymousMemory())
-	if now, err := s.metrics(); o.anchor && err == nil {
-		report("log_bytes", now.logBytes)
+	s.AwaitRecovery(o.revision, o.started, o.limit)
+	seen.record("memory_bytes", s.AnonymousMemory())
+	if now, err := s.Metrics(); o.anchor && err == nil {
+		measure.Report("log_bytes", now.LogBytes)
 	}
 	seen.reportPeaks()
 }
@@ -226,14 +169,14 @@ func join(o options) {
 	l.startUpdating(o.rate)
 	<-started
 	begin := l.now()
-	joined := poll(100*time.Millisecond, o.limit,
-		func() bool { return o.servers[0].voters() > len(o.servers) })
+	joined := measure.Poll(100*time.Millisecond, o.limit,
+		func() bool { return o.servers[0].Voters() > len(o.servers) })
 	end := l.now()
 	l.stop()
 	if joined {
-		report("seconds", (end - begin).Seconds())
+		measure.Report("seconds", (end - begin).Seconds())
 	}
-	report("rate", o.rate)
+	measure.Report("rate", o.rate)
 	l.reportLatencies("before_", joinWarmup, begin)
 	l.reportLatencies("during_", begin, end)
 	l.reportErrors()
@@ -255,16 +198,10 @@ func main() {
 	step := map[string]func(options){"fill": fill, "update": update, "crash": crash,
 		"settle": settle, "recovery": recovery, "join": join}[flag.Arg(0)]
 	if step == nil || flag.NArg() < 2 || o.objects < clientCount {
-		check(errors.New("expected a step, servers, and an object for each client; see objects.sh"))
+		measure.Check(
+			errors.New("expected a step, servers, and an object for each client; see objects.sh"))
 	}
-	for _, argument := range flag.Args()[1:] {
-		parts := strings.SplitN(argument, ",", 3)
-		pid, err := strconv.Atoi(parts[0])
-		if err != nil || pid <= 0 || len(parts) < 3 {
-			check(fmt.Errorf("expected PID,ADDRESS,DIRECTORY instead of %q", argument))
-		}
-		o.servers = append(o.servers, server{pid, parts[1], parts[2]})
-	}
+	o.servers = measure.ParseServers(flag.Args()[1:])
 	// The generator shares the cores with the servers. Threads that look for work, and frequent
 	// garbage collections, would take CPU time from them.
 	runtime.GOMAXPROCS((runtime.NumCPU() + 3) / 4)

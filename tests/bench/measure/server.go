@@ -1,4 +1,4 @@
-package main
+package measure
 
 import (
 	"bytes"
@@ -12,27 +12,26 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
 )
 
 // A server of anchor or etcd on this machine.
-type server struct {
-	pid       int
-	address   string // for clients
-	directory string
+type Server struct {
+	PID       int
+	Address   string // for clients
+	Directory string
 }
 
 // CPU time in seconds.
-type cpuTime struct{ user, kernel float64 }
+type CPUTime struct{ User, Kernel float64 }
 
-func (t cpuTime) total() float64 { return t.user + t.kernel }
+func (t CPUTime) Total() float64 { return t.User + t.Kernel }
 
-func (t cpuTime) minus(earlier cpuTime) cpuTime {
-	return cpuTime{t.user - earlier.user, t.kernel - earlier.kernel}
+func (t CPUTime) Minus(earlier CPUTime) CPUTime {
+	return CPUTime{t.User - earlier.User, t.Kernel - earlier.Kernel}
 }
 
 // Uses no proxy.
-var web = http.Client{Transport: &http.Transport{}, Timeout: requestTimeout}
+var web = http.Client{Transport: &http.Transport{}, Timeout: RequestTimeout}
 
 // Returns the number after `name` at the start of a line, or 0 if there is no such line.
 func numberAfter(text []byte, name string) float64 {
@@ -42,41 +41,46 @@ func numberAfter(text []byte, name string) float64 {
 	}
 	line, _, _ := bytes.Cut(rest, []byte("\n"))
 	number, err := strconv.ParseFloat(string(bytes.Fields(line)[0]), 64)
-	check(err)
+	Check(err)
 	return number
 }
 
 // Returns a file of /proc/PID. Ends this program if the server has ended.
-func (s server) proc(name string) []byte {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", s.pid, name))
+func (s Server) proc(name string) []byte {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", s.PID, name))
 	if err != nil || bytes.Contains(text, []byte("(zombie)")) {
-		check(fmt.Errorf("the server at %s has ended", s.address))
+		Check(fmt.Errorf("the server at %s has ended", s.Address))
 	}
 	return text
 }
 
-func (s server) anonymousMemory() float64 {
+func (s Server) AnonymousMemory() float64 {
 	return 1024 * numberAfter(s.proc("status"), "RssAnon:")
 }
 
-func (s server) bytesWritten() float64 { return numberAfter(s.proc("io"), "write_bytes:") }
+// Returns the most resident memory that the server has had since its start.
+func (s Server) PeakResidentMemory() float64 {
+	return 1024 * numberAfter(s.proc("status"), "VmHWM:")
+}
 
-func cpuTimeOf(servers ...server) (sum cpuTime) {
+func (s Server) BytesWritten() float64 { return numberAfter(s.proc("io"), "write_bytes:") }
+
+func CPUTimeOf(servers ...Server) (sum CPUTime) {
 	for _, s := range servers {
 		stat := s.proc("stat")
 		// utime and stime are the 12th and 13th field after the name, in hundredths of a second.
 		fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 		user, _ := strconv.ParseFloat(fields[11], 64)
 		kernel, _ := strconv.ParseFloat(fields[12], 64)
-		sum = cpuTime{sum.user + user/100, sum.kernel + kernel/100}
+		sum = CPUTime{sum.User + user/100, sum.Kernel + kernel/100}
 	}
 	return sum
 }
 
-// Returns the bytes that are allocated to the files in the data directory.
-func (s server) diskSpace() (sum float64) {
+// Returns the bytes that are allocated to a file, or to the files in a directory.
+func AllocatedBytes(path string) (sum float64) {
 	// Files may disappear during the walk, so errors are ignored.
-	filepath.Walk(s.directory, func(_ string, info fs.FileInfo, err error) error {
+	filepath.Walk(path, func(_ string, info fs.FileInfo, err error) error {
 		if err == nil {
 			sum += 512 * float64(info.Sys().(*syscall.Stat_t).Blocks)
 		}
@@ -85,9 +89,11 @@ func (s server) diskSpace() (sum float64) {
 	return sum
 }
 
+func (s Server) DiskSpace() float64 { return AllocatedBytes(s.Directory) }
+
 // Returns the size of the snapshot that an anchor server is writing, or 0 if it writes none.
-func (s server) unfinishedSnapshotBytes() float64 {
-	entries, _ := os.ReadDir(filepath.Join(s.directory, "snapshots"))
+func (s Server) UnfinishedSnapshotBytes() float64 {
+	entries, _ := os.ReadDir(filepath.Join(s.Directory, "snapshots"))
 	for _, entry := range entries {
 		if !strings.HasSuffix(entry.Name(), ".snap.new") {
 			continue
@@ -100,9 +106,9 @@ func (s server) unfinishedSnapshotBytes() float64 {
 }
 
 // Returns the body of a successful answer.
-func (s server) ask(method, path, body string) ([]byte, error) {
-	request, err := http.NewRequest(method, "http://"+s.address+path, strings.NewReader(body))
-	check(err)
+func (s Server) ask(method, path, body string) ([]byte, error) {
+	request, err := http.NewRequest(method, "http://"+s.Address+path, strings.NewReader(body))
+	Check(err)
 	answer, err := web.Do(request)
 	if err != nil {
 		return nil, err
@@ -110,14 +116,14 @@ func (s server) ask(method, path, body string) ([]byte, error) {
 	defer answer.Body.Close()
 	text, err := io.ReadAll(answer.Body)
 	if err == nil && answer.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s%s: %s", s.address, path, answer.Status)
+		err = fmt.Errorf("%s%s: %s", s.Address, path, answer.Status)
 	}
 	return text, err
 }
 
 // Reads a key, and returns the revision of the answer. A serializable read shows what this server
 // has applied. Uses JSON, because a gRPC client would back off while the server starts.
-func (s server) read(serializable bool) (int64, error) {
+func (s Server) Read(serializable bool) (int64, error) {
 	text, err := s.ask("POST", "/v3/kv/range",
 		fmt.Sprintf(`{"key": "AA==", "range_end": "Lw==", "serializable": %t}`, serializable))
 	if err != nil {
@@ -133,7 +139,7 @@ func (s server) read(serializable bool) (int64, error) {
 }
 
 // Returns the number of voters that an anchor server knows, or 0 during a membership change.
-func (s server) voters() (count int) {
+func (s Server) Voters() (count int) {
 	var list struct {
 		Members []struct{ Learner bool }
 		Change  interface{}
@@ -151,30 +157,20 @@ func (s server) voters() (count int) {
 }
 
 // The metrics of an anchor server that the benchmark needs.
-type metrics struct {
-	stateBytes      float64 // data and history
-	logBytes        float64
-	snapshots       float64 // saved since the server started
-	snapshotSeconds float64 // the time that these took
+type Metrics struct {
+	StateBytes      float64 // data and history
+	LogBytes        float64
+	Snapshots       float64 // saved since the server started
+	SnapshotSeconds float64 // the time that these took
 }
 
-func (s server) metrics() (metrics, error) {
+func (s Server) Metrics() (Metrics, error) {
 	text, err := s.ask("GET", "/metrics", "")
-	return metrics{
-		stateBytes: numberAfter(text, "anchor_db_bytes ") +
+	return Metrics{
+		StateBytes: numberAfter(text, "anchor_db_bytes ") +
 			numberAfter(text, "anchor_history_bytes "),
-		logBytes:        numberAfter(text, "anchor_log_bytes "),
-		snapshots:       numberAfter(text, "anchor_snapshot_duration_seconds_count "),
-		snapshotSeconds: numberAfter(text, "anchor_snapshot_duration_seconds_sum "),
+		LogBytes:        numberAfter(text, "anchor_log_bytes "),
+		Snapshots:       numberAfter(text, "anchor_snapshot_duration_seconds_count "),
+		SnapshotSeconds: numberAfter(text, "anchor_snapshot_duration_seconds_sum "),
 	}, err
-}
-
-// Calls `done` at each interval until it returns true. Returns false if the limit is reached first.
-func poll(interval, limit time.Duration, done func() bool) bool {
-	for deadline := time.Now().Add(limit); !done(); time.Sleep(interval) {
-		if time.Now().After(deadline) {
-			return false
-		}
-	}
-	return true
 }

@@ -1,0 +1,258 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/clientv3"
+	"go.etcd.io/etcd/etcdserver/api/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"../measure"
+)
+
+const (
+	clientCount         = 64
+	connectionCount     = 4
+	writesPerCompaction = 40000
+	keysPerPage         = 10000
+	// No lease may expire before the list is verified.
+	leaseSeconds = 24 * 60 * 60
+	maxAttempts  = 20
+	retryPause   = 250 * time.Millisecond
+)
+
+// What the store must have under a key. The zero value stands for an absent key.
+type stored struct {
+	modRevision int64
+	checksum    uint32
+}
+
+// A client sends its writes one after another. No other client writes its keys.
+type client struct {
+	connection *clientv3.Client
+	writes     []write
+	stored     map[string]stored
+}
+
+// A replay writes copies of a recording as kube-apiserver does, and watches them.
+type replay struct {
+	clients       [clientCount]client
+	leases        []clientv3.LeaseID // one for each copy
+	substitutions []*substitution    // likewise
+
+	written        atomic.Int64
+	changes        atomic.Int64 // the writes, without deletes of absent keys
+	events         atomic.Int64
+	repeated       atomic.Int64 // attempts that have failed
+	nextCompaction atomic.Int64 // the revision to which the next compaction goes
+}
+
+// Connects, grants the leases and starts the watches.
+func newReplay(writes recording, copies int, servers []measure.Server) *replay {
+	r := &replay{}
+	for i := range r.clients {
+		r.clients[i].stored = map[string]stored{}
+		if i < connectionCount {
+			r.clients[i].connection = measure.Connect(servers)
+		} else {
+			r.clients[i].connection = r.clients[i%connectionCount].connection
+		}
+	}
+	watcher, watched := measure.Connect(servers), map[string]bool{}
+	for _, w := range writes {
+		owner := &r.clients[crc32.ChecksumIEEE([]byte(w.prefix+w.name))%clientCount]
+		owner.writes = append(owner.writes, w)
+		if !watched[w.prefix] {
+			watched[w.prefix] = true
+			r.startWatch(watcher, w.prefix)
+		}
+	}
+	for number := 0; number < copies; number++ {
+		r.request("granting a lease", func(ctx context.Context) error {
+			lease, err := watcher.Grant(ctx, leaseSeconds)
+			if err == nil {
+				r.leases = append(r.leases, lease.ID)
+			}
+			return err
+		})
+		r.substitutions = append(r.substitutions, substitutionOf(number))
+	}
+	return r
+}
+
+func (r *replay) startWatch(watcher *clientv3.Client, prefix string) {
+	replies := watcher.Watch(context.Background(), prefix,
+		clientv3.WithCreatedNotify(), clientv3.WithPrefix(), clientv3.WithPrevKV())
+	count := func(reply clientv3.WatchResponse) {
+		if err := reply.Err(); err != nil {
+			measure.Check(fmt.Errorf("the watch of %s has failed: %w", prefix, err))
+		}
+		r.events.Add(int64(len(reply.Events)))
+	}
+	count(<-replies)
+	go func() {
+		for reply := range replies {
+			count(reply)
+		}
+	}()
+}
+
+// Returns whether the error comes from an election or from overload.
+func isTransient(err error) bool {
+	var known rpctypes.EtcdError
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, rpctypes.ErrTooManyRequests) ||
+		status.Code(err) == codes.Unavailable ||
+		errors.As(err, &known) && known.Code() == codes.Unavailable
+}
+
+// Calls `attempt` again after transient errors. Ends the program if it does not succeed.
+func (r *replay) request(what string, attempt func(context.Context) error) {
+	for attempts := 1; ; attempts++ {
+		ctx, cancel := context.WithTimeout(context.Background(), 3*measure.RequestTimeout)
+		err := attempt(ctx)
+		cancel()
+		if err == nil {
+			return
+		}
+		if !isTransient(err) || attempts == maxAttempts {
+			measure.Check(fmt.Errorf("%.200s: %w", what, err))
+		}
+		r.repeated.Add(1)
+		time.Sleep(retryPause)
+	}
+}
+
+// Sends all writes, and returns when the watches have delivered them.
+func (r *replay) run() {
+	var running sync.WaitGroup
+	running.Add(clientCount)
+	for i := range r.clients {
+		go func(c *client) {
+			defer running.Done()
+			for copyNumber := range r.leases {
+				for _, w := range c.writes {
+					revision := r.send(c, w, copyNumber)
+					if r.written.Add(1)%writesPerCompaction == 0 {
+						r.compact(c, r.nextCompaction.Swap(revision))
+					}
+				}
+			}
+		}(&r.clients[i])
+	}
+	running.Wait()
+	measure.Poll(time.Millisecond, waitLimit,
+		func() bool { return r.events.Load() >= r.changes.Load() })
+	if events, changes := r.events.Load(), r.changes.Load(); events != changes {
+		measure.Check(fmt.Errorf("the watches have delivered %d of %d changes", events, changes))
+	}
+}
+
+// Sends one write in a transaction that compares mod_revision. Returns the store's revision.
+func (r *replay) send(c *client, w write, copyNumber int) (revision int64) {
+	key, value := w.keyInCopy(copyNumber), w.valueWith(r.substitutions[copyNumber])
+	before, deletes := c.stored[key], w.verb == "delete"
+	var change clientv3.Op
+	switch w.verb {
+	case "delete":
+		change = clientv3.OpDelete(key)
+	case "leased":
+		change = clientv3.OpPut(key, "", clientv3.WithLease(r.leases[copyNumber]))
+	default:
+		change = clientv3.OpPut(key, "")
+	}
+	change.WithValueBytes(value)
+	attempts := 0
+	r.request(key, func(ctx context.Context) error {
+		attempts++
+		unchanged := clientv3.Compare(clientv3.ModRevision(key), "=", before.modRevision)
+		reply, err := c.connection.Txn(ctx).If(unchanged).Then(change).Else(clientv3.OpGet(key)).Commit()
+		if err != nil {
+			return err
+		}
+		revision = reply.Header.Revision
+		if reply.Succeeded {
+			return nil
+		}
+		// The comparison may fail only because an earlier attempt has taken effect.
+		found := reply.Responses[0].GetResponseRange().Kvs
+		if attempts > 1 && deletes && len(found) == 0 {
+			return nil
+		}
+		if attempts > 1 && !deletes && len(found) == 1 && bytes.Equal(found[0].Value, value) {
+			revision = found[0].ModRevision
+			return nil
+		}
+		return fmt.Errorf("mod_revision is no longer %d", before.modRevision)
+	})
+	if deletes {
+		delete(c.stored, key)
+	} else {
+		c.stored[key] = stored{revision, crc32.ChecksumIEEE(value)}
+	}
+	if !deletes || before.modRevision != 0 {
+		r.changes.Add(1)
+	}
+	return revision
+}
+
+// Does nothing for revision 0.
+func (r *replay) compact(c *client, revision int64) {
+	if revision == 0 {
+		return
+	}
+	r.request("compacting", func(ctx context.Context) error {
+		// anchor compacts by itself when the history reaches its limit.
+		if _, err := c.connection.Compact(ctx, revision); !errors.Is(err, rpctypes.ErrCompacted) {
+			return err
+		}
+		return nil
+	})
+}
+
+// Returns what the clients have left in the store.
+func (r *replay) expected() map[string]stored {
+	all := map[string]stored{}
+	for _, c := range r.clients {
+		for key, s := range c.stored {
+			all[key] = s
+		}
+	}
+	return all
+}
+
+// Lists all keys in pages, and returns the bytes of keys and values. Ends the program unless they
+// are exactly the expected ones, which are removed from the map.
+func (r *replay) listAndVerify(expected map[string]stored) (dataBytes int) {
+	for start := "\x00"; start != ""; {
+		var page *clientv3.GetResponse
+		r.request("listing", func(ctx context.Context) (err error) {
+			page, err = r.clients[0].connection.Get(ctx, start,
+				clientv3.WithFromKey(), clientv3.WithLimit(keysPerPage))
+			return err
+		})
+		for _, item := range page.Kvs {
+			key := string(item.Key)
+			if expected[key] != (stored{item.ModRevision, crc32.ChecksumIEEE(item.Value)}) {
+				measure.Check(fmt.Errorf("the list has %s, but not as it was last written", key))
+			}
+			delete(expected, key)
+			dataBytes += len(key) + len(item.Value)
+		}
+		start = ""
+		if page.More {
+			start = string(page.Kvs[len(page.Kvs)-1].Key) + "\x00"
+		}
+	}
+	if len(expected) > 0 {
+		measure.Check(fmt.Errorf("the list lacks %d keys", len(expected)))
+	}
+	return dataBytes
+}
