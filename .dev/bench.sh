@@ -8,7 +8,8 @@ bench_usage() {
   bench [ARGUMENTS]        compare anchor's speed with etcd's
   bench etcd [OPTIONS]     compare anchor's etcd API with etcd, through the same client
   bench kubernetes [OPTIONS] [RECORDING]
-                           compare anchor with etcd on the recorded writes of a control plane
+                           compare anchor with etcd on the recorded writes of a control plane;
+                           default: record Kubernetes' real programs, from conda-forge
   bench objects [OPTIONS]  compare anchor with etcd on gigabytes of Kubernetes' objects
   bench backup [--s3] [MEGABYTES [SECONDS]]
                            measure a continuous backup of such objects; default: 2000 MB, into a
@@ -31,6 +32,12 @@ BENCH_PROGRAMS names another directory with anchor and anchorctl, and BENCH_LEVE
 END
 }
 
+# Succeeds if these arguments of "bench kubernetes" name no recording. Each option has a value.
+records_control_plane() {
+  while [[ $# -ge 2 && $1 == --?* && $1 != --help ]]; do shift 2; done
+  [[ $# == 0 || $1 == -- ]]
+}
+
 cmd_bench() {
   local targets=(anchor anchorctl launcher)
   [[ ${1:--} != -* ]] || set -- compare "$@"
@@ -50,7 +57,10 @@ cmd_bench() {
       [[ ${2:-} != --s3 ]] || find_minio
       install_missing "${bench_packages[@]}" time
       ;;
-    kubernetes) install_missing "${bench_packages[@]}" xz-utils ;;
+    kubernetes)
+      install_missing "${bench_packages[@]}" iproute2 openssl xz-utils
+      ! records_control_plane "${@:2}" || find_kubernetes
+      ;;
     cpu) install_missing linux-perf time ;;
     instructions) install_missing valgrind ;;
     failover) targets=(anchor bench_failover) ;;

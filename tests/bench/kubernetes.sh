@@ -8,10 +8,18 @@
 #                       but at most 1000)
 # --systems NAME,...    anchor, etcd (default: both)
 # --also DIRECTORY,...  further columns, for the anchor and anchorctl in these directories
+# --deployments N       size of the control plane that is recorded without RECORDING (default: 160)
 #
 # RECORDING is a file, plain or compressed with xz. Each write in it is a line
 # "create|update|leased|delete SIZE KEY", a value of SIZE bytes, and a newline. Relative paths begin
 # at the root of the repository.
+#
+# Without RECORDING, kubernetes/recorder/record.sh first records Kubernetes' API server, controller
+# manager and scheduler, in a network namespace without a route out. They start Deployments from
+# 18 manifests, with about five pods each and a node for every two Deployments, and roll them out
+# once. The kubelets are simulated. Recording takes minutes, and needs root or a user namespace.
+# KUBE_BIN may name the directory with Kubernetes' programs. The recording stays in
+# build/recordings, and is used again until the recorder changes.
 #
 # Each system runs three servers with its default options, except for a quota that holds the data.
 # The generator in kubernetes/ uses etcd's Go client: 64 clients share 4 connections to all servers.
@@ -28,7 +36,7 @@
 # - Bytes that reach the device: the block device's own counter, from a sync before the writes to a
 #   sync after them, divided by the bytes of the values and by three. The counter includes all other
 #   programs, so the machine should be idle.
-# - Listing: all keys, in pages of 10,000. Each value and revision is compared with what was written.
+# - Listing: all keys, in pages of 10,000. Each value and revision is verified.
 # - Restart: the leader is killed after the list. When the other servers are idle, it is started,
 #   with its files still in the page cache. The time runs until it has applied all writes and has
 #   answered a linearizable read.
@@ -36,6 +44,7 @@
 option copies ''
 option systems anchor,etcd 'anchor|etcd|anchor,etcd|etcd,anchor'
 option also '' '[^,]+(,[^,]+)*'
+option deployments 160
 allow_operands '[^-].*'
 parse_options "$@"
 ((${#operands[@]} <= 1)) || fail "expected at most one recording"
@@ -63,6 +72,17 @@ run_step() {
 record_figures() {
   local name value
   while read -r name value; do record "$name" "$value"; done <"$figures"
+}
+
+# Sets $recording to the project's own, and makes it if it does not exist.
+use_own_recording() {
+  local recorder=$here/kubernetes/recorder version
+  version=$(cat "$recorder"/*.{go,sh,yaml} "$recorder"/manifests/* | sha256sum)
+  recording=$build/recordings/kubernetes-$deployments-${version:0:8}.xz
+  [[ ! -f $recording ]] || return 0
+  mkdir -p "$build/recordings"
+  KUBE_BIN=${KUBE_BIN:-$build/kubernetes-server/bin} \
+    "$recorder/record.sh" "$build" "$deployments" "$recording"
 }
 
 # Checks the recording, and sets $copies and $quota.
@@ -150,7 +170,8 @@ for directory in "${directories[@]}"; do
     fail "$directory lacks anchor or anchorctl"
 done
 build_generator "$here"/kubernetes/*.go
-recording=${operands[0]:?expected a recording}
+recording=${operands[0]:-}
+[[ -n $recording ]] || use_own_recording
 plan
 
 columns=0

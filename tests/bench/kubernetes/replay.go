@@ -108,8 +108,8 @@ func (r *replay) startWatch(watcher *clientv3.Client, prefix string) {
 // Returns whether the error comes from an election or from overload.
 func isTransient(err error) bool {
 	var known rpctypes.EtcdError
-	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, rpctypes.ErrTooManyRequests) ||
-		status.Code(err) == codes.Unavailable ||
+	return errors.Is(err, context.DeadlineExceeded) ||
+		errors.Is(err, rpctypes.ErrTooManyRequests) || status.Code(err) == codes.Unavailable ||
 		errors.As(err, &known) && known.Code() == codes.Unavailable
 }
 
@@ -173,7 +173,8 @@ func (r *replay) send(c *client, w write, copyNumber int) (revision int64) {
 	r.request(key, func(ctx context.Context) error {
 		attempts++
 		unchanged := clientv3.Compare(clientv3.ModRevision(key), "=", before.modRevision)
-		reply, err := c.connection.Txn(ctx).If(unchanged).Then(change).Else(clientv3.OpGet(key)).Commit()
+		reply, err := c.connection.Txn(ctx).
+			If(unchanged).Then(change).Else(clientv3.OpGet(key)).Commit()
 		if err != nil {
 			return err
 		}

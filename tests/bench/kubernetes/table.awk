@@ -1,5 +1,6 @@
-# Prints the results of kubernetes.sh as a table in Markdown. Each line of the input has the title of
-# a column, the name of a figure, and its value. The ratios compare the first column with the others.
+# Prints the results of kubernetes.sh as a table in Markdown. Each line of the input has a
+# column's title, the name of a figure, and its value. The ratios compare the first column with the
+# others.
 
 BEGIN { FS = "\t"; MiB = 1048576 }
 

@@ -1,5 +1,5 @@
-// Package measure has what the generators in objects/ and kubernetes/ share. A run of a generator is
-// one step of a benchmark, and prints its figures as lines of a name and a number.
+// Package measure has what the generators in objects/ and kubernetes/ share. A run of a generator
+// is one step of a benchmark, and prints its figures as lines of a name and a number.
 package measure
 
 import (
@@ -71,8 +71,8 @@ func Connect(servers []Server) *clientv3.Client {
 	return client
 }
 
-// Waits until the servers serve reads, save no snapshot and use little CPU time, so that they do not
-// slow down the next step. Reports their revision.
+// Waits until the servers serve reads, save no snapshot and use little CPU time, so that they do
+// not slow down the next step. Reports their revision.
 func Settle(servers []Server, limit time.Duration) {
 	used := CPUTimeOf(servers...)
 	time.Sleep(time.Second)
