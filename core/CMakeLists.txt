@@ -1,6 +1,6 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
 add_library(anchor_core STATIC ${sources})
-target_link_libraries(anchor_core PUBLIC anchor_proto_data PRIVATE anchor_warnings)
+target_link_libraries(anchor_core PUBLIC anchor_proto_data PkgConfig::ZSTD PRIVATE anchor_warnings)
 target_include_directories(anchor_core PUBLIC ${PROJECT_SOURCE_DIR})
 option(ANCHOR_CORE_APART "compile each file of the core alone, for patches of single files" OFF)
 if(NOT ANCHOR_CORE_APART)

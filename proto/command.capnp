@@ -22,6 +22,7 @@ struct Command {
       wantPrevious @3 :Bool;
       lease @16 :UInt64;  # zero: none
       ttlUs @17 :UInt64;  # zero: no lease is granted
+      compressed @29 :Bool;  # feature level 6
     }
     delete :group {
       key @4 :Data;
@@ -46,6 +47,12 @@ struct Command {
     compact @25 :UInt64;
     logIn @26 :LogIn;
     renewLogin @27 :LoginRenewal;  # feature level 5
+    # Feature level 6:
+    guardedPut @30 :GuardedPut;
+    changeCompression @31 :ChangeCompression;
+    addDictionary @32 :Dictionary;
+    dropDictionary @33 :UInt64;
+    recompress @34 :List(RecompressedValue);
   }
   session @13 :SessionWrite;  # null: none
   caller @22 :Caller;  # null: anonymous
@@ -167,6 +174,7 @@ struct Operation {
       lease @9 :UInt64;
       keepsValue @10 :Bool;
       keepsLease @11 :Bool;
+      compressed @15 :Bool;  # feature level 6
     }
     delete :group {
       range @3 :KeyRange;
@@ -198,6 +206,36 @@ struct ExtendedTransaction {
   transactions @0 :List(Transaction);
   originProcess @1 :UInt64;
   originRequest @2 :UInt64;
+}
+
+# A transaction that puts a compressed value if the key has this modRevision. The general form has
+# the key up to four times, which may take as much space as the value.
+struct GuardedPut {
+  key @0 :Data;
+  value @1 :Data;
+  modRevision @2 :UInt64;
+  lease @3 :UInt64;
+  # The list `failure` has a view of the key, and so the transaction is extended.
+  viewsOtherwise @4 :Bool;
+  originProcess @5 :UInt64;
+  originRequest @6 :UInt64;
+}
+
+struct ChangeCompression {
+  excluded @0 :List(Data);  # null: unchanged
+  retiresDictionaries @1 :Bool;
+}
+
+struct Dictionary {
+  number @0 :UInt64;
+  bytes @1 :Data;
+}
+
+struct RecompressedValue {
+  key @0 :Data;
+  modRevision @1 :UInt64;
+  value @2 :Data;
+  compressed @3 :Bool;
 }
 
 struct KeyValue {
@@ -276,6 +314,8 @@ struct CommandResult {
     compactionDone @40 :UInt64;  # the store's revision
     loggedIn @41 :UInt64;
     unmet @42 :UInt8;
+    compressionChanged @43 :UInt64;
+    dictionaryDropped @44 :Void;
   }
 }
 

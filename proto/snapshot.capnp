@@ -1,7 +1,7 @@
 @0xddfb4dbf3c75f791;
-# Snapshot files: one frame for the header, one for each block, one for the footer. The blocks of
-# items come first, then those of changes, of leases, of sessions, of users and roles, of
-# logins, and the compaction.
+# Snapshot files: one frame for the header, one for each block, one for the footer. The block with
+# the rules of compression comes first, then those of dictionaries, of items, of changes, of leases,
+# of sessions, of users and roles, of logins, and the compaction.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("anchor::proto");
@@ -49,7 +49,19 @@ struct SnapshotBlock {
     logins @6 :List(Command.KeyValue);  # format 5
     compaction @7 :Compaction;  # format 5
     undos @8 :List(Undo);  # format 5, in place of changes
+    # Format 6. The records (core/storage/item_records.h) are in place of items and undos.
+    compression @9 :CompressionRules;
+    dictionary @10 :Command.Dictionary;
+    itemRecords @11 :Data;
+    undoRecords @12 :Data;
   }
+}
+
+struct CompressionRules {
+  excluded @0 :List(Data);
+  nextNumber @1 :UInt64;
+  firstUsable @2 :UInt64;
+  retiredAt @3 :UInt64;
 }
 
 struct Compaction {

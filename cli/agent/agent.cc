@@ -21,7 +21,7 @@ void store_log(AgentState& agent, raft::ClusterId cluster_id, Progress& progress
                const std::stop_token& gives_up) {
   constexpr const char* kTask = "storing the log";
   while (const Progress::Segment* segment = progress.next_segment()) {
-    const std::string name = cluster_folder(cluster_id) + segment->object.name();
+    const std::string name = path_of(cluster_id, segment->object);
     if (const Result<void> stored = upload_whole(agent.archive.create(name), segment->bytes)) {
       progress.stored();
       agent.log.succeeded(kTask);
@@ -47,13 +47,13 @@ class Agent {
         continue;
       }
       state_.log.succeeded(kTask);
-      if (auto done = work_or_wait(position->cluster_id); !done) return done;
+      if (auto done = work_or_wait(position->cluster_id, position->layout); !done) return done;
     } while (pause_for(state_.options.interval / 2, stop_));
     return {};
   }
 
  private:
-  std::expected<void, Failure> work_or_wait(raft::ClusterId cluster_id) {
+  std::expected<void, Failure> work_or_wait(raft::ClusterId cluster_id, Layout layout) {
     if (!claim_ || cluster_id != cluster_id_) {
       claim_.emplace(*state_.archive.store, cluster_id, state_.options.claim_lasts());
       cluster_id_ = cluster_id;
@@ -73,13 +73,13 @@ class Agent {
     }
     if (const std::optional<Error>& reason = *objection)
       return std::unexpected(backup_failure(*reason));
-    Progress progress(state_, *catalog);
+    Progress progress(state_, *catalog, layout);
     if (const Result<bool> taken = claim_->renew(progress.claim(), true); !taken) {
       state_.log.failed(kClaimTask, taken.error().message);
       return {};
     }
     state_.log.note("backing up cluster " + hex16(cluster_id.value()) + " to " +
-                    state_.archive.store->location(catalog->path("")) + "; " +
+                    state_.archive.store->location(catalog->folder()) + "; " +
                     retention_text(state_.options.retention));
     has_worked_ = state_.meters.works = true;
     auto done = work(*claim_, progress);

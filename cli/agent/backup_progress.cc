@@ -26,7 +26,8 @@ std::uint64_t later_of(std::uint64_t known_ms, std::uint64_t new_ms) {
 
 }  // namespace
 
-Progress::Progress(AgentState& agent, const Catalog& catalog) : agent_(agent) {
+Progress::Progress(AgentState& agent, const Catalog& catalog, Layout layout)
+    : agent_(agent), layout_(layout) {
   stored_index_ = catalog.expired_index;
   run_first_ = stored_index_ + 1;
   if (!catalog.snapshots.empty()) snapshot_ = catalog.snapshots.back();
@@ -81,10 +82,13 @@ bool Progress::wait_for_room(const std::stop_token& stop) {
 void Progress::add(const Excerpt& excerpt) {
   const std::lock_guard lock(mutex_);
   has_read_ = true;
+  if (std::exchange(layout_, excerpt.layout) != excerpt.layout) close_segment();
   if (excerpt.entry_count > 0) {
     last_mark_ = excerpt.last_mark;
     if (!open_) {
-      open_ = Segment{.object = {.first = next_index_, .gap_from = std::exchange(gap_from_, 0)}};
+      open_ = Segment{.object = {.first = next_index_,
+                                 .gap_from = std::exchange(gap_from_, 0),
+                                 .layout = layout_}};
       open_due_ = BootClock::now() + agent_.options.interval;
     }
     append_batch(open_->bytes, {read_.time_ms, unix_now_ms()}, excerpt.records);
@@ -103,6 +107,7 @@ void Progress::skip_to(const Excerpt& excerpt) {
   if (gap_from_ == 0) gap_from_ = next_index_;
   next_index_ = run_first_ = excerpt.applied_index + 1;
   has_read_ = true;
+  layout_ = excerpt.layout;
   last_mark_.clear();
   read_ = {excerpt.revision, excerpt.asked_ms};
   changed_.notify_all();
@@ -156,7 +161,7 @@ bool Progress::snapshot_is_due() const {
   const std::lock_guard lock(mutex_);
   // The log is read first, so that it begins before the snapshot.
   if (!has_read_) return false;
-  if (!snapshot_ || lacks_snapshot()) return true;
+  if (!snapshot_ || lacks_snapshot() || snapshot_->layout < layout_) return true;
   const std::uint64_t now_ms = agent_.later_clock_ms();
   const auto oldest_ms = static_cast<std::uint64_t>(agent_.options.snapshot_every / 1ms);
   return next_index_ > snapshot_->index + 1 &&
@@ -164,6 +169,11 @@ bool Progress::snapshot_is_due() const {
           snapshot_->time_ms > now_ms + kClocksDifferMs ||
           bytes_since_snapshot_ >
               std::max(kLogBytesLeast, kLogPerSnapshot * snapshot_->size_bytes));
+}
+
+bool Progress::allows_expiry_up_to(const SnapshotObject& snapshot) const {
+  const std::lock_guard lock(mutex_);
+  return snapshot.layout >= layout_;
 }
 
 Reached Progress::reached() const {

@@ -20,7 +20,8 @@ struct Excerpt {
   raft::ClusterId cluster_id;
   std::uint64_t applied_index = 0;
   std::uint64_t revision = 0;
-  std::uint64_t asked_ms = 0;  // not much later than the server's clock says
+  Layout layout = Layout::kFirst;  // for the server's level, and so for all entries that it sends
+  std::uint64_t asked_ms = 0;      // not much later than the server's clock says
   std::uint64_t entry_count = 0;
   std::string records{};
   // storage::mark_of() the entry before the records, and of their last; empty if unknown.
@@ -39,7 +40,7 @@ class Progress {
 
   // Continues the catalog's backup, and reads its last segment for that. `agent` must outlive this
   // object.
-  Progress(AgentState& agent, const Catalog& catalog);
+  Progress(AgentState& agent, const Catalog& catalog, Layout layout);
 
   // --- For the thread that reads the log ---
   // Returns the next entry to read; zero if the log must begin after a gap.
@@ -62,6 +63,8 @@ class Progress {
 
   // --- For the thread that stores snapshots ---
   bool snapshot_is_due() const;
+  // Returns whether the snapshot has the layout that the cluster needs now.
+  bool allows_expiry_up_to(const SnapshotObject& snapshot) const;
   // Returns how far the log was read.
   Reached reached() const;
   void stored(const SnapshotObject& snapshot);
@@ -84,6 +87,7 @@ class Progress {
   std::uint64_t run_first_ = 0;  // the log has no gap from this entry on
   std::uint64_t gap_from_ = 0;   // for the next segment
   std::string last_mark_;        // of the entry before `next_index_`; empty if unknown
+  Layout layout_;                // that the cluster needs, by its last answer
   bool has_read_ = false;
   bool ended_ = false;
   Reached read_;                 // with all entries that were added

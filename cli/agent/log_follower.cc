@@ -9,6 +9,7 @@
 #include "cli/backup/typed_time.h"
 #include "cli/http/answer.h"
 #include "cli/process/pause.h"
+#include "cli/snapshot/backup_download.h"
 #include "core/storage/entry_mark.h"
 
 namespace anchor::cli::backup {
@@ -53,7 +54,7 @@ std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
   const std::uint64_t asked_ms = unix_now_ms();
   Target target("/backup/log");
   if (from > 0) target.add("from", from);
-  const HttpRequestOut request{.target = target.text()};
+  const HttpRequestOut request{.target = target.text(), .headers = {known_level_header()}};
   auto reply = client_.send(request);
   // Each server cuts its log at another time.
   const GlobalOptions& options = agent_.context.options;
@@ -74,6 +75,7 @@ std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
   return Excerpt{.cluster_id = *cluster_id,
                  .applied_index = *applied_index,
                  .revision = *revision,
+                 .layout = layout_at(number_header(*reply, "Anchor-Feature-Level").value_or(1)),
                  .asked_ms = checked_time(asked_ms, *reply),
                  .entry_count = entries->size(),
                  .records = std::move(reply->body),

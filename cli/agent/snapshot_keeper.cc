@@ -10,10 +10,18 @@
 #include "cli/process/pause.h"
 #include "cli/snapshot/backup_download.h"
 #include "core/base/text.h"
+#include "core/codec/frame.h"
 #include "io/monitor/format.h"
 
 namespace anchor::cli::backup {
 namespace {
+
+// Requires: the bytes begin with a valid header.
+Layout layout_of_snapshot(ByteView beginning) {
+  const auto frame = storage::decode_snapshot_frame(
+      Bytes::copy_of(beginning.first(codec::stated_frame_bytes(beginning))));
+  return layout_at(std::get<storage::SnapshotHeader>(frame->part).state.settings.feature_level);
+}
 
 // Passes a snapshot on while it arrives. Its name is known once its header has.
 class SnapshotUpload {
@@ -34,7 +42,8 @@ class SnapshotUpload {
                agent_.later_clock_ms(), agent_.archive.suffix(), object_.size_bytes};
     // A server without a quorum may send older data.
     object_.complete_ms = object_.revision >= before_.revision ? before_.time_ms : 0;
-    auto upload = agent_.archive.create(cluster_folder(cluster_id_) + object_.name());
+    object_.layout = layout_of_snapshot(as_bytes(beginning_));
+    auto upload = agent_.archive.create(path_of(cluster_id_, object_));
     if (!upload) return std::unexpected(upload.error());
     upload_ = *std::move(upload);
     return upload_->append(beginning_);
@@ -134,7 +143,7 @@ class SnapshotKeeper {
     if (stored.snapshot > 0 && (spans.empty() || spans.back().last_index < stored.last))
       progress_.forget_snapshot();
     for (const std::string& missing : catalog->missing())
-      agent_.log.warn(store.location(catalog->path("")) + ": " + missing);
+      agent_.log.warn(store.location(catalog->folder()) + ": " + missing);
     const auto is_sound = [&](const SnapshotObject& snapshot) {
       const auto scanned = scan_snapshot(agent_.archive, cluster_id_, snapshot);
       if (!scanned) agent_.log.failed("checking a snapshot", scanned.error().message);
@@ -147,7 +156,7 @@ class SnapshotKeeper {
     const std::uint64_t now_ms = std::min(progress_.reached().time_ms, unix_now_ms());
     const std::vector<SnapshotObject> kept =
         choose_kept(*catalog, agent_.options.retention, now_ms, is_sound);
-    if (!kept.empty() && may_remove()) {
+    if (!kept.empty() && progress_.allows_expiry_up_to(kept.back()) && may_remove()) {
       if (auto recorded = record_kept(store, *catalog, kept); !recorded) return recorded;
       catalog = read_recent_catalog(store, cluster_id_);
       if (!catalog) return std::unexpected(catalog.error());

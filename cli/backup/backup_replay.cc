@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cli/formats/value_check.h"
 #include "core/kv/store/entry_note.h"
 
 namespace anchor::cli::backup {
@@ -16,7 +17,7 @@ Error damaged_object(const Archive& archive, const std::string& path, const std:
 template <typename Reader>
 auto read_snapshot_with(const Archive& archive, raft::ClusterId cluster_id,
                         const SnapshotObject& snapshot) -> decltype(Reader().finish()) {
-  const std::string path = cluster_folder(cluster_id) + snapshot.name();
+  const std::string path = path_of(cluster_id, snapshot);
   Reader reader;
   const Result<void> read =
       archive.read(path, [&](std::string_view bytes) { return reader.take(as_bytes(bytes)); });
@@ -76,7 +77,7 @@ std::vector<kv::Change> last_changes(const kv::Store& store, const kv::Tree& bef
 
 Result<std::vector<DatedEntry>> read_segment(const Archive& archive, raft::ClusterId cluster_id,
                                              const SegmentObject& segment) {
-  const std::string path = cluster_folder(cluster_id) + segment.name();
+  const std::string path = path_of(cluster_id, segment);
   std::string bytes;
   const Result<void> read = archive.read(path, [&](std::string_view more) -> Result<void> {
     bytes += more;
@@ -99,6 +100,10 @@ Result<Replay> Replay::begin(std::shared_ptr<const Archive> archive, raft::Clust
                              const Span& span, const SnapshotObject& snapshot) {
   auto loaded = read_snapshot_with<storage::SnapshotReader>(*archive, cluster_id, snapshot);
   if (!loaded) return std::unexpected(loaded.error());
+  if (const auto sound = check_values(loaded->store); !sound) {
+    return std::unexpected(
+        damaged_object(*archive, path_of(cluster_id, snapshot), sound.error().message));
+  }
   return Replay(std::move(archive), *std::move(loaded), span, snapshot);
 }
 
@@ -170,7 +175,23 @@ Result<void> Replay::advance(const Point& point, const Observer* observer) {
   return {};
 }
 
+Result<void> Replay::check(const kv::Command& command) {
+  bool is_compressed = false;
+  kv::for_each_put(command.body, [&](const auto& put) { is_compressed |= put.compressed; });
+  if (is_compressed && !store_.settings().has(kv::Capability::kCompression)) {
+    has_wrong_data_ = true;
+    return failure(archive_->store->location(path_of(cluster_id(), origin_)) +
+                   " lacks the dictionary for entry " + std::to_string(index() + 1) +
+                   ": an older agent stored it after the raise to feature level 6");
+  }
+  const Result<void> sound = check_values(command.body, store_);
+  if (sound) return {};
+  return std::unexpected(damaged_object(
+      *archive_, path_of(cluster_id(), segments_[next_segment_ - 1]), sound.error().message));
+}
+
 Result<void> Replay::apply(const kv::Command& command, Interval time, const Observer* observer) {
+  if (auto sound = check(command); !sound) return sound;
   const kv::Revision revision = store_.revision();
   const Author author = observer != nullptr ? author_of(command, store_) : Author();
   // A copy of the tree makes each write slower.
@@ -189,7 +210,7 @@ Result<void> Replay::apply(const kv::Command& command, Interval time, const Obse
     }
     if (judged->verdict != kv::DigestVerdict::kDiffers) return {};
     has_wrong_data_ = true;
-    return failure(archive_->store->location(cluster_folder(cluster_id()) + origin_.name()) +
+    return failure(archive_->store->location(path_of(cluster_id(), origin_)) +
                    " came from a server with wrong data: at entry " + std::to_string(index() + 1) +
                    ", its replay differs from the digest that the cluster had agreed on");
   }

@@ -68,7 +68,7 @@ class Replay {
   std::uint64_t clocks_differ_ms() const { return clocks_differ_ms_; }
   // Returns the snapshot that the replay began with.
   const SnapshotObject& origin() const { return origin_; }
-  // Returns whether advance() has failed because a digest differs.
+  // Returns whether advance() has failed because the log does not fit that snapshot.
   bool has_wrong_data() const { return has_wrong_data_; }
 
  private:
@@ -78,6 +78,8 @@ class Replay {
   // Returns null at the end of the span.
   Result<const DatedEntry*> next_entry();
   Interval time_of(const DatedEntry& dated);
+  // Returns an error if the command's compressed values do not expand in the present state.
+  Result<void> check(const kv::Command& command);
   Result<void> apply(const kv::Command& command, Interval time, const Observer* observer);
 
   std::shared_ptr<const Archive> archive_;

@@ -17,9 +17,9 @@ class Verifier {
 
   Verification run() {
     for (const std::string& missing : catalog_.missing())
-      add({archive_->store->location(catalog_.path("")) + ": " + missing});
+      add({archive_->store->location(catalog_.folder()) + ": " + missing});
     if (catalog_.snapshots.empty())
-      add({archive_->store->location(catalog_.path(kSnapshotFolder)) + " has no snapshot"});
+      add({archive_->store->location(catalog_.folder()) + " has no snapshot"});
     std::set<std::string> replayed;
     const std::vector<Span> spans = catalog_.spans();
     if (!spans.empty() && !catalog_.segments.empty() &&
@@ -45,10 +45,9 @@ class Verifier {
     const std::size_t problems = result_.problems.size();
     for (const SnapshotObject& snapshot : span.snapshots) {
       advance({.index = snapshot.index});
-      if (replay_) compare_with(snapshot);
-      if (replay_) continue;
-      auto begun = Replay::begin(archive_, catalog_.cluster_id, span, snapshot);
-      begun ? void(replay_.emplace(*std::move(begun))) : add(begun.error());
+      if (replay_ && snapshot.layout == Layout::kFirst) scan_and_compare(snapshot);
+      // Only a load checks compressed values.
+      if (!replay_ || snapshot.layout != Layout::kFirst) continue_from(span, snapshot);
     }
     advance({});
     replay_.reset();
@@ -69,17 +68,33 @@ class Verifier {
     replay_.reset();
   }
 
-  void compare_with(const SnapshotObject& snapshot) {
+  // Frees the replay first, so that only one state is in memory.
+  void continue_from(const Span& span, const SnapshotObject& snapshot) {
+    const bool compares = replay_.has_value();
+    const std::uint64_t replayed_digest = compares ? replay_->store().digest() : 0;
+    replay_.reset();
+    auto begun = Replay::begin(archive_, catalog_.cluster_id, span, snapshot);
+    if (!begun) return add(begun.error());
+    if (compares) note_comparison(snapshot, begun->store().digest() == replayed_digest);
+    replay_.emplace(*std::move(begun));
+  }
+
+  void scan_and_compare(const SnapshotObject& snapshot) {
     const auto summary = scan_snapshot(*archive_, catalog_.cluster_id, snapshot);
     if (!summary) return add(summary.error());
+    const bool agrees = summary->digest == replay_->store().digest();
+    note_comparison(snapshot, agrees);
+    if (!agrees) replay_.reset();
+  }
+
+  void note_comparison(const SnapshotObject& snapshot, bool agrees) {
     ++result_.digests;
-    if (summary->digest == replay_->store().digest()) {
+    if (agrees) {
       result_.compared_revision = std::max(result_.compared_revision, snapshot.revision);
       return;
     }
-    add({archive_->store->location(catalog_.path(snapshot.name())) +
+    add({archive_->store->location(path_of(catalog_.cluster_id, snapshot)) +
          " differs from the result of the snapshot and the log before it"});
-    replay_.reset();
   }
 
   void add(const Error& problem) {

@@ -34,8 +34,8 @@ Result<void> set_expired_apart(ObjectStore& store, Catalog& catalog) {
   auto kept = read_kept(store, catalog.path(marks->back().name()));
   if (!kept) return std::unexpected(kept.error());
   catalog.expired_index = marks->back().index;
-  const auto expires = [&](const auto& object, bool expired) {
-    if (expired) catalog.expired.push_back(object.name());
+  const auto expires = [&](const std::string& path, bool expired) {
+    if (expired) catalog.expired.push_back(path);
     return expired;
   };
   std::erase_if(catalog.segments, [&](const SegmentObject& segment) {
@@ -44,10 +44,12 @@ Result<void> set_expired_apart(ObjectStore& store, Catalog& catalog) {
   if (kept->empty()) return {};
   catalog.kept = *std::move(kept);
   std::erase_if(catalog.snapshots, [&](const SnapshotObject& snapshot) {
-    return expires(snapshot, snapshot.index < catalog.expired_index &&
-                                 std::ranges::count(catalog.kept, snapshot.name()) == 0);
+    return expires(path_of(catalog.cluster_id, snapshot),
+                   snapshot.index < catalog.expired_index &&
+                       std::ranges::count(catalog.kept, snapshot.name()) == 0);
   });
-  for (const KeptObject& mark : *marks) expires(mark, mark.index < catalog.expired_index);
+  for (const KeptObject& mark : *marks)
+    expires(catalog.path(mark.name()), mark.index < catalog.expired_index);
   return {};
 }
 
@@ -59,6 +61,12 @@ std::string missing_entries(std::uint64_t first, std::uint64_t last) {
 
 void extend(Reached& end, const Reached& other) {
   end = {std::max(end.revision, other.revision), std::max(end.time_ms, other.time_ms)};
+}
+
+template <typename Object>
+std::uint64_t begin_of_second_layout(const std::vector<Object>& objects) {
+  const auto first = std::ranges::find(objects, Layout::kSecond, &Object::layout);
+  return first == objects.end() ? UINT64_MAX : first->position();
 }
 
 Result<std::vector<raft::ClusterId>> list_clusters(ObjectStore& store) {
@@ -80,12 +88,12 @@ Result<Catalog> read_catalog_from(ObjectStore& store, raft::ClusterId cluster_id
   const auto claims = list_objects<ClaimObject>(store, catalog.path(kClaimFolder));
   if (!claims) return std::unexpected(claims.error());
   if (!claims->empty()) catalog.claim = claims->back();
-  auto segments = list_objects<SegmentObject>(store, catalog.path(kLogFolder), numbered(first));
+  auto segments = list_all_layouts<SegmentObject>(store, cluster_id, kLogFolder, numbered(first));
   if (!segments) return std::unexpected(segments.error());
   catalog.segments = *std::move(segments);
   if (first > 0 && !catalog.segments.empty())
     catalog.unlisted_index = catalog.segments.front().first - 1;
-  auto snapshots = list_objects<SnapshotObject>(store, catalog.path(kSnapshotFolder));
+  auto snapshots = list_all_layouts<SnapshotObject>(store, cluster_id, kSnapshotFolder);
   if (!snapshots) return std::unexpected(snapshots.error());
   catalog.snapshots = *std::move(snapshots);
   if (auto done = set_expired_apart(store, catalog); !done) return std::unexpected(done.error());
@@ -107,12 +115,24 @@ std::uint64_t Span::size_bytes() const {
   return bytes;
 }
 
+std::string Catalog::folder() const {
+  return hex16(cluster_id.value()) + "/";
+}
+
 std::vector<Span> Catalog::spans() const {
   std::vector<Span> spans;
   auto next = segments.begin();
+  const std::uint64_t second_log_from = begin_of_second_layout(segments);
+  const std::uint64_t second_snapshots_from = begin_of_second_layout(snapshots);
   for (const SnapshotObject& snapshot : snapshots) {
-    if (spans.empty() || snapshot.index > spans.back().last_index)
-      spans.push_back({.last_index = snapshot.index});
+    const bool is_covered = !spans.empty() && snapshot.index <= spans.back().last_index;
+    // An older agent may store one more snapshot after the raise to level 6. That has plain values
+    // and no dictionaries, so the log cannot continue it.
+    if (snapshot.layout == Layout::kFirst && (snapshot.index >= second_snapshots_from ||
+                                              (is_covered && snapshot.index >= second_log_from))) {
+      continue;
+    }
+    if (!is_covered) spans.push_back({.last_index = snapshot.index});
     Span& span = spans.back();
     span.snapshots.push_back(snapshot);
     extend(span.end, snapshot.reached());
@@ -176,7 +196,7 @@ Result<void> Catalog::check_key(const Archive& archive) const {
   for (const SegmentObject& segment : segments) others.insert(segment.suffix);
   others.erase(archive.suffix());
   if (others.empty()) return {};
-  const std::string backup = "the backup in " + archive.store->location(path(""));
+  const std::string backup = "the backup in " + archive.store->location(folder());
   if (!archive.key) return failure(backup + " is encrypted; give its key with --key-file");
   const std::size_t dash = others.begin()->find('-');
   if (dash == std::string::npos)
@@ -190,15 +210,14 @@ Result<Catalog> read_catalog(ObjectStore& store, raft::ClusterId cluster_id) {
 }
 
 Result<Catalog> read_recent_catalog(ObjectStore& store, raft::ClusterId cluster_id) {
-  const std::string folder = cluster_folder(cluster_id);
   // The catalog cannot reuse this listing: it must list the snapshots after the log.
-  const auto snapshots = list_objects<SnapshotObject>(store, folder + kSnapshotFolder);
+  const auto snapshots = list_all_layouts<SnapshotObject>(store, cluster_id, kSnapshotFolder);
   if (!snapshots) return std::unexpected(snapshots.error());
   const std::uint64_t index = snapshots->empty() ? 0 : snapshots->back().index;
   // Names sort by the first entry, and a segment has any number of entries.
   for (std::uint64_t back = 1000; back < index; back *= 2) {
-    const auto any = list_objects<SegmentObject>(store, folder + kLogFolder,
-                                                 numbered(index - back, index + 1, 1));
+    const auto any = list_all_layouts<SegmentObject>(store, cluster_id, kLogFolder,
+                                                     numbered(index - back, index + 1, 1));
     if (!any) return std::unexpected(any.error());
     if (!any->empty()) return read_catalog_from(store, cluster_id, index - back);
   }
@@ -215,7 +234,7 @@ Result<std::vector<Catalog>> read_catalogs(ObjectStore& store) {
     if (!layouts) return std::unexpected(layouts.error());
     for (const Listed& layout : *layouts) {
       if (layout.name.starts_with('v') && layout.name.ends_with('/') &&
-          layout.name != kLayoutFolder) {
+          std::ranges::count(kLayouts, layout.name, layout_folder) == 0) {
         return failure(store.location(folder + layout.name) +
                        " has the layout of a later version; use a newer anchorctl");
       }
@@ -229,16 +248,18 @@ Result<std::vector<Catalog>> read_catalogs(ObjectStore& store) {
 
 Result<std::optional<Error>> objection_to_new_folder(const Archive& archive) {
   ObjectStore& store = *archive.store;
-  const auto own =
-      list_objects<SnapshotObject>(store, std::string(kLayoutFolder) + kSnapshotFolder);
-  const auto ids = own ? list_clusters(store) : std::unexpected(own.error());
+  for (const Layout layout : kLayouts) {
+    const auto own = list_objects<SnapshotObject>(store, layout_folder(layout) + kSnapshotFolder);
+    if (!own) return std::unexpected(own.error());
+    if (!own->empty())
+      return Error{store.location("") +
+                   " is a cluster's folder in a backup; give the URL without it"};
+  }
+  const auto ids = list_clusters(store);
   if (!ids) return std::unexpected(ids.error());
-  if (!own->empty())
-    return Error{store.location("") +
-                 " is a cluster's folder in a backup; give the URL without it"};
   std::optional<Error> objection;
   for (const raft::ClusterId id : *ids) {
-    auto snapshots = list_objects<SnapshotObject>(store, cluster_folder(id) + kSnapshotFolder);
+    auto snapshots = list_all_layouts<SnapshotObject>(store, id, kSnapshotFolder);
     if (!snapshots) return std::unexpected(snapshots.error());
     if (snapshots->empty()) continue;
     const Result<void> fits = Catalog{id, *std::move(snapshots)}.check_key(archive);

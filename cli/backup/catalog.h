@@ -29,13 +29,15 @@ struct Catalog {
   // The newest KeptObject, and its lines.
   std::uint64_t expired_index = 0;
   std::vector<std::string> kept{};
-  // The names of the snapshots and KeptObjects that wait to be removed.
+  // The paths of the snapshots and KeptObjects that wait to be removed.
   std::vector<std::string> expired{};
   // The log up to this entry was not listed.
   std::uint64_t unlisted_index = 0;
 
-  // Returns an object's name in the store.
+  // Returns the name in the store of something in the first layout's folder.
   std::string path(const std::string& name) const { return cluster_folder(cluster_id) + name; }
+  // Returns the cluster's folder, with all layouts.
+  std::string folder() const;
   // Returns the spans, the oldest first.
   std::vector<Span> spans() const;
   // Describes the objects that other objects prove to have existed, and that have not expired.

@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "core/base/text.h"
+#include "core/kv/types/capabilities.h"
 #include "io/text/json_bytes.h"
 
 namespace anchor::cli::backup {
@@ -57,8 +58,17 @@ std::optional<Object> if_named(Object object, const char* folder, const Listed& 
 
 }  // namespace
 
-std::string cluster_folder(raft::ClusterId id) {
-  return hex16(id.value()) + "/" + std::string(kLayoutFolder);
+Layout layout_at(std::uint64_t feature_level) {
+  return kv::level_has(feature_level, kv::Capability::kCompression) ? Layout::kSecond
+                                                                    : Layout::kFirst;
+}
+
+std::string layout_folder(Layout layout) {
+  return layout == Layout::kFirst ? "v1/" : "v2/";
+}
+
+std::string cluster_folder(raft::ClusterId id, Layout layout) {
+  return hex16(id.value()) + "/" + layout_folder(layout);
 }
 
 std::optional<raft::ClusterId> parse_cluster_id(std::string_view text) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -14,7 +15,16 @@
 // describes a backup (docs/reference/data-format.md). Times are Unix times by the agent's clock.
 namespace anchor::cli::backup {
 
-inline constexpr std::string_view kLayoutFolder = "v1/";
+// Layout 2 adds a second folder for the snapshots and segments that readers of layout 1 would
+// misread. Those readers refuse a backup that has this folder.
+enum class Layout : std::uint8_t { kFirst, kSecond };
+inline constexpr std::array kLayouts{Layout::kFirst, Layout::kSecond};
+
+// Returns the layout for the data of a cluster at this level.
+Layout layout_at(std::uint64_t feature_level);
+// Returns "v1/" or "v2/".
+std::string layout_folder(Layout layout);
+
 inline constexpr const char* kSnapshotFolder = "snapshots/";
 inline constexpr const char* kLogFolder = "log/";
 inline constexpr const char* kKeptFolder = "kept/";
@@ -23,8 +33,9 @@ inline constexpr const char* kClaimFolder = "agent/";
 // Clocks that are set differ by less than this.
 inline constexpr std::uint64_t kClocksDifferMs = 60'000;
 
-// Returns the folder that holds the four above.
-std::string cluster_folder(raft::ClusterId id);
+// Returns the folder that holds the four above. The last two are always in that of the first
+// layout.
+std::string cluster_folder(raft::ClusterId id, Layout layout = Layout::kFirst);
 // Parses 16 hexadecimal digits.
 std::optional<raft::ClusterId> parse_cluster_id(std::string_view text);
 
@@ -45,7 +56,9 @@ struct SnapshotObject {
   std::uint64_t size_bytes = 0;
   // It has all writes before this time, which is `time_ms` unless it is set.
   std::optional<std::uint64_t> complete_ms{};
+  Layout layout = Layout::kFirst;
 
+  std::uint64_t position() const { return index; }
   Reached reached() const { return {revision, complete_ms.value_or(time_ms)}; }
   std::string name() const;
   static std::optional<SnapshotObject> parse(const Listed& listed);
@@ -61,7 +74,9 @@ struct SegmentObject {
   Reached reached{};                   // by this segment or an earlier one
   std::string suffix{};
   std::uint64_t size_bytes = 0;
+  Layout layout = Layout::kFirst;
 
+  std::uint64_t position() const { return first; }
   std::string name() const;
   static std::optional<SegmentObject> parse(const Listed& listed);
 };
@@ -87,6 +102,12 @@ struct ClaimObject {
   static std::optional<ClaimObject> parse(const Listed& listed);
 };
 
+// Returns the name of a snapshot or a segment in the store.
+template <typename Object>
+std::string path_of(raft::ClusterId id, const Object& object) {
+  return cluster_folder(id, object.layout) + object.name();
+}
+
 // Returns the names whose first number is at least `low`, and less than `high`.
 NameRange numbered(std::uint64_t low, std::uint64_t high = UINT64_MAX, std::size_t most = SIZE_MAX);
 
@@ -102,6 +123,21 @@ Result<std::vector<Object>> list_objects(ObjectStore& store, const std::string& 
     if (auto object = Object::parse(listed)) objects.push_back(*std::move(object));
   }
   return objects;
+}
+
+// Does the same for a cluster's snapshots or segments of all layouts. The range limits each layout.
+template <typename Object>
+Result<std::vector<Object>> list_all_layouts(ObjectStore& store, raft::ClusterId id,
+                                             const char* folder, const NameRange& range = {}) {
+  std::vector<Object> all;
+  for (const Layout layout : kLayouts) {
+    auto objects = list_objects<Object>(store, cluster_folder(id, layout) + folder, range);
+    if (!objects) return objects;
+    const auto earlier = std::ssize(all);
+    for (Object& object : *objects) all.emplace_back(std::move(object)).layout = layout;
+    std::ranges::inplace_merge(all, all.begin() + earlier, {}, &Object::position);
+  }
+  return all;
 }
 
 }  // namespace anchor::cli::backup

@@ -28,7 +28,8 @@ std::uint64_t in_ms(Duration duration) {
 }
 
 // Returns the snapshots at which the log could begin. Leaves out those that seem older than an
-// earlier one, since the clock was behind then.
+// earlier one, since the clock was behind then. Also leaves out those of an earlier layout, which
+// the log may not continue (Catalog::spans).
 std::vector<SnapshotObject> before_window(const Catalog& catalog, Duration window,
                                           std::uint64_t now_ms) {
   std::vector<SnapshotObject> old;
@@ -36,6 +37,7 @@ std::vector<SnapshotObject> before_window(const Catalog& catalog, Duration windo
   for (const SnapshotObject& snapshot : catalog.snapshots) {
     if (snapshot.time_ms < latest_ms || snapshot.time_ms > now_ms + kClocksDifferMs) continue;
     latest_ms = snapshot.time_ms;
+    if (snapshot.layout < catalog.snapshots.back().layout) continue;
     if (snapshot.index > catalog.expired_index && latest_ms + in_ms(window) <= now_ms)
       old.push_back(snapshot);
   }
@@ -46,16 +48,35 @@ Result<void> remove_expired_log(ObjectStore& store, const Catalog& catalog,
                                 const std::function<bool()>& may_remove) {
   constexpr std::size_t kBatch = 10'000;
   for (bool more = catalog.expired_index > 0; std::exchange(more, false);) {
-    const auto segments = list_objects<SegmentObject>(
-        store, catalog.path(kLogFolder), numbered(0, catalog.expired_index + 1, kBatch));
+    const auto segments = list_all_layouts<SegmentObject>(
+        store, catalog.cluster_id, kLogFolder, numbered(0, catalog.expired_index + 1, kBatch));
     if (!segments) return std::unexpected(segments.error());
     for (const SegmentObject& segment : *segments) {
       if (segment.last > catalog.expired_index || !may_remove()) continue;
-      if (auto removed = store.remove(catalog.path(segment.name())); !removed) return removed;
+      if (auto removed = store.remove(path_of(catalog.cluster_id, segment)); !removed)
+        return removed;
       more = true;
     }
   }
   return {};
+}
+
+// An upload is obsolete once a finished object has come at least as far.
+Result<void> remove_obsolete_uploads(ObjectStore& store, const Catalog& catalog, Layout layout,
+                                     const std::function<bool()>& may_remove) {
+  const std::string folder = cluster_folder(catalog.cluster_id, layout);
+  Result<void> removed =
+      store.remove_unfinished(folder + kSnapshotFolder, [&](std::string_view name) {
+        const auto snapshot = SnapshotObject::parse({std::string(name)});
+        return snapshot && !catalog.snapshots.empty() &&
+               snapshot->index <= catalog.snapshots.back().index && may_remove();
+      });
+  if (!removed) return removed;
+  return store.remove_unfinished(folder + kLogFolder, [&](std::string_view name) {
+    const auto segment = SegmentObject::parse({std::string(name)});
+    return segment && !catalog.segments.empty() && segment->last <= catalog.segments.back().last &&
+           may_remove();
+  });
 }
 
 }  // namespace
@@ -138,23 +159,15 @@ Result<void> record_kept(ObjectStore& store, const Catalog& catalog,
 Result<void> remove_expired(ObjectStore& store, const Catalog& catalog,
                             const std::function<bool()>& may_remove) {
   if (auto removed = remove_expired_log(store, catalog, may_remove); !removed) return removed;
-  for (const std::string& name : catalog.expired) {
+  for (const std::string& path : catalog.expired) {
     if (!may_remove()) return {};
-    if (auto removed = store.remove(catalog.path(name)); !removed) return removed;
+    if (auto removed = store.remove(path); !removed) return removed;
   }
-  // An upload is obsolete once a finished object has come at least as far.
-  Result<void> removed =
-      store.remove_unfinished(catalog.path(kSnapshotFolder), [&](std::string_view name) {
-        const auto snapshot = SnapshotObject::parse({std::string(name)});
-        return snapshot && !catalog.snapshots.empty() &&
-               snapshot->index <= catalog.snapshots.back().index && may_remove();
-      });
-  if (!removed) return removed;
-  return store.remove_unfinished(catalog.path(kLogFolder), [&](std::string_view name) {
-    const auto segment = SegmentObject::parse({std::string(name)});
-    return segment && !catalog.segments.empty() && segment->last <= catalog.segments.back().last &&
-           may_remove();
-  });
+  for (const Layout layout : kLayouts) {
+    if (auto removed = remove_obsolete_uploads(store, catalog, layout, may_remove); !removed)
+      return removed;
+  }
+  return {};
 }
 
 }  // namespace anchor::cli::backup

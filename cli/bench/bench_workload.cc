@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
+#include "io/compression/value_compressor.h"
 
 namespace anchor::cli {
 namespace {
@@ -41,11 +42,15 @@ BenchWorkload::BenchWorkload(const BenchPlan& plan, const std::string& authoriza
   read_target_ = write_target_ + (consistency.empty() ? "" : "?" + consistency);
   list_target_ = "/kv/?limit=1000&start=" + key + "&end=bench." +
                  (consistency.empty() ? "" : "&" + consistency);
-  // Random letters, so that no layer can compress the value much.
+  // All keys get the same value, which servers must not compress. They leave small values and
+  // random bytes alone.
+  const bool is_text = plan.value_bytes < io::kLeastCompressedBytes;
   for (std::size_t i = 0; i < plan.value_bytes; ++i) {
-    value_.push_back(static_cast<char>('a' + random_.below(26)));
+    value_.push_back(static_cast<char>(is_text ? 'a' + random_.below(26) : random_.below(256)));
   }
-  const std::string put = R"({"op":"put","value":")" + value_ + R"(","key":")";
+  const std::string put = std::string(is_text ? "{" : R"({"encoding":"base64",)") +
+                          R"("op":"put","value":")" +
+                          (is_text ? value_ : base64(as_bytes(value_))) + R"(","key":")";
   transaction_ = R"({"compare":[{"key":")" + key +
                  R"(","target":"exists","op":"=","value":true}],"success":[)" + put + key +
                  R"("},)" + put + key + R"(-other"}],"failure":[]})";

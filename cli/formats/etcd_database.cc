@@ -118,13 +118,16 @@ Result<void> read_anchor_part(const Bolt& database, EtcdState& state) {
   };
   if (!members->empty()) return outdated();
   storage::SnapshotReader reader;
-  const Result<void> taken = reader.take(as_bytes((*own)[io::kAnchorStateKey]));
+  const std::string_view key =
+      own->contains(io::kAnchorNewestStateKey) ? io::kAnchorNewestStateKey : io::kAnchorStateKey;
+  const Result<void> taken = reader.take(as_bytes((*own)[key]));
   const auto snapshot = taken ? reader.finish() : std::unexpected(taken.error());
   if (!snapshot) return failure("anchor's part cannot be read: " + snapshot.error().message);
   if (snapshot->meta.position.index.value() != big_endian_number((*meta)["consistent_index"]))
     return outdated();
-  state.keys.set_origin(
-      {snapshot->meta, snapshot->store.settings(), snapshot->store.sessions().next_id()});
+  state.keys.set_origin({snapshot->meta, snapshot->store.settings(),
+                         snapshot->store.sessions().next_id(),
+                         snapshot->store.compression().rules().excluded});
   state.keys.set_access(snapshot->store.access());
   const kv::LeaseId next(big_endian_number((*own)[io::kAnchorNextLeaseKey]));
   if (next == kv::LeaseId()) return failure("anchor's part lacks the id of the next lease");

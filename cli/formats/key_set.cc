@@ -4,6 +4,7 @@
 #include <set>
 
 #include "core/base/text.h"
+#include "core/kv/store/store_restorer.h"
 #include "io/text/json_bytes.h"
 
 namespace anchor::cli {
@@ -100,6 +101,10 @@ Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
                                 .next_lease = leases_.next_id(),
                                 .next_session = origin_ ? origin_->next_session : kv::SessionId(1),
                                 .settings = settings});
+  if (origin_ && settings.has(kv::Capability::kCompression)) {
+    if (const auto set = restorer.set_compression({.excluded = origin_->excluded}); !set)
+      return std::unexpected(set.error());
+  }
   // A lease that exists only for its key is left out if the key was skipped or replaced.
   std::set<kv::LeaseId> unused;
   for (auto at = leases_.table().tree().begin(); at.valid(); at.next()) {
@@ -109,7 +114,7 @@ Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
   for (auto at = keys_.begin(); at.valid(); at.next()) {
     unused.erase(at.item()->lease());
     if (!settings.has(kv::Capability::kExtendedCommands) &&
-        at.item()->value().size() > kv::kValueBytes) {
+        at.item()->value_size() > kv::kValueBytes) {
       return failure("the value of " + in_quotes(at.item()->key()) +
                      " is larger than 1 MiB, which needs feature level 4");
     }

@@ -31,6 +31,7 @@ class KeySet {
     storage::SnapshotMeta meta;
     kv::Settings settings;
     kv::SessionId next_session;
+    std::vector<std::string> excluded{};  // from compression
   };
 
   // `level` is the feature level of the cluster that gets the keys.

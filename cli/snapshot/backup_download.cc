@@ -145,20 +145,21 @@ std::expected<storage::SnapshotSummary, Failure> BackupDownload::save_from(
                    endpoint + ": after " + grouped(done_bytes) + " bytes of a snapshot: " + reason,
                    "nothing was saved; try again, or ask another server"};
   };
-  const HttpRequestOut request{.target = "/backup",
-                               .headers = {"Accept: application/octet-stream, application/json"},
-                               .take_body =
-                                   [&](std::string_view bytes) {
-                                     const auto sound = scan.take(as_bytes(bytes));
-                                     const auto written = sink_.append(bytes);
-                                     if (!sound) failed = unsound(sound.error().message);
-                                     if (!written) failed = unwritable(written.error());
-                                     done_bytes += bytes.size();
-                                     bar.draw_bytes("save", done_bytes, all_bytes);
-                                     return !failed;
-                                   },
-                               .expect_bytes = [&](std::uint64_t bytes) { all_bytes = bytes; },
-                               .stop = stop_};
+  const HttpRequestOut request{
+      .target = "/backup",
+      .headers = {"Accept: application/octet-stream, application/json", known_level_header()},
+      .take_body =
+          [&](std::string_view bytes) {
+            const auto sound = scan.take(as_bytes(bytes));
+            const auto written = sink_.append(bytes);
+            if (!sound) failed = unsound(sound.error().message);
+            if (!written) failed = unwritable(written.error());
+            done_bytes += bytes.size();
+            bar.draw_bytes("save", done_bytes, all_bytes);
+            return !failed;
+          },
+      .expect_bytes = [&](std::uint64_t bytes) { all_bytes = bytes; },
+      .stop = stop_};
   const auto reply = reply_or_failure(judge(
       endpoint, request,
       context_.client.ask(endpoint, request, {context_.options.timeout, kLongestPreparation})));

@@ -8,10 +8,14 @@
 #include "cli/files/unpacked_input.h"
 #include "cli/formats/bolt.h"
 #include "cli/formats/import_sources.h"
+#include "cli/formats/value_check.h"
 #include "core/codec/frame.h"
 
 namespace anchor::cli {
 namespace {
+
+constexpr const char* kAnotherBackupHint =
+    "use another backup, or make one with 'anchorctl snapshot save'";
 
 Failure foreign_database(const std::string& name, const std::string& more_advice = "") {
   return {ExitCode::kLocalFile,
@@ -61,7 +65,6 @@ std::expected<storage::Snapshot, Failure> read_snapshot(UnpackedInput& input,
   std::uint64_t read_bytes = 0;
   std::uint64_t sound_bytes = 0;  // the total size of valid frames
   const auto damaged = [&](const std::string& reason) {
-    constexpr const char* kHint = "use another backup, or make one with 'anchorctl snapshot save'";
     if (input.error())
       return std::unexpected(Failure{ExitCode::kLocalFile, name + ": " + input.error()->message});
     if (sound_bytes == 0 && !starts_with_frame(start))
@@ -69,7 +72,7 @@ std::expected<storage::Snapshot, Failure> read_snapshot(UnpackedInput& input,
     return std::unexpected(Failure{ExitCode::kLocalFile,
                                    name + ": damaged, or not a snapshot, from byte " +
                                        std::to_string(sound_bytes) + " on: " + reason,
-                                   kHint});
+                                   kAnotherBackupHint});
   };
   for (std::string_view piece = input.take(); !piece.empty(); piece = input.take()) {
     ByteView rest = as_bytes(piece);
@@ -89,6 +92,10 @@ std::expected<storage::Snapshot, Failure> read_snapshot(UnpackedInput& input,
     return damaged("the data ends in the middle of a frame");
   auto snapshot = reader.finish();
   if (!snapshot) return damaged(snapshot.error().message);
+  if (const auto sound = check_values(snapshot->store); !sound) {
+    return std::unexpected(
+        Failure{ExitCode::kLocalFile, name + ": " + sound.error().message, kAnotherBackupHint});
+  }
   return *std::move(snapshot);
 }
 

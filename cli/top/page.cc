@@ -132,6 +132,8 @@ void describe_node(Lines& lines, const Model& model) {
   }
   if (status.keys) lines.fact("keys", grouped(*status.keys));
   if (status.store_bytes) lines.fact("store", amount(*status.store_bytes));
+  if (status.is_compressed())
+    lines.fact("stored as", stored_amount(*status.stored_bytes, *status.store_bytes));
   if (status.quota_bytes) lines.fact("quota", amount(*status.quota_bytes));
 }
 

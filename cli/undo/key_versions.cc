@@ -49,7 +49,7 @@ struct StoredVersions {
 }  // namespace
 
 Version Version::of(const kv::Item& item) {
-  return {std::string(item.key()), std::string(as_text(item.value())), item.mod_revision().value(),
+  return {std::string(item.key()), item.copy_of_value(), item.mod_revision().value(),
           item.lease().value()};
 }
 

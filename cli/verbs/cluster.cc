@@ -12,6 +12,7 @@
 #include "cli/verbs/cluster_view.h"
 #include "cli/verbs/verbs.h"
 #include "io/monitor/diagnosis.h"
+#include "io/monitor/quota_advice.h"
 
 namespace anchor::cli {
 namespace {
@@ -73,6 +74,11 @@ Cell field(const NodeView& view, const char* name, bool right) {
   return cell;
 }
 
+Cell size_field(const NodeView& view, const char* name) {
+  const bool known = view.status && view.status->contains(name);
+  return {.text = known ? monitor::amount(number_in(*view.status, name)) : "-", .right = true};
+}
+
 std::vector<Cell> node_row(const NodeView& view) {
   Cell role = field(view, "role", false);
   if (!view.status) {
@@ -95,7 +101,14 @@ std::vector<Cell> node_row(const NodeView& view) {
           field(view, "applied_index", true),
           field(view, "revision", true),
           field(view, "leader_id", false),
-          field(view, "version", false)};
+          field(view, "version", false),
+          size_field(view, "store_bytes"),
+          size_field(view, "stored_bytes")};
+}
+
+bool has_compressed_values(const NodeView& view) {
+  return view.status && view.status->contains("stored_bytes") &&
+         number_in(*view.status, "stored_bytes") != number_in(*view.status, "store_bytes");
 }
 
 void print_nodes(const std::vector<NodeView>& views, const Context& context) {
@@ -109,13 +122,25 @@ void print_nodes(const std::vector<NodeView>& views, const Context& context) {
                   {.text = "APPLIED", .right = true},
                   {.text = "REVISION", .right = true},
                   {"LEADER"},
-                  {"VERSION"}});
+                  {"VERSION"},
+                  {.text = "SIZE", .right = true},
+                  {.text = "STORED", .right = true}});
   for (const NodeView& view : views) rows.push_back(node_row(view));
-  // Omit columns if the table is wider than the terminal.
-  for (const char* spare : {"VERSION", "COMMIT", "TERM"}) {
-    if (context.console.columns == 0 || table_width(rows) <= context.console.columns) break;
-    const auto column = std::ranges::find(rows[0], spare, &Cell::text) - rows[0].begin();
+  const auto omit = [&rows](const char* heading) {
+    const auto column = std::ranges::find(rows[0], heading, &Cell::text) - rows[0].begin();
     for (auto& row : rows) row.erase(row.begin() + column);
+  };
+  std::vector<const char*> spare{"VERSION", "COMMIT", "TERM"};
+  if (std::ranges::any_of(views, has_compressed_values)) {
+    spare.insert(spare.end(), {"APPLIED", "STORED", "SIZE"});
+  } else {
+    omit("SIZE");
+    omit("STORED");
+  }
+  // Omit columns if the table is wider than the terminal.
+  for (const char* heading : spare) {
+    if (context.console.columns == 0 || table_width(rows) <= context.console.columns) break;
+    omit(heading);
   }
   print_table(rows, context);
 }
@@ -130,6 +155,31 @@ Cell health_cell(const NodeView& view) {
     return {"ready, its memory is nearly full", Color::kYellow};
   }
   return {"ready", Color::kGreen};
+}
+
+// Converts the views for the diagnosis.
+monitor::Cluster judged_cluster(const std::vector<NodeView>& views) {
+  std::vector<std::string> endpoints;
+  for (const bool foreign : {false, true}) {
+    for (const NodeView& view : views) {
+      if (view.foreign == foreign && !view.endpoint.empty()) endpoints.push_back(view.endpoint);
+    }
+  }
+  monitor::Cluster cluster(endpoints);
+  for (const std::string& endpoint : endpoints) {
+    const NodeView& view = *std::ranges::find(views, endpoint, &NodeView::endpoint);
+    auto status = view.status ? monitor::parse_status(view.status->dump()) : std::nullopt;
+    if (!status) {
+      cluster.take_failure(endpoint, view.problem, {});
+      continue;
+    }
+    cluster.take(endpoint, std::move(*status), {});
+    cluster.take_readiness(endpoint, view.ready ? "" : view.problem);
+    if (auto members = monitor::parse_members(view.members)) {
+      cluster.take(endpoint, std::move(*members));
+    }
+  }
+  return cluster;
 }
 
 class StatusVerb : public Verb {
@@ -147,6 +197,8 @@ ExitCode StatusVerb::run(const Context& context) const {
   if (const auto failed = access_failure(views)) return report(*failed, context);
   if (context.options.format == OutputFormat::kTable) {
     print_nodes(views, context);
+    if (const auto quota = monitor::quota_finding(judged_cluster(views)))
+      print_note(printable(quota->text), context, printable(quota->next));
   } else if (context.options.format == OutputFormat::kJson) {
     Json list = Json::array();
     for (const NodeView& view : views) list.push_back(node_json(view));
@@ -228,31 +280,6 @@ void print_plain_connections(const std::vector<NodeView>& views, const Context& 
       print("has no plain connections, but accepts them (--tls-transition)");
     }
   }
-}
-
-// Converts the views for the diagnosis.
-monitor::Cluster judged_cluster(const std::vector<NodeView>& views) {
-  std::vector<std::string> endpoints;
-  for (const bool foreign : {false, true}) {
-    for (const NodeView& view : views) {
-      if (view.foreign == foreign && !view.endpoint.empty()) endpoints.push_back(view.endpoint);
-    }
-  }
-  monitor::Cluster cluster(endpoints);
-  for (const std::string& endpoint : endpoints) {
-    const NodeView& view = *std::ranges::find(views, endpoint, &NodeView::endpoint);
-    auto status = view.status ? monitor::parse_status(view.status->dump()) : std::nullopt;
-    if (!status) {
-      cluster.take_failure(endpoint, view.problem, {});
-      continue;
-    }
-    cluster.take(endpoint, std::move(*status), {});
-    cluster.take_readiness(endpoint, view.ready ? "" : view.problem);
-    if (auto members = monitor::parse_members(view.members)) {
-      cluster.take(endpoint, std::move(*members));
-    }
-  }
-  return cluster;
 }
 
 class HealthVerb final : public Verb {

@@ -9,6 +9,7 @@
 #include "cli/files/sink.h"
 #include "cli/formats/key_files.h"
 #include "cli/formats/text_formats.h"
+#include "cli/formats/value_check.h"
 #include "cli/snapshot/backup_download.h"
 #include "cli/snapshot/backup_file.h"
 #include "cli/snapshot/partial_replay.h"
@@ -30,6 +31,8 @@ std::expected<storage::Snapshot, Failure> download_state(const Context& context)
   if (!downloaded) return std::unexpected(downloaded.error());
   auto state = reader.finish();
   if (!state) return std::unexpected(Failure{ExitCode::kFailed, state.error().message});
+  if (const auto sound = check_values(state->store); !sound)
+    return std::unexpected(Failure{ExitCode::kFailed, sound.error().message});
   return *std::move(state);
 }
 
@@ -138,8 +141,8 @@ Exported list_store(const kv::Store& store, const std::string& prefix,
     const auto lease = store.leases().find(item.lease());
     const Duration ended_ttl = item.lease() == kv::LeaseId() ? Duration() : kv::kLeaseTtlLeast;
     const std::uint64_t ttl_ms = (lease ? lease->ttl : ended_ttl) / 1ms;
-    if (auto taken = take({item.key(), as_text(item.value()), item.lease().value(), ttl_ms}, all);
-        !taken)
+    const kv::PlainValue value(item);
+    if (auto taken = take({item.key(), value.text(), item.lease().value(), ttl_ms}, all); !taken)
       return taken;
   }
   return {};

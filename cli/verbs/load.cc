@@ -62,6 +62,7 @@ std::vector<Cell> usage_row(const Json& folder, std::string name) {
   const auto right = [](std::string text) { return Cell{.text = std::move(text), .right = true}; };
   return {right(grouped(number_in(folder, "keys"))),
           right(monitor::amount(number_in(folder, "bytes"))),
+          right(monitor::amount(number_in(folder, "stored_bytes"))),
           right(grouped(number_in(folder, "changes"))),
           right(monitor::amount(number_in(folder, "history_bytes"))),
           {std::move(name)}};
@@ -69,7 +70,7 @@ std::vector<Cell> usage_row(const Json& folder, std::string name) {
 
 ExitCode print_usage(const Json& usage, const Context& context) {
   std::vector<std::vector<Cell>> rows(1);
-  for (const char* heading : {"KEYS", "SIZE", "CHANGES", "HISTORY"})
+  for (const char* heading : {"KEYS", "SIZE", "STORED", "CHANGES", "HISTORY"})
     rows.front().push_back({.text = heading, .right = true});
   rows.front().push_back({"PREFIX"});
   for (const Json& folder : list_in(usage, "folders")) {
@@ -78,6 +79,12 @@ ExitCode print_usage(const Json& usage, const Context& context) {
     rows.push_back(usage_row(folder, cell_text(*prefix, context.console)));
   }
   rows.push_back(usage_row(usage["total"], "(total)"));
+  // Older servers omit stored sizes, and so do the others for users who may not monitor.
+  const std::uint64_t stored = number_in(usage["total"], "stored_bytes");
+  if (stored == 0 || stored == number_in(usage["total"], "bytes")) {
+    constexpr int kStoredColumn = 2;
+    for (auto& row : rows) row.erase(row.begin() + kStoredColumn);
+  }
   print_table(rows, context);
   if (const std::uint64_t omitted = number_in(usage, "omitted"); omitted > 0) {
     print_note("smaller folders that are only in the total: " + grouped(omitted), context,
@@ -136,7 +143,8 @@ class DuVerb final : public Verb {
 
   std::expected<Json, Failure> from_source(const std::string& url, const Context& context) const {
     const auto of = [this](const kv::Store& store) {
-      return io::usage_json(kv::usage_of(store.tree(), store.history(), query_));
+      return io::usage_json(kv::usage_of(store.tree(), store.history(), query_),
+                            /*with_stored_bytes=*/true);
     };
     if (!reads_backup()) {
       const auto snapshot = load_snapshot(url, context);

@@ -2,10 +2,12 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/command/input.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
+#include "core/kv/types/capabilities.h"
 
 namespace anchor::cli {
 namespace {
@@ -21,6 +23,9 @@ Result<void> add_setting(std::string_view word, Json& settings) {
   if (settings.contains(name)) return failure(name + " is given twice");
   if (const auto number = parse_number(value)) {
     settings[name] = *number;
+  } else if (name == "compression") {
+    if (value != "on" && value != "off") return failure(name + ": expected on or off");
+    settings[name] = value == "on" ? 1 : 0;
   } else if (name.ends_with("_ms")) {
     const auto duration = parse_duration(value);
     if (!duration) return failure(name + ": " + duration.error().message);
@@ -31,6 +36,19 @@ Result<void> add_setting(std::string_view word, Json& settings) {
     settings[name] = *size;
   }
   return {};
+}
+
+// Warns if backup agents may be unable to follow the change. Returns false if the user then
+// declines. Scripts are not asked.
+bool accepts_raise(const Json& changes, const Context& context) {
+  if (number_in(changes, "feature_level") != kv::level_of(kv::Capability::kCompression))
+    return true;
+  print_warning(
+      "backup agents of release 1ac75ca cannot follow feature level 6, and stop storing writes: "
+      "upgrade every 'anchorctl backup run' first, and every anchorctl that reads its backup",
+      context);
+  return !context.console.in_is_terminal ||
+         confirmed("Raise the level? That cannot be undone.", context.console);
 }
 
 class SettingsVerb final : public Verb {
@@ -50,6 +68,11 @@ class SettingsVerb final : public Verb {
     return {};
   }
   ExitCode run(const Context& context) const override {
+    if (!accepts_raise(*parse(), context)) {
+      return report(Failure{ExitCode::kUsage, "not confirmed; nothing was changed",
+                            "with </dev/null, the command does not ask"},
+                    context);
+    }
     const std::string body = parse()->dump(-1, ' ', false, Json::error_handler_t::replace);
     HttpRequestOut request{.target = "/settings"};
     if (!words_.empty()) {

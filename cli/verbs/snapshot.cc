@@ -41,7 +41,8 @@ Json members_json(const raft::Configuration& configuration) {
 
 Json settings_json(const kv::Settings& settings) {
   Json json;
-  for (const kv::Setting& setting : kv::kSettings) json[setting.name] = settings.*setting.value;
+  for (const kv::Setting& setting : kv::settings_at(settings.feature_level))
+    json[setting.name] = settings.*setting.value;
   return json;
 }
 

@@ -128,10 +128,11 @@ void append_put(std::string& json, const kv::Item& item, std::uint64_t lease) {
   json += json.empty() ? "{" : ",{";
   io::append_bytes(json, "key", "key_encoding", item.key());
   // Escaping can make a text six times as long, and base64 only a third longer.
-  if (item.value().size() > kv::kValueBytes / 6) {
-    json += R"("encoding":"base64","value":")" + base64(item.value()) + "\",";
+  const kv::PlainValue value(item);
+  if (item.value_size() > kv::kValueBytes / 6) {
+    json += R"("encoding":"base64","value":")" + base64(value.view()) + "\",";
   } else {
-    io::append_bytes(json, "value", "encoding", as_text(item.value()));
+    io::append_bytes(json, "value", "encoding", value.text());
   }
   if (lease != 0) json += "\"lease\":" + std::to_string(lease) + ",";
   json += R"("op":"put"})";
@@ -212,13 +213,13 @@ class UploadWorker {
   KeyOutcome plan_for(const kv::Item& item, const Json& stored) const {
     if (options_.if_absent) return KeyOutcome::kUnchanged;
     const auto value = bytes_in(stored, "value", "encoding");
-    const bool same = value && *value == as_text(item.value()) &&
+    const bool same = value && *value == item.copy_of_value() &&
                       queue_.same_ttl(item.lease(), number_in(stored, "lease"));
     return same ? KeyOutcome::kUnchanged : KeyOutcome::kChanged;
   }
 
   // Such a value is too large for a transaction's JSON.
-  static bool is_large(const PlannedKey& key) { return key.item->value().size() > kv::kValueBytes; }
+  static bool is_large(const PlannedKey& key) { return key.item->value_size() > kv::kValueBytes; }
 
   // Does the same as write_batch() for one large value.
   std::expected<bool, Failure> write_large(const PlannedKey& key) {
@@ -228,7 +229,8 @@ class UploadWorker {
       if (!id) return std::unexpected(id.error());
       lease.id = *id;
     }
-    const auto reply = put_key(client_, key.item->key(), as_text(key.item->value()),
+    const kv::PlainValue value(*key.item);
+    const auto reply = put_key(client_, key.item->key(), value.text(),
                                {.if_absent = options_.if_absent, .large = true}, lease);
     if (!reply && reply.error().code == ExitCode::kConditionFailed) return false;
     if (!reply) return std::unexpected(reply.error());

@@ -32,6 +32,7 @@ Verbs session_verbs();
 Verbs cluster_verbs();
 Verbs member_verbs();
 Verbs settings_verbs();
+Verbs compression_verbs();
 Verbs auth_verbs();
 Verbs user_verbs();
 Verbs role_verbs();

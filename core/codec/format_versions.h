@@ -14,7 +14,8 @@ inline constexpr std::uint32_t kHardStateFormat = 1;
 // Snapshot files, which members also send to each other.
 inline constexpr std::uint32_t kFirstSnapshotFormat = 3;
 inline constexpr std::uint32_t kAccessSnapshotFormat = 4;  // at feature levels 2 and 3
-inline constexpr std::uint32_t kSnapshotFormat = 5;
+inline constexpr std::uint32_t kUndoSnapshotFormat = 5;    // at feature levels 4 and 5
+inline constexpr std::uint32_t kSnapshotFormat = 6;
 // The connections between servers. Servers with different numbers refuse each other.
 inline constexpr std::uint32_t kPeerProtocol = 1;
 

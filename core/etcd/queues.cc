@@ -111,7 +111,7 @@ class Queues::Waiter final : public std::enable_shared_from_this<Waiter>,
   // up.
   void claim(const kv::ItemRef& own) {
     const kv::Put put{.key = key(),
-                      .value = Bytes::copy_of(own->value()),
+                      .value = Bytes::copy_of(own->copy_of_value()),
                       .condition = kv::IfModRevision{own->mod_revision()},
                       .lease = own->lease()};
     ask(kv::Command(put), [this, own](const Outcome& outcome) {

@@ -52,7 +52,7 @@ std::uint64_t work_of_answer(const kv::Store& store, const kv::KeyRange& range, 
     return kv::Work::kPerReadItem * std::min(read.examined_keys, keys);
   }
   const kv::ItemRef* item = store.tree().find(range.start);
-  return item != nullptr ? (*item)->value().size() / kv::Work::kCopiedBytes : 0;
+  return item != nullptr ? (*item)->value_size() / kv::Work::kCopiedBytes : 0;
 }
 
 bool needs_slices(const ReplicaState& replica, const Read& read) {

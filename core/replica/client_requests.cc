@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/kv/store/recompression.h"
 #include "core/replica/features.h"
 
 namespace anchor {
@@ -99,7 +100,8 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
   const bool for_lock = Locks::is_internal_request(input.id);
   if (!for_lock && !has_room_for(replica.options, input)) return refuse(Refusal::kOverloaded);
 
-  Request request{.deadline = input.deadline, .caller = input.caller};
+  Request request{
+      .deadline = input.deadline, .caller = input.caller, .dictionary = input.dictionary};
   if (const auto* read = std::get_if<Read>(&input.body)) {
     request.body = *read;
   } else {
@@ -227,7 +229,29 @@ void ClientRequests::await_leader(const ReplicaState& replica, RequestId id) {
 // --- Answers ------------------------------------------------------------------------------------
 
 void ClientRequests::answer(RequestId id, Outcome&& outcome, Instant now) {
-  if (find(id) != nullptr) reply(id, std::move(outcome), now);
+  Request* request = requests_.find(id.value());
+  if (request == nullptr) return;
+  const auto* applied = std::get_if<WriteApplied>(&outcome);
+  if (applied == nullptr || !std::holds_alternative<kv::DictionaryDropped>(applied->result))
+    return reply(id, std::move(outcome), now);
+  if (!send_plain(id, *request, now)) reply(id, NotApplied{Refusal::kOverloaded}, now);
+}
+
+// Returns false if the command is no longer wanted, or is damaged.
+bool ClientRequests::send_plain(RequestId id, Request& request, Instant now) {
+  const kv::SharedDictionary dictionary = std::move(request.dictionary);
+  if (!dictionary || request.wanted_until <= now) return false;
+  Bytes& payload = std::get<raft::Command>(std::get<raft::Proposal>(request.body)).payload;
+  auto command = kv::decode_command(payload);
+  if (!command || !kv::expand_values(command->body, *dictionary)) return false;
+  end_forwarding(id, request);
+  bytes_.remove(request.caller.sender, payload.size());
+  payload = kv::encode_command(*command);
+  bytes_.add(request.caller.sender, payload.size());
+  request.cost.work += payload.size() / kv::Work::kCopiedBytes;
+  request.handed_over = false;
+  unsent_writes_.push_back(id);
+  return true;
 }
 
 void ClientRequests::reply(RequestId id, Outcome&& outcome, Instant now) {

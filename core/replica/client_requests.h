@@ -57,6 +57,8 @@ class ClientRequests {
     Duration queued{};
     // It is dropped if its turn comes later.
     Instant wanted_until = Instant::max();
+    // As in ClientRequest.
+    kv::SharedDictionary dictionary{};
 
     std::size_t command_bytes() const {
       const auto* proposal = std::get_if<raft::Proposal>(&body);
@@ -76,7 +78,8 @@ class ClientRequests {
   void client_gone(const ReplicaState& replica, const ClientGone& gone);
   // Returns the request; null if it was answered.
   const Request* find(RequestId id) const;
-  // Answers the request, unless it was answered already.
+  // Answers the request, unless it was answered already. After kv::DictionaryDropped, it sends the
+  // command again with plain values instead.
   void answer(RequestId id, Outcome&& outcome, Instant now);
 
   // Returns the next proposal for the leader and marks it `handed_over`; nullopt if none may be
@@ -153,6 +156,7 @@ class ClientRequests {
   bool is_open(const ReplicaState& replica, Lane lane) const;
   Unsent hand_over(RequestId id, Request& request);
   void end_forwarding(RequestId id, Request& request);
+  bool send_plain(RequestId id, Request& request, Instant now);
   void add_expiry(const Expiry& expiry);
   void erase_expiry(const Expiry& expiry);
   void set_expiry(RequestId id, Request& request, Instant expires);

@@ -48,6 +48,9 @@ std::optional<Outcome> Proposals::append(ReplicaState& replica, SessionExpiry& s
     auto refused = refuse_feature_level(replica, kv::feature_level_set_by(command));
     if (refused) return WriteApplied{*std::move(refused)};
   }
+  // Once in the log, a value that was damaged on its way here would be damaged on every server.
+  if (!replica.store.compression().held().empty() && !kv::values_are_intact(command))
+    return NotApplied{Refusal::kOverloaded};
   const bool short_of_disk = replica.raft.quorum_short_of_disk();
   if (short_of_disk || replica.raft.quorum_short_of_memory()) {
     const auto decoded = kv::decode_command(command);

@@ -83,7 +83,8 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   state_.unused_stores.release(kReleasedPerStep);
   features_.note_state(state_);
   snapshots_.set_limits(state_);
-  Output output{state_.raft.finish_step(), requests_.take_replies(), snapshots_.take_due(state_)};
+  Output output{state_.raft.finish_step(), requests_.take_replies(), snapshots_.take_due(state_),
+                compression_.take_job()};
   if (output.persist) features_.add_to(*output.persist, state_.raft.state());
   std::ranges::move(std::exchange(state_.events, {}), std::back_inserter(output.events));
   if (invariants) {
@@ -102,6 +103,7 @@ void Replica::advance() {
   sessions_.expire(state_);
   leases_.expire(state_);
   history_compaction_.advance(state_);
+  compression_.advance(state_);
   digests_.propose(state_);
   reads_.ask_leader(state_, requests_);
   leases_.confirm_leadership(state_);
@@ -118,7 +120,7 @@ std::optional<Instant> Replica::deadline() const {
   const raft::Raft& raft = state_.raft;
   const bool applies = state_.applied_index < raft.commit_index() && !raft.state().needs_snapshot();
   std::optional<Instant> due = raft.deadline();
-  if (applies || state_.store.history().has_unused()) due = earlier(due, state_.now);
+  if (applies || state_.store.has_unused_memory()) due = earlier(due, state_.now);
   if (!state_.unused_stores.empty()) due = earlier(due, state_.now);
   // A request that has timed out may have held up others.
   if (requests_.has_queued() && leader_contact_.takes_requests(state_) &&
@@ -129,6 +131,7 @@ std::optional<Instant> Replica::deadline() const {
   due = earlier(due, reads_.deadline(state_));
   due = earlier(due, leases_.deadline(state_));
   due = earlier(due, sessions_.deadline(state_));
+  due = earlier(due, compression_.deadline(state_));
   return earlier(due, digests_.deadline(state_));
 }
 
@@ -238,6 +241,7 @@ void Replica::update_leader() {
       state_.applied_index);
   if (!state_.raft.is_leader()) {
     digests_.end();
+    compression_.end();
     sessions_.end();
     return answer(leases_.end());
   }
@@ -247,6 +251,7 @@ void Replica::update_leader() {
   leases_.begin(state_);
   digests_.begin(state_.now);
   propose_first_settings(state_);
+  compression_.begin(state_);
 }
 
 // Sends waiting requests to the leader, or appends them if this server leads.

@@ -12,6 +12,7 @@
 #include "core/replica/client_leases.h"
 #include "core/replica/client_reads.h"
 #include "core/replica/client_requests.h"
+#include "core/replica/compression_upkeep.h"
 #include "core/replica/digest_agreement.h"
 #include "core/replica/features.h"
 #include "core/replica/forwarding.h"
@@ -92,6 +93,7 @@ class Replica {
   void take(const SnapshotSaved& input);
   void take(const SnapshotWritten& input);
   void take(const SnapshotReceived& input);
+  void take(const CompressionJobDone& input) { compression_.job_done(state_, input); }
 
   void make_room_for(const raft::SnapshotFile& file);
   void replace_state(kv::Store store);
@@ -125,6 +127,7 @@ class Replica {
   DigestAgreement digests_;
   SnapshotSchedule snapshots_;
   HistoryCompaction history_compaction_;
+  CompressionUpkeep compression_;
   UnseenChanges unseen_;
   std::vector<OwnTransaction> own_transactions_;
 };

@@ -70,6 +70,8 @@ struct ClientRequest {
   Instant deadline;
   RequestBody body;
   Caller caller{};
+  // The dictionary of the command's compressed values; null if it has none.
+  kv::SharedDictionary dictionary{};
 };
 
 // The client of this request has disconnected. The request is still answered, but no lock is
@@ -162,11 +164,17 @@ struct SnapshotReceived {
   kv::Store store;
 };
 
+// The result of `Output::compression_job`.
+struct CompressionJobDone {
+  std::optional<kv::Command> command{};  // nullopt if there is nothing to gain
+  std::optional<std::string> next{};     // as in kv::RecompressionStep
+};
+
 using Input =
     std::variant<PeerMessage, ClientRequest, ClientGone, Persisted, PeerUnreachable, PeerConnected,
                  PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom, EntriesRead, Stopping,
                  SnapshotAsked, SnapshotSaved, SnapshotWritten, SnapshotReceived, ClusterReplaced,
-                 SnapshotRetry, raft::DiskDamage, PeerDamaged, WallClock>;
+                 SnapshotRetry, raft::DiskDamage, PeerDamaged, WallClock, CompressionJobDone>;
 
 // --- Output -----------------------------------------------------------------------------------
 
@@ -276,6 +284,13 @@ struct SnapshotSave {
   kv::Store store;
 };
 
+// Work for a leader that needs a compressor (core/kv/store/recompression.h): to train a dictionary,
+// or to compress the next values again.
+struct CompressionJob {
+  kv::Store store;
+  std::optional<std::string> recompress_from{};  // nullopt: train
+};
+
 // What the caller must do after a step, `persist` first:
 //  - `persist`: write as one atomic batch, in the order of the steps. Several may be joined.
 //  - `messages`: may be sent immediately. A leader's AppendEntries are sent before its own disk has
@@ -289,10 +304,12 @@ struct SnapshotSave {
 //    last part verify the file and pass in SnapshotReceived. If the file is damaged, delete it and
 //    pass in SnapshotWritten with zero bytes. A part of another file starts a new transfer.
 //  - `snapshots_kept`: delete all other snapshots.
+//  - `compression_job`: carry out beside the loop, then pass in CompressionJobDone.
 //  - `events`: report to the operator.
 struct Output : raft::Output {
   std::vector<Reply> replies;
   std::optional<SnapshotSave> snapshot_save{};
+  std::optional<CompressionJob> compression_job{};
 };
 
 // Holds the messages of a step's `messages_after_persist` until the disk has the batches on which

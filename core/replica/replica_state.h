@@ -60,6 +60,14 @@ struct ReplicaOptions {
   // How often replicas compare the digests of their states, provided that the states have
   // changed.
   Duration digest_interval = 10s;
+  // The first dictionary is trained when the data has this size, and later ones after a growing
+  // multiple of it was written.
+  std::uint64_t training_bytes = 1 << 20;
+  // The pause after each CompressionJob.
+  Duration compression_pause = 20ms;
+  // No dictionary is dropped this soon after another was added or retired: writes that are on their
+  // way may use it, and would have to be sent again.
+  Duration dictionary_grace = 10s;
   // Initial values of the replicated settings. This server proposes them if it is a founder of
   // the cluster and becomes leader before any command was written.
   std::vector<kv::SettingValue> first_settings{};

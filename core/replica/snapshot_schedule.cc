@@ -32,7 +32,7 @@ std::uint64_t stored_bytes(std::uint64_t count, std::uint64_t bytes) {
 
 // Returns whether dropping the history would relieve a shortage.
 bool history_is_in_the_way(const ReplicaState& replica) {
-  const std::uint64_t data_bytes = replica.store.size_bytes();
+  const std::uint64_t data_bytes = replica.store.stored_bytes();
   const std::uint64_t history_bytes = replica.store.snapshot_bytes() - data_bytes;
   if (history_bytes < replica.options.dropped_history_bytes) return false;
   if (replica.raft.quorum_short_of_memory()) return true;
@@ -108,7 +108,8 @@ std::optional<SnapshotSave> SnapshotSchedule::take_due(ReplicaState& replica) {
   if (replica.serves() && std::exchange(retries_, false)) return state_to_save(replica);
   if (saving_ || !replica.serves() || replica.applied_index == raft::Index()) return std::nullopt;
   const bool requested = std::exchange(requested_, false);
-  const bool wanted = replica.raft.take_snapshot_wanted() || requested || frees_space(replica);
+  const bool wanted = replica.raft.take_snapshot_wanted() || requested || frees_space(replica) ||
+                      has_shrunk(replica);
   if (save_time_ && replica.now - period_.begun > *save_time_) {
     period_ = {.begun = replica.now, .previous_bytes = period_.bytes};
   }
@@ -145,6 +146,14 @@ bool SnapshotSchedule::frees_space(const ReplicaState& replica) const {
   if (bytes_since_snapshot_ > state.options.trailing_bytes) return true;
   return !state.snapshots.empty() && replica.applied_index > state.snapshot_index() &&
          replica.store.snapshot_bytes() < newest_bytes_ / 8 * 7;
+}
+
+// Returns whether compression has made the state much smaller than the newest snapshot. Without
+// clients' writes, the log might never become long enough for another.
+bool SnapshotSchedule::has_shrunk(const ReplicaState& replica) const {
+  const std::uint64_t bytes = replica.store.snapshot_bytes();
+  return newest_bytes_ > 2 * bytes && newest_bytes_ - bytes > replica.options.snapshot_bytes / 4 &&
+         replica.store.plain_snapshot_bytes() > 2 * bytes;
 }
 
 void HistoryCompaction::advance(ReplicaState& replica) {

@@ -10,8 +10,8 @@
 namespace anchor {
 
 // Decides when a replica saves a snapshot of its own state: after a configured number of bytes of
-// entries, on request, and when a new snapshot would free space on a disk that is nearly full. One
-// snapshot is saved at a time.
+// entries, on request, after compression has shrunk the state, and when a new snapshot would free
+// space on a disk that is nearly full. One snapshot is saved at a time.
 //
 // The snapshot of a state that is larger than those entries comes later:
 //  - With a long log, it is due when replaying the entries would take a little longer than loading
@@ -57,6 +57,7 @@ class SnapshotSchedule {
   SnapshotSave state_to_save(const ReplicaState& replica);
   bool log_is_long_enough(const ReplicaState& replica) const;
   bool frees_space(const ReplicaState& replica) const;
+  bool has_shrunk(const ReplicaState& replica) const;
   std::uint64_t deferred_bytes(const ReplicaState& replica) const;
 
   // The entries that were applied after the newest snapshot, which may be unfinished.

@@ -17,10 +17,10 @@ class HistoryGrowth {
   HistoryGrowth(const kv::Store& store, std::uint64_t lookups) : store_(store), lookups_(lookups) {}
 
   std::uint64_t operator()(const kv::Put& put) {
-    return of_key(put.key) + put.key.size() + put.value.size();
+    return of_key(put.key) + put.key.size() + put.value_size();
   }
   std::uint64_t operator()(const kv::PutOperation& put) {
-    return (put.keeps_value ? 2 : 1) * of_key(put.key) + put.key.size() + put.value.size();
+    return (put.keeps_value ? 2 : 1) * of_key(put.key) + put.key.size() + put.value_size();
   }
   std::uint64_t operator()(const kv::Delete& erase) { return of_key(erase.key); }
   std::uint64_t operator()(const kv::DeleteRange& erase) { return of_range(erase.range); }
@@ -43,7 +43,7 @@ class HistoryGrowth {
       kv::kChangeBytes + kv::kKeyBytes + kv::kLargeValueBytes;
 
   static std::uint64_t of_item(const kv::ItemRef& item) {
-    return kv::kChangeBytes + (item ? item->key().size() + item->value().size() : 0);
+    return kv::kChangeBytes + (item ? item->key().size() + item->value_size() : 0);
   }
   bool take_lookups(std::uint64_t count) {
     if (count > lookups_) return false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "core/kv/store/entry_note.h"
@@ -11,10 +12,8 @@ namespace {
 
 // Applies an entry, and notes its verdict. Returns false, and has changed nothing, if the verdict
 // is that the state differs from the majority's.
-bool apply_logged(const raft::Entry& entry, kv::Store& store, raft::Recovered& recovered) {
-  const auto* logged = std::get_if<raft::Command>(&entry.payload);
-  if (logged == nullptr) return true;
-  const auto command = kv::command_to_apply(logged->payload, entry.term.value());
+bool apply_logged(const std::optional<kv::Command>& command, kv::Store& store,
+                  raft::Recovered& recovered) {
   if (!command) return true;
   kv::note_command(*command, store.access());
   const kv::CommandResult result = store.apply(*command);
@@ -25,14 +24,6 @@ bool apply_logged(const raft::Entry& entry, kv::Store& store, raft::Recovered& r
   if (judged->verdict == kv::DigestVerdict::kDiffers) return false;
   recovered.no_majority = judged->verdict == kv::DigestVerdict::kNoMajority;
   return true;
-}
-
-// Like apply_logged(), but a crash names the entry.
-bool replay_entry(const raft::Entry& entry, kv::Store& store, raft::Recovered& recovered) {
-  kv::note_entry(entry.index.value());
-  const bool applied = apply_logged(entry, store, recovered);
-  kv::end_entry_note();
-  return applied;
 }
 
 }  // namespace
@@ -62,8 +53,7 @@ bool LogReplay::release_oldest() {
   const bool stops = (stop.before && entry.index >= *stop.before) ||
                      (stop.revision && store_.revision() >= *stop.revision);
   if (entry.index > snapshot_index_ && stops && !stopped_at_) stopped_at_ = entry.index;
-  if (entry.index > snapshot_index_ && !stops && !replay_entry(entry, store_, recovered_) &&
-      !options_.applies_all) {
+  if (entry.index > snapshot_index_ && !stops && !replay_oldest() && !options_.applies_all) {
     // The replica must apply this entry itself, to act on the verdict.
     last_to_apply_ = entry.index.previous();
     return false;
@@ -72,7 +62,34 @@ bool LogReplay::release_oldest() {
   recovered_.released->extend(entry);
   tail_bytes_ -= raft::entry_bytes(entry);
   tail_.pop_front();
+  if (!decoded_.empty()) decoded_.pop_front();
   return true;
+}
+
+// Like apply_logged(), but a crash names the entry.
+bool LogReplay::replay_oldest() {
+  if (decoded_.empty()) decode_ahead();
+  kv::note_entry(tail_.front().index.value());
+  const bool applied = apply_logged(decoded_.front(), store_, recovered_);
+  kv::end_entry_note();
+  return applied;
+}
+
+// Hashing takes a third of a start's time if each value is hashed alone.
+void LogReplay::decode_ahead() {
+  kv::ValueHasher hasher;
+  for (const raft::Entry& entry : tail_ | std::views::take(2 * kHashLanes)) {
+    if (options_.stop.before && entry.index >= *options_.stop.before) break;
+    std::optional<kv::Command>& command = decoded_.emplace_back();
+    kv::note_entry(entry.index.value());
+    if (const auto* logged = std::get_if<raft::Command>(&entry.payload))
+      command = kv::command_to_apply(logged->payload, entry.term.value());
+    if (!command) continue;
+    kv::for_each_put(command->body, [&hasher](auto& put) {
+      if (!put.compressed) hasher.add(put.key, put.value.view(), put.known_hash);
+    });
+  }
+  hasher.finish();
 }
 
 void LogReplay::finish() {

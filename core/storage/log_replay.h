@@ -45,6 +45,8 @@ class LogReplay {
 
  private:
   bool release_oldest();
+  bool replay_oldest();
+  void decode_ahead();
 
   const Options options_;
   raft::Recovered& recovered_;
@@ -54,6 +56,8 @@ class LogReplay {
   raft::Index last_to_apply_;
   std::optional<raft::Index> stopped_at_;
   std::deque<raft::Entry> tail_;
+  // The commands to apply for the first entries of `tail_`.
+  std::deque<std::optional<kv::Command>> decoded_;
   std::uint64_t tail_bytes_ = 0;
 };
 

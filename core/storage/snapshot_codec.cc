@@ -8,6 +8,7 @@
 #include "core/base/hash.h"
 #include "core/base/random.h"
 #include "core/kv/types/item_codec.h"
+#include "core/storage/item_records.h"
 
 namespace anchor::storage {
 namespace {
@@ -19,6 +20,16 @@ std::uint64_t hash_frame(const Bytes& frame, std::uint64_t hash) {
 
 std::uint64_t checksum_of(std::uint64_t frames_hash, std::uint64_t digest) {
   return mix64(frames_hash ^ mix64(digest));
+}
+
+// Returns the items of the next block.
+std::vector<kv::ItemRef> take_items(kv::Tree::Cursor& at) {
+  std::vector<kv::ItemRef> items;
+  for (std::size_t size = 0; size < kSnapshotBlockBytes && at.valid(); at.next()) {
+    size += kv::written_bytes(*at.item());
+    items.push_back(at.item());
+  }
+  return items;
 }
 
 }  // namespace
@@ -69,32 +80,49 @@ Bytes SnapshotWriter::header() {
                                .item_count = store_.tree().size()});
 }
 
-std::optional<Bytes> SnapshotWriter::block() {
-  std::size_t size = 0;
-  const auto take_items = [&](kv::Tree::Cursor& at) {
-    std::vector<kv::ItemRef> items;
-    for (; size < kSnapshotBlockBytes && at.valid(); at.next()) {
-      size += kv::written_bytes(*at.item());
-      items.push_back(at.item());
-    }
-    return items;
-  };
+SnapshotContent SnapshotWriter::keys() {
+  if (!store_.settings().has(kv::Capability::kCompression)) return SnapshotItems{take_items(item_)};
+  ItemRecordWriter records;
+  for (; records.size() < kSnapshotRecordBytes && item_.valid(); item_.next())
+    records.add(*item_.item());
+  return SnapshotItemRecords{records.finish()};
+}
+
+SnapshotContent SnapshotWriter::changes() {
   const kv::History& history = store_.history();
   const auto take_changes = [&]<typename Stored>(Stored (*convert)(const kv::Change&)) {
     std::vector<Stored> changes;
-    for (; size < kSnapshotBlockBytes && change_ < history.size(); ++change_) {
+    for (std::size_t size = 0; size < kSnapshotBlockBytes && change_ < history.size(); ++change_) {
       history.prefetch_after(change_);
       size += snapshot_change_bytes(changes.emplace_back(convert(history[change_])));
     }
     return changes;
   };
+  if (!store_.settings().has(kv::Capability::kUndoHistory))
+    return SnapshotChanges{take_changes(+[](const kv::Change& change) { return change; })};
+  if (!store_.settings().has(kv::Capability::kCompression))
+    return SnapshotUndos{take_changes(kv::Undo::of)};
+  ItemRecordWriter records;
+  for (; records.size() < kSnapshotRecordBytes && change_ < history.size(); ++change_) {
+    history.prefetch_after(change_);
+    records.add(kv::Undo::of(history[change_]));
+  }
+  return SnapshotUndoRecords{records.finish()};
+}
+
+std::optional<Bytes> SnapshotWriter::block() {
+  const bool has_compression = store_.settings().has(kv::Capability::kCompression);
+  const kv::Compression& compression = store_.compression();
   SnapshotBlock block{.ordinal = block_count_};
-  if (item_.valid()) {
-    block.content = SnapshotItems{take_items(item_)};
-  } else if (change_ < history.size() && store_.settings().has(kv::Capability::kUndoHistory)) {
-    block.content = SnapshotUndos{take_changes(kv::Undo::of)};
-  } else if (change_ < history.size()) {
-    block.content = SnapshotChanges{take_changes(+[](const kv::Change& change) { return change; })};
+  if (has_compression && !std::exchange(rules_written_, true)) {
+    block.content = SnapshotCompression{compression.rules()};
+  } else if (has_compression && dictionary_ < compression.held().size()) {
+    const kv::Dictionary& dictionary = *compression.held()[dictionary_++].dictionary;
+    block.content = SnapshotDictionary{dictionary.number(), dictionary.bytes()};
+  } else if (item_.valid()) {
+    block.content = keys();
+  } else if (change_ < store_.history().size()) {
+    block.content = changes();
   } else if (lease_.valid()) {
     block.content = SnapshotLeases{take_items(lease_)};
   } else if (session_.valid()) {
@@ -196,6 +224,28 @@ Result<void> SnapshotReader::take_part(SnapshotBlock& block) {
   if (block.content.index() < content_) return failure("its blocks are out of order");
   content_ = block.content.index();
   return std::visit([this](auto& content) { return take_content(content); }, block.content);
+}
+
+Result<void> SnapshotReader::take_content(SnapshotCompression& block) {
+  return begun_->restorer.set_compression(std::move(block.rules));
+}
+
+Result<void> SnapshotReader::take_content(const SnapshotDictionary& block) {
+  return begun_->restorer.add_dictionary(block.number, block.bytes.view());
+}
+
+Result<void> SnapshotReader::take_content(const SnapshotItemRecords& block) {
+  auto items = read_item_records(block.records.view(), begun_->restorer.compression());
+  if (!items) return std::unexpected(items.error());
+  SnapshotItems decoded{*std::move(items)};
+  return take_content(decoded);
+}
+
+Result<void> SnapshotReader::take_content(const SnapshotUndoRecords& block) {
+  auto undos = read_undo_records(block.records.view(), begun_->restorer.compression());
+  if (!undos) return std::unexpected(undos.error());
+  SnapshotUndos decoded{*std::move(undos)};
+  return take_content(decoded);
 }
 
 Result<void> SnapshotReader::take_content(SnapshotItems& block) {

@@ -54,12 +54,17 @@ class SnapshotWriter {
   Bytes header();
   // Returns nullopt if all blocks are written.
   std::optional<Bytes> block();
+  // Return the next block with keys, and with changes. Require: there is one.
+  SnapshotContent keys();
+  SnapshotContent changes();
   Bytes footer();
   Bytes encode(SnapshotPart part);
 
   SnapshotMeta meta_;
   kv::Store store_;
   // Positions in the store, which does not change.
+  bool rules_written_ = false;
+  std::size_t dictionary_ = 0;
   kv::Tree::Cursor item_;
   std::size_t change_ = 0;
   kv::Tree::Cursor lease_;
@@ -100,6 +105,10 @@ class SnapshotReader {
   Result<void> take_frame(const Bytes& bytes);
   Result<void> take_part(const SnapshotFrame& frame, const SnapshotHeader& header);
   Result<void> take_part(SnapshotBlock& block);
+  Result<void> take_content(SnapshotCompression& block);
+  Result<void> take_content(const SnapshotDictionary& block);
+  Result<void> take_content(const SnapshotItemRecords& block);
+  Result<void> take_content(const SnapshotUndoRecords& block);
   Result<void> take_content(SnapshotItems& block);
   Result<void> take_content(SnapshotChanges& block);
   Result<void> take_content(SnapshotUndos& block);

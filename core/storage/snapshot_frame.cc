@@ -19,6 +19,26 @@ namespace {
 struct ContentWriter {
   proto::SnapshotBlock::Builder to;
 
+  void operator()(const SnapshotCompression& block) {
+    auto rules = to.initCompression();
+    auto excluded = rules.initExcluded(static_cast<unsigned>(block.rules.excluded.size()));
+    for (unsigned i = 0; i < excluded.size(); ++i)
+      excluded.set(i, wire::as_data(block.rules.excluded[i]));
+    rules.setNextNumber(block.rules.next_number);
+    rules.setFirstUsable(block.rules.first_usable);
+    rules.setRetiredAt(block.rules.retired_at.value());
+  }
+  void operator()(const SnapshotDictionary& block) {
+    auto dictionary = to.initDictionary();
+    dictionary.setNumber(block.number);
+    dictionary.setBytes(wire::as_data(block.bytes.view()));
+  }
+  void operator()(const SnapshotItemRecords& block) {
+    to.setItemRecords(wire::as_data(block.records.view()));
+  }
+  void operator()(const SnapshotUndoRecords& block) {
+    to.setUndoRecords(wire::as_data(block.records.view()));
+  }
   void operator()(const SnapshotItems& block) {
     const auto size = static_cast<unsigned>(block.items.size());
     kv::write_items(to.initItems(size), block.items);
@@ -60,7 +80,8 @@ struct ContentWriter {
 };
 
 std::uint32_t snapshot_format_at(std::uint64_t feature_level) {
-  if (kv::level_has(feature_level, kv::Capability::kUndoHistory)) return codec::kSnapshotFormat;
+  if (kv::level_has(feature_level, kv::Capability::kCompression)) return codec::kSnapshotFormat;
+  if (kv::level_has(feature_level, kv::Capability::kUndoHistory)) return codec::kUndoSnapshotFormat;
   return kv::level_has(feature_level, kv::Capability::kAccessControl) ? codec::kAccessSnapshotFormat
                                                                       : codec::kFirstSnapshotFormat;
 }
@@ -77,8 +98,9 @@ struct PartWriter {
     builder.setCompactedRevision(header.state.compacted.value());
     builder.setNextLease(header.state.next_lease.value());
     builder.setNextSession(header.state.next_session.value());
-    kv::write_settings(builder.initSettings(static_cast<unsigned>(kv::kSettings.size())),
-                       header.state.settings);
+    const kv::Settings& settings = header.state.settings;
+    const auto count = static_cast<unsigned>(kv::settings_at(settings.feature_level).size());
+    kv::write_settings(builder.initSettings(count), settings);
     builder.setDigestCheckNumber(header.state.digest_check.number);
     builder.setDigestCheckDigest(header.state.digest_check.digest);
     builder.setItemCount(header.item_count);
@@ -107,6 +129,18 @@ struct PartSize {
   }
   std::size_t operator()(const SnapshotBlock& block) const {
     return std::visit(*this, block.content);
+  }
+  std::size_t operator()(const SnapshotCompression& block) const {
+    std::size_t size = 32;
+    for (const std::string& prefix : block.rules.excluded) size += 16 + prefix.size();
+    return size;
+  }
+  std::size_t operator()(const SnapshotDictionary& block) const { return 24 + block.bytes.size(); }
+  std::size_t operator()(const SnapshotItemRecords& block) const {
+    return 8 + block.records.size();
+  }
+  std::size_t operator()(const SnapshotUndoRecords& block) const {
+    return 8 + block.records.size();
   }
   std::size_t operator()(const SnapshotItems& block) const { return of(block.items); }
   std::size_t operator()(const SnapshotLeases& block) const { return of(block.leases); }
@@ -174,8 +208,29 @@ std::vector<kv::Undo> read_undos(capnp::List<proto::Undo>::Reader from) {
   return undos;
 }
 
-Result<SnapshotPart> read_block(proto::SnapshotBlock::Reader from) {
+SnapshotCompression read_compression(proto::CompressionRules::Reader from) {
+  kv::Compression::Rules rules{.excluded = {},
+                               .next_number = from.getNextNumber(),
+                               .first_usable = from.getFirstUsable(),
+                               .retired_at = kv::Revision(from.getRetiredAt())};
+  for (const capnp::Data::Reader prefix : from.getExcluded())
+    rules.excluded.push_back(kv::as_string(prefix));
+  return {std::move(rules)};
+}
+
+Result<SnapshotPart> read_block(proto::SnapshotBlock::Reader from, const Bytes& buffer) {
+  const auto slice = [&](capnp::Data::Reader data) { return buffer.slice(wire::as_view(data)); };
   switch (from.which()) {
+    case proto::SnapshotBlock::COMPRESSION:
+      return SnapshotBlock{from.getOrdinal(), read_compression(from.getCompression())};
+    case proto::SnapshotBlock::DICTIONARY:
+      return SnapshotBlock{from.getOrdinal(),
+                           SnapshotDictionary{from.getDictionary().getNumber(),
+                                              slice(from.getDictionary().getBytes())}};
+    case proto::SnapshotBlock::ITEM_RECORDS:
+      return SnapshotBlock{from.getOrdinal(), SnapshotItemRecords{slice(from.getItemRecords())}};
+    case proto::SnapshotBlock::UNDO_RECORDS:
+      return SnapshotBlock{from.getOrdinal(), SnapshotUndoRecords{slice(from.getUndoRecords())}};
     case proto::SnapshotBlock::ITEMS:
       return SnapshotBlock{from.getOrdinal(), SnapshotItems{kv::read_items(from.getItems())}};
     case proto::SnapshotBlock::CHANGES:
@@ -197,12 +252,12 @@ Result<SnapshotPart> read_block(proto::SnapshotBlock::Reader from) {
   return failure("this version does not support this kind of block");
 }
 
-Result<SnapshotPart> read_part(proto::SnapshotFrame::Reader from) {
+Result<SnapshotPart> read_part(proto::SnapshotFrame::Reader from, const Bytes& buffer) {
   switch (from.which()) {
     case proto::SnapshotFrame::HEADER:
       return read_header(from.getHeader());
     case proto::SnapshotFrame::BLOCK:
-      return read_block(from.getBlock());
+      return read_block(from.getBlock(), buffer);
     case proto::SnapshotFrame::FOOTER: {
       const auto footer = from.getFooter();
       return SnapshotFooter{.block_count = footer.getBlockCount(),
@@ -247,8 +302,8 @@ Result<SnapshotFrame> decode_snapshot_frame(const Bytes& frame) {
   if (!message) return std::unexpected(message.error());
   return wire::read_flat<proto::SnapshotFrame>(
       std::move(*message),
-      [](proto::SnapshotFrame::Reader from, const Bytes&) -> Result<SnapshotFrame> {
-        auto part = read_part(from);
+      [](proto::SnapshotFrame::Reader from, const Bytes& buffer) -> Result<SnapshotFrame> {
+        auto part = read_part(from, buffer);
         if (!part) return std::unexpected(part.error());
         return SnapshotFrame{
             .cluster_id = raft::ClusterId(from.getClusterId()),

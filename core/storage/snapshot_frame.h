@@ -7,7 +7,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
-#include "core/kv/store/store.h"
+#include "core/kv/store/store_restorer.h"
 #include "core/kv/types/item.h"
 #include "core/kv/types/kv_types.h"
 #include "core/raft/types/raft_types.h"
@@ -15,8 +15,9 @@
 namespace anchor::storage {
 
 // A snapshot file is a sequence of frames (frame.h) of proto/snapshot.capnp: the header, then
-// blocks with the items in the order of their keys, the changes, the leases, the sessions, the
-// users and roles, the logins and the compaction, then the footer.
+// blocks with the rules of compression, the dictionaries, the items in the order of their keys, the
+// changes, the leases, the sessions, the users and roles, the logins and the compaction, then the
+// footer.
 
 struct SnapshotHeader {
   // The configuration in force at the snapshot's position, not null, and the index of its entry.
@@ -24,6 +25,22 @@ struct SnapshotHeader {
   raft::SharedConfiguration configuration;
   kv::Store::Restorer::Begin state;
   std::uint64_t item_count = 0;
+};
+
+// These four belong to kv::Capability::kCompression. The records (item_records.h) are in place of
+// the items and of the undos.
+struct SnapshotCompression {
+  kv::Compression::Rules rules;
+};
+struct SnapshotDictionary {
+  std::uint64_t number = 0;
+  Bytes bytes;
+};
+struct SnapshotItemRecords {
+  Bytes records;
+};
+struct SnapshotUndoRecords {
+  Bytes records;
 };
 
 struct SnapshotItems {
@@ -53,11 +70,13 @@ struct SnapshotLogins {
 struct SnapshotCompaction {
   kv::Revision revision;
 };
+using SnapshotContent =
+    std::variant<SnapshotCompression, SnapshotDictionary, SnapshotItems, SnapshotItemRecords,
+                 SnapshotChanges, SnapshotUndos, SnapshotUndoRecords, SnapshotLeases,
+                 SnapshotSessions, SnapshotAccess, SnapshotLogins, SnapshotCompaction>;
 struct SnapshotBlock {
   std::uint64_t ordinal = 0;  // starts at zero
-  std::variant<SnapshotItems, SnapshotChanges, SnapshotUndos, SnapshotLeases, SnapshotSessions,
-               SnapshotAccess, SnapshotLogins, SnapshotCompaction>
-      content{};
+  SnapshotContent content{SnapshotItems()};
 };
 
 struct SnapshotFooter {
@@ -80,12 +99,15 @@ std::size_t snapshot_change_bytes(const kv::Change& change);
 std::size_t snapshot_change_bytes(const kv::Undo& undo);
 // A block is closed when its contents reach this size.
 inline constexpr std::size_t kSnapshotBlockBytes = 64 << 10;
+// The same for a block of records. It has enough large values to hash them together.
+inline constexpr std::size_t kSnapshotRecordBytes = 256 << 10;
 // Maximum size of a frame: an almost full block, the largest element that can be added to it, and
 // the fixed parts. The largest are a change with two items and a session with its answer.
 inline constexpr std::size_t kSnapshotFrameBytes = kSnapshotBlockBytes + (4 << 20);
 static_assert(kSnapshotFrameBytes >
                   kSnapshotBlockBytes + (64 << 10) + 2 * (kv::kKeyBytes + kv::kLargeValueBytes) &&
               kSnapshotFrameBytes > kSnapshotBlockBytes + (64 << 10) + kv::kAnswerBytes);
+static_assert(kSnapshotFrameBytes > kSnapshotRecordBytes + (64 << 10) + kv::kLargeValueBytes);
 // The exact size of a footer's frame.
 inline constexpr std::size_t kSnapshotFooterBytes = 88;
 

@@ -41,7 +41,7 @@ std::string key_value_head(const kv::Item& item) {
   to.add_uint64(kEtcdKeyVersion, item.version());
   if (item.lease() != kv::LeaseId()) to.add_int64(kEtcdLease, kv::etcd_id_of(item.lease()));
   message.push_back(kEtcdValue << 3 | static_cast<int>(protozero::pbf_wire_type::length_delimited));
-  protozero::write_varint(std::back_inserter(message), item.value().size());
+  protozero::write_varint(std::back_inserter(message), item.value_size());
   return message;
 }
 
@@ -68,11 +68,11 @@ BoltBucket key_bucket(const kv::Store& store) {
     if (i == items->size()) return *tombstone;
     const kv::Item& item = *(*items)[i];
     return {revision_key(item.mod_revision(), i),
-            key_value_head(item).append(as_text(item.value()))};
+            key_value_head(item).append(item.copy_of_value())};
   };
   const auto size_bytes = [items, tombstone, key_bytes = revision_key({}).size()](std::size_t i) {
     if (i == items->size()) return tombstone->key.size() + tombstone->value.size();
-    return key_bytes + key_value_head(*(*items)[i]).size() + (*items)[i]->value().size();
+    return key_bytes + key_value_head(*(*items)[i]).size() + (*items)[i]->value_size();
   };
   return {"key", items->size() + (tombstone ? 1 : 0), record, size_bytes};
 }
@@ -86,8 +86,9 @@ void add_lease_buckets(const kv::Leases& leases, std::vector<BoltBucket>& bucket
     protozero::pbf_writer to(for_etcd.emplace_back(big_endian(id)).value);
     to.add_int64(kEtcdLeaseId, id);
     to.add_int64(kEtcdTtlSeconds, std::chrono::ceil<std::chrono::seconds>(lease.ttl).count());
-    for_anchor.emplace_back(std::string(at.item()->key()),
-                            big_endian(lease.owner.value()).append(as_text(at.item()->value())));
+    for_anchor.emplace_back(
+        std::string(at.item()->key()),
+        big_endian(lease.owner.value()).append(as_text(at.item()->stored_value())));
   }
   buckets.push_back(BoltWriter::bucket_of("lease", std::move(for_etcd)));
   buckets.push_back(BoltWriter::bucket_of(std::string(kAnchorLeasesBucket), std::move(for_anchor)));
@@ -137,17 +138,23 @@ void add_access_buckets(const kv::Access& access, std::vector<BoltBucket>& bucke
                {"authRevision", big_endian(access.version() + 1)}}));
 }
 
-BoltBucket anchor_bucket(storage::SnapshotMeta meta, kv::Store store) {
+std::string whole_snapshot(const storage::SnapshotMeta& meta, kv::Store store) {
+  storage::SnapshotWriter writer(meta, std::move(store));
+  std::string bytes;
+  while (const std::optional<Bytes> frame = writer.next()) bytes += frame->text();
+  return bytes;
+}
+
+BoltBucket anchor_bucket(const storage::SnapshotMeta& meta, kv::Store store) {
   const kv::LeaseId next_lease = store.leases().next_id();
   store.drop_keys();
   store.skip_ahead(0);
-  storage::SnapshotWriter writer(std::move(meta), std::move(store));
-  std::string state;
-  while (const std::optional<Bytes> frame = writer.next()) state += frame->text();
-  return BoltWriter::bucket_of(
-      std::string(kAnchorBucket),
-      {{std::string(kAnchorStateKey), std::move(state)},
-       {std::string(kAnchorNextLeaseKey), big_endian(next_lease.value())}});
+  std::vector<BoltRecord> records{
+      {std::string(kAnchorStateKey), whole_snapshot(meta, store.without_compression())},
+      {std::string(kAnchorNextLeaseKey), big_endian(next_lease.value())}};
+  if (store.settings().has(kv::Capability::kCompression))
+    records.push_back({std::string(kAnchorNewestStateKey), whole_snapshot(meta, store)});
+  return BoltWriter::bucket_of(std::string(kAnchorBucket), std::move(records));
 }
 
 std::vector<BoltBucket> etcd_buckets_of(const storage::SnapshotMeta& meta, const kv::Store& store) {

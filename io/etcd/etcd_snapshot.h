@@ -30,6 +30,9 @@ inline constexpr std::string_view kAnchorLeasesBucket = "anchorLeases";
 // The keys in the first: a snapshot of anchor without keys and leases, and the next lease's id.
 inline constexpr std::string_view kAnchorStateKey = "state";
 inline constexpr std::string_view kAnchorNextLeaseKey = "nextLease";
+// From level 6 on, kAnchorStateKey has the state at level 5, for older programs, and this key has
+// it at its own level.
+inline constexpr std::string_view kAnchorNewestStateKey = "state6";
 
 // Writes a state as a snapshot of etcd: a bbolt database, followed by its SHA-256. The history is
 // left out. Any thread may use it.

@@ -429,7 +429,7 @@ std::optional<HttpAnswered> GrpcConnection::respond(std::uint64_t stream, HttpRe
     schedule_part(*call);
   } else {
     const auto* item = std::get_if<kv::ItemRef>(&response.body);
-    if (item != nullptr) response.body = std::string(*item ? as_text((*item)->value()) : "");
+    if (item != nullptr) response.body = *item ? (*item)->copy_of_value() : std::string();
     send_data(*call, std::get<std::string>(std::move(response.body)));
     end_answer(*call);
   }

@@ -13,7 +13,7 @@ constexpr Duration kOnItsWay = 1s;
 std::size_t body_bytes(const HttpResponse& response) {
   if (const auto* text = std::get_if<std::string>(&response.body)) return text->size();
   const auto* item = std::get_if<kv::ItemRef>(&response.body);
-  return item != nullptr && *item ? (*item)->value().size() : response.parts_hold_bytes;
+  return item != nullptr && *item ? (*item)->value_size() : response.parts_hold_bytes;
 }
 
 // Replaces the parts by the whole body, for a client that does not know chunks.

@@ -51,10 +51,10 @@ std::string_view reason_phrase(int status) {
   return found == kReasons.end() ? "" : found->phrase;
 }
 
-ByteView body_view(const HttpResponse& response) {
-  if (const auto* text = std::get_if<std::string>(&response.body)) return as_bytes(*text);
+std::size_t body_size(const HttpResponse& response) {
+  if (const auto* text = std::get_if<std::string>(&response.body)) return text->size();
   const auto& item = std::get<kv::ItemRef>(response.body);
-  return item ? item->value() : ByteView{};
+  return item ? item->value_size() : 0;
 }
 
 // Keep-Alive is valid only if Connection names it (RFC 9110, 7.6.1).
@@ -71,8 +71,9 @@ void append_connection_lines(const HttpFraming& framing, HttpOutput& output) {
 
 void HttpOutput::append_value(kv::ItemRef item) {
   if (!item) return;
-  if (item->value().size() <= kCopiedValueBytes) return append(as_text(item->value()));
-  size_bytes_without_text_ += item->value().size();
+  if (item->is_compressed()) return append_owned(item->copy_of_value());
+  if (item->value_size() <= kCopiedValueBytes) return append(as_text(item->stored_value()));
+  size_bytes_without_text_ += item->value_size();
   values_.push_back({text_.size(), std::move(item)});
 }
 
@@ -94,7 +95,7 @@ void HttpOutput::collect(std::size_t skip_bytes, std::vector<ByteView>& pieces) 
   std::size_t text_done = 0;
   for (const Value& value : values_) {
     add(text.subspan(text_done, value.text_offset - text_done));
-    add(value.item ? value.item->value() : as_bytes(value.owned));
+    add(value.item ? value.item->stored_value() : as_bytes(value.owned));
     text_done = value.text_offset;
   }
   add(text.subspan(text_done));
@@ -126,7 +127,7 @@ void append_response(const HttpResponse& response, const HttpFraming& framing,
   if (in_parts && !response.parts_bytes) {
     return output.append("Transfer-Encoding: chunked\r\n\r\n");
   }
-  const std::uint64_t length = in_parts ? *response.parts_bytes : body_view(response).size();
+  const std::uint64_t length = in_parts ? *response.parts_bytes : body_size(response);
   output.append("Content-Length: ", length, "\r\n\r\n");
   if (framing.head || in_parts) return;
   if (const auto* text = std::get_if<std::string>(&response.body)) return output.append(*text);

@@ -13,8 +13,8 @@
 
 namespace anchor::io {
 
-// Output for a socket: text, with large values in between. The values are shared with the store and
-// not copied.
+// Output for a socket: text, with large values in between. Plain values are shared with the store
+// and not copied.
 class HttpOutput {
  public:
   template <typename... Pieces>

@@ -7,14 +7,16 @@
 
 namespace anchor::io {
 
-// Returns the answer to GET /usage. anchorctl makes the same from a file.
-inline nlohmann::ordered_json usage_json(const kv::Usage& usage) {
-  const auto row = [](const kv::PrefixUsage& each) {
+// Returns the answer to GET /usage. anchorctl makes the same from a file. Stored sizes tell
+// something about values, and are only for users who may monitor.
+inline nlohmann::ordered_json usage_json(const kv::Usage& usage, bool with_stored_bytes) {
+  const auto row = [with_stored_bytes](const kv::PrefixUsage& each) {
     nlohmann::ordered_json json;
     put_bytes(json, "prefix", "prefix_encoding", each.prefix);
     json["depth"] = each.depth;
     json["keys"] = each.keys;
     json["bytes"] = each.bytes;
+    if (with_stored_bytes) json["stored_bytes"] = each.bytes - each.saved_bytes;
     json["changes"] = each.changes;
     json["history_bytes"] = each.history_bytes;
     return json;

@@ -119,6 +119,8 @@ std::optional<Status> parse_status(std::string_view text) {
                 .keys = number_if_any(json, "keys"),
                 .store_bytes = number_if_any(json, "store_bytes"),
                 .quota_bytes = number_if_any(json, "quota_bytes"),
+                .stored_bytes = number_if_any(json, "stored_bytes"),
+                .memory_holds_bytes = number_if_any(json, "memory_holds_bytes"),
                 .short_of_disk = json.value("short_of_disk", Json()) == Json(true),
                 .short_of_memory = json.value("short_of_memory", Json()) == Json(true),
                 .write_trouble = text_in(json, "write_trouble"),

@@ -68,6 +68,8 @@ struct Status {
   std::optional<std::uint64_t> keys{};
   std::optional<std::uint64_t> store_bytes{};
   std::optional<std::uint64_t> quota_bytes{};
+  std::optional<std::uint64_t> stored_bytes{};
+  std::optional<std::uint64_t> memory_holds_bytes{};
   bool short_of_disk = false;
   bool short_of_memory = false;
   // Why the node has been delaying or refusing writes; empty if it has not.
@@ -90,6 +92,8 @@ struct Status {
   std::string overloaded_by{};
 
   bool leads() const { return role == "Leader"; }
+  // Returns whether both sizes are known, and differ.
+  bool is_compressed() const { return store_bytes && stored_bytes && stored_bytes != store_bytes; }
   const Peer* peer(std::string_view peer_id) const;
 };
 

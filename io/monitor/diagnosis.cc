@@ -10,11 +10,11 @@
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"
 #include "io/monitor/format.h"
+#include "io/monitor/quota_advice.h"
 
 namespace anchor::monitor {
 namespace {
 
-constexpr std::uint64_t kNearlyFullPercent = 90;
 constexpr const char* kCheckNetwork =
     "check the network between them, and their addresses in 'anchorctl member list'";
 constexpr const char* kWhenStatesDiffer = "see 'When states differ' in docs/operate/operating.md";
@@ -60,9 +60,6 @@ std::string headline(const Diagnosis& diagnosis) {
                       : std::to_string(left) + " failures are tolerated");
 }
 
-constexpr const char* kFreeQuota =
-    "delete keys, or raise the quota: 'anchorctl settings quota_bytes=...'";
-
 class Examination {
  public:
   explicit Examination(const Cluster& cluster)
@@ -95,6 +92,7 @@ class Examination {
     look_at_disks();
     look_at_memory();
     look_at_overload();
+    if (auto quota = quota_finding(cluster_)) add(*std::move(quota));
     for (const Node& node : by_name_) look_at(node);
     look_at_warnings();
     const auto wrong = [](const Finding& finding) { return finding.tone != Tone::kAccent; };
@@ -385,7 +383,8 @@ class Examination {
           "write less until its snapshot is saved and all servers have caught up; "
           "'anchorctl events' says which is awaited");
     } else if (cause == "over_quota") {
-      add(Tone::kWarning, node.id + " refuses writes that exceed the quota", kFreeQuota);
+      add(Tone::kWarning, node.id + " refuses writes that exceed the quota",
+          quota_remedy(cluster_, *node.status));
     } else if (node.status->overloaded_by.empty()) {
       add(Tone::kWarning, node.id + " refuses writes, because the cluster is overloaded",
           "send fewer writes at a time, or give the servers faster disks or more processors");
@@ -402,7 +401,6 @@ class Examination {
     }
     look_at_disk_speed(node);
     look_at_progress(node);
-    look_at_quota(node);
     look_at_writes(node);
   }
 
@@ -506,14 +504,6 @@ class Examination {
     add(Tone::kWarning,
         "the disk of " + node.id + " is slow: fsync p99 is " + latency(node.status->fsync_p99_us),
         "find what else uses that disk, or move " + node.id + " to a faster one");
-  }
-
-  void look_at_quota(const Node& node) {
-    const auto quota = node.status->quota_bytes.value_or(0);
-    const auto used = node.status->store_bytes.value_or(0);
-    if (quota == 0 || used / (quota / 100 + 1) < kNearlyFullPercent) return;
-    add(Tone::kWarning, node.id + " uses " + amount(used) + " of its quota of " + amount(quota),
-        kFreeQuota);
   }
 
   void look_at_change() {

@@ -166,11 +166,15 @@ std::vector<Fact> facts_of(const Cluster& cluster) {
   if (source == nullptr) return {};
   const Status& status = *source->status;
   const bool led = source == cluster.leader() && status.uptime_ms;
-  return {{"commit p99", latency(status.commit_p99_us.value_or(0))},
-          {"keys", status.keys ? grouped(*status.keys) : "-"},
-          {"revision", grouped(status.revision)},
-          {"store", store_text(status)},
-          {"leader is up", led ? span_of_time(std::chrono::milliseconds(*status.uptime_ms)) : "-"}};
+  std::vector<Fact> facts{{"commit p99", latency(status.commit_p99_us.value_or(0))},
+                          {"keys", status.keys ? grouped(*status.keys) : "-"},
+                          {"revision", grouped(status.revision)},
+                          {"store", store_text(status)}};
+  if (status.is_compressed())
+    facts.push_back({"stored as", stored_amount(*status.stored_bytes, *status.store_bytes)});
+  facts.push_back(
+      {"leader is up", led ? span_of_time(std::chrono::milliseconds(*status.uptime_ms)) : "-"});
+  return facts;
 }
 
 }  // namespace anchor::monitor

@@ -66,6 +66,13 @@ std::string amount(std::uint64_t bytes) {
   return digits(number) + " TiB";
 }
 
+std::string stored_amount(std::uint64_t stored_bytes, std::uint64_t plain_bytes) {
+  // The dictionaries can be larger than what remains of the data.
+  if (stored_bytes >= plain_bytes) return amount(stored_bytes);
+  const double share = static_cast<double>(stored_bytes) / static_cast<double>(plain_bytes);
+  return amount(stored_bytes) + " (" + digits(100 * share) + "%)";
+}
+
 std::string time_text(std::chrono::sys_time<std::chrono::milliseconds> time) {
   const std::time_t seconds = std::chrono::system_clock::to_time_t(time);
   std::tm fields{};

@@ -22,6 +22,8 @@ std::string span_of_time(Duration time);
 std::string age(Duration time);
 // "48 B", "1.5 KiB", "410 MiB".
 std::string amount(std::uint64_t bytes);
+// "19 MiB (20%)": a stored size, and its share of the plain size.
+std::string stored_amount(std::uint64_t stored_bytes, std::uint64_t plain_bytes);
 // "2026-01-01T00:00:00.000Z", the format of nodes' events.
 std::string time_text(std::chrono::sys_time<std::chrono::milliseconds> time);
 

@@ -21,7 +21,7 @@ constexpr std::uint64_t kLongHistoryBytes = 1 << 30;
 HistoryBudget::HistoryBudget(std::uint64_t memory_bytes, std::uint64_t free_disk_bytes,
                              std::vector<kv::SettingValue> chosen)
     : chosen_(std::move(chosen)), quota_bytes_(MemoryBudget(memory_bytes).state_bytes()) {
-  kv::Settings settings;
+  kv::Settings settings{.feature_level = kv::kFeatureLevel};
   kv::change(settings, chosen_);
   bytes_ = std::clamp(std::min({memory_bytes / 16, free_disk_bytes / 16, settings.quota_bytes / 4}),
                       kv::Settings().history_bytes, kLongHistoryBytes);
@@ -35,6 +35,10 @@ HistoryBudget HistoryBudget::measure(const std::string& directory,
 
 std::vector<kv::SettingValue> HistoryBudget::first_settings(std::uint64_t feature_level) const {
   std::vector<kv::SettingValue> values = chosen_;
+  // One setting that this level lacks would make the whole command invalid.
+  std::erase_if(values, [known = kv::settings_at(feature_level)](const kv::SettingValue& value) {
+    return std::ranges::find(known, value.name, &kv::Setting::name) == known.end();
+  });
   if (!kv::level_has(feature_level, kv::Capability::kUndoHistory)) return values;
   const auto chosen_or = [&](const char* name, std::uint64_t value) {
     const auto found = std::ranges::find(values, name, &kv::SettingValue::name);

@@ -1,19 +1,14 @@
 #include "io/storage/snapshot_backups.h"
 
-#include <chrono>
-#include <optional>
-#include <thread>
 #include <utility>
 
 namespace anchor::io {
 namespace {
 
 constexpr std::size_t kPieceBytes = 256 << 10;
-// After each piece the thread rests this many times as long as the piece took, as for a save: the
-// log and the clients need the disk and the processors.
-constexpr int kRests = 3;
 
 using BackupPieces = std::function<Result<std::string>()>;
+using BackupOutcome = std::optional<Result<SnapshotBackups::Opened>>;
 
 BackupPieces pieces_of_file(std::shared_ptr<const File> file) {
   return [file = std::move(file), offset = std::uint64_t{0}]() mutable -> Result<std::string> {
@@ -33,85 +28,115 @@ BackupPieces pieces_of_state(const storage::SnapshotMeta& meta, const kv::Store&
       };
 }
 
+// Reads a snapshot file to its end.
+class FileVerification {
+ public:
+  FileVerification(const SnapshotFiles& files, raft::LogPosition position)
+      : files_(files), position_(position) {}
+
+  BackupOutcome step() {
+    if (!verified_) return open();
+    const Result<std::string> piece = verified_();
+    if (!piece) return std::unexpected(piece.error());
+    if (piece->empty()) return finish();
+    if (auto taken = scan_.take(as_bytes(*piece)); !taken) return damaged(std::move(taken.error()));
+    return std::nullopt;
+  }
+
+ private:
+  BackupOutcome open() {
+    auto found = files_.find(storage::snapshot_name(position_));
+    if (!found) return std::unexpected(found.error());
+    if (!*found) return NoSuchSnapshot{};
+    verified_ = sent_ = pieces_of_file(std::make_shared<const File>(**std::move(found)));
+    return std::nullopt;
+  }
+  BackupOutcome finish() {
+    auto summary = scan_.finish();
+    if (!summary) return damaged(std::move(summary.error()));
+    if (summary->file.position != position_) return damaged({"it belongs to another log position"});
+    return std::make_shared<const Backup>(*summary, std::move(sent_));
+  }
+  BackupOutcome damaged(Error error) const {
+    return storage::DamagedSnapshot{storage::snapshot_name(position_), std::move(error.message)};
+  }
+
+  const SnapshotFiles& files_;
+  const raft::LogPosition position_;
+  // Two passes over the same bytes: for the verification, and for the client.
+  BackupPieces verified_;
+  BackupPieces sent_;
+  storage::SnapshotScan scan_;
+};
+
+// Checks a state in memory, and finds the size of its snapshot.
+class StateVerification {
+ public:
+  StateVerification(storage::SnapshotMeta meta, kv::Store store, SnapshotBackups::Values values)
+      : meta_(std::move(meta)), store_(std::move(store)), values_(values) {}
+
+  BackupOutcome step() {
+    if (!writer_) return begin();
+    if (writer_->next()) return std::nullopt;
+    const storage::SnapshotSummary summary{meta_.cluster_id, writer_->file(), store_.revision(),
+                                           store_.tree().size(), store_.digest()};
+    return std::make_shared<const Backup>(summary, pieces_of_state(meta_, store_));
+  }
+
+ private:
+  // Only the digest of the state as it is stored covers the dictionaries.
+  BackupOutcome begin() {
+    if (store_.digest() != store_.recomputed_digest())
+      return failure("the data in memory is damaged");
+    if (values_ == SnapshotBackups::Values::kPlain) store_ = store_.without_compression();
+    writer_.emplace(meta_, store_);
+    return std::nullopt;
+  }
+
+  const storage::SnapshotMeta meta_;
+  kv::Store store_;
+  const SnapshotBackups::Values values_;
+  std::optional<storage::SnapshotWriter> writer_;
+};
+
 }  // namespace
 
-struct SnapshotBackups::Verification {
-  raft::LogPosition position;
+struct SnapshotBackups::Preparation {
+  Step step;
   std::function<void(Result<Opened>)> opened;
   Sender sender;
-  // Two passes over the same bytes: for the verification, and for the client.
-  BackupPieces verified{};
-  BackupPieces sent{};
-  std::optional<kv::Store> unchecked_state{};
-  storage::SnapshotScan scan{};
-  std::optional<Result<Opened>> outcome{};
-
-  Opened damaged(Error error) const {
-    return storage::DamagedSnapshot{storage::snapshot_name(position), std::move(error.message)};
-  }
-  void open_file(const SnapshotFiles& files) {
-    auto found = files.find(storage::snapshot_name(position));
-    if (!found) {
-      outcome = std::unexpected(found.error());
-    } else if (!*found) {
-      outcome = NoSuchSnapshot{};
-    } else {
-      verified = sent = pieces_of_file(std::make_shared<const File>(**std::move(found)));
-    }
-  }
-  // Processes the next piece, on a thread.
-  void step(const SnapshotFiles& files) {
-    if (!verified) return open_file(files);
-    if (const auto state = std::exchange(unchecked_state, std::nullopt)) {
-      if (state->digest() != state->recomputed_digest())
-        outcome = failure("the data in memory is damaged");
-      return;
-    }
-    const Result<std::string> piece = verified();
-    if (!piece) {
-      outcome = std::unexpected(piece.error());
-    } else if (piece->empty()) {
-      finish();
-    } else if (auto taken = scan.take(as_bytes(*piece)); !taken) {
-      outcome = damaged(std::move(taken.error()));
-    }
-  }
-  void finish() {
-    auto summary = scan.finish();
-    if (!summary) {
-      outcome = damaged(std::move(summary.error()));
-    } else if (summary->file.position != position) {
-      outcome = damaged({"it belongs to another log position"});
-    } else {
-      outcome = std::make_shared<const Backup>(*summary, std::move(sent));
-    }
-  }
+  BackupOutcome outcome{};
 };
 
 void SnapshotBackups::open(raft::LogPosition position, std::function<void(Result<Opened>)> opened,
                            const Sender& sender) {
-  go_on(std::make_shared<Verification>(position, std::move(opened), sender));
+  const auto file = std::make_shared<FileVerification>(files_, position);
+  go_on(std::make_shared<Preparation>([file] { return file->step(); }, std::move(opened), sender));
 }
 
-void SnapshotBackups::open(const storage::SnapshotMeta& meta, const kv::Store& store,
+void SnapshotBackups::open(const storage::SnapshotMeta& meta, const kv::Store& store, Values values,
                            std::function<void(Result<Opened>)> opened, const Sender& sender) {
-  go_on(std::make_shared<Verification>(meta.position, std::move(opened), sender,
-                                       pieces_of_state(meta, store), pieces_of_state(meta, store),
-                                       store));
+  const auto state = std::make_shared<StateVerification>(meta, store, values);
+  go_on(
+      std::make_shared<Preparation>([state] { return state->step(); }, std::move(opened), sender));
 }
 
-void SnapshotBackups::go_on(const std::shared_ptr<Verification>& verification) {
+void SnapshotBackups::go_on(const std::shared_ptr<Preparation>& preparation) {
   lane_.run(
-      [this, verification] {
-        const auto began = std::chrono::steady_clock::now();
-        verification->step(files_);
-        std::this_thread::sleep_for(kRests * (std::chrono::steady_clock::now() - began));
+      [this, preparation] {
+        // Each job starts a thread, which takes about as long as a piece.
+        constexpr Duration kJobTime = 2ms;
+        const auto began = Rests::Clock::now();
+        do {
+          preparation->outcome = preparation->step();
+        } while (!preparation->outcome && Rests::Clock::now() - began < kJobTime);
+        rests_.rest_after(began);
       },
-      [this, verification] {
-        if (!verification->outcome) return go_on(verification);
-        verification->opened(*std::move(verification->outcome));
+      [this, preparation] {
+        if (!preparation->outcome) return go_on(preparation);
+        preparation->opened(*std::move(preparation->outcome));
       },
-      verification->sender);
+      preparation->sender);
 }
 
 void SnapshotBackups::read(std::shared_ptr<const Backup> backup,

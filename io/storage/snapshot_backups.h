@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -15,6 +16,7 @@
 #include "io/loop/work_lane.h"
 #include "io/storage/disk_snapshot_files.h"
 #include "io/storage/file.h"
+#include "io/storage/rests.h"
 
 namespace anchor::io {
 
@@ -35,17 +37,23 @@ class SnapshotBackups {
   using Opened =
       std::variant<std::shared_ptr<const Backup>, NoSuchSnapshot, storage::DamagedSnapshot>;
 
-  SnapshotBackups(uv_loop_t* loop, const SnapshotFiles& files)
-      : files_(files.of_the_same_directory()), lane_(loop, WorkLane::Serves::kClients) {}
+  // kPlain is for older programs: see kv::Store::without_compression().
+  enum class Values : std::uint8_t { kAsStored, kPlain };
+
+  // `rests` must outlive all work.
+  SnapshotBackups(uv_loop_t* loop, const SnapshotFiles& files, const Rests& rests)
+      : files_(files.of_the_same_directory()),
+        rests_(rests),
+        lane_(loop, WorkLane::Serves::kClients) {}
   SnapshotBackups(const SnapshotBackups&) = delete;
   SnapshotBackups& operator=(const SnapshotBackups&) = delete;
 
   // Verifies the snapshot of this position, and opens it.
   void open(raft::LogPosition position, std::function<void(Result<Opened>)> opened,
             const Sender& sender = {});
-  // Does the same for a state in memory, without the disk. The state is encoded twice, first for
-  // its size, so that only one frame is in memory.
-  void open(const storage::SnapshotMeta& meta, const kv::Store& store,
+  // Does the same for a state in memory, without the disk. The state is checked against its digest,
+  // and encoded twice, first for its size, so that only one frame is in memory.
+  void open(const storage::SnapshotMeta& meta, const kv::Store& store, Values values,
             std::function<void(Result<Opened>)> opened, const Sender& sender = {});
   // Reads the next piece.
   void read(std::shared_ptr<const Backup> backup, std::function<void(Result<std::string>)> done,
@@ -55,11 +63,15 @@ class SnapshotBackups {
   void close(std::function<void()> closed) { lane_.stop(std::move(closed)); }
 
  private:
-  struct Verification;
+  // Does the next piece of the work before a download, on a thread. Returns nullopt unless that
+  // was the last.
+  using Step = std::function<std::optional<Result<Opened>>()>;
+  struct Preparation;
 
-  void go_on(const std::shared_ptr<Verification>& verification);
+  void go_on(const std::shared_ptr<Preparation>& preparation);
 
   SnapshotFiles files_;
+  const Rests& rests_;
   WorkLane lane_;
 };
 

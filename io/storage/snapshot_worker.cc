@@ -2,19 +2,11 @@
 
 #include <chrono>
 #include <memory>
-#include <thread>
 #include <utility>
 
 #include "core/storage/snapshot_directory.h"
 
 namespace anchor::io {
-namespace {
-
-// After each step of long work the thread rests this many times as long as the step took: the log
-// and the clients need the disk and the processors.
-constexpr int kRestsOfLongWork = 3;
-
-}  // namespace
 
 SnapshotWorker::SnapshotWorker(uv_loop_t* loop, const SnapshotFiles& files,
                                raft::ClusterId cluster_id, Handlers handlers)
@@ -28,8 +20,7 @@ SnapshotWorker::SnapshotWorker(uv_loop_t* loop, const SnapshotFiles& files,
       receiving_(loop) {}
 
 void SnapshotWorker::rest_after(std::chrono::steady_clock::time_point began) const {
-  if (hurries_.load(std::memory_order_relaxed)) return;
-  std::this_thread::sleep_for(kRestsOfLongWork * (std::chrono::steady_clock::now() - began));
+  if (!hurries_.load(std::memory_order_relaxed)) rests_.rest_after(began);
 }
 
 template <typename Steps>

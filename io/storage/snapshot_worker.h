@@ -14,6 +14,7 @@
 #include "core/storage/snapshot_save.h"
 #include "io/loop/work_lane.h"
 #include "io/storage/disk_snapshot_files.h"
+#include "io/storage/rests.h"
 
 namespace anchor::io {
 
@@ -51,6 +52,8 @@ class SnapshotWorker {
   void save(SnapshotSave request);
   // Ends the running save with Handlers::not_saved, to free the state that it holds.
   void abandon_save() { abandons_save_ = true; }
+  Rests& rests() { return rests_; }
+  const Rests& rests() const { return rests_; }
   // While set, saving does not rest.
   void hurry(bool now) { hurries_.store(now, std::memory_order_relaxed); }
   // While set, the space of a removed snapshot is freed in one step, which delays other syncs.
@@ -94,6 +97,7 @@ class SnapshotWorker {
   WorkLane receiving_;
   // Used by the receiving lane's thread, and by the loop's thread while no job of that lane runs.
   std::optional<Receiving> received_;
+  Rests rests_;
   std::atomic<bool> stop_ = false;
   std::atomic<bool> hurries_ = false;
   std::atomic<bool> needs_space_ = false;

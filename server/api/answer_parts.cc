@@ -50,18 +50,24 @@ io::HttpResponse event_stream(io::HttpParts parts) {
 }
 
 void append_item(std::string& json, const kv::Item& item, bool key_only) {
+  if (key_only) return append_item_with(json, item, std::nullopt);
+  const kv::PlainValue value(item);
+  append_item_with(json, item, value.text());
+}
+
+void append_item_with(std::string& json, const kv::Item& item,
+                      std::optional<std::string_view> value) {
   const auto append_numbers_after = [&](const auto&... pieces) {
     io::append_text(json, pieces..., "\"create_revision\":", item.create_revision().value(),
                     ",\"mod_revision\":", item.mod_revision().value(),
                     ",\"version\":", item.version(), ",\"lease\":", item.lease().value(), "}");
   };
-  const std::string_view value = as_text(item.value());
-  if (!key_only && io::is_plain_json(item.key()) && io::is_plain_json(value)) {
-    return append_numbers_after(R"({"key":")", item.key(), R"(","value":")", value, "\",");
+  if (value && io::is_plain_json(item.key()) && io::is_plain_json(*value)) {
+    return append_numbers_after(R"({"key":")", item.key(), R"(","value":")", *value, "\",");
   }
   json.push_back('{');
   io::append_bytes(json, "key", "key_encoding", item.key());
-  if (!key_only) io::append_bytes(json, "value", "encoding", value);
+  if (value) io::append_bytes(json, "value", "encoding", *value);
   append_numbers_after();
 }
 

@@ -44,6 +44,9 @@ inline constexpr std::string_view kHeartbeat = ":\n\n";
 // Appends a key-value as JSON. Its key and its value are strings if they are UTF-8, and otherwise
 // base64, with "key_encoding" or "encoding" beside them.
 void append_item(std::string& json, const kv::Item& item, bool key_only = false);
+// Does the same with the plain value given, or without a value.
+void append_item_with(std::string& json, const kv::Item& item,
+                      std::optional<std::string_view> value);
 // Appends `,"prev":...`: null if there was no previous key-value.
 void append_previous(std::string& json, const kv::ItemRef& previous);
 // Appends an array of key-values. Requires: no item is null.

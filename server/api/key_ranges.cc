@@ -41,7 +41,7 @@ class Page {
     while (part.size() < io::kPartBytes && !full() && reader_.peek()) {
       if (count_++ > 0) part.push_back(',');
       last_ = reader_.next().get();
-      if (reader_.peek() && !options_.keys_only) prefetch(reader_.peek()->value());
+      if (reader_.peek() && !options_.keys_only) prefetch(reader_.peek()->stored_value());
       append_item(part, *last_, options_.keys_only);
       if (bytes_ + part.size() >= kPageBytes) break;
     }

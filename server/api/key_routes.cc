@@ -362,10 +362,15 @@ void add_entity_tag(kv::Revision revision, io::HttpResponse& response) {
 }
 
 // Any client may have stored the value: a browser must neither take it for a page nor run it.
-void add_value_headers(const kv::Item& item, io::HttpResponse& response) {
-  response.add_header("Content-Type", valid_utf8(as_text(item.value()))
-                                          ? "text/plain; charset=utf-8"
-                                          : "application/octet-stream");
+void set_value(const kv::ItemRef& item, io::HttpResponse& response) {
+  // A larger value is expanded again when it is sent, and takes no memory while it waits.
+  constexpr std::size_t kKeptExpandedBytes = 16 << 10;
+  const kv::PlainValue value(*item);
+  response.body = item;
+  if (item->is_compressed() && item->value_size() <= kKeptExpandedBytes)
+    response.body = std::string(value.text());
+  response.add_header("Content-Type", valid_utf8(value.text()) ? "text/plain; charset=utf-8"
+                                                               : "application/octet-stream");
   response.add_header("X-Content-Type-Options", "nosniff");
   response.add_header("Content-Security-Policy", "default-src 'none'; sandbox");
 }
@@ -451,8 +456,7 @@ io::HttpResponse render(const ReadDone& done, const AnswerOptions& options) {
     if (options.known.match(current)) {
       response.status = 304;
     } else {
-      add_value_headers(*done.item, response);
-      response.body = done.item;
+      set_value(done.item, response);
     }
     add_entity_tag(current, response);
     response.add_header("Cache-Control", "no-cache");

@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "server/api/access_routes.h"
+#include "server/api/compression_routes.h"
 #include "server/api/key_ranges.h"
 #include "server/api/key_routes.h"
 #include "server/api/lease_routes.h"
@@ -58,6 +59,7 @@ struct OutcomeRenderer {
     return error(previous_values_too_large());
   }
   io::HttpResponse operator()(const kv::InvalidCommand&) const {
+    if (options.needs_compression) return error(compression_needs_level());
     // The route has checked everything else about the settings.
     if (options.changes_settings) return error(feature_level_lowered());
     if (options.is_extended) return error(extended_commands_needed());
@@ -75,6 +77,8 @@ struct OutcomeRenderer {
   io::HttpResponse operator()(const kv::Unmet& unmet) const {
     return error(state_unmet(unmet.reason));
   }
+  // The replica sends the command again instead.
+  io::HttpResponse operator()(const kv::DictionaryDropped&) const { return error(overloaded()); }
   // No route requests the command that has this result.
   io::HttpResponse operator()(const kv::LoggedIn&) const { return error(command_refused()); }
   // Only leaders propose the commands that have these results.

@@ -43,6 +43,7 @@ struct AnswerOptions {
   // (key_routes.cc).
   bool compares_tags = false;
   bool changes_settings = false;
+  bool needs_compression = false;  // the command is invalid without kv::Capability::kCompression
   bool is_extended = false;  // the command is invalid without kv::Capability::kExtendedCommands
   kv::LeaseId lease{};       // the one asked about, or the one that such a write gives the key
   PageOptions page{};

@@ -1,5 +1,6 @@
 #include "server/api/settings_routes.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -24,8 +25,19 @@ std::expected<ReplicaRequest, ApiError> parse_change_settings(const io::HttpRequ
     }
     change.values.push_back({name, *value});
   }
+  const auto named = [&](const char* name) {
+    return std::ranges::find(change.values, name, &kv::SettingValue::name);
+  };
+  const bool needs_compression = named("compression") != change.values.end();
+  if (const auto level = named("feature_level");
+      needs_compression && level != change.values.end() &&
+      !kv::level_has(level->value, kv::Capability::kCompression)) {
+    fields->check("compression", failure("needs feature_level 6, but the request names level " +
+                                         std::to_string(level->value)));
+  }
   if (auto error = fields->error()) return std::unexpected(*std::move(error));
   ReplicaRequest write = json_write(std::move(change));
+  write.answer.needs_compression = needs_compression;
   write.answer.changes_settings = true;
   return write;
 }
@@ -50,7 +62,7 @@ io::HttpResponse render(const kv::CompactionDone& done, const AnswerOptions& /*o
 
 io::HttpResponse render_settings(const kv::Settings& settings) {
   nlohmann::ordered_json json;
-  for (const kv::Setting& setting : kv::kSettings) {
+  for (const kv::Setting& setting : kv::settings_at(settings.feature_level)) {
     json[std::string(setting.name)] = settings.*setting.value;
   }
   io::HttpResponse response = json_answer(json);

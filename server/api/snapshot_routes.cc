@@ -1,9 +1,35 @@
 #include "server/api/snapshot_routes.h"
 
+#include <algorithm>
+
 #include "core/base/text.h"
 #include "server/api/answer_parts.h"
 
 namespace anchor::server {
+namespace {
+
+constexpr std::string_view kFeatureLevelHeader = "Anchor-Feature-Level";
+
+// Returns the newest feature level that the client knows.
+std::expected<std::uint64_t, ApiError> known_level_of(const io::HttpRequest& request) {
+  const auto header = single_header(request, kFeatureLevelHeader);
+  if (!header) return std::unexpected(header.error());
+  if (!*header) return kUnannouncedLevel;
+  const auto level = parse_number(**header, 1, io::kLastNumber);
+  if (level) return std::max(*level, kUnannouncedLevel);
+  return std::unexpected(
+      bad_request(std::string(kFeatureLevelHeader) + " must be " + number_from(1)));
+}
+
+}  // namespace
+
+std::expected<SnapshotRequest, ApiError> parse_backup_request(const io::HttpRequest& request,
+                                                              const HttpTarget& /*target*/) {
+  const auto level = known_level_of(request);
+  if (!level) return std::unexpected(level.error());
+  return SnapshotRequest{.wants_file = true,
+                         .reads_compression = kv::level_has(*level, kv::Capability::kCompression)};
+}
 
 io::HttpResponse render_snapshot(const SnapshotRequest& request,
                                  const SnapshotRequests::Answer& answer) {
@@ -28,11 +54,13 @@ io::HttpResponse render_snapshot(const SnapshotRequest& request,
   return response;
 }
 
-std::expected<LogRequest, ApiError> parse_log_request(const io::HttpRequest& /*request*/,
+std::expected<LogRequest, ApiError> parse_log_request(const io::HttpRequest& request,
                                                       const HttpTarget& target) {
-  if (target.parameters.empty()) return LogRequest{};
+  const auto level = known_level_of(request);
+  if (!level) return std::unexpected(level.error());
+  if (target.parameters.empty()) return LogRequest{.known_level = *level};
   const auto from = parse_number(target.parameters[0].value, 1, io::kLastNumber);
-  if (from) return LogRequest{raft::Index(*from)};
+  if (from) return LogRequest{raft::Index(*from), *level};
   return std::unexpected(bad_parameter("from must be the index of an entry, " + number_from(1)));
 }
 
@@ -42,6 +70,7 @@ io::HttpResponse render_log(LogRequests::Answer answer) {
   response.add_header("Content-Type", "application/octet-stream");
   response.add_header("Anchor-Cluster-Id", hex16(answer->cluster_id.value()));
   response.add_header("Anchor-Revision", answer->revision.value());
+  response.add_header(kFeatureLevelHeader, answer->feature_level);
   if (!answer->previous.empty()) response.add_header("Anchor-Previous-Entry", answer->previous);
   response.add_header("X-Applied-Index", answer->applied_index.value());
   response.add_header("Cache-Control", "no-store");

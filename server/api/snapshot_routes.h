@@ -7,6 +7,9 @@
 
 namespace anchor::server {
 
+// GET /backup: a snapshot in the newest format that the client knows.
+std::expected<SnapshotRequest, ApiError> parse_backup_request(const io::HttpRequest& request,
+                                                              const HttpTarget& target);
 // Renders the answer to POST /snapshot, which describes the snapshot, or to GET /backup.
 io::HttpResponse render_snapshot(const SnapshotRequest& request,
                                  const SnapshotRequests::Answer& answer);

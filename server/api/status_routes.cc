@@ -80,6 +80,14 @@ std::string_view role_name(NodeStatus::Role role) {
 
 namespace {
 
+void add_sizes(const NodeStatus& status, OrderedJson& json) {
+  json["keys"] = status.keys;
+  json["store_bytes"] = status.store_bytes;
+  json["quota_bytes"] = status.quota_bytes;
+  json["stored_bytes"] = status.stored_bytes;
+  json["memory_holds_bytes"] = status.memory_holds_bytes;
+}
+
 void add_disk_care(const NodeStatus& status, OrderedJson& json) {
   if (const auto& scrub = status.scrub) {
     json["scrub"] = {{"passes", scrub->passes},
@@ -127,9 +135,7 @@ io::HttpResponse render_status(const NodeStatus& status) {
   json["commit_p99_us"] = status.commit_p99_us;
   json["writes"] = requests_json(status.writes);
   json["reads"] = requests_json(status.reads);
-  json["keys"] = status.keys;
-  json["store_bytes"] = status.store_bytes;
-  json["quota_bytes"] = status.quota_bytes;
+  add_sizes(status, json);
   json["uptime_ms"] = status.uptime_ms;
   json["version"] = status.version;
   json["cluster_id"] = hex16(status.cluster_id);

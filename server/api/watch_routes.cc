@@ -8,6 +8,7 @@
 #include "io/text/append_text.h"
 #include "io/text/json_bytes.h"
 #include "server/api/answer_parts.h"
+#include "server/requests/event_values.h"
 
 namespace anchor::server {
 namespace {
@@ -87,7 +88,7 @@ void append_event(std::string& text, const Watches::Event& event, bool previous)
   if (last_of_revision) append_id(text, change.revision);
   text.append(change.after ? "event: put\ndata: " : "event: delete\ndata: ");
   if (change.after) {
-    append_item(text, *change.after);
+    append_item_with(text, *change.after, event_value(change.after));
   } else {
     text.push_back('{');
     io::append_bytes(text, "key", "key_encoding", change.key());
@@ -96,7 +97,8 @@ void append_event(std::string& text, const Watches::Event& event, bool previous)
   }
   if (previous) {
     text.pop_back();
-    append_previous(text, change.before);
+    text += change.before ? R"(,"prev":)" : R"(,"prev":null)";
+    if (change.before) append_item_with(text, *change.before, event_value(change.before));
     text.push_back('}');
   }
   text.append("\n\n");

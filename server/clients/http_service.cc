@@ -302,6 +302,20 @@ void HttpService::answer(SettingsRequest /*request*/, io::HttpTicket ticket) {
       ticket, error ? render_error(*error, ErrorStyle::kJson) : render_settings(node_->settings()));
 }
 
+// Reads first: a client that edits an outdated list of excluded prefixes would remove the new ones.
+void HttpService::answer(CompressionRequest /*request*/, io::HttpTicket ticket) {
+  if (const auto error = takes_no_requests())
+    return http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
+  const auto answer_after = [this, ticket, caller = caller_](Outcome&& read) {
+    if (!std::holds_alternative<ReadDone>(read))
+      return http_.answer(ticket, std::move(read), {.error_style = ErrorStyle::kJson});
+    const auto denied = node_->access().check(caller, kv::Right::kMonitor);
+    http_.respond(ticket, denied ? render_error(deny(ticket, caller, *denied), ErrorStyle::kJson)
+                                 : render_compression(node_->store(), caller));
+  };
+  node_->submit(Read{.of = std::string()}, Caller::server(caller_.sender), answer_after);
+}
+
 void HttpService::answer(const HealthRequest& request, io::HttpTicket ticket) {
   const bool live = request.kind == HealthRequest::Kind::kLive;
   // The answer itself shows that the loop runs.
@@ -313,6 +327,9 @@ void HttpService::answer(MetricsRequest request, io::HttpTicket ticket) {
   Metrics metrics;
   if (node_ != nullptr) {
     collect_metrics(*node_, member_->pump.size(), metrics);
+    // The port of --listen-metrics-urls asks for no credentials.
+    if (node_->rights_known() && !node_->access().check(caller_, kv::Right::kMonitor))
+      collect_compression_metrics(*node_, metrics);
   } else {
     collect_metrics_without_node(metrics);
   }

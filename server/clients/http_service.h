@@ -106,6 +106,7 @@ class HttpService final : public ClientHandler {
   void answer(MembersRequest request, io::HttpTicket ticket);
   void answer(StatusRequest request, io::HttpTicket ticket);
   void answer(SettingsRequest request, io::HttpTicket ticket);
+  void answer(CompressionRequest request, io::HttpTicket ticket);
   void answer(const HealthRequest& request, io::HttpTicket ticket);
   void answer(MetricsRequest request, io::HttpTicket ticket);
   void answer(const SnapshotRequest& request, io::HttpTicket ticket);

@@ -50,7 +50,7 @@ void ReplicaCalls::take(const WatchRequest& request, io::HttpTicket ticket, cons
 // a quorum the read fails, and the snapshot has what this server knows.
 void ReplicaCalls::take(const SnapshotRequest& asked, io::HttpTicket ticket, const Caller& caller) {
   node_.catch_up([this, asked, ticket, caller](bool caught_up) {
-    const SnapshotRequest request{asked.wants_file, !caught_up};
+    const SnapshotRequest request{asked.wants_file, !caught_up, asked.reads_compression};
     const auto answer = [this, request, ticket](const SnapshotRequests::Answer& snapshot) {
       http_.respond(ticket, render_snapshot(request, snapshot));
     };
@@ -96,9 +96,10 @@ void ReplicaCalls::count_usage(const kv::UsageQuery& request, io::HttpTicket tic
                                const Caller& caller) {
   const kv::Store& store = node_.store();
   const auto response = std::make_shared<io::HttpResponse>();
-  auto work = [request, response,
+  const bool monitors = !store.access().check(caller, kv::Right::kMonitor);
+  auto work = [request, response, monitors,
                state = std::optional(std::pair(store.tree(), store.history()))]() mutable {
-    *response = render_usage(kv::usage_of(state->first, state->second, request));
+    *response = render_usage(kv::usage_of(state->first, state->second, request), monitors);
     state.reset();  // it may be the last holder of many keys
   };
   auto done = [this, response, ticket, caller](const AnswerQueue::Ended& job) {

@@ -9,19 +9,23 @@ import { decoded } from './store.js';
 /**
  * @typedef {object} Folder
  * @property {string} prefix @property {string} [prefix_encoding]
- * @property {number} keys @property {number} bytes
+ * @property {number} keys @property {number} bytes @property {number} [stored_bytes]
  * @property {number} changes @property {number} history_bytes
  */
+
+/** Only users who may monitor get stored sizes. @param {Folder} total */
+const showsStored = (total) => (total.stored_bytes ?? total.bytes) !== total.bytes;
 
 /** @param {Folder} folder @param {Folder} total */
 function row(folder, total) {
   const prefix = decoded(folder.prefix, folder.prefix_encoding);
   const name = folder === total ? 'total'
     : element('a', { href: linkTo({ prefix, key: '' }) }, escaped(prefix));
+  const stored = showsStored(total) ? [amount(folder.stored_bytes ?? 0)] : [];
   return element('tr', {},
     element('th', { scope: 'row' }, name),
     shareCell(folder.bytes + folder.history_bytes, total.bytes + total.history_bytes),
-    ...[grouped(folder.keys), amount(folder.bytes), grouped(folder.changes),
+    ...[grouped(folder.keys), amount(folder.bytes), ...stored, grouped(folder.changes),
       amount(folder.history_bytes)].map((text) => element('td', {}, text)));
 }
 
@@ -36,6 +40,7 @@ async function count(signal) {
     /** @type {{revision: number, total: Folder, folders: Folder[], omitted: number}} */
     const { revision, total, folders, omitted } = (await ask(target, { timeoutMs: 30000 })).json;
     if (signal.aborted) return;
+    byId('usage-stored').hidden = !showsStored(total);
     setChildren(byId('usage'), [total, ...folders].map((folder) => row(folder, total)));
     setText(byId('usage-state'), `at revision ${grouped(revision)}${
       omitted > 0 ? `; ${grouped(omitted)} smaller folders are only in the total` : ''}`);

@@ -27,6 +27,7 @@ Node::Node(uv_loop_t* loop, const Options& options, io::DataDirectory& directory
       store_(std::move(opened.store)),
       replica_(seeded(options.replica), std::move(opened.recovered), std::move(opened.state)),
       leader_known_at_(boottime_now()),
+      compression_(loop, replica_.store(), [this](Input input) { take(std::move(input)); }),
       memory_(replica_, memory),
       files_(loop, directory, *store_, replica_, log,
              {.input = [this](Input input) { take(std::move(input)); },
@@ -190,6 +191,7 @@ void Node::carry_out(Output output, Instant now) {
   snapshots_.hurry(memory_.room() != MemoryRoom::kAmple || raft().state().shortage.of_disk() ||
                    raft::log_is_nearly_scarce(raft().state()) || files_.are_missing());
   snapshots_.carry_out(output);
+  if (output.compression_job) compression_.run(*std::move(output.compression_job));
   for (const raft::Event& event : output.events) follow(event);
   if (output.replies.empty()) return;
   handlers_.leader_for_answers(leader());
@@ -260,6 +262,7 @@ void Node::close(std::function<void()> closed) {
   };
   io::close_parts({close_disk, [this](auto done) { log_reader_.close(std::move(done)); },
                    [this](auto done) { scrub_.close(std::move(done)); },
+                   [this](auto done) { compression_.close(std::move(done)); },
                    [this](auto done) { help_.close(std::move(done)); },
                    [this](auto done) { removals_.stop(std::move(done)); },
                    [this](auto done) { disk_watch_.close(std::move(done)); }},

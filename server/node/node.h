@@ -17,6 +17,7 @@
 #include "io/storage/disk_writer.h"
 #include "io/storage/log_reader.h"
 #include "io/storage/log_store.h"
+#include "server/node/node_compression.h"
 #include "server/node/node_files.h"
 #include "server/node/node_help.h"
 #include "server/node/node_log.h"
@@ -155,7 +156,8 @@ class Node {
   Duration wall_offset_{};   // of the Unix time from Instant, as the replica knows it
 
   StepMeters meters_{replica_};
-  NodeRequests requests_{inputs_, options_.request_timeout, options_.slow_request};
+  NodeCompression compression_;
+  NodeRequests requests_{inputs_, compression_, options_.request_timeout, options_.slow_request};
   NodeMemory memory_;
   NodeFiles files_;
   io::DiskWriter disk_;

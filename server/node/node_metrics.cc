@@ -69,7 +69,7 @@ void collect_store(const Node& node, Metrics& metrics) {
   metrics.gauge("sessions", "sessions in the store").add(store.sessions().size());
   metrics.gauge("db_bytes", "size of the store, as counted for the quota").add(store.size_bytes());
   metrics.gauge("history_bytes", "size that the history adds to the store, as in a snapshot")
-      .add(store.snapshot_bytes() - store.size_bytes());
+      .add(store.plain_snapshot_bytes() - store.size_bytes());
   metrics.gauge("quota_bytes", "maximum size of the store").add(node.settings().quota_bytes);
 }
 
@@ -116,6 +116,22 @@ void collect_metrics(const Node& node, std::size_t watches, Metrics& metrics) {
       .add(node.meters().snapshots());
   metrics.histogram("step_duration_seconds", "duration of the steps of the state machine")
       .add(node.meters().steps());
+}
+
+void collect_compression_metrics(const Node& node, Metrics& metrics) {
+  const kv::Store& store = node.store();
+  metrics.gauge("db_stored_bytes", "size of the store with compressed values, and dictionaries")
+      .add(store.stored_bytes());
+  metrics.gauge("history_stored_bytes", "size that the history adds, with compressed values")
+      .add(store.snapshot_bytes() - store.stored_bytes());
+  metrics
+      .gauge("memory_holds_bytes",
+             "quota that this server's memory would hold if values compress as they do now")
+      .add(memory_holds_bytes(node));
+  metrics.gauge("compressed_values", "keys whose value is compressed")
+      .add(store.compression().items());
+  metrics.gauge("dictionaries", "dictionaries for compression, including retired ones")
+      .add(store.compression().held().size());
 }
 
 void collect_metrics_without_node(Metrics& metrics) {

@@ -24,7 +24,8 @@ RequestId NodeRequests::submit(RequestBody&& body, const Caller& caller, Outcome
   pending_.insert(id.value(), {std::move(answered), writes, is_command, false, KeyFolder::of(body),
                                caller.sender, *deadline_ - timeout_});
   if (is_command) {
-    gatherer_.add({id, deadline, std::move(body), caller});
+    kv::SharedDictionary dictionary = compression_.compress(std::get<kv::Command>(body).body);
+    gatherer_.add({id, deadline, std::move(body), caller, std::move(dictionary)});
   } else {
     inputs_.emplace_back(std::in_place_type<ClientRequest>, id, deadline, std::move(body), caller);
   }

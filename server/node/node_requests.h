@@ -11,6 +11,7 @@
 #include "core/replica/replica_io.h"
 #include "server/node/call_costs.h"
 #include "server/node/client_accounts.h"
+#include "server/node/node_compression.h"
 #include "server/node/write_gatherer.h"
 #include "server/node/write_trouble.h"
 
@@ -21,10 +22,15 @@ using OutcomeCallback = std::move_only_function<void(Outcome&&)>;
 // The requests that a node has passed to its replica, until they are answered.
 class NodeRequests {
  public:
-  // Requests are appended to `inputs`, which must outlive this object. Each takes at most
-  // `timeout`, beside its wait for a lock. The cost of those that take about `slow` is kept.
-  NodeRequests(std::vector<Input>& inputs, Duration timeout, Duration slow)
-      : inputs_(inputs), timeout_(timeout), slow_(slow == Duration() ? timeout : slow / 2) {}
+  // Requests are appended to `inputs`. Both references must outlive this object. Each request takes
+  // at most `timeout`, beside its wait for a lock. The cost of those that take about `slow` is
+  // kept.
+  NodeRequests(std::vector<Input>& inputs, NodeCompression& compression, Duration timeout,
+               Duration slow)
+      : inputs_(inputs),
+        compression_(compression),
+        timeout_(timeout),
+        slow_(slow == Duration() ? timeout : slow / 2) {}
 
   // Calls `answered` once, in a later turn. A command is always counted as a write.
   RequestId submit(RequestBody&& body, const Caller& caller, OutcomeCallback&& answered,
@@ -75,6 +81,7 @@ class NodeRequests {
   void note_cost(const Pending& request, const Reply& reply, Instant now);
 
   std::vector<Input>& inputs_;
+  NodeCompression& compression_;
   const Duration timeout_;
   const Duration slow_;
   // Of the requests for the next step, so that the clock is read once for all of them.

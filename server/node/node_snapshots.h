@@ -63,6 +63,7 @@ class NodeSnapshots {
   // Returns why the snapshot in progress is postponed; an empty text if it is not.
   std::string obstacle() const { return postponed_ ? postponed_->reason : ""; }
   const io::SnapshotFiles& files() const { return files_; }
+  const io::Rests& rests() const { return worker_.rests(); }
 
   // Calls `closed` when no thread works for this object.
   void close(std::function<void()> closed);

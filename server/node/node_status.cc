@@ -151,6 +151,8 @@ NodeStatus status_of(const Node& node) {
       .keys = node.store().tree().size(),
       .store_bytes = node.store().size_bytes(),
       .quota_bytes = node.settings().quota_bytes,
+      .stored_bytes = node.store().stored_bytes(),
+      .memory_holds_bytes = memory_holds_bytes(node),
       .version = version(),
       .cluster_id = state.cluster_id.value(),
       .boot = state.boot.value()};
@@ -176,6 +178,16 @@ NodeStatus status_of(const Node& node) {
     }
   }
   return status;
+}
+
+std::uint64_t memory_holds_bytes(const Node& node) {
+  const kv::Store& store = node.store();
+  const std::uint64_t stored_mib = node.memory().watch().budget().state_bytes() >> 20;
+  const std::uint64_t mib = store.stored_bytes() < store.size_bytes()
+                                ? stored_mib * store.size_bytes() / store.stored_bytes()
+                                : stored_mib;
+  return std::min(mib << 20,
+                  std::ranges::find(kv::kSettings, "quota_bytes", &kv::Setting::name)->most);
 }
 
 ClusterMembers members_of(const Node& node) {

@@ -121,6 +121,8 @@ struct NodeStatus {
   std::uint64_t keys = 0;
   std::uint64_t store_bytes = 0;
   std::uint64_t quota_bytes = 0;
+  std::uint64_t stored_bytes = 0;
+  std::uint64_t memory_holds_bytes = 0;
   std::uint64_t uptime_ms = 0;
   std::string version{};
   std::uint64_t cluster_id = 0;
@@ -173,6 +175,8 @@ struct HealthCheck {
 // Leaves out what only the whole server knows: requests, repairs, TLS, the uptime and the
 // diagnosis.
 NodeStatus status_of(const Node& node);
+// Returns the quota that suits this server's memory if values compress as they do now.
+std::uint64_t memory_holds_bytes(const Node& node);
 ClusterMembers members_of(const Node& node);
 std::vector<HealthCheck> health_of(const Node& node);
 

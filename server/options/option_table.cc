@@ -226,6 +226,13 @@ Result<void> set_session_ttl(Options& options, std::string_view text) {
   return set_first(options, kName, static_cast<std::uint64_t>(*ttl / 1ms));
 }
 
+Result<void> set_compression(Options& options, std::string_view text) {
+  std::uint64_t on = 1;
+  const auto chosen = set_choice(
+      on, text, std::array<std::pair<std::string_view, std::uint64_t>, 2>{{{"on", 1}, {"off", 0}}});
+  return chosen ? set_first(options, "compression", on) : chosen;
+}
+
 Result<void> set_feature_level(Options& options, std::string_view text) {
   const auto level = parse_number(text, 1, kv::kFeatureLevel);
   if (!level) return std::unexpected(level.error());
@@ -488,10 +495,10 @@ constexpr auto kOptions = std::to_array<Option>({
      "30s"},
     {"feature-level", "N",
      "new clusters only: the highest feature level to start at; 1 lets every older version join",
-     set_feature_level, "5"},
+     set_feature_level, "6"},
     {"history-revisions", "N",
      "new clusters only: maximum number of past revisions to keep (default: 100000 to 600000, in "
-     "proportion to --history-bytes); this and the next four are initial values, which PUT "
+     "proportion to --history-bytes); this and the next five are initial values, which PUT "
      "/settings can change later",
      [](Options& o, std::string_view text) {
        return set_first_number(o, "history_revisions", text);
@@ -504,6 +511,9 @@ constexpr auto kOptions = std::to_array<Option>({
      "new clusters only: maximum size of the store (default: half of the memory that the server "
      "may use)",
      [](Options& o, std::string_view text) { return set_first_size(o, "quota_bytes", text); }},
+    {"compression", "on|off",
+     "new clusters only: whether values are compressed; needs feature level 6", set_compression,
+     "on"},
     {"session-ttl", "DURATION", "new clusters only: time after which an unused session expires",
      set_session_ttl, "10m"},
     {"session-count", "N", "new clusters only: maximum number of open sessions",

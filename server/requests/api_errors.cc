@@ -324,6 +324,14 @@ ApiError extended_commands_needed() {
               "this request needs feature level 4: upgrade all servers, then run 'anchorctl "
               "settings feature_level=4', which cannot be undone"};
 }
+ApiError compression_needs_level() {
+  return {.status = 409,
+          .code = "feature_level",
+          .message =
+              "compression needs feature level 6; nothing was changed. Upgrade all servers, then "
+              "run 'anchorctl settings feature_level=6', which cannot be undone. Add "
+              "'compression=0' to that command to keep values plain"};
+}
 
 ApiError lease_not_found() {
   return not_found("lease not found or expired; nothing was applied");
@@ -428,6 +436,14 @@ ApiError snapshot_not_saved() {
   return unavailable("not_ready",
                      "a snapshot could not be saved, and will be retried; see this server's log "
                      "for the cause");
+}
+ApiError agent_too_old(std::uint64_t level) {
+  return {.status = 409,
+          .code = "agent_too_old",
+          .message = "this backup agent is too old for the cluster's feature level " +
+                     std::to_string(level) +
+                     ", so new writes are not backed up: upgrade anchorctl and start the agent "
+                     "again with the same URL"};
 }
 ApiError snapshot_unreadable() {
   return unavailable("not_ready",

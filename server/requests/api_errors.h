@@ -97,6 +97,7 @@ ApiError entry_compacted(raft::Index index);
 ApiError revision_in_future(kv::Revision current);
 ApiError state_unmet(kv::Unmet::Reason reason);
 ApiError extended_commands_needed();
+ApiError compression_needs_level();
 ApiError lease_not_found();
 ApiError too_many_leases();
 ApiError lock_held();
@@ -118,6 +119,8 @@ ApiError no_room_for_snapshot();
 ApiError nothing_committed();
 ApiError snapshot_not_saved();
 ApiError snapshot_unreadable();
+// The client of GET /backup/log has not announced the cluster's feature level.
+ApiError agent_too_old(std::uint64_t level);
 
 // --- Credentials, rights, users and roles -------------------------------------------------------
 

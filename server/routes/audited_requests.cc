@@ -49,6 +49,10 @@ std::optional<std::string> administrative_details(const ParsedRequest& request) 
   } else if (command != nullptr && std::holds_alternative<kv::ChangeSettings>(command->body)) {
     for (const auto& [name, value] : std::get<kv::ChangeSettings>(command->body).values)
       details += " " + name + "=" + std::to_string(value);
+  } else if (command != nullptr && std::holds_alternative<kv::ChangeCompression>(command->body)) {
+    // Users who may read the events may not have the right to learn the prefixes.
+    const auto& excluded = std::get<kv::ChangeCompression>(command->body).excluded;
+    if (excluded) details += " prefixes=" + std::to_string(excluded->size());
   } else if (const auto* call = std::get_if<etcd::Request>(&request)) {
     const auto of_call = etcd::audited_details(*call);
     if (!of_call) return std::nullopt;

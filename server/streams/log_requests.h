@@ -15,16 +15,21 @@
 
 namespace anchor::server {
 
+// The newest feature level of the clients that announce none.
+inline constexpr std::uint64_t kUnannouncedLevel = 5;
+
 // A backup asks for committed entries.
 struct LogRequest {
   std::optional<raft::Index> from{};  // nullopt: no entries, only the position
+  std::uint64_t known_level = kUnannouncedLevel;
 };
 
 struct LogExcerpt {
   raft::ClusterId cluster_id;
-  // The last entry that the server had applied, and the revision after it.
+  // The last entry that the server had applied, and the revision and the level after it.
   raft::Index applied_index;
   kv::Revision revision;
+  std::uint64_t feature_level = 1;
   // The first entries of the request, as the log stores them.
   std::string records{};
   // storage::mark_of() the entry before them; empty if the log does not have it.

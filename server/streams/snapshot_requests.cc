@@ -55,7 +55,17 @@ void SnapshotRequests::take(Client client) {
 void SnapshotRequests::turn() {
   if (waiting_.empty()) return;
   if (!node_.replica().serves()) return refuse_all(state_distrusted());
-  if (node_.files().are_missing()) return serve_from_memory();
+  serve_from_memory();
+  if (!waiting_.empty() && !node_.files().are_missing()) serve_from_file();
+}
+
+bool SnapshotRequests::needs_plain_values(const SnapshotRequest& request) const {
+  return request.wants_file && !request.reads_compression &&
+         node_.settings().has(kv::Capability::kCompression);
+}
+
+// A request that needs plain values and still waits is ahead of the state, and so of every file.
+void SnapshotRequests::serve_from_file() {
   const std::vector<raft::SnapshotFile>& files = node_.raft().state().snapshots.all();
   if (!files.empty()) {
     const raft::LogPosition newest = files.back().position;
@@ -73,18 +83,23 @@ void SnapshotRequests::turn() {
     node_.take(SnapshotAsked{});
 }
 
-// The memory may have the last copy of the data.
+// Serves the requests that no file can serve. If the files have vanished, the memory may have the
+// last copy of the data.
 void SnapshotRequests::serve_from_memory() {
   const raft::Index applied = node_.replica().applied_index();
-  if (node_.raft().commit_index() == raft::Index()) return refuse_all(nothing_committed());
+  const bool has_no_files = node_.files().are_missing();
+  if (has_no_files && node_.raft().commit_index() == raft::Index())
+    return refuse_all(nothing_committed());
   for (const Waiting& each : std::exchange(waiting_, {})) {
-    if (!each.request.wants_file) {
+    const bool plain = needs_plain_values(each.request);
+    if (has_no_files && !each.request.wants_file) {
       refuse(each, snapshot_not_saved());
-    } else if (applied < std::max(each.committed, raft::Index(1))) {
+    } else if (!(has_no_files || plain) || applied < std::max(each.committed, raft::Index(1))) {
       waiting_.push_back(each);
     } else {
-      backups_.open(node_.files().meta_of_state(), node_.store(), when_opened(each),
-                    each.caller.sender);
+      using enum io::SnapshotBackups::Values;
+      backups_.open(node_.files().meta_of_state(), node_.store(), plain ? kPlain : kAsStored,
+                    when_opened(each), each.caller.sender);
     }
   }
 }

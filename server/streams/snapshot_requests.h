@@ -19,8 +19,9 @@ namespace anchor::server {
 
 // A client needs a snapshot of the state at the time of its request.
 struct SnapshotRequest {
-  bool wants_file = false;  // if false, only its description
-  bool may_be_old = false;  // the server could not confirm its data with a quorum
+  bool wants_file = false;         // if false, only its description
+  bool may_be_old = false;         // the server could not confirm its data with a quorum
+  bool reads_compression = false;  // the client knows snapshots with compressed values
   kv::Right right() const { return wants_file ? kv::Right::kBackup : kv::Right::kOperate; }
 };
 
@@ -65,7 +66,9 @@ class SnapshotRequests {
 
   // `node` and `log` must outlive all calls, including those of downloads.
   SnapshotRequests(uv_loop_t* loop, Node& node, Log& log)
-      : node_(node), log_(log), backups_(loop, node.snapshots().files()) {}
+      : node_(node),
+        log_(log),
+        backups_(loop, node.snapshots().files(), node.snapshots().rests()) {}
 
   // The snapshot has everything that this server knows to be committed now.
   void take(Client client);
@@ -81,7 +84,9 @@ class SnapshotRequests {
     raft::Index committed;  // the commit index when the request came
   };
 
+  bool needs_plain_values(const SnapshotRequest& request) const;
   void serve_from_memory();
+  void serve_from_file();
   std::function<void(Result<io::SnapshotBackups::Opened>)> when_opened(const Waiting& waiting);
   void opened(const Waiting& waiting, const io::SnapshotBackups::Opened& opened);
   void answer(const Waiting& waiting, std::shared_ptr<const io::Backup> backup);

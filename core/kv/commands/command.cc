@@ -52,6 +52,19 @@ struct CommandSize {
   std::size_t operator()(const LogIn& login) const {
     return (login.renews != 0 ? 48 : 32) + login.token_hash.size();
   }
+  std::size_t operator()(const ChangeCompression& change) const {
+    std::size_t size = 32;
+    if (!change.excluded) return size;
+    for (const std::string& prefix : *change.excluded) size += 16 + prefix.size();
+    return size;
+  }
+  std::size_t operator()(const AddDictionary& add) const { return 32 + add.bytes.size(); }
+  std::size_t operator()(const DropDictionary&) const { return 0; }
+  std::size_t operator()(const Recompress& recompress) const {
+    std::size_t size = 8;
+    for (const auto& each : recompress.values) size += 48 + each.key.size() + each.value.size();
+    return size;
+  }
 };
 
 }  // namespace
@@ -71,7 +84,8 @@ bool is_extended(const CommandBody& body) {
 bool only_leaders_propose(const CommandBody& body) {
   return std::holds_alternative<ExpireSessions>(body) ||
          std::holds_alternative<ExpireLeases>(body) || std::holds_alternative<CheckDigest>(body) ||
-         std::holds_alternative<JudgeDigest>(body);
+         std::holds_alternative<JudgeDigest>(body) || std::holds_alternative<AddDictionary>(body) ||
+         std::holds_alternative<DropDictionary>(body) || std::holds_alternative<Recompress>(body);
 }
 
 std::size_t command_bytes(const CommandBody& body) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -49,7 +50,13 @@ struct Put {
   // duration is granted for this key alone, and `lease` must be zero.
   LeaseId lease{};
   Duration ttl{};
+  // With Capability::kCompression: `value` is a well-formed CompressedValue. Only servers set this.
+  bool compressed = false;
+  // As in StoredValue. It is not encoded: a start computes it for several commands together.
+  std::uint64_t known_hash = 0;
 
+  // Returns the size that clients see, and that all limits count.
+  std::size_t value_size() const { return plain_size_of(value.view(), compressed); }
   friend bool operator==(const Put&, const Put&) = default;
 };
 
@@ -148,10 +155,65 @@ struct JudgeDigest {
   friend bool operator==(const JudgeDigest&, const JudgeDigest&) = default;
 };
 
+// The next four commands need Capability::kCompression. None changes what clients see of a key.
+
+// Changes the rules of compression (Compression::Rules).
+struct ChangeCompression {
+  std::optional<std::vector<std::string>> excluded{};  // nullopt: the prefixes stay
+  bool retires_dictionaries = false;
+
+  friend bool operator==(const ChangeCompression&, const ChangeCompression&) = default;
+};
+
+struct AddDictionary {
+  std::uint64_t number = 0;
+  Bytes bytes;
+
+  friend bool operator==(const AddDictionary&, const AddDictionary&) = default;
+};
+
+struct DropDictionary {
+  std::uint64_t number = 0;
+
+  friend bool operator==(const DropDictionary&, const DropDictionary&) = default;
+};
+
+// Stores values in another form. Skips those whose key was written meanwhile, and those that the
+// present rules do not allow.
+struct Recompress {
+  struct Value {
+    std::string key;
+    Revision mod_revision;
+    Bytes value;
+    bool compressed = false;
+    friend bool operator==(const Value&, const Value&) = default;
+  };
+  std::vector<Value> values;
+
+  friend bool operator==(const Recompress&, const Recompress&) = default;
+};
+
 using CommandBody =
     std::variant<Put, Delete, DeleteRange, Transaction, OpenSession, CloseSession, ExpireSessions,
                  ChangeSettings, CheckDigest, JudgeDigest, GrantLease, RevokeLease, ExpireLeases,
-                 ChangeAccess, Compact, LogIn>;
+                 ChangeAccess, Compact, LogIn, ChangeCompression, AddDictionary, DropDictionary,
+                 Recompress>;
+
+// Calls `visit` with each Put or PutOperation in a CommandBody or a Transaction, also nested ones.
+template <typename Body, typename Visit>
+void for_each_put(Body& body, const Visit& visit) {
+  if constexpr (std::same_as<std::remove_const_t<Body>, Transaction>) {
+    for (auto* list : {&body.success, &body.failure}) {
+      for (auto& operation : *list) {
+        if (auto* put = std::get_if<PutOperation>(&operation)) visit(*put);
+        if (auto* nested = std::get_if<Transaction>(&operation)) for_each_put(*nested, visit);
+      }
+    }
+  } else {
+    if (auto* put = std::get_if<Put>(&body)) visit(*put);
+    if (auto* transaction = std::get_if<Transaction>(&body)) for_each_put(*transaction, visit);
+  }
+}
 
 // Returns whether the command may increase the amount of data that clients store.
 bool may_grow(const CommandBody& body);
@@ -269,6 +331,14 @@ struct LoggedIn {
   std::uint64_t number = 0;
 };
 
+// The answer to each command of Capability::kCompression.
+struct CompressionChanged {
+  std::uint64_t values = 0;  // that Recompress has stored
+};
+// A value's dictionary was dropped while the command was on its way. Nothing was changed, and the
+// server that has compressed the value sends it again, plain.
+struct DictionaryDropped {};
+
 // The state does not allow a command of Capability::kExtendedCommands. Nothing was changed.
 struct Unmet {
   enum class Reason : std::uint8_t { kKeyMissing, kCompacted, kFutureRevision, kLeaseExists };
@@ -301,7 +371,7 @@ using CommandResult =
                  OverQuota, SessionUnknown, SessionExpired, SessionOutOfOrder, SessionsFull,
                  ResultTooLarge, InvalidCommand, LeaseGranted, LeaseRevoked, LeasesExpired,
                  LeaseUnknown, LeasesFull, AccessChanged, ChangeRefused, Denied, CompactionDone,
-                 LoggedIn, Unmet>;
+                 LoggedIn, Unmet, CompressionChanged, DictionaryDropped>;
 
 // Returns whether both answers have the same encoding.
 bool operator==(const CommandResult& a, const CommandResult& b);
@@ -321,6 +391,8 @@ Result<Command> decode_command(const Bytes& bytes);
 // Returns whether only the leader proposes such commands. Clients may not request them.
 bool only_leaders_propose(const CommandBody& body);
 bool only_leaders_propose(const Bytes& command);
+// Returns false if the checksum of a compressed value in a client's command does not fit.
+bool values_are_intact(const Bytes& command);
 // Returns whether the command is a Put or a Delete.
 bool writes_one_key(const Bytes& command);
 // Returns whether the command is a ChangeAccess.

@@ -1,5 +1,6 @@
 #include "core/kv/commands/command.h"
 
+#include "core/kv/commands/compression_codec.h"
 #include "core/kv/types/item_codec.h"
 #include "core/kv/users/access_codec.h"
 #include "core/wire/flat_message.h"
@@ -47,6 +48,7 @@ struct OperationWriter {
     to.setLease(put.lease.value());
     to.setKeepsValue(put.keeps_value);
     to.setKeepsLease(put.keeps_lease);
+    to.setCompressed(put.compressed);
   }
   void operator()(const DeleteOperation& erase) {
     auto to = builder.initDelete();
@@ -104,6 +106,7 @@ struct CommandWriter {
     to.setWantPrevious(put.want_previous);
     to.setLease(put.lease.value());
     to.setTtlUs(microseconds_of(put.ttl));
+    to.setCompressed(put.compressed);
   }
   void operator()(const Delete& erase) {
     auto to = builder.initDelete();
@@ -113,6 +116,7 @@ struct CommandWriter {
   }
   void operator()(const DeleteRange& erase) { write_range(builder.initDeleteRange(), erase.range); }
   void operator()(const Transaction& transaction) {
+    if (write_guarded_put(builder, transaction, origin)) return;
     if (!is_extended(transaction)) return write_transaction(builder.initTransaction(), transaction);
     std::vector<const Transaction*> all;
     list_transactions(transaction, all);
@@ -163,6 +167,10 @@ struct CommandWriter {
   void operator()(const ChangeAccess& change) {
     write_access_change(builder.initChangeAccess(), change);
   }
+  void operator()(const ChangeCompression& change) { write_command(builder, change); }
+  void operator()(const AddDictionary& add) { write_command(builder, add); }
+  void operator()(const DropDictionary& drop) { builder.setDropDictionary(drop.number); }
+  void operator()(const Recompress& recompress) { write_command(builder, recompress); }
   void operator()(const CheckDigest& check) { builder.setCheckDigest(check.number); }
   void operator()(const JudgeDigest& judge) {
     auto to = builder.initJudgeDigest();
@@ -248,12 +256,15 @@ Result<Operation> read_operation(proto::Operation::Reader from, TransactionInput
   switch (from.which()) {
     case proto::Operation::PUT: {
       const auto put = from.getPut();
+      auto value = read_value(put.getValue(), put.getCompressed(), input.buffer);
+      if (!value) return std::unexpected(value.error());
       return PutOperation{.key = as_string(put.getKey()),
-                          .value = as_slice(put.getValue(), input.buffer),
+                          .value = *std::move(value),
                           .want_previous = put.getWantPrevious(),
                           .lease = LeaseId(put.getLease()),
                           .keeps_value = put.getKeepsValue(),
-                          .keeps_lease = put.getKeepsLease()};
+                          .keeps_lease = put.getKeepsLease(),
+                          .compressed = put.getCompressed()};
     }
     case proto::Operation::DELETE: {
       const auto erase = from.getDelete();
@@ -332,15 +343,25 @@ ExpireLeases read_expire_leases(proto::ExpireLeases::Reader from) {
   return expire;
 }
 
+ExpireSessions read_expire_sessions(capnp::List<proto::IdleSession>::Reader from) {
+  ExpireSessions expire;
+  for (const auto& idle : from)
+    expire.sessions.push_back({SessionId(idle.getSession()), idle.getLastSequence()});
+  return expire;
+}
+
 Result<CommandBody> read_put(proto::Command::Put::Reader put, const Bytes& buffer) {
   auto condition = read_condition(put.getCondition());
   if (!condition) return std::unexpected(condition.error());
+  auto value = read_value(put.getValue(), put.getCompressed(), buffer);
+  if (!value) return std::unexpected(value.error());
   return Put{.key = as_string(put.getKey()),
-             .value = as_slice(put.getValue(), buffer),
+             .value = *std::move(value),
              .condition = *condition,
              .want_previous = put.getWantPrevious(),
              .lease = LeaseId(put.getLease()),
-             .ttl = duration_of(put.getTtlUs())};
+             .ttl = duration_of(put.getTtlUs()),
+             .compressed = put.getCompressed()};
 }
 
 Result<CommandBody> read_delete(proto::Command::Delete::Reader erase) {
@@ -402,24 +423,27 @@ Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) 
       return OpenSession{};
     case proto::Command::CLOSE_SESSION:
       return CloseSession{SessionId(from.getCloseSession())};
-    case proto::Command::EXPIRE_SESSIONS: {
-      ExpireSessions expire;
-      for (const auto& idle : from.getExpireSessions()) {
-        expire.sessions.push_back({SessionId(idle.getSession()), idle.getLastSequence()});
-      }
-      return expire;
-    }
+    case proto::Command::EXPIRE_SESSIONS:
+      return read_expire_sessions(from.getExpireSessions());
     case proto::Command::CHANGE_SETTINGS:
       return ChangeSettings{read_setting_values(from.getChangeSettings())};
-    case proto::Command::CHANGE_ACCESS: {
-      auto change = read_access_change(from.getChangeAccess());
-      if (!change) return std::unexpected(change.error());
-      return *std::move(change);
-    }
+    case proto::Command::CHANGE_ACCESS:
+      return read_access_change(from.getChangeAccess());
     case proto::Command::CHECK_DIGEST:
       return CheckDigest{from.getCheckDigest()};
     case proto::Command::JUDGE_DIGEST:
       return read_judge_digest(from.getJudgeDigest());
+    case proto::Command::GUARDED_PUT:
+      return read_guarded_put(from.getGuardedPut(), buffer);
+    case proto::Command::CHANGE_COMPRESSION:
+      return read_change_compression(from.getChangeCompression());
+    case proto::Command::ADD_DICTIONARY:
+      return AddDictionary{from.getAddDictionary().getNumber(),
+                           as_slice(from.getAddDictionary().getBytes(), buffer)};
+    case proto::Command::DROP_DICTIONARY:
+      return DropDictionary{from.getDropDictionary()};
+    case proto::Command::RECOMPRESS:
+      return read_recompress(from.getRecompress(), buffer);
   }
   return failure("this version does not support this kind of command");
 }
@@ -432,6 +456,9 @@ Result<Command> read_command(proto::Command::Reader from, const Bytes& buffer) {
   if (from.isExtendedTransaction()) {
     const auto extended = from.getExtendedTransaction();
     command.origin = {extended.getOriginProcess(), extended.getOriginRequest()};
+  } else if (from.isGuardedPut() && from.getGuardedPut().getViewsOtherwise()) {
+    const auto guarded = from.getGuardedPut();
+    command.origin = {guarded.getOriginProcess(), guarded.getOriginRequest()};
   }
   if (from.hasSession()) {
     const auto write = from.getSession();
@@ -463,7 +490,8 @@ Result<Command> decode_command(const Bytes& bytes) {
 bool only_leaders_propose(const Bytes& command) {
   const auto read = [](proto::Command::Reader from, const Bytes& /*buffer*/) -> Result<bool> {
     return from.isExpireSessions() || from.isExpireLeases() || from.isCheckDigest() ||
-           from.isJudgeDigest();
+           from.isJudgeDigest() || from.isAddDictionary() || from.isDropDictionary() ||
+           from.isRecompress();
   };
   const auto only_leaders = wire::read_flat<proto::Command>(command, read);
   return only_leaders && *only_leaders;

@@ -97,8 +97,8 @@ struct ResultWriter {
   void operator()(const SessionClosed&) { builder.setSessionClosed(); }
   void operator()(const SessionsExpired& expired) { builder.setSessionsExpired(expired.count); }
   void operator()(const SettingsChanged& changed) {
-    write_settings(builder.initSettingsChanged(static_cast<unsigned>(kSettings.size())),
-                   changed.settings);
+    const auto count = static_cast<unsigned>(settings_at(changed.settings.feature_level).size());
+    write_settings(builder.initSettingsChanged(count), changed.settings);
   }
   void operator()(const DigestNoted& noted) {
     auto to = builder.initDigestNoted();
@@ -128,6 +128,10 @@ struct ResultWriter {
   void operator()(const CompactionDone& done) { builder.setCompactionDone(done.revision.value()); }
   void operator()(const LoggedIn& login) { builder.setLoggedIn(login.number); }
   void operator()(const Unmet& unmet) { builder.setUnmet(std::to_underlying(unmet.reason)); }
+  void operator()(const CompressionChanged& changed) {
+    builder.setCompressionChanged(changed.values);
+  }
+  void operator()(const DictionaryDropped&) { builder.setDictionaryDropped(); }
   void operator()(const OverQuota& over) { builder.setOverQuota(over.revision.value()); }
   void operator()(const SessionUnknown&) { builder.setSessionUnknown(); }
   void operator()(const SessionExpired&) { builder.setSessionExpired(); }
@@ -227,6 +231,12 @@ Result<CommandResult> read_transaction(proto::CommandResult::TransactionDone::Re
     done.results.push_back(*std::move(result));
   }
   return done;
+}
+
+Result<CommandResult> read_settings_changed(proto::CommandResult::Reader from) {
+  const auto settings = read_settings(from.getSettingsChanged());
+  if (!settings) return std::unexpected(settings.error());
+  return SettingsChanged{*settings};
 }
 
 Result<CommandResult> read_digest_judged(proto::CommandResult::Reader from) {
@@ -335,10 +345,9 @@ Result<CommandResult> read_result(proto::CommandResult::Reader from) {
     }
     case proto::CommandResult::TRANSACTION_DONE:
       return read_transaction(from.getTransactionDone());
-    case proto::CommandResult::CONDITION_FAILED: {
-      const auto failed = from.getConditionFailed();
-      return ConditionFailed{Revision(failed.getRevision()), Revision(failed.getModRevision())};
-    }
+    case proto::CommandResult::CONDITION_FAILED:
+      return ConditionFailed{Revision(from.getConditionFailed().getRevision()),
+                             Revision(from.getConditionFailed().getModRevision())};
     case proto::CommandResult::LEASE_GRANTED:
     case proto::CommandResult::LEASE_REVOKED:
     case proto::CommandResult::LEASES_EXPIRED:
@@ -353,15 +362,10 @@ Result<CommandResult> read_result(proto::CommandResult::Reader from) {
     case proto::CommandResult::SESSION_OUT_OF_ORDER:
     case proto::CommandResult::SESSIONS_FULL:
       return read_session_result(from);
-    case proto::CommandResult::SETTINGS_CHANGED: {
-      const auto settings = read_settings(from.getSettingsChanged());
-      if (!settings) return std::unexpected(settings.error());
-      return SettingsChanged{*settings};
-    }
-    case proto::CommandResult::DIGEST_NOTED: {
-      const auto noted = from.getDigestNoted();
-      return DigestNoted{noted.getNumber(), noted.getDigest()};
-    }
+    case proto::CommandResult::SETTINGS_CHANGED:
+      return read_settings_changed(from);
+    case proto::CommandResult::DIGEST_NOTED:
+      return DigestNoted{from.getDigestNoted().getNumber(), from.getDigestNoted().getDigest()};
     case proto::CommandResult::DIGEST_JUDGED:
       return read_digest_judged(from);
     case proto::CommandResult::ACCESS_CHANGED:
@@ -372,6 +376,10 @@ Result<CommandResult> read_result(proto::CommandResult::Reader from) {
     case proto::CommandResult::LOGGED_IN:
     case proto::CommandResult::UNMET:
       return read_extended_result(from);
+    case proto::CommandResult::COMPRESSION_CHANGED:
+      return CompressionChanged{from.getCompressionChanged()};
+    case proto::CommandResult::DICTIONARY_DROPPED:
+      return DictionaryDropped{};
     case proto::CommandResult::OVER_QUOTA:
       return OverQuota{Revision(from.getOverQuota())};
     case proto::CommandResult::RESULT_TOO_LARGE:

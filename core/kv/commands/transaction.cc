@@ -76,7 +76,7 @@ class ElementCheck {
   }
   std::string operator()(const Operation& operation) { return std::visit(*this, operation); }
   std::string operator()(const PutOperation& put) {
-    if (put.value.size() <= value_limit_) return fault_in_key(put.key);
+    if (put.value_size() <= value_limit_) return fault_in_key(put.key);
     return "a value has at most " + std::to_string(value_limit_) + " bytes";
   }
   std::string operator()(const DeleteOperation& erase) { return fault_in_range(erase.range); }

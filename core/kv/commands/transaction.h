@@ -54,7 +54,11 @@ struct PutOperation {
   // Extended: the key must exist, and keeps its value or its lease.
   bool keeps_value = false;
   bool keeps_lease = false;
+  // Both as in Put.
+  bool compressed = false;
+  std::uint64_t known_hash = 0;
 
+  std::size_t value_size() const { return plain_size_of(value.view(), compressed); }
   friend bool operator==(const PutOperation&, const PutOperation&) = default;
 };
 struct DeleteOperation {

@@ -41,6 +41,7 @@ History::Chunk::Chunk(std::vector<Kept> all) : changes(std::move(all)) {
     hash += each.hash;
     size_bytes += each.size_bytes;
     undo_bytes += each.undo_bytes;
+    saved_bytes += each.saved_bytes;
   }
 }
 
@@ -64,7 +65,7 @@ std::optional<std::vector<Change>> changes_of(std::vector<Undo> undos, Tree tree
 std::uint64_t Change::size_bytes() const {
   std::uint64_t size = kChangeBytes;
   for (const ItemRef& item : {std::cref(before), std::cref(after)}) {
-    if (item) size += item->key().size() + item->value().size();
+    if (item) size += item->key().size() + item->value_size();
   }
   return size;
 }
@@ -81,11 +82,13 @@ void History::append(Change change) {
   kept.size_bytes = static_cast<std::uint32_t>(kept.change.size_bytes());
   const ItemRef& before = kept.change.before;
   kept.undo_bytes =
-      static_cast<std::uint32_t>(kept.change.key().size() + (before ? before->value().size() : 0));
+      static_cast<std::uint32_t>(kept.change.key().size() + (before ? before->value_size() : 0));
+  kept.saved_bytes = static_cast<std::uint32_t>(before ? before->saved_bytes() : 0);
   ++size_;
   size_bytes_ += kept.size_bytes;
   appended_bytes_ += kept.size_bytes;
   undo_bytes_ += kept.undo_bytes;
+  saved_bytes_ += kept.saved_bytes;
   stretch_.add(kept);
   digest_ += kept.hash;
   growing_.push_back(std::move(kept));
@@ -125,6 +128,7 @@ template <typename Changes>
 void History::drop(const Changes& changes, std::size_t count) {
   size_bytes_ -= changes.size_bytes;
   undo_bytes_ -= changes.undo_bytes;
+  saved_bytes_ -= changes.saved_bytes;
   digest_ -= changes.hash;
   size_ -= count;
   dropped_ += count;
@@ -143,6 +147,7 @@ void History::drop_through(Revision revision) {
 
 void History::discard() {
   compact(0, 0);
+  if (renewal_) unused_trees_.add(std::exchange(renewal_, std::nullopt)->tree);
   for (PastTree& past : trees_) unused_trees_.add(std::move(past.tree));
   trees_.assign(1, {newest_, Tree()});
 }
@@ -302,6 +307,42 @@ bool History::find_trees(Tree tree, std::uint64_t size_bytes) {
     past.tree = tree;
   }
   return true;
+}
+
+void History::begin_renewal(const Tree& present) {
+  if (renewal_ || !std::exchange(has_outdated_items_, false)) return;
+  renewal_ = {present, serial_of(size_), newest_.next()};
+}
+
+void History::renew_next() {
+  const std::size_t first = place_after(trees_.front().revision);
+  if (renewal_->serial <= released_ + first) {
+    // Otherwise compaction has overtaken the renewal, and all remaining trees are new.
+    if (renewal_->serial == released_ + first) renew_tree_of(trees_.front().revision);
+    unused_trees_.add(std::exchange(renewal_, std::nullopt)->tree);
+    return;
+  }
+  std::size_t place = renewal_->serial - released_;
+  const std::size_t chunk = (place - 1) / kChunkSize;
+  // Copies of the history share the full chunks.
+  std::vector<Kept> changes = chunk < full_.size() ? full_[chunk]->changes : std::move(growing_);
+  for (; place > std::max(first, chunk * kChunkSize); --place) {
+    Change& change = changes[(place - 1) % kChunkSize].change;
+    if (std::exchange(renewal_->revision, change.revision) != change.revision)
+      renew_tree_of(change.revision);
+    change.after = set(renewal_->tree, change.key(), change.before);
+  }
+  renewal_->serial = released_ + place;
+  if (chunk < full_.size()) {
+    full_[chunk] = std::make_shared<const Chunk>(std::move(changes));
+  } else {
+    growing_ = std::move(changes);
+  }
+}
+
+void History::renew_tree_of(Revision revision) {
+  for (PastTree& past : std::ranges::equal_range(trees_, revision, {}, &PastTree::revision))
+    unused_trees_.add(std::exchange(past.tree, renewal_->tree));
 }
 
 std::uint64_t History::recomputed_digest() const {

@@ -69,6 +69,8 @@ class History {
   std::uint64_t appended_bytes() const { return appended_bytes_; }
   // Returns the bytes of keys and values in the Undo of all changes.
   std::uint64_t undo_bytes() const { return undo_bytes_; }
+  // Returns how many of those bytes compression saves.
+  std::uint64_t saved_bytes() const { return saved_bytes_; }
   // Number of changes in memory, including compacted ones.
   std::size_t held() const { return dropped_ + size_; }
   // Digest of the changes, updated in O(1) by each. recomputed_digest() computes it from all
@@ -96,6 +98,16 @@ class History {
   // Rebuilds the past trees of a history that was restored from its changes, starting from the
   // current keys. Returns false if the changes do not lead to these keys.
   bool find_trees(Tree tree, std::uint64_t size_bytes);
+
+  // Past trees, and the change that wrote an item, keep its old form in memory after its value was
+  // compressed again. A renewal replaces these by walking back from the present, as a restart does.
+  // begin_renewal() does nothing unless an item is outdated, and no renewal is in progress. Call it
+  // between two revisions.
+  void note_outdated_item() { has_outdated_items_ = true; }
+  void begin_renewal(const Tree& present);
+  bool is_renewing() const { return renewal_.has_value(); }
+  // Renews up to a few hundred changes. Requires: is_renewing().
+  void renew_next();
 
   // Requires: at < size().
   const Change& operator[](std::size_t at) const { return kept(at).change; }
@@ -146,6 +158,7 @@ class History {
     // So that compaction need not read the items.
     std::uint32_t size_bytes = 0;
     std::uint32_t undo_bytes = 0;
+    std::uint32_t saved_bytes = 0;
   };
   // The changes since the last kept tree.
   struct Stretch {
@@ -167,6 +180,13 @@ class History {
     std::uint64_t hash = 0;
     std::uint64_t size_bytes = 0;
     std::uint64_t undo_bytes = 0;
+    std::uint64_t saved_bytes = 0;
+  };
+  struct Renewal {
+    // The keys before the change with this serial, which is of this revision.
+    Tree tree;
+    std::size_t serial = 0;
+    Revision revision;
   };
   static constexpr std::size_t kChunkSize = 256;
 
@@ -186,6 +206,7 @@ class History {
   template <typename Changes>
   void drop(const Changes& changes, std::size_t count);
   bool first_chunk_is_unused() const;
+  void renew_tree_of(Revision revision);
 
   Revision compacted_;
   Revision newest_;
@@ -198,6 +219,7 @@ class History {
   std::uint64_t size_bytes_ = 0;
   std::uint64_t appended_bytes_ = 0;
   std::uint64_t undo_bytes_ = 0;
+  std::uint64_t saved_bytes_ = 0;
   std::uint64_t digest_ = 0;
 
   // The serials of all runs except very short ones, ascending; and the size of the newest run.
@@ -208,6 +230,9 @@ class History {
   std::deque<PastTree> trees_;
   Stretch stretch_;
   Tree::Disposal unused_trees_;
+
+  bool has_outdated_items_ = false;
+  std::optional<Renewal> renewal_;
 };
 
 // Changes that share their memory with the history, and stay valid when it is compacted. Any thread

@@ -177,7 +177,7 @@ Tree::Extent Tree::check_node(const Node* node, bool root, const std::string_vie
   for (std::size_t i = 0; i < kCapacity; ++i) {
     ANCHOR_ASSERT(static_cast<bool>(keys.items[i]) == (i < count));
     if (i >= count) continue;
-    texts[i] = keys.items[i]->key();
+    texts[i] = keys.key_at(i);
     ANCHOR_ASSERT(keys.prefixes[i] == keys.prefix_for(texts[i]));
     ANCHOR_ASSERT(common_bytes(texts[0], texts[i]) >= keys.skipped);
     ANCHOR_ASSERT(i == 0 || texts[i - 1] < texts[i]);

@@ -18,13 +18,16 @@ namespace anchor::kv {
 class Tree {
  public:
   Tree() = default;
+  // Takes Item::key_after(lead) for the key of each item.
+  explicit Tree(std::uint32_t lead) : lead_(lead) {}
   Tree(const Tree&) = default;
   // Leaves the other tree empty.
   Tree(Tree&& other) noexcept
-      : root_(std::move(other.root_)), size_(std::exchange(other.size_, 0)) {}
+      : root_(std::move(other.root_)), size_(std::exchange(other.size_, 0)), lead_(other.lead_) {}
   Tree& operator=(Tree other) noexcept {
     root_ = std::move(other.root_);
     size_ = other.size_;
+    lead_ = other.lead_;
     return *this;
   }
   ~Tree() = default;
@@ -103,6 +106,7 @@ class Tree {
 
   NodeRef root_;
   std::size_t size_ = 0;
+  std::uint32_t lead_ = 0;
 };
 
 class Tree::Cursor {

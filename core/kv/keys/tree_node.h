@@ -30,27 +30,30 @@ inline std::size_t common_bytes(std::string_view a, std::string_view b) {
 struct Keys {
   // All keys have at least this many first bytes in common, such as "/registry/pods/". Each prefix
   // is taken after them, where the keys differ.
-  std::size_t skipped = 0;
+  std::uint32_t skipped = 0;
+  // As in the tree, but zero for separators, whose keys include these bytes.
+  std::uint32_t lead = 0;
   std::array<std::uint64_t, kCapacity> prefixes{};
   std::array<ItemRef, kCapacity> items;
 
+  std::string_view key_at(std::size_t at) const { return items[at]->key_after(lead); }
   std::uint64_t prefix_for(std::string_view key) const {
-    return prefix_of(key.substr(std::min(skipped, key.size())));
+    return prefix_of(key.substr(std::min<std::size_t>(skipped, key.size())));
   }
   // Call after keys were moved between nodes, or replaced by others.
   void compute_prefixes(std::size_t count) {
     if (count == 0) return;
-    skipped = common_bytes(items[0]->key(), items[count - 1]->key());
-    for (std::size_t at = 0; at < count; ++at) prefixes[at] = prefix_for(items[at]->key());
+    skipped = static_cast<std::uint32_t>(common_bytes(key_at(0), key_at(count - 1)));
+    for (std::size_t at = 0; at < count; ++at) prefixes[at] = prefix_for(key_at(at));
   }
   // Inserts a key among `count` keys, and keeps the prefixes right.
   void insert(std::size_t at, std::size_t count, ItemRef item) {
     open(at, count);
-    prefixes[at] = prefix_for(item->key());
     items[at] = std::move(item);
+    prefixes[at] = prefix_for(key_at(at));
     if (at > 0 && at < count) return;
-    const bool alike = items[count]->key().starts_with(items[0]->key().substr(0, skipped));
-    if (count == 0 || !alike || items[0]->key().size() < skipped) compute_prefixes(count + 1);
+    const bool alike = key_at(count).starts_with(key_at(0).substr(0, skipped));
+    if (count == 0 || !alike || key_at(0).size() < skipped) compute_prefixes(count + 1);
   }
   // Starts to load all items, so that a loop over them does not wait for each in turn.
   // Inlined, because g++ drops calls of functions that only prefetch.
@@ -89,14 +92,14 @@ struct Keys {
     low += 2 * (is_below(low + 1) + is_below(low + 3) + is_below(low + 5));
     low += is_below(low);
     // Every key here has the skipped bytes. This one is likely to be needed anyway.
-    const std::string_view near = items[std::min(low, count - 1)]->key();
+    const std::string_view near = key_at(std::min(low, count - 1));
     const int order = key.substr(0, skipped).compare(near.substr(0, skipped));
     if (order != 0) return order < 0 ? 0 : count;
 
     std::size_t high = low;
     while (high < count && prefixes[high] == prefix) ++high;
     const auto below = [&](const ItemRef& item) {
-      return after ? item->key() <= key : item->key() < key;
+      return after ? item->key_after(lead) <= key : item->key_after(lead) < key;
     };
     return static_cast<std::size_t>(
         std::partition_point(items.data() + low, items.data() + high, below) - items.data());
@@ -115,10 +118,10 @@ struct Tree::Node {
 };
 
 struct Tree::Leaf : Node {
-  Leaf() : Node(true) {}
+  explicit Leaf(std::uint32_t lead) : Node(true) { keys.lead = lead; }
   Leaf(const Leaf& other) : Node(true), keys(other.keys.prefetched()) { count = other.count; }
   ~Leaf() { keys.prefetched(); }
-  std::string_view key(std::size_t at) const { return keys.items[at]->key(); }
+  std::string_view key(std::size_t at) const { return keys.key_at(at); }
 
   Keys keys;
 };

@@ -22,11 +22,11 @@ ItemRef separator_between(std::string_view left, std::string_view right) {
 }  // namespace
 
 ItemRef Tree::put(ItemRef item) {
-  return put(item->key(), [&item](const Item* /*current*/) { return std::move(item); });
+  return put(item->key_after(lead_), [&item](const Item* /*current*/) { return std::move(item); });
 }
 
 ItemRef Tree::put(std::string_view key, const Create& create) {
-  if (!root_) root_ = NodeRef(new Leaf);
+  if (!root_) root_ = NodeRef(new Leaf(lead_));
   Split split = put_into(root_, key, create);
   if (split.right) {
     auto* root = new Inner;
@@ -64,7 +64,7 @@ Tree::Split Tree::put_into_leaf(Leaf& leaf, std::string_view key, const Create& 
   }
   Leaf* target = &leaf;
   if (leaf.count == kCapacity) {
-    auto* right = new Leaf;
+    auto* right = new Leaf(leaf.keys.lead);
     const std::size_t keep = kept_by_left(at == kCapacity);
     leaf.keys.move_to(right->keys, keep, kCapacity - keep, 0);
     right->count = static_cast<std::uint16_t>(kCapacity - keep);

@@ -41,6 +41,7 @@ class FolderWalk {
     open_.pop_back();
     open_.back().keys += closed.keys;
     open_.back().bytes += closed.bytes;
+    open_.back().saved_bytes += closed.saved_bytes;
     open_.back().changes += closed.changes;
     open_.back().history_bytes += closed.history_bytes;
     std::ranges::push_heap(largest_, uses_more);
@@ -78,6 +79,7 @@ Usage usage_of(const Tree& tree, const History& history, const UsageQuery& query
     PrefixUsage& folder = walk.enter(at.item()->key());
     ++folder.keys;
     folder.bytes += item_bytes(*at.item());
+    folder.saved_bytes += at.item()->saved_bytes();
   }
 }
 

@@ -31,6 +31,8 @@ struct PrefixUsage {
   std::uint64_t bytes = 0;
   std::uint64_t changes = 0;
   std::uint64_t history_bytes = 0;
+  // How much less than `bytes` the keys take, because values are compressed.
+  std::uint64_t saved_bytes = 0;
   friend bool operator==(const PrefixUsage&, const PrefixUsage&) = default;
 };
 

@@ -4,6 +4,8 @@
 #include <variant>
 #include <vector>
 
+#include "core/kv/store/transaction_run.h"
+
 namespace anchor::kv {
 namespace {
 
@@ -12,12 +14,13 @@ struct CostCounter {
   const Store& store;
   Cost cost{};
   std::uint64_t viewed_keys = 0;
+  std::uint64_t expansion = 0;
 
   std::uint64_t operator()(const PutOperation& put) {
     ++cost.puts;
     if (!put.keeps_value) return 0;
     ++cost.kept_values;
-    return store.value_bytes_of(put);
+    return store.kept_bytes_of(put);
   }
   std::uint64_t operator()(const ViewOperation& view) {
     if (!view.range.is_one_key()) {
@@ -34,7 +37,10 @@ struct CostCounter {
   }
   std::uint64_t operator()(const Transaction& transaction) {
     cost.work += Work::kPerElement * transaction.compare.size();
-    for (const Compare& compare : transaction.compare) cost.scans += compare.range ? 1 : 0;
+    for (const Compare& compare : transaction.compare) {
+      cost.scans += compare.range ? 1 : 0;
+      if (!compare.range) expansion += TransactionPlan::expansion_of(store, compare);
+    }
     const std::uint64_t success = of_list(transaction.success);
     return std::max(success, of_list(transaction.failure));
   }
@@ -53,6 +59,9 @@ Cost cost_of(const Store& store, const Transaction& transaction) {
   Cost& cost = counter.cost;
   cost.copied_bytes = counter(transaction);
   cost.work += Work::kPerReadItem * std::min(counter.viewed_keys, Work::kViewedKeysMost);
+  // Expanding the values of single keys is like a scan only if they are large.
+  constexpr std::uint64_t kLittleExpansion = 4096;
+  if (counter.expansion > kLittleExpansion) ++cost.scans;
   if (cost.depends_on_state()) cost.work += store.work_of(transaction);
   return cost;
 }

@@ -12,7 +12,8 @@ struct Cost {
   // In the units of Work, with the request's own size and the part of its answer that is made on
   // the event loop.
   std::uint64_t work = 0;
-  // The size of the values that puts keep. The history holds the old items, so each is copied.
+  // The stored size of the values that puts keep. The history holds the old items, so each is
+  // copied.
   std::uint64_t copied_bytes = 0;
   std::uint32_t puts = 0;
   std::uint32_t kept_values = 0;

@@ -1,5 +1,7 @@
 #include "core/kv/store/store.h"
 
+#include <algorithm>
+
 #include "core/base/assert.h"
 #include "core/kv/store/store_rights.h"
 #include "core/kv/store/transaction_run.h"
@@ -34,16 +36,6 @@ template <typename Body>
 CommandResult run_whole(StoreState& store, const Body& command) {
   Work work = Work::unlimited();
   return *Writing(store).run_slice(command, work);
-}
-
-// Returns whether writes up to `revision` can have produced the item.
-bool well_formed(const Item& item, Revision revision) {
-  return valid_key(item.key()) && item.value().size() <= kLargeValueBytes && item.version() > 0 &&
-         item.create_revision() <= item.mod_revision() && item.mod_revision() <= revision;
-}
-
-std::unexpected<Error> impossible(const char* what) {
-  return failure(std::string(what) + " is invalid: no write could have created it");
 }
 
 }  // namespace
@@ -87,6 +79,19 @@ std::optional<CommandResult> Store::refuse(const Command& command) const {
     return InvalidCommand{};
   }
   if (auto denied = check_rights(command)) return *std::move(denied);
+  return refuse_compression(command.body);
+}
+
+std::optional<CommandResult> Store::refuse_compression(const CommandBody& body) const {
+  bool needs_level =
+      std::holds_alternative<ChangeCompression>(body) || std::holds_alternative<Recompress>(body);
+  bool lacks_dictionary = false;
+  for_each_put(body, [&](const auto& put) {
+    needs_level = needs_level || put.compressed;
+    lacks_dictionary = lacks_dictionary || (put.compressed && !value_of(put).dictionary);
+  });
+  if (needs_level && !settings_.has(Capability::kCompression)) return InvalidCommand{};
+  if (lacks_dictionary) return DictionaryDropped{};
   return std::nullopt;
 }
 
@@ -117,13 +122,21 @@ CommandResult Store::run(const CommandBody& body, const Caller& caller) {
     CommandResult operator()(const JudgeDigest& command) { return store.judge_digest(command); }
     CommandResult operator()(const Compact& command) { return store.compact(command); }
     CommandResult operator()(const LogIn& command) { return store.log_in(command, caller); }
+    CommandResult operator()(const ChangeCompression& command) {
+      return store.change_compression(command);
+    }
+    CommandResult operator()(const AddDictionary& command) { return store.add_dictionary(command); }
+    CommandResult operator()(const DropDictionary& command) {
+      return store.drop_dictionary(command);
+    }
+    CommandResult operator()(const Recompress& command) { return store.recompress(command); }
   };
   return std::visit(Run{*this, caller, access_.enabled() ? caller.user : UserId()}, body);
 }
 
 CommandResult Store::put(const Put& command, UserId user) {
   const bool own_lease = command.ttl != Duration();
-  if (!valid_key(command.key) || command.value.size() > kValueBytes ||
+  if (!valid_key(command.key) || command.value_size() > kValueBytes ||
       (own_lease && (!valid_ttl(command.ttl) || command.lease != LeaseId()))) {
     return InvalidCommand{};
   }
@@ -143,7 +156,7 @@ CommandResult Store::put(const Put& command, UserId user) {
   }
   const LeaseId lease = own_lease ? leases_.grant(command.ttl, true, user) : command.lease;
   Writing writing(*this);
-  ItemRef previous = writing.put(command.key, command.value.view(), lease);
+  ItemRef previous = writing.put(command.key, value_of(command), lease);
   return PutDone{.revision = writing.finish(),
                  .previous = command.want_previous ? std::move(previous) : ItemRef(),
                  .lease = lease};
@@ -164,7 +177,9 @@ CommandResult Store::erase(const Delete& command) {
 }
 
 CommandResult Store::change_settings(const ChangeSettings& command) {
+  const bool compressed = settings_.compresses();
   if (!change(settings_, command.values)) return InvalidCommand{};
+  if (compressed && !settings_.compresses()) compression_.retire_all(revision_);
   // An older tree would keep the deleted values in memory.
   if (settings_.history_bytes == 0) history_.end_revision(tree_, 0);
   limit_history();
@@ -217,7 +232,9 @@ CommandResult Store::grant_lease(const GrantLease& command, UserId user) {
   return LeaseGranted{command.id, command.ttl};
 }
 
+// These checks follow changes of the state at a moderate rate, which suits a renewal too.
 CommandResult Store::check_digest(const CheckDigest& command) {
+  history_.begin_renewal(tree_);
   digest_check_ = {command.number, digest()};
   return DigestNoted{digest_check_.number, digest_check_.digest};
 }
@@ -227,6 +244,64 @@ CommandResult Store::judge_digest(const JudgeDigest& command) const {
   if (!command.digest) return DigestJudged{DigestVerdict::kNoMajority};
   const bool agrees = *command.digest == digest_check_.digest;
   return DigestJudged{agrees ? DigestVerdict::kAgrees : DigestVerdict::kDiffers};
+}
+
+// --- Compression --------------------------------------------------------------------------------
+
+CommandResult Store::change_compression(const ChangeCompression& command) {
+  if (command.excluded && !compression_.exclude(*command.excluded, revision_))
+    return InvalidCommand{};
+  if (command.retires_dictionaries) compression_.retire_all(revision_);
+  return CompressionChanged{};
+}
+
+CommandResult Store::add_dictionary(const AddDictionary& command) {
+  if (!settings_.compresses() || !compression_.add(command.number, command.bytes.view()))
+    return InvalidCommand{};
+  return CompressionChanged{};
+}
+
+CommandResult Store::drop_dictionary(const DropDictionary& command) {
+  if (!compression_.drop(command.number, history_.compacted())) return InvalidCommand{};
+  return CompressionChanged{};
+}
+
+CommandResult Store::recompress(const Recompress& command) {
+  CompressionChanged changed;
+  for (const Recompress::Value& each : command.values) {
+    const ItemRef old = find(each.key);
+    if (!old || old->mod_revision() != each.mod_revision) continue;
+    StoredValue value = value_of(each.value, each.compressed);
+    if (each.compressed && (!value.dictionary || compression_.excludes(each.key) ||
+                            compression_.is_retired(value.dictionary->number()))) {
+      continue;
+    }
+    ItemRef item = Item::create_stored(each.key, std::move(value), old->fields());
+    if (!equal(item, old)) continue;
+    compression_.uncount(*old);
+    compression_.count(*item);
+    leases_.replace_key(old, item);
+    tree_.put(std::move(item));
+    history_.note_outdated_item();
+    ++changed.values;
+  }
+  return changed;
+}
+
+void Store::release_memory(std::size_t effort) {
+  constexpr std::size_t kRenewalEffort = 512;
+  for (std::size_t left = effort; history_.is_renewing() && left > 0;
+       left -= std::min(left, kRenewalEffort)) {
+    history_.renew_next();
+  }
+  history_.release(effort);
+}
+
+Store Store::without_compression() const {
+  Store store = *this;
+  store.settings_.feature_level =
+      std::min(settings_.feature_level, level_of(Capability::kCompression) - 1);
+  return store;
 }
 
 // --- Transactions, and the work of large commands -----------------------------------------------
@@ -376,98 +451,7 @@ void Store::drop_keys() {
   item_hashes_ = item_bytes_ = 0;
   history_ = History(revision_);
   leases_ = {};
-}
-
-Store::Restorer::Restorer(const Begin& begin) {
-  store_.revision_ = begin.revision;
-  store_.history_ = History(begin.compacted);
-  store_.leases_.restore_next_id(begin.next_lease);
-  store_.sessions_.restore_next_id(begin.next_session);
-  store_.settings_ = begin.settings;
-  store_.digest_check_ = begin.digest_check;
-}
-
-Result<void> Store::Restorer::add(ItemRef item) {
-  if (!well_formed(*item, store_.revision_)) return impossible("an item");
-  if (last_ && last_->key() >= item->key()) return failure("its keys are out of order");
-  store_.item_hashes_ += item->hash();
-  store_.item_bytes_ += item_bytes(*item);
-  store_.leases_.move_key(item->key(), {}, item->lease());
-  last_ = item;
-  store_.tree_.put(std::move(item));
-  return {};
-}
-
-Result<void> Store::Restorer::check(const Change& change) const {
-  const History& history = store_.history_;
-  const bool first = history.size() == 0;
-  const bool follows =
-      change.revision == history.newest().next() || (!first && change.revision == history.newest());
-  const bool sound =
-      (change.before || change.after) && follows && change.revision <= store_.revision_ &&
-      (!change.before || well_formed(*change.before, change.revision.previous())) &&
-      (!change.after || (well_formed(*change.after, change.revision) &&
-                         change.after->mod_revision() == change.revision)) &&
-      (!change.before || !change.after || change.before->key() == change.after->key());
-  if (!sound) return impossible("a change");
-  return {};
-}
-
-Result<void> Store::Restorer::add(Change change) {
-  if (Result<void> sound = check(change); !sound) return sound;
-  const auto left = left_.find(change.key());
-  if (left != left_.end() && equal(left->second, change.before)) change.before = left->second;
-  const ItemRef* held = store_.tree_.find(change.key());
-  const bool current = held != nullptr && equal(*held, change.after);
-  if (current) change.after = *held;
-  if (left != left_.end()) left_.erase(left);
-  if (change.after && !current) left_.emplace(change.after->key(), change.after);
-  store_.history_.append(std::move(change));
-  return {};
-}
-
-Result<void> Store::Restorer::add_lease(ItemRef lease) {
-  if (!store_.leases_.restore(std::move(lease))) return impossible("a lease");
-  return {};
-}
-
-Result<void> Store::Restorer::add_session(ItemRef session) {
-  const auto sound = Sessions::session_of(*session);
-  const bool answered =
-      sound && (sound->last_sequence == 0 || decode_result(Bytes::copy_of(sound->answer)));
-  if (!answered || !store_.sessions_.restore(std::move(session))) return impossible("a session");
-  return {};
-}
-
-Result<void> Store::Restorer::add_login(ItemRef login) {
-  if (!store_.logins_.restore(std::move(login))) return impossible("a login");
-  return {};
-}
-
-Result<void> Store::Restorer::set_compaction(Revision revision) {
-  if (revision > store_.revision_) return impossible("its compaction");
-  store_.compaction_ = revision;
-  return {};
-}
-
-Result<Store> Store::Restorer::finish() {
-  auto changes = changes_of(std::move(undos_), store_.tree_);
-  if (!changes) return failure("its changes do not result in its keys");
-  for (Change& change : *changes) {
-    if (Result<void> sound = check(change); !sound) return std::unexpected(sound.error());
-    store_.history_.append(std::move(change));
-  }
-  changes.reset();
-  if (store_.history_.newest() != store_.revision_) return failure("its history has a gap");
-  if (!store_.leases_.sound()) return failure("its keys and its leases do not match");
-  if (!store_.history_.find_trees(store_.tree_, store_.settings_.history_bytes)) {
-    return failure("its changes do not result in its keys");
-  }
-  Result<Access> access = Access::restore(access_records_);
-  if (!access) return std::unexpected(access.error());
-  store_.access_ = *std::move(access);
-  left_.clear();
-  return std::move(store_);
+  compression_.drop_all();
 }
 
 }  // namespace anchor::kv

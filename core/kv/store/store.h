@@ -1,14 +1,12 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/base/bytes.h"
-#include "core/base/result.h"
 #include "core/kv/store/store_state.h"
 
 namespace anchor::kv {
@@ -34,15 +32,20 @@ class Store : public StoreState {
   std::uint64_t work_of(const CommandBody& body) const;
   std::uint64_t work_of(const Transaction& transaction) const;
 
-  // See History::release(). Does not change the state.
-  void release_memory(std::size_t effort) { history_.release(effort); }
+  // Frees memory that the history no longer needs (History::release and renew_next). Does not
+  // change the state.
+  void release_memory(std::size_t effort);
+  bool has_unused_memory() const { return history_.has_unused() || history_.is_renewing(); }
 
   // Turns this state into that of a restored cluster. Drops history, sessions and logins, and skips
   // `gap` revisions, lease ids and session ids, which clients of the old cluster may have seen.
   void skip_ahead(std::uint64_t gap);
-  // Drops the keys, their history and the leases, but keeps the users and the settings. The state
-  // is then that of no other replica, and must be replaced.
+  // Drops the keys, their history, the leases and the dictionaries, but keeps the users and the
+  // settings. The state is then that of no other replica, and must be replaced.
   void drop_keys();
+  // Returns this state at the last level without Capability::kCompression, or at its own if that is
+  // lower. It serves only to write a snapshot for older programs, whose values are then plain.
+  Store without_compression() const;
 
   class Restorer;
 
@@ -52,6 +55,7 @@ class Store : public StoreState {
   // Return the answer to a command that must not run, because it is refused or because its session
   // has run it already; nullopt if it is to run.
   std::optional<CommandResult> refuse(const Command& command) const;
+  std::optional<CommandResult> refuse_compression(const CommandBody& body) const;
   std::optional<CommandResult> answer_from_session(const SessionWrite& write,
                                                    const CommandBody& body) const;
   Caller caller_of(const Command& command) const {
@@ -76,50 +80,15 @@ class Store : public StoreState {
   CommandResult change_access(const ChangeAccess& command, const Caller& caller);
   CommandResult compact(const Compact& command);
   CommandResult log_in(const LogIn& command, const Caller& caller);
+  CommandResult change_compression(const ChangeCompression& command);
+  CommandResult add_dictionary(const AddDictionary& command);
+  CommandResult drop_dictionary(const DropDictionary& command);
+  CommandResult recompress(const Recompress& command);
   CommandResult check_digest(const CheckDigest& command);
   CommandResult judge_digest(const JudgeDigest& command) const;
 
   // Includes the answer, which the session keeps, unless it takes only a few bytes.
   Growth growth_in_session(const CommandBody& body) const;
-};
-
-// Builds a store from a snapshot. Add its items, changes or undos, leases and sessions in this
-// order, as stored. An error is final: no store could hold the element, or not after those before
-// it.
-class Store::Restorer {
- public:
-  struct Begin {
-    Revision revision;
-    Revision compacted;
-    LeaseId next_lease;
-    SessionId next_session;
-    Settings settings;
-    DigestCheck digest_check{};
-  };
-  explicit Restorer(const Begin& begin);
-
-  // Requires: no item is null, except in a change.
-  Result<void> add(ItemRef item);
-  Result<void> add(Change change);
-  void add_undo(Undo undo) { undos_.push_back(std::move(undo)); }
-  Result<void> add_lease(ItemRef lease);
-  Result<void> add_session(ItemRef session);
-  void add_access_record(ItemRef record) { access_records_.push_back(std::move(record)); }
-  Result<void> add_login(ItemRef login);
-  Result<void> set_compaction(Revision revision);
-
-  // Returns the store; its digest is that of the added elements. Call once.
-  Result<Store> finish();
-
- private:
-  Result<void> check(const Change& change) const;
-
-  Store store_;
-  std::vector<Undo> undos_;
-  ItemRef last_;
-  std::vector<ItemRef> access_records_;
-  // The item that the newest change of each key left. The key's next change shares it.
-  std::map<std::string_view, ItemRef> left_;
 };
 
 }  // namespace anchor::kv

@@ -81,12 +81,16 @@ struct RightsCheck {
   void operator()(const LogIn&) { need(Right::kUser); }
   void operator()(const Compact&) { need(Right::kOperate); }
   void operator()(const ChangeSettings&) { need(Right::kOperate); }
+  void operator()(const ChangeCompression&) { need(Right::kOperate); }
   void operator()(const ChangeAccess& change) { need(change); }
 
   void operator()(const ExpireLeases&) { need_server(); }
   void operator()(const ExpireSessions&) { need_server(); }
   void operator()(const CheckDigest&) { need_server(); }
   void operator()(const JudgeDigest&) { need_server(); }
+  void operator()(const AddDictionary&) { need_server(); }
+  void operator()(const DropDictionary&) { need_server(); }
+  void operator()(const Recompress&) { need_server(); }
   void need_server() {
     if (!caller.is_server()) denied = Denied();
   }

@@ -49,8 +49,8 @@ std::vector<Change> one_of_each_key(const std::vector<const Change*>& changes, b
   return merged;
 }
 
-// Returns the bytes stored for a key and for its attachment to a lease.
-std::uint64_t stored_bytes(std::size_t key, std::size_t value, bool leased) {
+// Returns the bytes counted for a key and for its attachment to a lease.
+std::uint64_t counted_bytes(std::size_t key, std::size_t value, bool leased) {
   return item_bytes(key, value) + (leased ? Leases::key_bytes(key) : 0);
 }
 
@@ -102,11 +102,11 @@ bool StoreState::has_own_lease(std::string_view key) const {
 
 // --- Writing ------------------------------------------------------------------------------------
 
-ItemRef Writing::put(std::string_view key, ByteView value, LeaseId lease) {
+ItemRef Writing::put(std::string_view key, StoredValue value, LeaseId lease) {
   ItemRef item;
   const auto create = [&](const Item* current) {
-    item = Item::create(
-        key, value,
+    item = Item::create_stored(
+        key, std::move(value),
         {.create_revision = current == nullptr ? revision_ : current->create_revision(),
          .mod_revision = revision_,
          .version = current == nullptr ? 1 : current->version() + 1,
@@ -178,8 +178,12 @@ std::optional<CommandResult> Writing::run_slice(const ExpireLeases& command, Wor
 void Writing::record(ItemRef before, ItemRef after) {
   store_.item_hashes_ += (after ? after->hash() : 0) - (before ? before->hash() : 0);
   store_.item_bytes_ += (after ? item_bytes(*after) : 0) - (before ? item_bytes(*before) : 0);
-  store_.leases_.move_key((after ? after : before)->key(), before ? before->lease() : LeaseId(),
-                          after ? after->lease() : LeaseId());
+  store_.leases_.replace_key(before, after);
+  if (after) store_.compression_.count(*after);
+  if (before) {
+    store_.compression_.uncount(*before);
+    store_.compression_.count_undo(*before, revision_);
+  }
   store_.history_.append({revision_, std::move(before), std::move(after)});
   changed_ = true;
 }
@@ -217,35 +221,40 @@ bool StoreState::has_room_in_session(const SessionWrite& write, Growth growth) c
   return has_room(growth);
 }
 
-std::uint64_t StoreState::stored_bytes_of(std::string_view key) const {
+std::uint64_t StoreState::counted_bytes_of(std::string_view key) const {
   const ItemRef* item = tree_.find(key);
   if (item == nullptr) return 0;
   const bool leased = (*item)->lease() != LeaseId();
-  return stored_bytes(key.size(), (*item)->value().size(), leased) +
+  return counted_bytes(key.size(), (*item)->value_size(), leased) +
          (leased && has_own_lease(key) ? Leases::lease_bytes() : 0);
+}
+
+std::size_t StoreState::kept_bytes_of(const PutOperation& put) const {
+  const ItemRef* kept = put.keeps_value ? tree_.find(put.key) : nullptr;
+  return kept != nullptr ? (*kept)->stored_value().size() : 0;
 }
 
 std::size_t StoreState::value_bytes_of(const PutOperation& put) const {
   const ItemRef* kept = put.keeps_value ? tree_.find(put.key) : nullptr;
-  return kept != nullptr ? (*kept)->value().size() : put.value.size();
+  return kept != nullptr ? (*kept)->value_size() : put.value_size();
 }
 
 Growth StoreState::growth_of(const PutOperation& put) const {
   const bool keeps_own_lease = put.keeps_lease && has_own_lease(put.key);
-  return {.before = stored_bytes_of(put.key),
-          .after = stored_bytes(put.key.size(), value_bytes_of(put), put.lease != LeaseId()) +
+  return {.before = counted_bytes_of(put.key),
+          .after = counted_bytes(put.key.size(), value_bytes_of(put), put.lease != LeaseId()) +
                    (keeps_own_lease ? Leases::lease_bytes() : 0)};
 }
 
 Growth StoreState::growth_if_new(const Put& put) {
   const bool own = put.ttl != Duration();
   return {.before = 0,
-          .after = stored_bytes(put.key.size(), put.value.size(), own || put.lease != LeaseId()) +
+          .after = counted_bytes(put.key.size(), put.value_size(), own || put.lease != LeaseId()) +
                    (own ? Leases::lease_bytes() : 0)};
 }
 
 Growth StoreState::growth_of(const Put& put) const {
-  return {.before = stored_bytes_of(put.key), .after = growth_if_new(put).after};
+  return {.before = counted_bytes_of(put.key), .after = growth_if_new(put).after};
 }
 
 // Ignores deletes: the space that they free is available only to the next command.
@@ -275,6 +284,7 @@ struct Parts {
   std::uint64_t settings = 0;
   std::uint64_t access = 0;
   std::uint64_t logins = 0;
+  std::optional<std::uint64_t> compression;
   Revision compaction;
   DigestCheck check;
 };
@@ -290,6 +300,7 @@ std::uint64_t digest_of(const Parts& parts) {
   // While the parts of later feature levels are unused, the digest is the same as at level 1.
   if (parts.access != 0) digest = mix64(digest ^ parts.access);
   if (parts.logins != 0) digest = mix64(digest ^ parts.logins);
+  if (parts.compression) digest = mix64(digest ^ *parts.compression);
   if (parts.compaction != Revision()) digest = mix64(digest + parts.compaction.value());
   digest = mix64(digest ^ parts.check.number);
   return mix64(digest ^ parts.check.digest);
@@ -307,16 +318,21 @@ std::uint64_t StoreState::digest() const {
                     .settings = hash_settings(settings_),
                     .access = access_.digest(),
                     .logins = logins_.table().size() == 0 ? 0 : logins_.table().digest(),
+                    .compression = settings_.has(Capability::kCompression)
+                                       ? std::optional(compression_.digest())
+                                       : std::nullopt,
                     .compaction = compaction_,
                     .check = digest_check_});
 }
 
 std::uint64_t StoreState::recomputed_digest() const {
   std::uint64_t item_hashes = 0;
+  std::uint64_t shares = 0;
   for (Tree::Cursor at = tree_.begin(); at.valid();) {
     ItemGroup items{};
     for (std::size_t i = 0; i < items.size() && at.valid(); ++i, at.next()) {
       items[i] = at.item().get();
+      shares += Compression::share_of(*items[i]);
     }
     for (const std::uint64_t hash : hash_items(items)) item_hashes += hash;
   }
@@ -329,6 +345,9 @@ std::uint64_t StoreState::recomputed_digest() const {
                     .settings = hash_settings(settings_),
                     .access = access_.recomputed_digest(),
                     .logins = logins_.table().size() == 0 ? 0 : logins_.table().recomputed_digest(),
+                    .compression = settings_.has(Capability::kCompression)
+                                       ? std::optional(compression_.recomputed_digest(shares))
+                                       : std::nullopt,
                     .compaction = compaction_,
                     .check = digest_check_});
 }

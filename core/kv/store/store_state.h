@@ -12,6 +12,7 @@
 #include "core/kv/keys/history.h"
 #include "core/kv/keys/range_view.h"
 #include "core/kv/keys/tree.h"
+#include "core/kv/tables/compression.h"
 #include "core/kv/tables/leases.h"
 #include "core/kv/tables/sessions.h"
 #include "core/kv/types/item.h"
@@ -43,7 +44,8 @@ struct Growth {
 };
 
 // The replicated state: keys with revisions as in etcd, their history, leases, sessions, settings,
-// users, roles and logins. Store adds the commands, which change keys only through a Writing.
+// users, roles, logins and dictionaries. Store adds the commands, which change keys only through a
+// Writing.
 class StoreState {
  public:
   // Returns null if the key does not exist.
@@ -69,12 +71,21 @@ class StoreState {
   const Access& access() const { return access_; }
   const Logins& logins() const { return logins_; }
   const Settings& settings() const { return settings_; }
+  const Compression& compression() const { return compression_; }
   // The bytes that the quota limits: keys, values, leases and sessions with their overhead.
   std::uint64_t size_bytes() const {
     return item_bytes_ + leases_.size_bytes() + sessions_.size_bytes();
   }
-  // Returns the approximate size of a snapshot of this store.
+  // Returns the same size with values as they are stored, and with the dictionaries.
+  std::uint64_t stored_bytes() const {
+    return size_bytes() - compression_.saved_bytes() + compression_.dictionary_bytes();
+  }
+  // Returns the approximate size of a snapshot of this store, by which disk and memory are planned.
   std::uint64_t snapshot_bytes() const {
+    return plain_snapshot_bytes() - size_bytes() - history_.saved_bytes() + stored_bytes();
+  }
+  // Returns that size without compression. Unlike the other, it tells nothing about the values.
+  std::uint64_t plain_snapshot_bytes() const {
     constexpr std::uint64_t kBeside = 128;  // for each change, beyond its size in the history
     constexpr std::uint64_t kBesideUndo = 72;
     const std::uint64_t history = settings_.has(Capability::kUndoHistory)
@@ -100,7 +111,18 @@ class StoreState {
   // Return whether the quota allows this growth.
   bool has_room(const Growth& growth) const;
   bool has_room_in_session(const SessionWrite& write, Growth growth) const;
-  // Returns the size of the value that the key has after the put.
+  // Returns the value with its dictionary, which is null if it is plain or was dropped.
+  StoredValue value_of(const Bytes& value, bool compressed, std::uint64_t known_hash = 0) const {
+    if (!compressed) return {value.view(), nullptr, known_hash};
+    return {value.view(), compression_.find(CompressedValue(value.view()).dictionary())};
+  }
+  // Does the same for a Put or a PutOperation.
+  StoredValue value_of(const auto& put) const {
+    return value_of(put.value, put.compressed, put.known_hash);
+  }
+  // Returns the stored size of the value that the put keeps; zero if it keeps none.
+  std::size_t kept_bytes_of(const PutOperation& put) const;
+  // Returns the plain size of the value that the key has after the put.
   std::size_t value_bytes_of(const PutOperation& put) const;
   static Growth growth_if_new(const Put& put);
   Growth growth_of(const Put& put) const;
@@ -122,14 +144,15 @@ class StoreState {
   Settings settings_;
   Access access_;
   Logins logins_;
+  Compression compression_;
   DigestCheck digest_check_;
 
  private:
   friend class Writing;
   friend class StoreDisposal;
 
-  // Returns the bytes stored for a key, including its attachment to a lease, and its own lease.
-  std::uint64_t stored_bytes_of(std::string_view key) const;
+  // Returns the bytes counted for a key, including its attachment to a lease, and its own lease.
+  std::uint64_t counted_bytes_of(std::string_view key) const;
   Growth growth_of(const PutOperation& put) const;
 };
 
@@ -140,7 +163,7 @@ class Writing {
   explicit Writing(StoreState& store) : store_(store), revision_(store.revision_.next()) {}
 
   // Both return the previous item, or null. put() requires that the lease exists or is zero.
-  ItemRef put(std::string_view key, ByteView value, LeaseId lease);
+  ItemRef put(std::string_view key, StoredValue value, LeaseId lease);
   ItemRef erase(std::string_view key);
   // Appends the erased items to `previous`, unless that is null. Returns false if the work is
   // exhausted first; a call with the same arguments continues.

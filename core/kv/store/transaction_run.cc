@@ -43,9 +43,29 @@ std::uint64_t number_of(const ItemRef* item, CompareTarget target) {
   return 0;
 }
 
+bool is_ordered(CompareOperator how) {
+  return how == CompareOperator::kLess || how == CompareOperator::kGreater;
+}
+
+// Returns whether a comparison of values must read the item's, since the sizes do not decide.
+bool reads_value(const Item& item, CompareOperator how, const Bytes& with) {
+  return is_ordered(how) || item.value_size() == with.size();
+}
+
+std::uint64_t expansion_for(const ItemRef* item, const Compare& compare) {
+  const auto* bytes = std::get_if<Bytes>(&compare.with);
+  const bool expands = bytes != nullptr && item != nullptr && (*item)->is_compressed() &&
+                       reads_value(**item, compare.compare, *bytes);
+  return expands ? (*item)->value_size() / Work::kExpandedBytes : 0;
+}
+
 bool holds_for(const ItemRef* item, const Compare& compare) {
   if (const auto* bytes = std::get_if<Bytes>(&compare.with)) {
-    return item != nullptr && compares(as_text((*item)->value()), compare.compare, bytes->text());
+    if (item == nullptr) return false;
+    if (!reads_value(**item, compare.compare, *bytes))
+      return compare.compare == CompareOperator::kNotEqual;
+    const PlainValue value(**item);
+    return compares(value.text(), compare.compare, bytes->text());
   }
   const std::uint64_t number = number_of(item, compare.target);
   const std::uint64_t with = std::get<std::uint64_t>(compare.with);
@@ -86,7 +106,7 @@ struct OperationWork {
     return range.is_one_key() ? 0 : store.count(range);
   }
   std::uint64_t operator()(const PutOperation& put) const {
-    return put.keeps_value ? store.value_bytes_of(put) / Work::kCopiedBytes : 0;
+    return store.kept_bytes_of(put) / Work::kCopiedBytes;
   }
   std::uint64_t operator()(const DeleteOperation& erase) const {
     return Work::kPerErasedKey * keys_in(erase.range);
@@ -105,7 +125,7 @@ struct OperationWork {
 }  // namespace
 
 bool ResultRoom::take(const Item& item, bool key_only) {
-  const std::uint64_t bytes = written_bytes(item.key().size(), key_only ? 0 : item.value().size());
+  const std::uint64_t bytes = written_bytes(item.key().size(), key_only ? 0 : item.value_size());
   left_ = bytes > left_ ? 0 : left_ - bytes;
   return left_ > 0;
 }
@@ -119,8 +139,17 @@ std::uint64_t TransactionPlan::work_of(const StoreState& store, const Transactio
   std::uint64_t work = std::max(of_list(transaction.success), of_list(transaction.failure));
   for (const Compare& compare : transaction.compare) {
     if (compare.range) work += work_per_key(compare) * store.count(*compare.range);
+    work += expansion_of(store, compare);
   }
   return work;
+}
+
+std::uint64_t TransactionPlan::expansion_of(const StoreState& store, const Compare& compare) {
+  const auto* bytes = std::get_if<Bytes>(&compare.with);
+  if (bytes == nullptr || store.compression().saved_bytes() == 0) return 0;
+  if (!compare.range) return expansion_for(store.tree().find(compare.key), compare);
+  const std::uint64_t each = is_ordered(compare.compare) ? kLargeValueBytes : bytes->size();
+  return std::min(each * store.count(*compare.range), store.size_bytes()) / Work::kExpandedBytes;
 }
 
 bool TransactionPlan::decide(Work& work) {
@@ -156,14 +185,20 @@ bool TransactionPlan::choose_list(Work& work) {
 }
 
 std::optional<bool> TransactionPlan::holds(const Compare& compare, Work& work) {
-  if (!compare.range) return holds_for(store_.tree().find(compare.key), compare);
+  if (!compare.range) {
+    const ItemRef* item = store_.tree().find(compare.key);
+    const std::uint64_t expansion = expansion_for(item, compare);
+    if (expansion > 0 && work.exhausted()) return std::nullopt;
+    work.spend(expansion);
+    return holds_for(item, compare);
+  }
   const std::optional<std::string> from = std::exchange(scan_from_, std::nullopt);
   const RangeView rest = store_.view({from.value_or(compare.range->start), compare.range->end});
   RangeView::Reader reader(rest);
   if (!reader.peek()) return holds_for(nullptr, compare);
   const std::uint64_t per_key = work_per_key(compare);
   while (reader.peek() && !work.exhausted()) {
-    work.spend(per_key);
+    work.spend(per_key + expansion_for(&reader.peek(), compare));
     if (!holds_for(&reader.next(), compare)) return false;
   }
   if (!reader.peek()) return true;
@@ -338,8 +373,9 @@ bool TransactionRun::run_next(Work& work) {
   if (const auto* put = std::get_if<PutOperation>(&operation)) {
     // No earlier operation has changed the key.
     const ItemRef kept = put->keeps_value ? store_.find(put->key) : ItemRef();
-    if (kept) work.spend(kept->value().size() / Work::kCopiedBytes);
-    ItemRef previous = writing_.put(put->key, kept ? kept->value() : put->value.view(), put->lease);
+    if (kept) work.spend(kept->stored_value().size() / Work::kCopiedBytes);
+    ItemRef previous =
+        writing_.put(put->key, kept ? kept->stored() : store_.value_of(*put), put->lease);
     result = PutResult{put->want_previous ? std::move(previous) : ItemRef()};
   } else if (const auto* erase = std::get_if<DeleteOperation>(&operation)) {
     if (!std::holds_alternative<DeleteResult>(result)) result = DeleteResult();

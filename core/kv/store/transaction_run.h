@@ -32,6 +32,9 @@ class TransactionPlan {
   // the transaction limits counts as no work.
   static std::uint64_t work_of(const StoreState& store, const Transaction& transaction);
 
+  // Returns an upper bound for the part of that work which expands values for one comparison.
+  static std::uint64_t expansion_of(const StoreState& store, const Compare& compare);
+
   // Evaluates comparisons and collects operations. Returns false if the work is exhausted first;
   // the next call continues. The fields below are complete when it has returned true.
   bool decide(Work& work);

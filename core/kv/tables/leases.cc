@@ -10,6 +10,7 @@ namespace {
 // A lease's record has the TTL, the flag `of_key`, and the serial if a client has chosen the id.
 constexpr std::size_t kLeaseBytes = kNumberBytes + 1;
 
+static_assert(kNumberBytes == Item::kLeaseBytes);
 std::string place_of(LeaseId id, std::string_view key) {
   std::string place;
   append_number(place, id.value());
@@ -36,7 +37,7 @@ void Leases::grant_with_id(LeaseId id, Duration ttl, UserId owner) {
 }
 
 std::optional<Lease> Leases::lease_of(const Item& item) {
-  const std::string_view value = as_text(item.value());
+  const std::string_view value = as_text(item.stored_value());
   const bool chosen = value.size() == kLeaseBytes + kNumberBytes;
   if (item.key().size() != kNumberBytes || (value.size() != kLeaseBytes && !chosen)) {
     return std::nullopt;
@@ -63,11 +64,10 @@ std::size_t Leases::key_count(LeaseId id) const {
 
 std::vector<std::string> Leases::keys(LeaseId id, std::string_view from, std::size_t most) const {
   std::vector<std::string> found;
-  const std::string begin = place_of(id, {});
   for (auto at = keys_.lower_bound(place_of(id, from)); at.valid() && found.size() < most;
        at.next()) {
-    if (!at.item()->key().starts_with(begin)) break;
-    found.emplace_back(at.item()->key().substr(kNumberBytes));
+    if (at.item()->lease() != id) break;
+    found.emplace_back(at.item()->key());
   }
   return found;
 }
@@ -77,17 +77,16 @@ bool Leases::erase(LeaseId id) {
   return table_.erase(id.value());
 }
 
-void Leases::move_key(std::string_view key, LeaseId from, LeaseId to) {
+void Leases::replace_key(const ItemRef& before, const ItemRef& after) {
+  const LeaseId from = before ? before->lease() : LeaseId();
+  const LeaseId to = after ? after->lease() : LeaseId();
+  if (to != LeaseId()) keys_.put(after);
   if (from == to) return;
-  if (to != LeaseId()) {
-    ItemRef place = Item::create(place_of(to, key), {}, {});
-    key_bytes_ += key_bytes(key.size());
-    keys_.put(std::move(place));
-  }
+  if (to != LeaseId()) key_bytes_ += key_bytes(after->key().size());
   if (from == LeaseId()) return;
-  const ItemRef left = keys_.erase(place_of(from, key));
+  const ItemRef left = keys_.erase(before->key_after(Item::kLeaseBytes));
   ANCHOR_ASSERT(static_cast<bool>(left));
-  key_bytes_ -= key_bytes(key.size());
+  key_bytes_ -= key_bytes(before->key().size());
   const auto lease = find(from);
   if (lease && lease->of_key && key_count(from) == 0) erase(from);
 }
@@ -95,7 +94,7 @@ void Leases::move_key(std::string_view key, LeaseId from, LeaseId to) {
 bool Leases::sound() const {
   std::size_t of_one_key = 0;
   for (auto at = keys_.begin(); at.valid(); at.next()) {
-    const auto lease = find(LeaseId(number_at(at.item()->key())));
+    const auto lease = find(at.item()->lease());
     if (!lease) return false;
     of_one_key += lease->of_key ? 1 : 0;
     if (lease->of_key && key_count(lease->id) != 1) return false;

@@ -57,12 +57,12 @@ class Leases {
   }
   static std::uint64_t lease_bytes() { return item_bytes(kNumberBytes, kNumberBytes + 1); }
 
-  // Moves a key from one lease to another; zero means no lease. If the old lease was granted for
-  // this key alone, it ends.
-  void move_key(std::string_view key, LeaseId from, LeaseId to);
+  // Call when the item of a key changes; either may be null. If the key leaves a lease that was
+  // granted for it alone, that lease ends.
+  void replace_key(const ItemRef& before, const ItemRef& after);
 
   static std::optional<Lease> lease_of(const Item& item);
-  // Adds a lease from a snapshot; its keys are added by move_key(). Returns false if the item is
+  // Adds a lease from a snapshot; its keys are added by replace_key(). Returns false if the item is
   // not a valid lease.
   bool restore(ItemRef item);
   void restore_next_id(LeaseId next) { table_.restore_next(next.value()); }
@@ -71,9 +71,9 @@ class Leases {
 
  private:
   NumberedTable table_;
-  // Keys are the lease's number followed by an attached key. The index follows from the store's
-  // keys, so it is in no snapshot and no digest.
-  Tree keys_;
+  // The store's items that have a lease, in the order of their leases and then of their keys. The
+  // index follows from the store's keys, so it is in no snapshot and no digest.
+  Tree keys_{Item::kLeaseBytes};
   std::uint64_t key_bytes_ = 0;
 };
 

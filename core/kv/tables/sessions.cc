@@ -26,12 +26,13 @@ SessionId Sessions::open(Duration ttl, UserId owner) {
 }
 
 std::optional<Session> Sessions::session_of(const Item& item) {
-  if (item.key().size() != kNumberBytes || item.value().size() < kFixedBytes) return std::nullopt;
-  const std::string_view value = as_text(item.value());
+  if (item.key().size() != kNumberBytes || item.stored_value().size() < kFixedBytes)
+    return std::nullopt;
+  const std::string_view value = as_text(item.stored_value());
   return Session{.id = SessionId(NumberedTable::number_of(item)),
                  .ttl = Duration(static_cast<Duration::rep>(number_at(value))),
                  .last_sequence = number_at(value.substr(kNumberBytes)),
-                 .answer = item.value().subspan(kFixedBytes),
+                 .answer = item.stored_value().subspan(kFixedBytes),
                  .ownership = Ownership::of(item)};
 }
 

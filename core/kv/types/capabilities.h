@@ -5,7 +5,7 @@
 namespace anchor::kv {
 
 // The newest feature level that this version knows.
-inline constexpr std::uint64_t kFeatureLevel = 5;
+inline constexpr std::uint64_t kFeatureLevel = 6;
 
 // What a cluster may do only from some feature level on, because older servers cannot.
 enum class Capability : std::uint8_t {
@@ -42,6 +42,8 @@ enum class Capability : std::uint8_t {
   kShortenedLog,
   // The leader's first command of each second has its time.
   kLoggedTime,
+  // Values may be compressed, and snapshots store them so.
+  kCompression,
 };
 
 // Returns the first level with the capability. The result is frozen once a release has that level.
@@ -66,9 +68,11 @@ constexpr std::uint64_t level_of(Capability capability) {
     case Capability::kLongTransactions:
     case Capability::kShortenedLog:
     case Capability::kLoggedTime:
+      return 5;
+    case Capability::kCompression:
       break;
   }
-  return 5;
+  return 6;
 }
 
 constexpr bool level_has(std::uint64_t level, Capability capability) {

@@ -6,7 +6,8 @@ namespace anchor::kv {
 
 void write_item(proto::KeyValue::Builder to, const Item& item) {
   to.setKey(wire::as_data(item.key()));
-  to.setValue(wire::as_data(item.value()));
+  const PlainValue value(item);
+  to.setValue(wire::as_data(value.view()));
   to.setCreateRevision(item.create_revision().value());
   to.setModRevision(item.mod_revision().value());
   to.setVersion(item.version());
@@ -51,7 +52,7 @@ void write_settings(capnp::List<proto::SettingValue>::Builder to, const Settings
 Result<Settings> read_settings(capnp::List<proto::SettingValue>::Reader from) {
   Settings settings;
   const std::vector<SettingValue> values = read_setting_values(from);
-  if (values.size() != kSettings.size() || !change(settings, values)) {
+  if (!change(settings, values) || values.size() != settings_at(settings.feature_level).size()) {
     return failure("this version does not support its settings");
   }
   return settings;

@@ -18,10 +18,10 @@ constexpr std::uint64_t written_bytes(std::size_t key_bytes, std::size_t value_b
   return kElementBytes + whole_words(key_bytes) + whole_words(value_bytes);
 }
 inline std::uint64_t written_bytes(const Item& item) {
-  return written_bytes(item.key().size(), item.value().size());
+  return written_bytes(item.key().size(), item.value_size());
 }
 
-// Items and settings are encoded in the same way in answers and in snapshots.
+// Items and settings are encoded in the same way in answers and in snapshots. Values are plain.
 void write_item(proto::KeyValue::Builder to, const Item& item);
 ItemRef read_item(proto::KeyValue::Reader from);
 // Requires: no item is null, and the list has room for all.
@@ -29,7 +29,7 @@ void write_items(capnp::List<proto::KeyValue>::Builder to, const std::vector<Ite
 std::vector<ItemRef> read_items(capnp::List<proto::KeyValue>::Reader from);
 
 std::vector<SettingValue> read_setting_values(capnp::List<proto::SettingValue>::Reader from);
-// Writes all settings. Requires: the list has room for kSettings.
+// Writes all settings of their level. Requires: the list has room for settings_at() that level.
 void write_settings(capnp::List<proto::SettingValue>::Builder to, const Settings& settings);
 // Returns an error if the settings are not exactly those that this version knows.
 Result<Settings> read_settings(capnp::List<proto::SettingValue>::Reader from);

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,8 +27,11 @@ struct Settings {
   std::uint64_t lease_count = 1'000'000;
   // The newest level of commands that may be proposed. All members must know this level.
   std::uint64_t feature_level = 1;
+  // With Capability::kCompression: 1 if values are compressed, and 0 if not.
+  std::uint64_t compression = 1;
 
   bool has(Capability capability) const { return level_has(feature_level, capability); }
+  bool compresses() const { return has(Capability::kCompression) && compression != 0; }
 
   friend bool operator==(const Settings&, const Settings&) = default;
 };
@@ -37,9 +41,11 @@ struct Setting {
   std::uint64_t Settings::* value;
   std::uint64_t least;
   std::uint64_t most;
+  // Below this feature level, the setting is in no digest, snapshot or answer.
+  std::uint64_t level = 1;
 };
 
-// All settings, in the order in which they are shown and stored.
+// All settings, in the order in which they are shown and stored. Their levels ascend.
 inline constexpr auto kSettings = std::to_array<Setting>({
     {"history_revisions", &Settings::history_revisions, 0, 10'000'000},
     {"history_bytes", &Settings::history_bytes, 0, std::uint64_t{64} << 30},
@@ -48,7 +54,11 @@ inline constexpr auto kSettings = std::to_array<Setting>({
     {"session_count", &Settings::session_count, 1, 100'000},
     {"lease_count", &Settings::lease_count, 1, 10'000'000},
     {"feature_level", &Settings::feature_level, 1, kFeatureLevel},
+    {"compression", &Settings::compression, 0, 1, level_of(Capability::kCompression)},
 });
+
+// Returns the settings that exist at this feature level.
+std::span<const Setting> settings_at(std::uint64_t feature_level);
 
 struct SettingValue {
   std::string name;
@@ -57,8 +67,8 @@ struct SettingValue {
   friend bool operator==(const SettingValue&, const SettingValue&) = default;
 };
 
-// Changes settings. Returns false and changes nothing if a name is unknown or repeated, or if a
-// value is not allowed.
+// Changes settings. Returns false and changes nothing if a name is repeated or unknown at the
+// resulting level, or if a value is not allowed.
 bool change(Settings& settings, const std::vector<SettingValue>& values);
 
 // Returns the feature level that the values set; 1 if they set none or are invalid.

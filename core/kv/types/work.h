@@ -18,6 +18,8 @@ class Work {
   static constexpr std::uint64_t kPerElement = 8;
   // Copying and hashing this many bytes is one unit.
   static constexpr std::uint64_t kCopiedBytes = 64;
+  // Expanding a compressed value takes a unit for this many plain bytes.
+  static constexpr std::uint64_t kExpandedBytes = 16;
   // An answer that examines more keys of a view is made on another thread.
   static constexpr std::uint64_t kViewedKeysMost = 8192;
 

@@ -206,7 +206,7 @@ class Access::Editor {
 
   // Adds a record from a snapshot. Returns whether it is valid.
   bool restore(const Item& record) {
-    const Bytes value = Bytes::copy_of(record.value());
+    const Bytes value = Bytes::copy_of(record.stored_value());
     if (record.key().starts_with(kRoleRecords)) {
       Result<Role> role = decode_role(value);
       return role && put(*std::move(role));

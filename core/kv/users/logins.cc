@@ -52,14 +52,14 @@ void Logins::drop(std::uint64_t number) {
 }
 
 std::uint64_t Logins::expires_s(std::uint64_t number) const {
-  return number_at(as_text((*table_.find(number))->value()));
+  return number_at(as_text((*table_.find(number))->stored_value()));
 }
 
 std::optional<Caller> Logins::find(std::uint64_t number, std::string_view token_hash,
                                    std::uint64_t now_s) const {
   const ItemRef* item = table_.find(number);
   if (item == nullptr || token_hash.size() != kTokenHashBytes) return std::nullopt;
-  const std::string_view value = as_text((*item)->value());
+  const std::string_view value = as_text((*item)->stored_value());
   if (number_at(value) <= now_s || !same_hash(value.substr(2 * kNumberBytes), token_hash)) {
     return std::nullopt;
   }
@@ -68,7 +68,7 @@ std::optional<Caller> Logins::find(std::uint64_t number, std::string_view token_
 
 bool Logins::restore(ItemRef item) {
   if (item->key().size() != kNumberBytes ||
-      item->value().size() != 2 * kNumberBytes + kTokenHashBytes) {
+      item->stored_value().size() != 2 * kNumberBytes + kTokenHashBytes) {
     return false;
   }
   const std::uint64_t number = NumberedTable::number_of(*item);

@@ -179,7 +179,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its quota.
-          description: Delete keys, or raise quota_bytes.
+          description: Delete keys, or raise quota_bytes; anchor_memory_holds_bytes says how far.
           runbook: docs/operate/runbooks.md#anchorquotanearlyreached
 
       - alert: AnchorStateRepaired

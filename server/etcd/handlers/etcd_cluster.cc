@@ -52,7 +52,7 @@ void status(Calls& calls, const Call& call) {
   response.set_storageversion(server::kEtcdClusterVersion);
   response.set_dbsizequota(static_cast<std::int64_t>(calls.store().settings().quota_bytes));
   response.mutable_downgradeinfo();
-  response.set_dbsize(static_cast<std::int64_t>(calls.store().snapshot_bytes()));
+  response.set_dbsize(static_cast<std::int64_t>(calls.store().plain_snapshot_bytes()));
   response.set_dbsizeinuse(response.dbsize());
   response.set_raftindex(raft.commit_index().value());
   response.set_raftterm(raft.term().value());

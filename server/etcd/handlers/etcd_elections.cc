@@ -34,7 +34,7 @@ class ObserveStream final : public Stream {
     }
     const kv::Item& leader = *std::get<kv::ItemRef>(*next);
     StreamResponse response = response_of(leader_response(calls_, leader, leader.mod_revision()));
-    response.size_bytes += leader.value().size();
+    response.size_bytes += leader.value_size();
     return response;
   }
   bool done() const override { return false; }

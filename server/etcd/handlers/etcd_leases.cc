@@ -91,7 +91,7 @@ void answer_with_all_keys(Calls& calls, const Call& call, kv::LeaseId id, pb::Le
 Elements ids_of(const LeasesRead& read) {
   const auto leases = std::make_shared<const kv::Tree>(read.leases.table().tree());
   return [leases, at = leases->begin(), owner = read.owner,
-          element = pb::LeaseId()]() mutable -> const Message* {
+          element = pb::LeaseId()](ValuePart /*part*/) mutable -> const Message* {
     while (at.valid()) {
       const kv::Lease lease = *kv::Leases::lease_of(*at.item());
       at.next();

@@ -38,7 +38,8 @@ class RangeStream final : public Stream {
       if (!passes_filters(asked_, item)) continue;
       to.set_more(left_-- == 0);
       if (to.more()) break;
-      set_key_value(*to.add_kvs(), item, asked_.keys_only());
+      set_key_value(*to.add_kvs(), item,
+                    asked_.keys_only() ? ValuePart::kNothing : ValuePart::kAll);
       bytes += item.key().size() + to.kvs().rbegin()->value().size();
     }
     finished_ = to.more() || !reader_.peek() || asked_.count_only();

@@ -179,9 +179,13 @@ std::vector<Bytes> split_json_objects(const Bytes& body) {
   return objects;
 }
 
-void set_key_value(pb::KeyValue& to, const kv::Item& item, bool key_only) {
+void set_key_value(pb::KeyValue& to, const kv::Item& item, ValuePart part) {
   to.mutable_key()->assign(item.key());
-  to.mutable_value()->assign(key_only ? std::string_view() : as_text(item.value()));
+  if (part == ValuePart::kAll) {
+    item.copy_value_to(*to.mutable_value());
+  } else {
+    to.mutable_value()->resize(part == ValuePart::kSize ? item.value_size() : 0);
+  }
   to.set_create_revision(static_cast<std::int64_t>(item.create_revision().value()));
   to.set_mod_revision(static_cast<std::int64_t>(item.mod_revision().value()));
   to.set_version(static_cast<std::int64_t>(item.version()));
@@ -198,7 +202,7 @@ void Encoded::take(std::string& part, std::size_t size_bytes) {
     } else {
       part += std::exchange(segment.text, {});
     }
-    if (const Message* element = segment.rest ? segment.rest() : nullptr) {
+    if (const Message* element = segment.rest ? segment.rest(ValuePart::kAll) : nullptr) {
       append_element(part, *element, segment.field, form_,
                      std::exchange(segment.after_element, true));
     } else {
@@ -303,7 +307,7 @@ void Encoder::end() {
 void Encoder::add_list(const Field& field, Elements elements) {
   bool any = false;
   for (; size_bytes_ < kImmediateBytes; any = true) {
-    const Message* element = elements();
+    const Message* element = elements(ValuePart::kAll);
     if (element == nullptr) return;
     if (form_ == Form::kJson && !any) separate(&field);
     const std::size_t before = text().size();
@@ -311,13 +315,13 @@ void Encoder::add_list(const Field& field, Elements elements) {
     size_bytes_ += text().size() - before;
   }
   Elements ahead = elements;
-  const Message* element = ahead();
+  const Message* element = ahead(ValuePart::kSize);
   if (element == nullptr) return;
   if (form_ == Form::kJson && !any) separate(&field);
   // Only gRPC needs the size in advance.
   std::size_t largest = element->ByteSizeLong();
   for (; form_ == Form::kGrpc && element != nullptr && size_bytes_ <= kResponseBytes;
-       element = ahead()) {
+       element = ahead(ValuePart::kSize)) {
     const std::size_t size = element->ByteSizeLong();
     size_bytes_ += field_head(field.number, size).size() + size;
     largest = std::max(largest, size);

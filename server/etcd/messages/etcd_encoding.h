@@ -24,7 +24,9 @@ std::optional<Status> decode(std::string_view bytes, Form form, Message& message
 // Splits the body of a JSON stream after each object. Does not check the parts.
 std::vector<Bytes> split_json_objects(const Bytes& body);
 
-void set_key_value(pb::KeyValue& to, const kv::Item& item, bool key_only = false);
+// What a message gets of an item's value. With kSize, it gets as many bytes of any content.
+enum class ValuePart : std::uint8_t { kAll, kSize, kNothing };
+void set_key_value(pb::KeyValue& to, const kv::Item& item, ValuePart part = ValuePart::kAll);
 
 // A field whose type is a message.
 struct Field {
@@ -34,8 +36,8 @@ struct Field {
 };
 
 // Returns the next element of a list, valid until the next call; null at the end. A copy continues
-// from the same place by itself.
-using Elements = std::function<const Message*()>;
+// from the same place by itself. An element that is only measured gets ValuePart::kSize.
+using Elements = std::function<const Message*(ValuePart)>;
 
 // A response, ready to be sent. The elements of long lists are encoded only as the client reads
 // them, so a response needs little memory however large it is.

@@ -58,11 +58,11 @@ class KeyOrder {
     return nullptr;
   }
 
-  const Message* operator()() {
+  const Message* operator()(ValuePart part) {
     const kv::Item* item = left_ == 0 ? nullptr : next_item();
     if (item == nullptr) return nullptr;
     --left_;
-    set_key_value(element_, *item, keys_only_);
+    set_key_value(element_, *item, keys_only_ ? ValuePart::kNothing : part);
     return &element_;
   }
 
@@ -84,7 +84,30 @@ std::strong_ordering compare_by(Range::SortTarget target, const kv::Item& a, con
     case Range::MOD:
       return a.mod_revision() <=> b.mod_revision();
     default:
-      return as_text(a.value()) <=> as_text(b.value());
+      break;
+  }
+  const kv::PlainValue of_a(a);
+  const kv::PlainValue of_b(b);
+  return of_a.text() <=> of_b.text();
+}
+
+// An item to be sorted, and the one that is compared in its place.
+struct SortedItem {
+  const kv::Item* item = nullptr;
+  kv::ItemRef plain{};
+
+  const kv::Item& compared() const { return plain ? *plain : *item; }
+};
+
+// Expands values for a sort by value, as far as a budget allows. Each comparison expands the
+// others.
+void expand_for_sorting(std::vector<SortedItem>& items) {
+  std::size_t left_bytes = 64 << 20;
+  for (auto& [item, plain] : items) {
+    if (!item->is_compressed() || item->value_size() > left_bytes) continue;
+    left_bytes -= item->value_size();
+    const kv::PlainValue value(*item);
+    plain = kv::Item::create(item->key(), value.view(), item->fields());
   }
 }
 
@@ -92,19 +115,22 @@ std::strong_ordering compare_by(Range::SortTarget target, const kv::Item& a, con
 struct SortedItems {
   SortedItems(const kv::RangeView& view, const Range& request, SortedCount& count)
       : source(view, request), all(count) {
-    while (const kv::Item* item = source.next_item()) items.push_back(item);
-    const auto before = [&request](const kv::Item* a, const kv::Item* b) {
-      const std::strong_ordering order = compare_by(request.sort_target(), *a, *b);
-      if (std::is_eq(order)) return a->key() < b->key();
+    std::vector<SortedItem> found;
+    while (const kv::Item* item = source.next_item()) found.push_back({item});
+    if (request.sort_target() == Range::VALUE) expand_for_sorting(found);
+    const auto before = [&request](const SortedItem& a, const SortedItem& b) {
+      const auto order = compare_by(request.sort_target(), a.compared(), b.compared());
+      if (std::is_eq(order)) return a.item->key() < b.item->key();
       return std::is_lt(order) != (request.sort_order() == Range::DESCEND);
     };
-    more = items.size() > limit_of(request);
+    more = found.size() > limit_of(request);
     if (more) {
-      std::nth_element(items.begin(), items.begin() + request.limit(), items.end(), before);
-      items.resize(limit_of(request));
+      std::nth_element(found.begin(), found.begin() + request.limit(), found.end(), before);
+      found.resize(limit_of(request));
     }
-    std::sort(items.begin(), items.end(), before);
-    items.shrink_to_fit();
+    std::sort(found.begin(), found.end(), before);
+    items.reserve(found.size());
+    for (const SortedItem& each : found) items.push_back(each.item);
     all += items.size();
   }
   ~SortedItems() { all -= items.size(); }
@@ -123,9 +149,10 @@ bool add_sorted(Encoder& encoder, const Range& request, const kv::RangeView& vie
   const auto sorted = std::make_shared<const SortedItems>(view, request, count);
   encoder.add_list(kKeyValues,
                    [sorted, keys_only = request.keys_only(), at = std::size_t{0},
-                    element = pb::KeyValue()]() mutable -> const Message* {
+                    element = pb::KeyValue()](ValuePart part) mutable -> const Message* {
                      if (at == sorted->items.size()) return nullptr;
-                     set_key_value(element, *sorted->items[at++], keys_only);
+                     set_key_value(element, *sorted->items[at++],
+                                   keys_only ? ValuePart::kNothing : part);
                      return &element;
                    });
   return sorted->more;
@@ -183,10 +210,11 @@ Effort Effort::of_list(std::size_t count) {
 
 void Effort::add(const kv::RangeView& view, const Range& request) {
   std::size_t left = examined_keys_of(request);
+  const bool reads_values = !request.keys_only() || request.sort_target() == Range::VALUE;
   kv::RangeView::Reader reader(view, request.sort_order() == Range::DESCEND);
   for (; left > 0 && reader.peek() && !exceeds_limit(); --left) {
     const kv::Item& item = *reader.next();
-    cost_ += kCostPerItem + item.key().size() + (request.keys_only() ? 0 : item.value().size());
+    cost_ += kCostPerItem + item.key().size() + (reads_values ? item.value_size() : 0);
   }
   // Counting a past view takes time, and only large answers need it.
   if (exceeds_limit()) keys_ += std::min(examined_keys_of(request), view.count());

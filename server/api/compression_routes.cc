@@ -1,0 +1,100 @@
+#include "server/api/compression_routes.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/text/json_bytes.h"
+#include "io/text/json_fields.h"
+#include "server/api/answer_parts.h"
+#include "server/api/json_body.h"
+
+namespace anchor::server {
+namespace {
+
+io::Json dictionary_json(const kv::StoreState& store, const kv::Compression::Held& held) {
+  const kv::Compression& compression = store.compression();
+  const char* state = held.dictionary == compression.current() ? "current" : "older";
+  if (compression.is_retired(held.dictionary->number())) state = "retired";
+  io::Json json{{"number", held.dictionary->number()},
+                {"bytes", held.dictionary->bytes().size()},
+                {"state", state},
+                {"values", held.items}};
+  // A compaction keeps the changes of its own revision.
+  if (held.last_undo > store.history().compacted())
+    json["compact_revision"] = held.last_undo.next().value();
+  return json;
+}
+
+ReplicaRequest compression_write(kv::ChangeCompression change) {
+  ReplicaRequest write = json_write(std::move(change));
+  write.answer.needs_compression = true;
+  return write;
+}
+
+}  // namespace
+
+io::HttpResponse render_compression(const kv::StoreState& store, const Caller& caller) {
+  const kv::Compression& compression = store.compression();
+  io::Json json{{"enabled", store.settings().compresses()},
+                {"available", store.settings().has(kv::Capability::kCompression)},
+                {"revision", store.revision().value()},
+                {"keys", store.tree().size()},
+                {"compressed_values", compression.items()},
+                {"store_bytes", store.size_bytes()},
+                {"stored_bytes", store.stored_bytes()},
+                {"history_bytes", store.plain_snapshot_bytes() - store.size_bytes()},
+                {"history_stored_bytes", store.snapshot_bytes() - store.stored_bytes()},
+                {"excluded", io::Json::array()}};
+  const bool operates = !store.access().check(caller, kv::Right::kOperate);
+  for (const std::string& prefix : compression.rules().excluded) {
+    if (operates ||
+        !store.access().check(caller, kv::Right::kRead, kv::KeyRange::of_prefix(prefix))) {
+      io::put_bytes(json["excluded"].emplace_back(), "prefix", "prefix_encoding", prefix);
+    }
+  }
+  json["hidden_prefixes"] = compression.rules().excluded.size() - json["excluded"].size();
+  json["dictionaries"] = io::Json::array();
+  for (const kv::Compression::Held& held : compression.held())
+    json["dictionaries"].push_back(dictionary_json(store, held));
+  io::HttpResponse response = json_answer(json);
+  response.add_header("Cache-Control", "no-store");
+  return response;
+}
+
+std::expected<ReplicaRequest, ApiError> parse_change_excluded(const io::HttpRequest& request,
+                                                              const HttpTarget& /*target*/) {
+  auto fields = read_json_body(request);
+  if (!fields) return std::unexpected(std::move(fields.error()));
+  if (!fields->has("excluded"))
+    fields->fail("the field 'excluded' is missing: list all prefixes, or give [] for none");
+  std::vector<std::string> prefixes;
+  for (const io::JsonValue& element : fields->array("excluded")) {
+    if (prefixes.size() == kv::Compression::kExcludedMost) {
+      fields->check("excluded", failure("more than " + std::to_string(prefixes.size()) +
+                                        " prefixes; use fewer and shorter ones"));
+      break;
+    }
+    JsonFields inner(element, "excluded[" + std::to_string(prefixes.size()) + "].");
+    prefixes.push_back(inner.bytes("prefix", "prefix_encoding").value_or(""));
+    if (!kv::valid_key(prefixes.back())) {
+      inner.check("prefix", failure("must have 1 to " + std::to_string(kv::kKeyBytes) +
+                                    " bytes; the setting compression=0 excludes all keys"));
+    }
+    if (const auto error = inner.error()) fields->fail(error->message);
+  }
+  if (auto error = fields->error()) return std::unexpected(*std::move(error));
+  return compression_write({.excluded = std::move(prefixes)});
+}
+
+std::expected<ReplicaRequest, ApiError> parse_retire_dictionaries(
+    const io::HttpRequest& /*request*/, const HttpTarget& /*target*/) {
+  return compression_write({.retires_dictionaries = true});
+}
+
+io::HttpResponse render(const kv::CompressionChanged& /*changed*/,
+                        const AnswerOptions& /*options*/) {
+  return json_answer({{"changed", true}});
+}
+
+}  // namespace anchor::server
