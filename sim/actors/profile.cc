@@ -186,6 +186,20 @@ void add_changes(Mix& mix, Choices& choices) {
                         .longest = one_of({100ms, 3000ms}, choices)};
 }
 
+// Dictionaries are trained, retired and dropped so quickly that writes in flight meet each change.
+void add_compression(Mix& mix, Choices& choices) {
+  mix.etcd_level_from = mix.etcd_level_from.value_or(0s) / 4;
+  mix.compression_from = one_of({0ms, 0ms, 500ms, 1500ms}, choices);
+  mix.compression_changes_every = one_of({30ms, 150ms, 600ms}, choices);
+  mix.value_bytes_most = std::max(mix.value_bytes_most, one_of<std::size_t>({150, 400}, choices));
+  mix.training_bytes = one_of({1, 100, 500}, choices);
+  mix.compression_pause = one_of({1ms, 1ms, 20ms}, choices);
+  mix.dictionary_grace = one_of({0ms, 0ms, 20ms, 1000ms}, choices);
+  mix.background.job_most = one_of({1ms, 20ms, 200ms}, choices);
+  // Each check of the digests renews the history.
+  mix.digest_interval = one_of({200ms, 500ms, 2000ms}, choices);
+}
+
 Mix with_sound_clocks(Mix mix) {
   mix.raft.max_clock_drift_ppm = std::max(mix.raft.max_clock_drift_ppm, mix.background.drift_ppm);
   if (!clocks_sound(mix)) mix.lease_reads = 0;
@@ -324,6 +338,27 @@ Mix draw_everything(Choices& choices) {
   return with_sound_clocks(mix);
 }
 
+Mix draw_default(Choices& choices) {
+  Mix mix = draw_everything(choices);
+  if (mix.etcd_level_from && !mix.damaged_states && choices.below(3, Stream::kCompression) == 0)
+    add_compression(mix, choices);
+  return mix;
+}
+
+Mix draw_compression(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  mix.think_most = one_of({20ms, 50ms}, choices);
+  mix.reads = 35;
+  if (coin(choices) && coin(choices)) add_changes(mix, choices);
+  if (coin(choices) || coin(choices)) add_snapshots(mix, choices);
+  if (coin(choices) || coin(choices)) add_network_faults(mix, choices);
+  if (coin(choices) || coin(choices)) add_node_faults(mix, choices);
+  if (coin(choices) && coin(choices)) add_disk_faults(mix, choices);
+  mix.faults.late_repeats = {};
+  add_compression(mix, choices);
+  return with_sound_clocks(mix);
+}
+
 Mix draw_repair(Choices& choices) {
   Mix mix = draw_cluster(choices);
   mix.nodes = one_of({3, 3, 3, 5}, choices);
@@ -426,7 +461,7 @@ Mix draw_skew(Choices& choices) {
 }
 
 constexpr std::array kProfiles = {
-    Profile{"default", "all kinds of faults; the seed turns each on or off", draw_everything},
+    Profile{"default", "all kinds of faults; the seed turns each on or off", draw_default},
     Profile{"calm", "no faults", draw_calm},
     Profile{"network", "loss, delay, duplication, reordering, corruption, partitions, resets",
             draw_network},
@@ -450,6 +485,8 @@ constexpr std::array kProfiles = {
     Profile{"etcd", "locks, elections, watches and members without names, through etcd's API",
             draw_etcd},
     Profile{"greedy", "bursts of costly requests, from clients that often leave", draw_greedy},
+    Profile{"compression", "compressed values, and dictionaries that change all the time",
+            draw_compression},
     Profile{"skew",
             "more clock drift than allowed: lease reads break, and the checks must detect it",
             draw_skew},

@@ -75,6 +75,10 @@ struct Mix : Setup, Load {
   // From this time on, the feature level is raised to the newest. If nullopt, it stays at 1, or at
   // 2 with access control.
   std::optional<Duration> etcd_level_from{};
+  // Until this time, the feature level stays below that of compression.
+  Duration compression_from{};
+  // About how often an operator changes the rules of compression; never, if zero.
+  Duration compression_changes_every{};
   // About how often a client calls etcd's API; never, if zero.
   Duration etcd_calls_every{};
   // About how often greedy clients send a burst; never, if zero.

@@ -10,6 +10,7 @@
 #include "sim/actors/users.h"
 #include "sim/actors/watchers.h"
 #include "sim/actors/workload.h"
+#include "sim/checks/compression_checks.h"
 #include "sim/checks/lease_checks.h"
 #include "sim/world/violation.h"
 
@@ -55,6 +56,7 @@ class RecoveryCheck {
   void check_takes_write();
   void check_locks_are_free();
   void check_what_is_idle_ends();
+  void check_compression_settles();
 
   Driver& driver_;
   const Setup& setup_;
@@ -114,6 +116,7 @@ bool RecoveryCheck::run() {
   if (workload_.slowed() > 0) check_takes_write();
   check_locks_are_free();
   check_what_is_idle_ends();
+  check_compression_settles();
   return true;
 }
 
@@ -446,6 +449,15 @@ void RecoveryCheck::check_what_is_idle_ends() {
   driver_.run_until(driver_.now() + 4 * kShort);
   core_leader();
   check_live(!any_short(), "what-is-idle-ends", "an idle session or lease has not expired");
+}
+
+void RecoveryCheck::check_compression_settles() {
+  const auto unfinished = [&] {
+    core_leader();
+    return unfinished_compression(find_leader()->store());
+  };
+  wait_until([&] { return unfinished().empty(); }, 120s + 2 * setup_.dictionary_grace);
+  check_live(unfinished().empty(), "compression-settles", unfinished());
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "sim/actors/simulation.h"
 
 #include "core/base/assert.h"
+#include "sim/actors/compression_operator.h"
 #include "sim/actors/etcd_clients.h"
 #include "sim/actors/fault_injector.h"
 #include "sim/actors/greedy_clients.h"
@@ -30,6 +31,7 @@ void Totals::add(const Totals& other) {
   faults.add(other.faults);
   access.add(other.access);
   etcd.add(other.etcd);
+  compression.add(other.compression);
   writes += other.writes;
   reads += other.reads;
   refused += other.refused;
@@ -71,6 +73,7 @@ SimulationResult run_world(const Setup& setup, const Observe& observe,
            .faults = world.counts(),
            .access = checks.access_counts(),
            .etcd = checks.etcd_counts(),
+           .compression = checks.compression_counts(),
            .writes = checks.history().write_count(),
            .reads = checks.history().read_count(),
            .refused = checks.history().refused_count(),
@@ -99,6 +102,7 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
     GreedyClients greedy_clients(mix, driver, users, choices);
     FaultInjector injector(mix, driver, users, choices);
     Operator the_operator(mix, driver, users, choices);
+    CompressionOperator compression_operator(mix, driver, users, choices);
     injector.start();
     the_operator.start();
     users.start();
@@ -107,6 +111,7 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
     watchers.start();
     etcd_clients.start();
     greedy_clients.start();
+    compression_operator.start();
     driver.run_until(Instant(options.time));
     the_operator.stop();
     etcd_clients.stop();

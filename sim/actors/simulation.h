@@ -32,6 +32,7 @@ struct Totals {
   FaultCounts faults{};
   AccessCounts access{};
   EtcdCounts etcd{};
+  CompressionCounts compression{};
   // Operations by their outcome.
   std::uint64_t writes = 0;
   std::uint64_t reads = 0;

@@ -100,8 +100,11 @@ void Users::upgrade(std::size_t node) {
 
 void Users::reach_etcd_level() {
   if (driver_.model().settings().feature_level == kv::kFeatureLevel) return;
-  raise_level(draw(2) == 0 ? kv::kFeatureLevel
-                           : kv::level_of(kv::Capability::kWriteAheadFile) + draw(2));
+  const std::uint64_t newest = driver_.now() < Instant(mix_.compression_from)
+                                   ? kv::level_of(kv::Capability::kCompression) - 1
+                                   : kv::kFeatureLevel;
+  if (driver_.model().settings().feature_level < newest)
+    raise_level(draw(2) == 0 ? newest : kv::level_of(kv::Capability::kWriteAheadFile) + draw(3));
   driver_.after(choices_.between(0us, 300ms, Stream::kAccess), [this] { reach_etcd_level(); });
 }
 

@@ -41,7 +41,7 @@ class Users {
   // Restarts the node if it runs an old version, and the time of those is over.
   void upgrade(std::size_t node);
   void raise_level(std::uint64_t level);
-  // Raises the level to 4, sometimes by way of 3, and repeats until that is committed.
+  // Raises the level to the newest, sometimes by way of 3, 4 or 5, until that is committed.
   void reach_etcd_level();
   // Returns changes that lead to the usual users and roles, with access control on.
   std::vector<kv::ChangeAccess> repairs();

@@ -63,6 +63,7 @@ AccessChecks::AccessChecks(const ClusterChecker& checker, kv::Store store)
       store_(std::move(store)),
       stored_(checker.commit_index()),
       etcd_(checker),
+      compression_(checker),
       stores_(checker) {
   for (raft::Index index; index < stored_; ++index) stores_.reached(kv::Store());
   stores_.reached(store_);
@@ -108,6 +109,7 @@ void AccessChecks::stepped(std::size_t node, const Replica& replica,
               }));
   check_level(process, replica, inputs, output);
   check_note(process, replica);
+  CompressionChecks::check_output(output);
   for (const auto& [id, outcome, work, queued] : output.replies) {
     const Request& request = requests_.at(id);
     etcd_.answered(request.body, outcome, process.follows);
@@ -134,6 +136,7 @@ void AccessChecks::check_command(const raft::Entry& entry) {
   etcd_.applied(entry.index, *command, result, store_, digest_);
   if (!std::holds_alternative<kv::ChangeAccess>(command->body))
     stores_.applied(entry.index, result);
+  compression_.applied(entry.index, *command, result, store_);
   if (denied && has_rights && !std::holds_alternative<kv::LogIn>(command->body)) {
     ++counts_.of[AccessCounts::kDeniedNotOwner];
     const kv::SessionWrite write = command->session.value_or(kv::SessionWrite());
@@ -190,6 +193,7 @@ void AccessChecks::check_state(const Replica& replica, bool restored) {
   if (replica.raft().state().state_is_dropped()) return;
   if (restored) etcd_.restored(replica);
   stores_.compare(replica);
+  compression_.compare(replica, restored, store_);
 }
 
 void AccessChecks::check_note(const Process& process, const Replica& replica) const {

@@ -9,6 +9,7 @@
 
 #include "core/replica/replica.h"
 #include "sim/checks/cluster_checker.h"
+#include "sim/checks/compression_checks.h"
 #include "sim/checks/etcd_checks.h"
 #include "sim/checks/store_checks.h"
 
@@ -78,6 +79,7 @@ class AccessChecks {
 
   const AccessCounts& counts() const { return counts_; }
   const EtcdCounts& etcd_counts() const { return etcd_.counts(); }
+  const CompressionCounts& compression_counts() const { return compression_.counts(); }
 
  private:
   struct Process {
@@ -129,6 +131,7 @@ class AccessChecks {
   raft::SharedConfiguration members_;  // the newest committed configuration
   AccessCounts counts_;
   EtcdChecks etcd_;
+  CompressionChecks compression_;
   StoreChecks stores_;
 };
 

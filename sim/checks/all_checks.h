@@ -34,6 +34,9 @@ class AllChecks final : public Witness {
   const History& history() const { return history_; }
   AccessCounts access_counts() const { return access_ ? access_->counts() : AccessCounts(); }
   EtcdCounts etcd_counts() const { return access_ ? access_->etcd_counts() : EtcdCounts(); }
+  CompressionCounts compression_counts() const {
+    return access_ ? access_->compression_counts() : CompressionCounts();
+  }
   // Returns the number of operations that KeyHistories has explained. Requires: finish() was
   // called.
   std::uint64_t searched_count() const { return searched_; }

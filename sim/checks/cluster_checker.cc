@@ -1,6 +1,7 @@
 #include "sim/checks/cluster_checker.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/hash.h"
 #include "core/base/random.h"
@@ -80,10 +81,16 @@ void check_unnamed(const raft::Configuration& from, const raft::Configuration& t
 
 std::uint64_t command_hash(const Bytes& command) {
   auto decoded = kv::decode_command(command);
-  // Servers add the origin and the time to what the client has issued.
-  if (!decoded || (decoded->origin == kv::Origin() && kv::time_s_of(command) == 0))
-    return hash_bytes(command.view(), 1);
+  if (!decoded) return hash_bytes(command.view(), 1);
+  // Servers add the origin and the time to what the client has issued, and compress its values.
   decoded->origin = {};
+  kv::for_each_put(decoded->body, [](auto& put) {
+    const ByteView value = put.value.view();
+    const std::uint64_t hash = std::exchange(put.compressed, false)
+                                   ? kv::CompressedValue(value).plain_hash()
+                                   : kv::hash_value(put.key, value);
+    put.value = Bytes::copy_of(std::to_string(hash));
+  });
   return hash_bytes(kv::encode_command(*decoded).view(), 1);
 }
 
@@ -311,7 +318,9 @@ void ClusterChecker::add_commit(std::size_t node, const raft::Raft& raft, raft::
       sessions_.committed(*decoded, committed.expected, now_);
       leases_.committed(*decoded, committed.expected, model_, index, now_);
     }
-    if (!decoded || !of_a_replica(decoded->body)) {
+    if (std::holds_alternative<kv::DictionaryDropped>(committed.expected)) {
+      ++commands_[command_hash(command->payload)].resent;
+    } else if (!decoded || !of_a_replica(decoded->body)) {
       if (model_.revision(index) != model_.revision(index.previous()))
         locks_.client_changed(model_.changed_at(model_.revision(index)));
       committed.command = command_hash(command->payload);

@@ -115,6 +115,8 @@ class ClusterChecker {
     std::uint64_t issued = 0;
     std::uint64_t refused = 0;
     std::uint64_t answered = 0;
+    // Entries that named a dropped dictionary. They are not in `at`.
+    std::uint64_t resent = 0;
     std::vector<raft::Index> at;
     // How often each node has sent the command to the leader of each term.
     std::map<std::pair<std::size_t, raft::Term>, std::uint64_t> forwards;
@@ -164,7 +166,7 @@ class ClusterChecker {
 };
 
 // Returns the hash that identifies a command in the checkers. It ignores the command's origin,
-// which the replica adds.
+// which the replica adds, and whether its values are compressed.
 std::uint64_t command_hash(const Bytes& command);
 
 }  // namespace anchor::sim

@@ -40,7 +40,7 @@ void ClusterChecker::check_forward(std::size_t node, const raft::ForwardRequest&
   // A replica may repeat its own commands, which take locks, as often as necessary.
   if (counts.issued == 0) return;
   const std::uint64_t sent = ++counts.forwards[{node, request.leader_term}];
-  check(sent <= counts.issued, "forwards-once",
+  check(sent <= counts.issued + counts.resent, "forwards-once",
         "n" + std::to_string(node + 1) + " to the leader of term " +
             std::to_string(request.leader_term.value()));
 }

@@ -12,7 +12,7 @@ using Requires = RegisterOperation::Requires;
 
 void note_found(RegisterOperation& operation, const kv::ItemRef& item) {
   operation.found = item ? Requires::kPresent : Requires::kAbsent;
-  if (item) operation.found_value = std::string(as_text(item->value()));
+  if (item) operation.found_value = item->copy_of_value();
 }
 
 }  // namespace

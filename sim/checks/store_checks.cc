@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "core/base/random.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {
@@ -21,7 +22,19 @@ constexpr std::array kMeasureNames = {"digest",
                                       "next lease ID",
                                       "number of sessions",
                                       "next session ID",
-                                      "settings"};
+                                      "settings",
+                                      "size as stored",
+                                      "number of bytes saved in the history",
+                                      "use of the dictionaries"};
+
+std::uint64_t hash_of_dictionary_uses(const kv::Store& store) {
+  std::uint64_t hash = 0;
+  for (const auto& [dictionary, items, last_undo] : store.compression().held()) {
+    const std::uint64_t undo = last_undo > store.history().compacted() ? last_undo.value() : 0;
+    hash = mix64(mix64(mix64(hash ^ dictionary->number()) ^ items) ^ undo);
+  }
+  return hash;
+}
 
 std::string at_index(raft::Index index) {
   return " at index " + std::to_string(index.value());
@@ -44,7 +57,10 @@ StoreChecks::Measures StoreChecks::measures_of(const kv::Store& store) {
           store.leases().next_id().value(),
           store.sessions().size(),
           store.sessions().next_id().value(),
-          kv::hash_settings(store.settings())};
+          kv::hash_settings(store.settings()),
+          store.stored_bytes(),
+          store.history().saved_bytes(),
+          hash_of_dictionary_uses(store)};
 }
 
 void StoreChecks::applied(raft::Index index, const kv::CommandResult& result) const {

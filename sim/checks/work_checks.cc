@@ -75,8 +75,8 @@ void WorkChecks::check_commands(const Node& node, kv::Store store) const {
     for (std::size_t at = history.first_after(before); at < history.size(); ++at) {
       const kv::Change& change = history[at];
       // A value that the entry does not carry was copied from the store.
-      if (change.after && !carried.contains(as_text(change.after->value())))
-        copied += change.after->value().size() / kv::Work::kCopiedBytes;
+      if (change.after && !carried.contains(as_text(change.after->stored_value())))
+        copied += change.after->stored_value().size() / kv::Work::kCopiedBytes;
     }
   }
   check(std::max(work, copied) <= setup_.work_per_step, "step-is-bounded", [&] {

@@ -8,9 +8,12 @@
 namespace anchor::sim {
 
 bool is_valid(const kv::ChangeSettings& change, const kv::Settings& before) {
+  std::uint64_t level = before.feature_level;
+  for (const auto& [name, value] : change.values) level = name == "feature_level" ? value : level;
   return std::ranges::all_of(change.values, [&](const kv::SettingValue& wanted) {
     const auto setting = std::ranges::find(kv::kSettings, wanted.name, &kv::Setting::name);
-    return setting != kv::kSettings.end() && wanted.value <= setting->most &&
+    return setting != kv::kSettings.end() && setting->level <= level &&
+           wanted.value <= setting->most &&
            wanted.value >=
                (wanted.name == "feature_level" ? before.feature_level : setting->least) &&
            std::ranges::count(change.values, wanted.name, &kv::SettingValue::name) == 1;
@@ -47,7 +50,7 @@ Model Model::restored(raft::Index first, std::uint64_t gap) const {
 kv::CommandResult Model::apply(const Bytes* command, raft::Term term) {
   states_.push_back(states_.back());
   if (command == nullptr) return kv::InvalidCommand{};
-  const auto decoded = kv::decode_command(*command);
+  auto decoded = kv::decode_command(*command);
   if (!decoded) return kv::InvalidCommand{};
   const auto* expire = std::get_if<kv::ExpireLeases>(&decoded->body);
   if (expire != nullptr && expire->term != term.value()) return kv::InvalidCommand{};
@@ -62,6 +65,7 @@ kv::CommandResult Model::apply(const Bytes* command, raft::Term term) {
   }
   if (!has_etcd_level() && is_of_etcd_level(decoded->body)) return kv::InvalidCommand{};
   if (!rights(now()).allows(*decoded) || !owners_allow(*decoded)) return kv::Denied{};
+  if (auto refusal = expand_puts(decoded->body)) return *std::move(refusal);
   user_ = rights(now()).enabled ? decoded->caller.user : UserId();
   writer_ = settings_.feature_level > 1 ? decoded->caller.user : UserId();
   if (decoded->session) return run_in_session(*decoded->session, decoded->body);
@@ -79,11 +83,14 @@ kv::CommandResult Model::run(const kv::CommandBody& body) {
   }
   if (const auto* command = std::get_if<kv::ChangeSettings>(&body)) {
     if (!is_valid(*command, settings_)) return kv::InvalidCommand{};
+    const bool compressed = has_compression_level() && settings_.compression != 0;
     for (const auto& [name, value] : command->values)
       settings_.*std::ranges::find(kv::kSettings, name, &kv::Setting::name)->value = value;
+    if (compressed && settings_.compression == 0) retire_dictionaries();
     limit_history();
     return kv::SettingsChanged{settings_};
   }
+  if (auto result = run_for_compression(body)) return *std::move(result);
   if (const auto* command = std::get_if<kv::Compact>(&body)) return compact(*command);
   if (const auto* command = std::get_if<kv::GrantLease>(&body)) return grant(*command);
   if (const auto* command = std::get_if<kv::RevokeLease>(&body)) return revoke(*command);
@@ -266,7 +273,8 @@ std::uint64_t Model::end_lease(kv::LeaseId id) {
 
 // --- Writing ------------------------------------------------------------------------------------
 
-void Model::write(const std::string& key, const std::optional<Bytes>& value, kv::LeaseId lease) {
+void Model::write(const std::string& key, const std::optional<Bytes>& value, kv::LeaseId lease,
+                  bool keeps_value) {
   const auto before = find(key);
   const kv::Revision revision = states_.back().revision.next();
   std::optional<KeyValue> after;
@@ -275,8 +283,10 @@ void Model::write(const std::string& key, const std::optional<Bytes>& value, kv:
                      .create_revision = before ? before->create_revision : revision,
                      .mod_revision = revision,
                      .version = before ? before->version + 1 : 1,
-                     .lease = lease};
+                     .lease = lease,
+                     .form = keeps_value ? before->form : form_of_put(key, *value)};
   }
+  if (before && before->form.dictionary != 0) replaced_forms_.push_back(before->form);
   // A lease that belongs to one key ends when the key no longer has it.
   const auto left = leases_.find(before ? before->lease : kv::LeaseId());
   if (left != leases_.end() && left->second.of_key && lease != left->first) {
@@ -302,7 +312,8 @@ kv::Revision Model::finish() {
   if (changed_bytes_ == 0) return states_.back().revision;
   ++states_.back().revision;
   history_bytes_ += changed_bytes_;
-  history_.push_back({states_.back().revision, std::exchange(changed_bytes_, 0)});
+  history_.push_back({states_.back().revision, std::exchange(changed_bytes_, 0),
+                      std::exchange(replaced_forms_, {})});
   changed_keys_.push_back(std::exchange(changing_keys_, {}));
   limit_history();
   return states_.back().revision;
@@ -372,7 +383,7 @@ raft::Index Model::index_of(kv::Revision revision) const {
 
 bool same(const kv::ItemRef& item, const std::optional<Model::KeyValue>& expected) {
   if (!item || !expected) return !item && !expected;
-  return std::ranges::equal(item->value(), expected->value.view()) &&
+  return item->copy_of_value() == expected->value.text() &&
          item->create_revision() == expected->create_revision && item->lease() == expected->lease &&
          item->mod_revision() == expected->mod_revision && item->version() == expected->version;
 }

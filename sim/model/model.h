@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/kv/commands/command.h"
+#include "core/kv/tables/compression.h"
 #include "core/kv/tables/leases.h"
 #include "core/raft/types/raft_types.h"
 #include "sim/model/rights.h"
@@ -21,12 +22,25 @@ namespace anchor::sim {
 // every past state.
 class Model {
  public:
+  // How a store holds a value.
+  struct Form {
+    std::uint64_t dictionary = 0;  // zero if the value is plain
+    std::uint64_t saved_bytes = 0;
+  };
+  struct DictionaryUse {
+    // Of current items.
+    std::uint64_t items = 0;
+    std::uint64_t saved_bytes = 0;
+    // Of the items that the history's changes have replaced.
+    std::uint64_t undo_saved_bytes = 0;
+  };
   struct KeyValue {
     Bytes value;
     kv::Revision create_revision;
     kv::Revision mod_revision;
     std::uint64_t version = 0;
     kv::LeaseId lease{};
+    Form form{};  // the newest that this value has had
   };
   using KeyValues = std::vector<std::pair<std::string, KeyValue>>;
   struct Login {
@@ -82,6 +96,9 @@ class Model {
   std::uint64_t history_bytes() const { return history_bytes_; }
   const kv::Settings& settings() const { return settings_; }
   bool has_lease(kv::LeaseId id) const { return leases_.contains(id); }
+  const kv::Compression::Rules& compression_rules() const { return compression_rules_; }
+  // Has an element for the number of each dictionary that is held.
+  std::map<std::uint64_t, DictionaryUse> dictionary_uses() const;
   const Logins& logins(raft::Index index) const {
     return std::prev(logins_.upper_bound(index))->second;
   }
@@ -121,6 +138,7 @@ class Model {
   struct Changed {
     kv::Revision revision;
     std::uint64_t bytes = 0;
+    std::vector<Form> replaced{};  // of the compressed values that it has overwritten or deleted
   };
   // The way that a transaction takes through its branches.
   struct Path {
@@ -133,6 +151,7 @@ class Model {
   };
 
   bool has_etcd_level() const { return settings_.feature_level >= 4; }
+  bool has_compression_level() const { return settings_.feature_level >= 6; }
   static kv::ItemRef as_item(const std::string& key, const KeyValue& state);
   raft::Index now() const { return raft::Index(states_.size() - 1); }
   std::optional<KeyValue> find(const std::string& key) const { return find(key, now()); }
@@ -173,8 +192,24 @@ class Model {
   static bool meets(const kv::Condition& condition, const std::optional<KeyValue>& state);
   bool holds(const kv::Compare& compare, raft::Index index) const;
 
+  // Makes the values of the command's puts plain, and notes their forms for form_of_put(). Returns
+  // the command's result if it must not run.
+  std::optional<kv::CommandResult> expand_puts(kv::CommandBody& body);
+  Form form_of_put(const std::string& key, const Bytes& value) const;
+  // Requires: the value is compressed, and its dictionary is held.
+  std::pair<Bytes, Form> expanded(const Bytes& value) const;
+  // Returns nullopt unless the command is one of the next four.
+  std::optional<kv::CommandResult> run_for_compression(const kv::CommandBody& body);
+  kv::CommandResult change_compression(const kv::ChangeCompression& change);
+  kv::CommandResult add_dictionary(const kv::AddDictionary& add);
+  kv::CommandResult drop_dictionary(const kv::DropDictionary& drop);
+  kv::CommandResult recompress(const kv::Recompress& recompress);
+  void retire_dictionaries();
+  bool is_excluded(const std::string& key) const;
+
   // Sets or deletes the key in the revision that finish() completes.
-  void write(const std::string& key, const std::optional<Bytes>& value, kv::LeaseId lease = {});
+  void write(const std::string& key, const std::optional<Bytes>& value, kv::LeaseId lease = {},
+             bool keeps_value = false);
   std::uint64_t erase_range(const kv::KeyRange& range);
   kv::Revision finish();
   void limit_history();
@@ -202,6 +237,10 @@ class Model {
   std::map<kv::SessionId, Session> sessions_;
   kv::SessionId next_session_{1};
   kv::Settings settings_;
+  kv::Compression::Rules compression_rules_;
+  std::map<std::uint64_t, kv::SharedDictionary> dictionaries_;  // by number
+  // The compressed values of the command that is being applied, by key and plain value.
+  std::map<std::pair<std::string, std::string>, Form> forms_;
   // By the index of the change that led to them.
   std::map<raft::Index, Rights> rights_{{raft::Index(), Rights()}};
   std::map<raft::Index, Logins> logins_{{raft::Index(), Logins()}};
@@ -213,6 +252,7 @@ class Model {
   // Changes in the revision that finish() completes.
   std::uint64_t changed_bytes_ = 0;
   std::vector<std::string> changing_keys_;
+  std::vector<Form> replaced_forms_;
   // By revision; the empty store has revision 1.
   std::vector<std::vector<std::string>> changed_keys_{{}, {}};
 };

@@ -70,7 +70,7 @@ Model::Growth Model::growth_in_session(const kv::CommandBody& body) const {
   Growth growth;
   const auto returned_of = [&](const std::string& key) {
     const kv::ItemRef previous = item(key);
-    return previous ? stored_bytes(previous->key().size(), previous->value().size()) : 0;
+    return previous ? stored_bytes(previous->key().size(), previous->value_size()) : 0;
   };
   if (const auto* put = std::get_if<kv::Put>(&body); put && meets(put->condition, find(put->key))) {
     const bool own = put->ttl != Duration();

@@ -138,7 +138,7 @@ kv::CommandResult Model::evaluate(const kv::Transaction& transaction, raft::Inde
 kv::OperationResult Model::operate(const kv::Operation& operation, Path& path) {
   if (const auto* put = std::get_if<kv::PutOperation>(&operation)) {
     const kv::ItemRef previous = item(put->key);
-    write(put->key, put->value, put->lease);
+    write(put->key, put->value, put->lease, put->keeps_value);
     return kv::PutResult{put->want_previous ? previous : kv::ItemRef()};
   }
   const auto* erase = std::get_if<kv::DeleteOperation>(&operation);

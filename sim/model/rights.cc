@@ -265,7 +265,8 @@ bool Rights::allows(const kv::Command& command) const {
   if (!enabled) return true;
   if (kv::only_leaders_propose(command.body)) return caller.is_server();
   const bool operates = std::holds_alternative<kv::ChangeSettings>(command.body) ||
-                        std::holds_alternative<kv::Compact>(command.body);
+                        std::holds_alternative<kv::Compact>(command.body) ||
+                        std::holds_alternative<kv::ChangeCompression>(command.body);
   bool allowed = allows(caller, operates ? Right::kOperate : Right::kUser);
   TouchedKeys touched;
   std::visit(touched, command.body);

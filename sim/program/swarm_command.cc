@@ -50,6 +50,7 @@ OrderedJson swarm_json(const SwarmResult& result, const SimulationOptions& optio
           {"faults", cases_json(totals.faults)},
           {"access", cases_json(totals.access)},
           {"etcd", cases_json(totals.etcd)},
+          {"compression", cases_json(totals.compression)},
           {"violations", std::move(violations)}};
 }
 
@@ -72,6 +73,7 @@ void print_text(const OrderedJson& result) {
   list("faults:", result["faults"]);
   list("access:", result["access"]);
   list("etcd:", result["etcd"]);
+  list("compression:", result["compression"]);
   std::cout << (result["violations"].empty() ? "held" : "violated") << '\n';
 }
 

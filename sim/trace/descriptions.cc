@@ -53,7 +53,9 @@ std::string result_text(const kv::CommandResult& result) {
                                                       "denied",
                                                       "ok",
                                                       "ok",
-                                                      "failed: the state does not allow it"});
+                                                      "failed: the state does not allow it",
+                                                      "ok",
+                                                      "failed: the dictionary was dropped"});
   static_assert(kTexts.size() == std::variant_size_v<kv::CommandResult>);
   std::string text = kTexts.at(result.index());
   if (const auto* refused = std::get_if<kv::ChangeRefused>(&result))
@@ -77,7 +79,7 @@ struct OutcomeText {
         " at revision " + number_text(read.revision) + ", index " + number_text(read.applied_index);
     if (!read.item) return "absent" + where;
     Syntax value = Syntax::writer(nullptr);
-    Bytes bytes = Bytes::copy_of(as_text(read.item->value()));
+    Bytes bytes = Bytes::copy_of(read.item->copy_of_value());
     value.convert(bytes);
     return "found " + clipped(join_words(value.words())) + where;
   }
@@ -281,6 +283,7 @@ std::string input_text(const Input& input) {
   if (const auto* snapshot = std::get_if<SnapshotReceived>(&input))
     return "a snapshot of index " + number_text(snapshot->file.position.index);
   if (std::holds_alternative<raft::DiskDamage>(input)) return "a finding of its scrub";
+  if (std::holds_alternative<CompressionJobDone>(input)) return "the end of a job of compression";
   if (std::holds_alternative<Persisted>(input)) return "the end of a write to its disk";
   if (std::holds_alternative<SnapshotSaved>(input)) return "the end of saving a snapshot";
   return std::holds_alternative<EntriesRead>(input) ? "entries from its disk" : "";

@@ -350,6 +350,9 @@ void visit_settings(const Visit& visit) {
   of_setup("waiting-requests", &Setup::waiting_requests);
   of_setup("waiting-bytes", &Setup::waiting_bytes);
   of_setup("digest-interval", &Setup::digest_interval);
+  of_setup("training-bytes", &Setup::training_bytes);
+  of_setup("compression-pause", &Setup::compression_pause);
+  of_setup("dictionary-grace", &Setup::dictionary_grace);
   of_background("shortest-delay", &Background::delay_least);
   of_background("longest-delay", &Background::delay_most);
   of_background("ordered-links", &Background::ordered_links);
@@ -361,6 +364,7 @@ void visit_settings(const Visit& visit) {
   of_background("shortest-write", &Background::disk_least);
   of_background("longest-write", &Background::disk_most);
   of_background("longest-slice", &Background::slice_most);
+  of_background("longest-job", &Background::job_most);
   of_background("damaged-records", &Background::damaged_record_ppm);
   of_background("failed-saves", &Background::failed_save_ppm);
   of_background("clock-drift", &Background::drift_ppm);

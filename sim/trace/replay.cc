@@ -164,7 +164,7 @@ class Replayer {
       const auto* read = std::get_if<ReadDone>(outcome);
       *answer = {answer_word(outcome), answer_text(outcome),
                  read != nullptr && read->item
-                     ? std::optional(Bytes::copy_of(as_text(read->item->value())))
+                     ? std::optional(Bytes::copy_of(read->item->copy_of_value()))
                      : std::nullopt};
     };
   }

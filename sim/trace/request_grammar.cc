@@ -70,9 +70,18 @@ void describe_condition(Syntax& syntax, kv::Condition& condition) {
   });
 }
 
+// Only servers compress values, so these are only written, for reports.
+void value_operand(Syntax& syntax, Bytes& value, bool compressed) {
+  if (!compressed) return syntax.operand(value);
+  const kv::CompressedValue header(value.view());
+  std::string text = std::to_string(header.plain_size()) + "-bytes-with-dictionary-" +
+                     std::to_string(header.dictionary());
+  syntax.operand(text);
+}
+
 void describe_part(Syntax& syntax, kv::Put& put) {
   key_operand(syntax, put.key);
-  syntax.operand(put.value);
+  value_operand(syntax, put.value, put.compressed);
   describe_condition(syntax, put.condition);
   syntax.flag("previous", put.want_previous);
   syntax.option("lease", put.lease);
@@ -87,7 +96,7 @@ void describe_part(Syntax& syntax, kv::Delete& erase) {
 
 void describe_part(Syntax& syntax, kv::PutOperation& put) {
   key_operand(syntax, put.key);
-  syntax.operand(put.value);
+  value_operand(syntax, put.value, put.compressed);
   syntax.flag("previous", put.want_previous);
   syntax.option("lease", put.lease);
   syntax.flag("keep-value", put.keeps_value);
@@ -282,7 +291,27 @@ void describe_part(Syntax& syntax, kv::ChangeSettings& change) {
   }
 }
 
+void describe_part(Syntax& syntax, kv::ChangeCompression& change) {
+  std::vector<std::string> prefixes = change.excluded.value_or(std::vector<std::string>());
+  bool nothing = change.excluded && prefixes.empty();
+  syntax.list("exclude", prefixes, [&](std::string& prefix) { syntax.operand(prefix); });
+  syntax.flag("exclude-nothing", nothing);
+  if (nothing && !prefixes.empty()) Syntax::fail("'exclude-nothing' contradicts 'exclude'");
+  if (nothing || !prefixes.empty()) change.excluded = std::move(prefixes);
+  syntax.flag("retire", change.retires_dictionaries);
+}
+
 // Commands of the servers themselves are only written, for reports.
+template <typename Part>
+  requires std::same_as<Part, kv::AddDictionary> || std::same_as<Part, kv::DropDictionary>
+void describe_part(Syntax& syntax, Part& part) {
+  syntax.operand(part.number);
+}
+
+void describe_part(Syntax& syntax, kv::Recompress& recompress) {
+  for (kv::Recompress::Value& each : recompress.values) syntax.operand(each.key);
+}
+
 void describe_part(Syntax& syntax, kv::ExpireLeases& expire) {
   for (kv::LeaseId& id : expire.leases) syntax.operand(id);
 }
@@ -407,9 +436,26 @@ std::string_view verb_of(const RequestBody& body) {
                          "own-token", "role-add", "user-grant", "role-grant", "access-for-root"},
                         access->change);
     }
-    return verb_among({"put", "delete", "delete-range", "txn", "session-open", "session-close",
-                       "expire-sessions", "set", "check-digest", "judge-digest", "grant", "revoke",
-                       "expire-leases", "", "compact", "log-in"},
+    return verb_among({"put",
+                       "delete",
+                       "delete-range",
+                       "txn",
+                       "session-open",
+                       "session-close",
+                       "expire-sessions",
+                       "set",
+                       "check-digest",
+                       "judge-digest",
+                       "grant",
+                       "revoke",
+                       "expire-leases",
+                       "",
+                       "compact",
+                       "log-in",
+                       "compression",
+                       "add-dictionary",
+                       "drop-dictionary",
+                       "recompress"},
                       command->body);
   }
   if (const auto* read = std::get_if<Read>(&body))
@@ -435,7 +481,7 @@ const std::vector<RequestBody>& request_prototypes() {
     for (kv::CommandBody body : std::vector<kv::CommandBody>{
              kv::Put(), kv::Delete(), kv::DeleteRange(), kv::Transaction(), kv::OpenSession(),
              kv::CloseSession(), kv::ChangeSettings(), kv::GrantLease(), kv::RevokeLease(),
-             kv::Compact(), kv::LogIn()}) {
+             kv::Compact(), kv::LogIn(), kv::ChangeCompression()}) {
       all.emplace_back(kv::Command(std::move(body)));
     }
     for (kv::ChangeAccess change : std::vector<kv::ChangeAccess>{{kv::SetRole()},

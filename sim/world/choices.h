@@ -37,6 +37,7 @@ enum class Stream : std::uint8_t {
   kFailedSaves,
   kRepair,
   kEtcdClients,
+  kCompression,
   kCount,
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/raft/snapshot.h"
+#include "sim/world/compressor.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {
@@ -238,6 +239,13 @@ void Processes::follow_events(Node& node, const Output& output) {
     damaged_snapshots_.insert(output.snapshot_save->store.digest());
 }
 
+void Processes::run_job(Node& node, const CompressionJob& job) {
+  const Duration delay = state_.choices.between(0us, state_.setup.background.job_most,
+                                                Stream::kCompression, node.number);
+  state_.in_process(node, delay,
+                    [this, &node, done = carry_out_job(job)] { state_.give(node, done); });
+}
+
 void Processes::carry_out(Node& node, Output output) {
   const bool doomed = is_doomed(node, CrashMoment::kInStep) ||
                       (!output.events.empty() && is_doomed(node, CrashMoment::kInChange)) ||
@@ -249,6 +257,7 @@ void Processes::carry_out(Node& node, Output output) {
     transport_.send(node, node.deferred.hold(std::move(output.messages_after_persist)));
     for (const raft::LogRead& read : output.log_reads) disks_.read(node, read);
     disks_.work_on_snapshots(node, output);
+    if (output.compression_job) run_job(node, *output.compression_job);
   }
   if (parts > 2) {
     for (const Reply& reply : output.replies) desk_.answer(node, reply);

@@ -38,6 +38,7 @@ class Processes {
   void take_turn(Node& node);
   void check_busy(Node& node, bool idle);
   void follow_events(Node& node, const Output& output);
+  void run_job(Node& node, const CompressionJob& job);
   void carry_out(Node& node, Output output);
   // Returns whether the node's crash is due at this moment.
   static bool is_doomed(Node& node, CrashMoment moment);

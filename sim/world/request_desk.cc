@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/hash.h"
+#include "sim/world/compressor.h"
 #include "sim/world/first_disks.h"
 #include "sim/world/violation.h"
 
@@ -46,6 +47,7 @@ void RequestDesk::submit(Node& node, const Request& request) {
       joiners_.emplace(each.id, *add);
     node.requests.insert(each.id);
     state_.tell(&Witness::requested, node, each);
+    compress_request(node.replica->store(), each);
     state_.give(node, std::move(each));
   }
 }

@@ -31,10 +31,14 @@ Result<void> check_setup(const Setup& setup) {
        {raft.append_bytes, raft.window_messages, raft.window_bytes, raft.snapshot_chunk_bytes,
         raft.snapshot_window_bytes, raft.snapshot_bytes_per_second, setup.apply_bytes,
         setup.work_per_step, setup.unapplied_work, setup.snapshot_bytes, raft.uncommitted_bytes,
-        setup.waiting_requests, setup.waiting_bytes}) {
+        setup.waiting_requests, setup.waiting_bytes, setup.training_bytes}) {
     if (limit == 0) return failure("a limit, a window or a rate is zero");
   }
   if (setup.digest_interval < 1ms) return failure("the digest interval must be at least 1ms");
+  if (setup.compression_pause < 1ms) return failure("the compression pause must be at least 1ms");
+  // Servers with different states would disagree on whether a write must be sent again.
+  if (setup.damaged_states && setup.training_bytes < Setup().training_bytes)
+    return failure("states cannot be damaged in a cluster that trains dictionaries early");
   if (raft.log_bytes / 6 < setup.snapshot_bytes)
     return failure("the log must have room for six times the entries between two snapshots");
   // Otherwise the leader delays writes for as long as it keeps the log for a follower.
@@ -64,6 +68,9 @@ Replica::Options replica_options(const Setup& setup, Duration election_timeout,
           .two_states_bytes = setup.two_states_bytes,
           .dropped_history_bytes = 1000,
           .digest_interval = setup.digest_interval,
+          .training_bytes = setup.training_bytes,
+          .compression_pause = setup.compression_pause,
+          .dictionary_grace = setup.dictionary_grace,
           .check_invariants = true};
 }
 

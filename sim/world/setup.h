@@ -33,6 +33,8 @@ struct Background {
   // Maximum time until a server goes on with work that a step has left, so that deadlines, messages
   // and faults come between its slices.
   Duration slice_most{};
+  // Maximum duration of a CompressionJob.
+  Duration job_most = 5ms;
   // Maximum clock drift, fast or slow. If `drift_at_bound`, each clock drifts by exactly this much.
   std::uint32_t drift_ppm = 0;
   bool drift_at_bound = false;
@@ -66,6 +68,9 @@ struct Setup {
   std::uint64_t long_log_bytes = 0;
   std::uint64_t two_states_bytes = UINT64_MAX;
   Duration digest_interval = 10s;
+  std::uint64_t training_bytes = 1 << 20;
+  Duration compression_pause = 20ms;
+  Duration dictionary_grace = 10s;
   Duration torn_commit_grace = repair::kTornCommitGrace;
 
   Background background{};

@@ -25,9 +25,9 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x9f1d4bd2ecf16092, 0xc75f9d7539afbf6a,
-                                                    0x5efb8b679bfc31bb, 0xfdc74e1e3d598f9f,
-                                                    0x2aaa361e7131c502};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0xd8be0e1e6bf4ba97, 0x103f3da9e5a26e28,
+                                                    0x5efb8b679bfc31bb, 0x0e18ffc13418a8cb,
+                                                    0xb04a810cf0ccb7ae};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

@@ -1,0 +1,41 @@
+#include "sim/actors/compression_operator.h"
+
+#include <array>
+#include <string>
+#include <vector>
+
+namespace anchor::sim {
+
+void CompressionOperator::start() {
+  if (every_ == Duration()) return;
+  driver_.after(choices_.between(0us, 2 * every_, Stream::kCompression, 1), [this] {
+    // Below the feature level most changes are invalid, so they are sent less often.
+    if (driver_.model().settings().has(kv::Capability::kCompression) || draw(4) == 0) {
+      const Server server{draw(2) == 0 ? Server::kLeader : draw(driver_.size())};
+      const kv::Command change(choose_change());
+      driver_.perform(
+          Request{server, change, draw(16) == 0 ? users_.caller_for(0) : users_.root()});
+    }
+    start();
+  });
+}
+
+kv::CommandBody CompressionOperator::choose_change() {
+  const kv::Settings& settings = driver_.model().settings();
+  if (settings.compression == 0 && draw(2) == 0) return kv::ChangeSettings{{{"compression", 1}}};
+  const std::uint64_t kind = draw(10);
+  if (kind == 0) return kv::ChangeSettings{{{"compression", 0}}};
+  if (kind == 1) return kv::Compact{driver_.model().revision(driver_.checker().commit_index())};
+  if (kind < 4) {
+    const std::uint64_t revisions = std::array{0U, 1U, 3U, 10U, 30U, 1000U}[draw(6)];
+    return kv::ChangeSettings{{{"history_revisions", revisions}}};
+  }
+  if (kind >= 6) return kv::ChangeCompression{.retires_dictionaries = true};
+  // The empty prefix is invalid.
+  constexpr std::array kPrefixes{"k0", "k1", "k1", "k1-", "k2", "j", "j0", ""};
+  std::vector<std::string> prefixes(draw(3));
+  for (std::string& prefix : prefixes) prefix = kPrefixes.at(draw(kPrefixes.size()));
+  return kv::ChangeCompression{std::move(prefixes), draw(8) == 0};
+}
+
+}  // namespace anchor::sim

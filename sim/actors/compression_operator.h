@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+
+#include "sim/actors/driver.h"
+#include "sim/actors/profile.h"
+#include "sim/actors/users.h"
+
+namespace anchor::sim {
+
+// An operator who switches compression off and on, changes the excluded prefixes and retires
+// dictionaries. The operator also keeps the history short, so that dictionaries can be dropped.
+class CompressionOperator {
+ public:
+  CompressionOperator(const Mix& mix, Driver& driver, Users& users, Choices& choices)
+      : every_(mix.compression_changes_every), driver_(driver), users_(users), choices_(choices) {}
+
+  void start();
+
+ private:
+  std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kCompression, 1); }
+  kv::CommandBody choose_change();
+
+  const Duration every_;
+  Driver& driver_;
+  Users& users_;
+  Choices& choices_;
+};
+
+}  // namespace anchor::sim
