@@ -715,6 +715,83 @@ paths:
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /compression:
+    get:
+      operationId: getCompression
+      tags: [settings]
+      summary: Returns the sizes, the excluded prefixes and the dictionaries of compression
+      description: Needs the right `monitor`. The read is linearizable.
+      responses:
+        '200': {$ref: '#/components/responses/Compression'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    head:
+      operationId: headCompression
+      tags: [settings]
+      summary: Returns the headers of the state of compression
+      responses:
+        '200': {$ref: '#/components/responses/JsonHead'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /compression/excluded:
+    put:
+      operationId: putExcludedPrefixes
+      tags: [settings]
+      summary: Replaces the prefixes of keys whose values are not compressed
+      description: Needs feature level 6. Excluding further keys retires all dictionaries.
+      requestBody: {$ref: '#/components/requestBodies/ExcludedPrefixes'}
+      responses:
+        '200': {$ref: '#/components/responses/CompressionChanged'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/LevelTooLow'}
+        '411': {$ref: '#/components/responses/NoLength'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /compression/retire:
+    post:
+      operationId: retireDictionaries
+      tags: [settings]
+      summary: Retires all dictionaries
+      description: Needs feature level 6. The leader rewrites their values in the background.
+      responses:
+        '200': {$ref: '#/components/responses/CompressionChanged'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/LevelTooLow'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
 
   /auth:
     get:
@@ -1217,6 +1294,9 @@ paths:
         Returns the file of a snapshot, which is verified before the first byte is sent. The
         snapshot contains every write that was acknowledged before the request; without a quorum, it
         contains what this server has. If the connection ends early, the file is not a valid backup.
+        At feature level 6, a client that does not announce that level gets a snapshot of level 5.
+      parameters:
+        - $ref: '#/components/parameters/KnownLevel'
       responses:
         '200': {$ref: '#/components/responses/Backup'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -1242,12 +1322,14 @@ paths:
           in: query
           description: The index of the first entry. Without it, the body is empty.
           schema: {type: integer, minimum: 1}
+        - $ref: '#/components/parameters/KnownLevel'
       responses:
         '200': {$ref: '#/components/responses/BackupLog'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AgentTooOld'}
         '410': {$ref: '#/components/responses/EntryCompacted'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
@@ -1657,6 +1739,11 @@ components:
       description: >-
         Everything after `/kv/`, percent-decoded once: 1 to 4,096 bytes. A slash needs no encoding.
       schema: {type: string}
+    KnownLevel:
+      name: Anchor-Feature-Level
+      in: header
+      description: The newest feature level whose data the client can read. The default is 5.
+      schema: {type: integer, minimum: 1}
     SessionId:
       name: id
       in: path
@@ -1914,6 +2001,17 @@ components:
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Transaction'}
+    ExcludedPrefixes:
+      description: All excluded prefixes.
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            additionalProperties: false
+            required: [excluded]
+            properties:
+              excluded: {$ref: '#/components/schemas/ExcludedPrefixes'}
     Settings:
       description: The settings to change.
       required: true
@@ -2103,6 +2201,22 @@ components:
       content:
         application/json:
           schema: {$ref: '#/components/schemas/TransactionDone'}
+    Compression:
+      description: The state of compression.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/Compression'}
+    CompressionChanged:
+      description: The change is applied.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [changed]
+            properties:
+              changed: {type: boolean, const: true}
     CompactionDone:
       description: The history is compacted. The answer has the current revision.
       headers:
@@ -2309,7 +2423,9 @@ components:
         Cache-Control: {$ref: '#/components/headers/CacheControl'}
         Anchor-Revision: {$ref: '#/components/headers/Revision'}
         Anchor-Digest:
-          description: The digest of the state in the snapshot, as `GET /status` shows it.
+          description: >-
+            The digest of the state in the snapshot. `GET /status` shows the same, unless the
+            snapshot has a lower feature level than the cluster.
           required: true
           schema: {$ref: '#/components/schemas/Hash'}
         Anchor-Stale:
@@ -2328,6 +2444,10 @@ components:
           description: The id of the cluster, which the checksums of the records cover.
           required: true
           schema: {$ref: '#/components/schemas/Hash'}
+        Anchor-Feature-Level:
+          description: The feature level of the cluster at the end of the log.
+          required: true
+          schema: {$ref: '#/components/schemas/FeatureLevel'}
         Anchor-Previous-Entry:
           description: Identifies the entry before `from`, if the server has it.
           schema: {$ref: '#/components/schemas/Hash'}
@@ -2495,7 +2615,10 @@ components:
         (`feature_level`).
       content: *error
     LevelTooLow:
-      description: The cluster's feature level is below 4 (`feature_level`).
+      description: The cluster's feature level is too low for this request (`feature_level`).
+      content: *error
+    AgentTooOld:
+      description: The request does not announce the cluster's feature level (`agent_too_old`).
       content: *error
     EntryCompacted:
       description: This server's log no longer has the entry.
@@ -2510,7 +2633,7 @@ components:
     LevelNotReported:
       description: >-
         Some members have not reported the new feature level (`feature_level`). The message names
-        them.
+        them. The code is the same if the level is too low for a setting.
       content: *error
     EncodedValue:
       description: >-
@@ -2704,6 +2827,7 @@ components:
     ErrorCode:
       type: string
       enum:
+        - agent_too_old
         - already_exists
         - bad_key
         - bad_parameter
@@ -3210,11 +3334,12 @@ components:
     FeatureLevel:
       description: >-
         Which commands can be used. All members must know them. Level 2 adds users and roles, level 3
-        a data format with faster writes, level 4 the commands that clients of etcd need, and
-        level 5 a log that may be as large as the data. The level can never be lowered.
+        a data format with faster writes, level 4 the commands that clients of etcd need,
+        level 5 a log that may be as large as the data, and level 6 compressed values. The level can
+        never be lowered.
       type: integer
       minimum: 1
-      maximum: 5
+      maximum: 6
     Settings:
       type: object
       additionalProperties: false
@@ -3226,6 +3351,11 @@ components:
         session_count: {$ref: '#/components/schemas/SessionCount'}
         lease_count: {$ref: '#/components/schemas/LeaseCount'}
         feature_level: {$ref: '#/components/schemas/FeatureLevel'}
+        compression:
+          description: 1 if values are compressed. It exists from feature level 6 on.
+          type: integer
+          minimum: 0
+          maximum: 1
     AllSettings:
       type: object
       required:
@@ -3237,6 +3367,61 @@ components:
         - lease_count
         - feature_level
       properties: *settings
+    ExcludedPrefixes:
+      description: At most 64 prefixes.
+      type: array
+      items:
+        type: object
+        additionalProperties: false
+        required: [prefix]
+        properties:
+          prefix: {type: string}
+          prefix_encoding: {$ref: '#/components/schemas/Encoding'}
+    Compression:
+      type: object
+      required:
+        - enabled
+        - available
+        - revision
+        - keys
+        - compressed_values
+        - store_bytes
+        - stored_bytes
+        - history_bytes
+        - history_stored_bytes
+        - excluded
+        - hidden_prefixes
+        - dictionaries
+      properties:
+        enabled: {type: boolean}
+        available: {type: boolean, description: Whether the feature level is at least 6.}
+        revision: {$ref: '#/components/schemas/Number'}
+        keys: {$ref: '#/components/schemas/Number'}
+        compressed_values: {$ref: '#/components/schemas/Number'}
+        store_bytes: {$ref: '#/components/schemas/Number'}
+        stored_bytes: {$ref: '#/components/schemas/Number'}
+        history_bytes: {$ref: '#/components/schemas/Number'}
+        history_stored_bytes: {$ref: '#/components/schemas/Number'}
+        excluded: {$ref: '#/components/schemas/ExcludedPrefixes'}
+        hidden_prefixes:
+          description: The number of excluded prefixes that the user may not see.
+          $ref: '#/components/schemas/Number'
+        dictionaries:
+          type: array
+          items: {$ref: '#/components/schemas/Dictionary'}
+    Dictionary:
+      type: object
+      required: [number, bytes, state, values]
+      properties:
+        number: {$ref: '#/components/schemas/Number'}
+        bytes: {$ref: '#/components/schemas/Number'}
+        state: {type: string, enum: [current, older, retired]}
+        values:
+          description: The number of keys whose current value uses this dictionary.
+          $ref: '#/components/schemas/Number'
+        compact_revision:
+          description: Present while the history needs it. A compaction to this revision ends that.
+          $ref: '#/components/schemas/Number'
 
     AccessName:
       description: The name of a user or role. Only a user's may contain `:`, from feature level 5 on.
@@ -3522,6 +3707,9 @@ components:
         keys: {$ref: '#/components/schemas/Number'}
         bytes: {$ref: '#/components/schemas/Number'}
         changes: {$ref: '#/components/schemas/Number'}
+        stored_bytes:
+          description: The size with compressed values. Only for users with the right `monitor`.
+          $ref: '#/components/schemas/Number'
         history_bytes: {$ref: '#/components/schemas/Number'}
     Cluster:
       type: object
@@ -3723,6 +3911,12 @@ components:
           description: The size that `quota_bytes` limits.
           $ref: '#/components/schemas/Number'
         quota_bytes: {$ref: '#/components/schemas/Number'}
+        stored_bytes:
+          description: The size of the store with compressed values, and with the dictionaries.
+          $ref: '#/components/schemas/Number'
+        memory_holds_bytes:
+          description: The quota that this server's memory would hold if values compress as now.
+          $ref: '#/components/schemas/Number'
         uptime_ms: {$ref: '#/components/schemas/Number'}
         version: {type: string}
         cluster_id: {$ref: '#/components/schemas/Hash'}

@@ -170,8 +170,7 @@ std::vector<Fact> facts_of(const Cluster& cluster) {
                           {"keys", status.keys ? grouped(*status.keys) : "-"},
                           {"revision", grouped(status.revision)},
                           {"store", store_text(status)}};
-  if (status.is_compressed())
-    facts.push_back({"stored as", stored_amount(*status.stored_bytes, *status.store_bytes)});
+  if (status.is_compressed()) facts.push_back({"stored as", amount(*status.stored_bytes)});
   facts.push_back(
       {"leader is up", led ? span_of_time(std::chrono::milliseconds(*status.uptime_ms)) : "-"});
   return facts;

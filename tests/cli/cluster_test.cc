@@ -65,6 +65,19 @@ TEST(Status, OmitsColumnsThatDoNotFitTerminal) {
   EXPECT_TRUE(header(40).ends_with("  READY  APPLIED  REVISION  LEADER"));
 }
 
+TEST(Status, ShowsBothSizesIfTheyDifferAndNotesNearQuota) {
+  FakeNode first(node("n1", Json::array(), true,
+                      {{"store_bytes", 95 << 20},
+                       {"stored_bytes", 19 << 20},
+                       {"quota_bytes", 100 << 20},
+                       {"memory_holds_bytes", 500 << 20}}));
+  const CliResult result = run_cli({"status", "--endpoints", first.endpoint()});
+  EXPECT_EQ(result.code, ExitCode::kOk);
+  EXPECT_TRUE(result.out.contains("  SIZE  STORED\n")) << result.out;
+  EXPECT_TRUE(result.out.ends_with("  95 MiB  19 MiB\n")) << result.out;
+  EXPECT_TRUE(result.error.contains("quota_bytes=500MiB")) << result.error;
+}
+
 TEST(Status, ShowsNodeOnceIfItHasTwoEndpointNames) {
   FakeNode first(node("n1", Json::array()));
   const std::string port = first.endpoint().substr(first.endpoint().find(':'));

@@ -136,7 +136,29 @@ TEST(Diagnosis, DoesNotCountNodesAsMissingBeforeAskingThem) {
 TEST(Diagnosis, ReportsStoreNearItsQuota) {
   FakeCluster cluster(1);
   cluster[0].more = {{"store_bytes", 95 << 20}, {"quota_bytes", 100 << 20}};
-  EXPECT_EQ(findings(cluster.model(2)), Texts{"n1 uses 95 MiB of its quota of 100 MiB"});
+  EXPECT_EQ(findings(cluster.model(2)), Texts{"the store uses 95 MiB of its quota of 100 MiB"});
+}
+
+TEST(Diagnosis, NamesQuotaThatSmallestMemoryWouldHold) {
+  FakeCluster cluster(3);
+  for (std::size_t i = 0; i < 3; ++i) {
+    cluster[i].more = {{"store_bytes", 95 << 20},
+                       {"quota_bytes", 100 << 20},
+                       {"stored_bytes", 19 << 20},
+                       {"memory_holds_bytes", (i == 1 ? 500 : 900) << 20}};
+  }
+  const auto next = [&] { return diagnose(cluster.model(2).cluster).next_step(); };
+  EXPECT_EQ(findings(cluster.model(2)),
+            Texts{"the store uses 95 MiB of its quota of 100 MiB; the smallest memory, on n2, "
+                  "would hold 500 MiB"});
+  EXPECT_TRUE(next().contains("quota_bytes=500MiB'; leave a margin")) << next();
+  cluster[1].more["stored_bytes"] = 95 << 20;
+  EXPECT_TRUE(next().ends_with("quota_bytes=500MiB'")) << next();
+  cluster[1].more["memory_holds_bytes"] = 100 << 20;
+  EXPECT_TRUE(next().contains("give n2 more memory")) << next();
+  // An older server may have the least memory.
+  cluster[2].more.erase("memory_holds_bytes");
+  EXPECT_TRUE(next().ends_with("quota_bytes=...'")) << next();
 }
 
 // Returns the verdict and the next step.

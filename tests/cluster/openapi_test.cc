@@ -173,6 +173,7 @@ class OpenApi : public testing::Test {
     ASSERT_TRUE(alone.start({"--feature-level", "4"}));
     alone[0].access().authorization = add_root(alone[0]).bearer;
     walk(alone[0], kOwnCredentials);
+    walk(alone[0], kCompression);
   }
 
   // Sends every operation to a server that has reached its limit of connections. The requests

@@ -103,9 +103,12 @@ const std::vector<Row> kRows{
     {{"GET", "HEAD"}, "/settings", kOperate},
     {{"PUT"}, "/settings", kOperate, R"({"session_count": 5000})"},
     {{"POST"}, "/compact?revision=<new revision>", kOperate},
+    {{"GET", "HEAD"}, "/compression", kMonitor},
+    {{"PUT"}, "/compression/excluded", kOperate, R"({"excluded": [{"prefix": "app/"}]})"},
+    {{"POST"}, "/compression/retire", kOperate},
     {{"POST"}, "/snapshot", kOperate},
     {{"GET"}, "/backup", kBackup},
-    {{"GET"}, "/backup/log?from=1", kBackup},
+    {{"GET"}, "/backup/log?from=1", kBackup, "", 409},  // without the header for level 6
     {{"GET", "HEAD"}, "/members", kAnyUser},
     {{"POST"}, "/join", kOperate, "<join request>"},
     {{"POST"}, "/remove", kOperate, R"({"id": "<learner>"})"},

@@ -1,6 +1,7 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertAccessible, openConsole, press, shows } from './browser.js';
-import { startCluster } from './servers.js';
+import { eventually, startCluster } from './servers.js';
 
 test('leads from a client to the usage of its prefix, which stays text', async (t) => {
   const [server] = await startCluster(t, 1);
@@ -14,4 +15,21 @@ test('leads from a client to the usage of its prefix, which stays text', async (
   await press(page, 'Count');
   await shows(page, '#usage a', 'app/');
   await assertAccessible(page);
+});
+
+test('shows the stored size beside the plain one once values are compressed', async (t) => {
+  const [server] = await startCluster(t, 1);
+  const page = await openConsole(t, server, '#usage');
+  await shows(page, '#usage th', 'total');
+  await shows(page, '#usage-stored', '');
+  for (let order = 0; order < 100; ++order) {
+    const lines = Array.from({ length: 400 }, (_, line) => ({ article: order * line, sent: true }));
+    await server.request('PUT', `kv/orders/${order}`, lines.concat(lines));
+  }
+  await eventually(async () => assert.match(await server.ctl('compression'), /100 of 100/));
+  await press(page, 'Count');
+  await shows(page, '#usage-stored', 'Stored');
+  await assertAccessible(page);
+  await page.evaluate(() => { location.hash = ''; });
+  await shows(page, '#facts div', /^stored as[\d.]+ KiB$/m);
 });

@@ -49,6 +49,15 @@ TEST(HistoryBudget, QuotaFollowsFromMemoryUnlessChosen) {
             kv::Settings().quota_bytes);
 }
 
+TEST(HistoryBudget, LeavesOutSettingsOfHigherLevels) {
+  const HistoryBudget budget(kPlenty, kPlenty, {{"compression", 0}, {"quota_bytes", 512 * kMiB}});
+  const std::uint64_t level = kv::level_of(kv::Capability::kCompression);
+  EXPECT_EQ(settings_of(budget, level - 1).history_bytes, 128 * kMiB);
+  kv::Settings settings{.feature_level = level};
+  EXPECT_TRUE(kv::change(settings, budget.first_settings(level)));
+  EXPECT_FALSE(settings.compresses());
+}
+
 TEST(HistoryBudget, ChosenLimitsWin) {
   EXPECT_EQ(settings_of({0, 0, {{"history_bytes", 2048 * kMiB}}}),
             (kv::Settings{600'000, 2048 * kMiB}));

@@ -149,6 +149,13 @@ TEST(Options, SetInitialReplicatedSettings) {
             "anchor: --quota-bytes: '1' is not from 4KiB to 16TiB");
 }
 
+TEST(Options, CompressionIsInitialSettingOfLevel6) {
+  EXPECT_EQ(parse({"--compression", "off"})->first_settings,
+            (std::vector<kv::SettingValue>{{"compression", 0}}));
+  EXPECT_TRUE(refusal({"--compression", "zstd"}).ends_with("is not one of on, off"));
+  EXPECT_TRUE(refusal({"--compression", "off", "--feature-level", "5"}).contains("level 6"));
+}
+
 TEST(Options, FileIsNamedByFlagOrEnvironment) {
   const OptionsFile named("id = 'by-flag'\n");
   const OptionsFile other("id = 'by-environment'\n");
@@ -366,9 +373,9 @@ TEST(PrintedOptions, CanBeReadAsConfigurationFile) {
   EXPECT_EQ(read->scrub_interval, usual.scrub_interval);
   EXPECT_EQ(read->log_level, usual.log_level);
   EXPECT_EQ(read->log_format, usual.log_format);
-  kv::Settings settings;
+  kv::Settings settings{.feature_level = read->feature_level};
   ASSERT_TRUE(kv::change(settings, read->first_settings));
-  EXPECT_EQ(settings, kv::Settings());
+  EXPECT_EQ(settings, kv::Settings{.feature_level = usual.feature_level});
 }
 
 TEST(PrintedOptions, AreNotPrintedIfOptionIsInvalid) {

@@ -24,6 +24,20 @@ TEST(SettingsRoutes, PutChangesSomeSettingsAndReturnsAll) {
             "the field 'session_count': must be from 1 to 100000");
 }
 
+TEST(SettingsRoutes, CompressionNeedsFeatureLevel6) {
+  kv::Store store;
+  const auto put = [&](std::string_view body) {
+    const ReplicaRequest request = parse_kv(kPut, "/settings", {}, body);
+    return render(WriteApplied{store.apply(std::get<kv::Command>(request.body))}, request.answer,
+                  std::nullopt);
+  };
+  expect_error(put(R"({"compression":0})"), 409, "feature_level");
+  EXPECT_TRUE(body_of(put(R"({"compression":0})")).contains("compression needs feature level 6"));
+  EXPECT_EQ(error_of(refusal(kPut, "/settings", {}, R"({"compression":0,"feature_level":5})")),
+            "the field 'compression': needs feature_level 6, but the request names level 5");
+  EXPECT_TRUE(body_of(put(R"({"compression":0,"feature_level":6})")).contains("\"compression\":0"));
+}
+
 TEST(CompactRoute, NeedsRevisionAndFeatureLevel4) {
   for (const char* target : {"/compact", "/compact?revision=0", "/compact?revision=x"}) {
     EXPECT_TRUE(refusal(kPost, target).starts_with("400 ")) << target;

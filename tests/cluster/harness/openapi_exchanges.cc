@@ -30,6 +30,9 @@ const Exchanges kWithoutCluster{
     {{kDelete}, "/lock/a?token=1", 503},
     {{kPut}, "/settings", 503, "", "{}"},
     {{kPost}, "/compact?revision=1", 503},
+    {{kGet, kHead}, "/compression", 503},
+    {{kPut}, "/compression/excluded", 503, "", R"({"excluded": []})"},
+    {{kPost}, "/compression/retire", 503},
     {{kGet, kHead}, "/status", 200},
     {{kGet}, "/events", 200},
     {{kGet, kHead}, "/metrics", 200},
@@ -283,6 +286,10 @@ const Exchanges kBelowFeatureLevel{
     {{kDelete}, "/auth/users/a/tokens/1", 409},
     {{kPut, kDelete}, "/auth/roles/a", 409, "", "{}"},
     {{kPost}, "/compact?revision=2", 409},
+    {{kGet, kHead}, "/compression", 200},
+    {{kPut}, "/compression/excluded", 409, "", R"({"excluded": []})"},
+    {{kPost}, "/compression/retire", 409},
+    {{kPut}, "/settings", 409, "", R"({"compression": 0})"},
     {{kPost}, "/txn", 409, "", R"({"success": [{"op": "put", "key": "a", "keep_value": true}]})"},
     {{kPut, kPost}, "/kv/a?large=true", 409, "", std::string((1 << 20) + 1, 'v')},
     {{kPost}, "/remove", 200, "", R"({"id": "n4"})"},
@@ -357,6 +364,17 @@ const Exchanges kOwnCredentials{
     {{kPost}, "/auth/token", 200},
 };
 
+const Exchanges kCompression{
+    {{kPut}, "/settings", 200, "", R"({"feature_level": 6, "compression": 1})"},
+    {{kPut}, "/compression/excluded", 200, "", R"({"excluded": [{"prefix": "a"}]})"},
+    {{kPut}, "/compression/excluded", 400, "", "{}"},
+    {{kPut}, "/compression/excluded", 415, "Content-Type: text/plain\r\n", "{}"},
+    {{kPost}, "/compression/retire", 200},
+    {{kGet}, "/backup", 200, "Anchor-Feature-Level: 6\r\n"},
+    {{kGet}, "/backup/log", 200, "Anchor-Feature-Level: 6\r\n"},
+    {{kGet}, "/backup/log", 409},
+};
+
 const Exchanges kUnconfirmedToken{
     {{kGet, kHead}, "/status", 503},
     {{kGet, kHead}, "/metrics", 503},
@@ -387,6 +405,8 @@ const Exchanges kWithoutQuorum{
     {{kPost}, "/lock/b?ttl=1h", 504},
     {{kPut}, "/settings", 504, "", "{}"},
     {{kPost}, "/compact?revision=1", 504},
+    {{kPut}, "/compression/excluded", 504, "", R"({"excluded": []})"},
+    {{kPost}, "/compression/retire", 504},
     {{kPost}, "/join", 504, "", R"({"id": "n5", "address": "127.0.0.1:2"})"},
     {{kPost}, "/join", 409, "", R"({"id": "n6", "address": "127.0.0.1:3"})"},
     {{kPost}, "/remove", 409, "", R"({"id": "n1"})"},

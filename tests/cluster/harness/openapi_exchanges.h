@@ -48,6 +48,8 @@ extern const Exchanges kAtLevel4;
 extern const Exchanges kUsersAndRoles;
 // For a server alone at feature level 4, and a client with the token of root.
 extern const Exchanges kOwnCredentials;
+// Raises the feature level to 6.
+extern const Exchanges kCompression;
 // For a server with access control that knows no leader, and a client with an unknown token.
 extern const Exchanges kUnconfirmedToken;
 // For a follower whose leader has just stopped responding.
