@@ -13,10 +13,14 @@ class Rests {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // Call these two on the loop's thread. A write counts for longer, since its sync may wait for the
-  // long work.
-  void note_answer() { note_busy_for(std::chrono::milliseconds(25)); }
-  void note_write() { note_busy_for(std::chrono::milliseconds(200)); }
+  // Call these three on the loop's thread. A write counts for longer, since its sync may wait for
+  // the long work.
+  void note_answer() { note_busy_until(Clock::now() + std::chrono::milliseconds(25)); }
+  void note_write() {
+    writes_until_ = Clock::now() + std::chrono::milliseconds(200);
+    note_busy_until(writes_until_);
+  }
+  bool has_recent_write() const { return Clock::now() < writes_until_; }
 
   // Returns the rest after a step of long work; zero if the server was idle during that step.
   Clock::duration after(Clock::time_point began, Clock::time_point ended) const {
@@ -29,11 +33,12 @@ class Rests {
   }
 
  private:
-  void note_busy_for(Clock::duration time) {
-    busy_until_.store(std::max(busy_until_.load(std::memory_order_relaxed), Clock::now() + time),
+  void note_busy_until(Clock::time_point end) {
+    busy_until_.store(std::max(busy_until_.load(std::memory_order_relaxed), end),
                       std::memory_order_relaxed);
   }
 
+  Clock::time_point writes_until_{};
   std::atomic<Clock::time_point> busy_until_{};
 };
 

@@ -24,7 +24,13 @@ BackupPieces pieces_of_file(std::shared_ptr<const File> file) {
 BackupPieces pieces_of_state(const storage::SnapshotMeta& meta, const kv::Store& store) {
   return
       [writer = std::make_shared<storage::SnapshotWriter>(meta, store)]() -> Result<std::string> {
-        return std::string(writer->next().value_or(Bytes()).text());
+        std::string bytes;
+        while (bytes.size() < kPieceBytes) {
+          const std::optional<Bytes> frame = writer->next();
+          if (!frame) break;
+          bytes += frame->text();
+        }
+        return bytes;
       };
 }
 

@@ -52,7 +52,7 @@ class SnapshotBackups {
   void open(raft::LogPosition position, std::function<void(Result<Opened>)> opened,
             const Sender& sender = {});
   // Does the same for a state in memory, without the disk. The state is checked against its digest,
-  // and encoded twice, first for its size, so that only one frame is in memory.
+  // and encoded twice, first for its size, so that only one piece is in memory.
   void open(const storage::SnapshotMeta& meta, const kv::Store& store, Values values,
             std::function<void(Result<Opened>)> opened, const Sender& sender = {});
   // Reads the next piece.

@@ -64,6 +64,19 @@ bool SnapshotRequests::needs_plain_values(const SnapshotRequest& request) const 
          node_.settings().has(kv::Capability::kCompression);
 }
 
+// An idle server need not write a file only to read it again. The download keeps the values that
+// are overwritten meanwhile, so there must be room for all of them.
+bool SnapshotRequests::is_faster_from_memory(const Waiting& waiting) const {
+  const std::vector<raft::SnapshotFile>& files = node_.raft().state().snapshots.all();
+  const bool has_file = !files.empty() && files.back().position.index >= waiting.committed;
+  if (!waiting.request.reads_compression || has_file || node_.replica().saves_snapshot() ||
+      node_.snapshots().rests().has_recent_write()) {
+    return false;
+  }
+  const MemoryWatch& memory = node_.memory().watch();
+  return memory.resident_bytes() + node_.store().snapshot_bytes() < memory.budget().ample_bytes();
+}
+
 // A request that needs plain values and still waits is ahead of the state, and so of every file.
 void SnapshotRequests::serve_from_file() {
   const std::vector<raft::SnapshotFile>& files = node_.raft().state().snapshots.all();
@@ -83,8 +96,8 @@ void SnapshotRequests::serve_from_file() {
     node_.take(SnapshotAsked{});
 }
 
-// Serves the requests that no file can serve. If the files have vanished, the memory may have the
-// last copy of the data.
+// Serves the requests that need no file, or that no file can serve. If the files have vanished, the
+// memory may have the last copy of the data.
 void SnapshotRequests::serve_from_memory() {
   const raft::Index applied = node_.replica().applied_index();
   const bool has_no_files = node_.files().are_missing();
@@ -92,9 +105,10 @@ void SnapshotRequests::serve_from_memory() {
     return refuse_all(nothing_committed());
   for (const Waiting& each : std::exchange(waiting_, {})) {
     const bool plain = needs_plain_values(each.request);
+    const bool from_memory = has_no_files || plain || is_faster_from_memory(each);
     if (has_no_files && !each.request.wants_file) {
       refuse(each, snapshot_not_saved());
-    } else if (!(has_no_files || plain) || applied < std::max(each.committed, raft::Index(1))) {
+    } else if (!from_memory || applied < std::max(each.committed, raft::Index(1))) {
       waiting_.push_back(each);
     } else {
       using enum io::SnapshotBackups::Values;

@@ -85,6 +85,7 @@ class SnapshotRequests {
   };
 
   bool needs_plain_values(const SnapshotRequest& request) const;
+  bool is_faster_from_memory(const Waiting& waiting) const;
   void serve_from_memory();
   void serve_from_file();
   std::function<void(Result<io::SnapshotBackups::Opened>)> when_opened(const Waiting& waiting);

@@ -157,10 +157,10 @@ class Faults(BackupCase):
             eventually(lambda: self.from_backup("backup", "list", code=None).returncode == 0)
 
         self.run_faults(4, minio.kill, come_back, lambda: self.spans()[0]["segments"] > 1100)
-        self.assertTrue(list(self.path("s3").glob("bucket/*/*/v1/snapshots/*/*/part.3")))
+        self.assertTrue(list(self.path("s3").glob("bucket/*/*/v2/snapshots/*/*/part.3")))
 
         agent = self.start_agent("--keep", "1s", "--snapshot-every", "1s")
         agent.says("has expired")
-        eventually(lambda: len(list(self.path("s3").glob("bucket/*/*/v1/log/*"))) < 1000)
+        eventually(lambda: len(list(self.path("s3").glob("bucket/*/*/v2/log/*"))) < 1000)
         self.assertEqual(agent.metric("failures_total"), 0, agent.output())
         self.from_backup("backup", "verify")

@@ -46,11 +46,13 @@ def eventually(condition, seconds=90):
     raise AssertionError("the condition never held")
 
 
-def ask(port, method, path, body=None, token=None):
+def ask(port, method, path, body=None, token=None, level=None):
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
     headers = {"Accept": "application/json"}
     if token:
         headers["Authorization"] = f"Bearer {token}"
+    if level:
+        headers["Anchor-Feature-Level"] = str(level)
     try:
         connection.request(method, path, body, headers)
         reply = connection.getresponse()
@@ -246,7 +248,7 @@ class BackupCase(unittest.TestCase):
 
     def objects(self, folder):
         """Returns the finished objects of a backup in a directory."""
-        paths = Path(self.url).glob(f"*/v1/{folder}/*")
+        paths = Path(self.url).glob(f"*/v[12]/{folder}/*")
         return sorted(path for path in paths if ".part-" not in path.name)
 
     def protect(self):

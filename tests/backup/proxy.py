@@ -11,6 +11,7 @@ class Proxy(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.port = port
         self.clock_offset = 0
+        self.passes_level = True  # False: the server takes its clients for older programs
         self.snapshot_requested = threading.Event()
         self.passes_snapshots = threading.Event()
         self.passes_snapshots.set()
@@ -35,7 +36,10 @@ class Handler(BaseHTTPRequestHandler):
             self.server.snapshot_requested.set()
             self.server.passes_snapshots.wait(100)
         connection = http.client.HTTPConnection("127.0.0.1", self.server.port, timeout=20)
-        connection.request("GET", self.path, headers={"Accept": self.headers["Accept"] or "*/*"})
+        headers = {"Accept": self.headers["Accept"] or "*/*"}
+        if self.server.passes_level and (level := self.headers["Anchor-Feature-Level"]):
+            headers["Anchor-Feature-Level"] = level
+        connection.request("GET", self.path, headers=headers)
         reply = connection.getresponse()
         body = reply.read()
         connection.close()

@@ -12,6 +12,7 @@
 #include "core/base/random.h"
 #include "core/codec/record_codec.h"
 #include "tests/cli/run_cli.h"
+#include "tests/core/kv/compressed_values.h"
 #include "tests/io/temporary_directory.h"
 
 namespace anchor::cli::backup::backup_objects_test {
@@ -21,12 +22,22 @@ constexpr raft::ClusterId kCluster(7);
 constexpr std::uint64_t kHourMs = 3'600'000;
 constexpr std::uint64_t kDayMs = 24 * kHourMs;
 
+// Puts 200 times 'x'. If `expands` is false, the checksums fit, but the frame is another value's.
+kv::Command compressed_put(const std::string& key, bool expands = true) {
+  const Bytes source = kv::compressed_run(key, expands ? 'x' : '?', 1);
+  const ByteView frame = kv::CompressedValue(source.view()).frame();
+  kv::Put put{key, kv::CompressedValue::encode(key, as_bytes(std::string(200, 'x')), 1, frame),
+              kv::Always{}};
+  put.compressed = true;
+  return kv::Command(std::move(put));
+}
+
 class BackupObjects : public testing::Test {
  protected:
   ObjectStore& store() { return *archive_->store; }
   Catalog catalog() { return read_catalog(store(), kCluster).value(); }
-  void touch(const std::string& name) {
-    const std::filesystem::path path = store().location(cluster_folder(kCluster) + name);
+  void touch(const std::string& name, Layout layout = Layout::kFirst) {
+    const std::filesystem::path path = store().location(cluster_folder(kCluster, layout) + name);
     std::filesystem::create_directories(path.parent_path());
     std::ofstream{path};
   }
@@ -52,12 +63,14 @@ class BackupObjects : public testing::Test {
     ASSERT_TRUE(remove_expired(store(), catalog(), [] { return true; }));
   }
   // Adds the hour's segment of ten entries, and a snapshot every six hours.
-  void add_hour(std::uint64_t hour) {
+  void add_hour(std::uint64_t hour, Layout layout = Layout::kFirst) {
     const std::uint64_t last = 10 * hour;
     touch(
         SegmentObject{last - 9, last, hour == 1 ? 1U : 0U, 0, last, {last, hour * kHourMs}, ".zst"}
-            .name());
-    if (hour % 6 == 1) touch(SnapshotObject{last - 5, last - 5, hour * kHourMs, ".zst"}.name());
+            .name(),
+        layout);
+    if (hour % 6 == 1)
+      touch(SnapshotObject{last - 5, last - 5, hour * kHourMs, ".zst"}.name(), layout);
   }
   std::vector<std::uint64_t> snapshot_indexes() {
     const Catalog now = catalog();
@@ -72,10 +85,12 @@ class BackupObjects : public testing::Test {
         {kCluster, {raft::Index(index), raft::Term(1)}, raft::Index(1), members}, state);
     std::string bytes;
     while (const auto frame = writer.next()) bytes += frame->text();
-    write(cluster_folder(kCluster) + SnapshotObject{index, 1, 1, ".zst"}.name(), bytes);
+    write(cluster_folder(kCluster, layout_at(state.settings().feature_level)) +
+              SnapshotObject{index, 1, 1, ".zst"}.name(),
+          bytes);
   }
   // Replaces the log from entry 2 on.
-  void write_log(const std::vector<kv::Command>& commands) {
+  void write_log(const std::vector<kv::Command>& commands, Layout layout = Layout::kFirst) {
     std::string records;
     raft::Index index(1);
     for (const kv::Command& command : commands) {
@@ -84,11 +99,17 @@ class BackupObjects : public testing::Test {
     }
     std::string bytes;
     append_batch(bytes, {1, 2}, records);
-    const std::string name =
-        cluster_folder(kCluster) + SegmentObject{2, index.value(), 1, 1, 1, {}, ".zst"}.name();
+    const std::string name = cluster_folder(kCluster, layout) +
+                             SegmentObject{2, index.value(), 1, 1, 1, {}, ".zst"}.name();
     ASSERT_TRUE(store().remove(name));
     write(name, bytes);
   }
+
+  std::vector<std::string> problems() {
+    Catalog all = catalog();
+    return verify(archive_, all).problems;
+  }
+  CliResult export_all() { return run_cli({"export", "--from", directory_.path()}); }
 
   io::TemporaryDirectory directory_;
   std::shared_ptr<Archive> archive_ =
@@ -221,6 +242,60 @@ TEST_F(BackupObjects, ReadersAvoidASnapshotWithWrongData) {
   EXPECT_TRUE(exported.error.contains("0002-r1-t1.zst came from a server with wrong data"))
       << exported.error;
   EXPECT_TRUE(exported.error.contains("exporting revision 1 ")) << exported.error;
+}
+
+TEST_F(BackupObjects, BothLayoutsFormOneSpanAndExpire) {
+  for (std::uint64_t hour = 1; hour <= 20; ++hour)
+    add_hour(hour, hour <= 8 ? Layout::kFirst : Layout::kSecond);
+  ASSERT_EQ(catalog().spans().size(), 1U);
+  EXPECT_EQ(catalog().spans()[0].last_index, 200U);
+  expire("10h", 20 * kHourMs);
+  EXPECT_EQ(catalog().expired_index, 0U) << "no snapshot of layout 2 is old enough";
+  expire("1h", 20 * kHourMs);
+  EXPECT_EQ(snapshot_indexes(), std::vector<std::uint64_t>{185});
+  EXPECT_EQ(catalog().missing(), std::vector<std::string>());
+  EXPECT_TRUE(store().list(catalog().path(kLogFolder), {}).value().empty());
+  EXPECT_TRUE(store().list(catalog().path(kSnapshotFolder), {}).value().empty());
+  EXPECT_EQ(store().list(cluster_folder(kCluster, Layout::kSecond) + kLogFolder, {})->size(), 2U);
+}
+
+TEST_F(BackupObjects, LogDoesNotContinuePlainSnapshotFromAfterTheRaise) {
+  write_snapshot(1, kv::Store());
+  write_snapshot(3, kv::compressing_store().without_compression());
+  write_log({kv::Command(kv::ChangeSettings{{{"feature_level", 6}}}),
+             kv::Command(kv::dictionary_numbered(1)), compressed_put("a")},
+            Layout::kSecond);
+  EXPECT_EQ(problems(), std::vector<std::string>());
+  EXPECT_TRUE(export_all().out.contains(std::string(200, 'x')));
+
+  ASSERT_TRUE(store().remove(path_of(kCluster, catalog().snapshots.front())));
+  const CliResult alone = export_all();
+  EXPECT_EQ(alone.code, ExitCode::kLocalFile);
+  EXPECT_TRUE(alone.error.contains("an older agent stored it")) << alone.error;
+}
+
+TEST_F(BackupObjects, ValueInTheLogThatDoesNotExpandIsAnError) {
+  write_snapshot(1, kv::compressing_store());
+  write_log({compressed_put("a"), compressed_put("b", /*expands=*/false)}, Layout::kSecond);
+  ASSERT_EQ(problems().size(), 1U);
+  EXPECT_TRUE(problems()[0].contains("/v2/log/")) << problems()[0];
+  EXPECT_TRUE(export_all().error.contains("does not expand"));
+}
+
+TEST_F(BackupObjects, ValueInALaterSnapshotThatDoesNotExpandIsAnError) {
+  kv::Store state = kv::compressing_store();
+  write_snapshot(1, state);
+  write_log({compressed_put("a"), compressed_put("a")}, Layout::kSecond);
+  // Only the history has the damaged value, so the digest is right.
+  state.apply(compressed_put("a", /*expands=*/false));
+  state.apply(compressed_put("a"));
+  write_snapshot(3, state);
+  ASSERT_EQ(problems().size(), 1U);
+  EXPECT_TRUE(problems()[0].contains("does not expand")) << problems()[0];
+  const std::string file = store().location(path_of(kCluster, catalog().snapshots.back()));
+  const CliResult inspected = run_cli({"snapshot", "inspect", file});
+  EXPECT_EQ(inspected.code, ExitCode::kLocalFile);
+  EXPECT_TRUE(inspected.error.contains("does not expand")) << inspected.error;
 }
 
 TEST(BackupRetention, RefusesWhatItDoesNotUnderstand) {

@@ -13,6 +13,7 @@
 #include "io/etcd/etcd_rights.h"
 #include "io/etcd/etcd_snapshot.h"
 #include "io/tls/secrets.h"
+#include "tests/core/kv/compressed_values.h"
 #include "tests/core/kv/sample_users.h"
 
 namespace anchor::cli::etcd_format_test {
@@ -118,6 +119,25 @@ TEST_F(EtcdFormat, RestoresAllButTheHistory) {
   store_.skip_ahead(0);
   EXPECT_EQ(restored.digest(), store_.digest());
   EXPECT_EQ(restored.sessions().next_id(), kv::SessionId(2));
+}
+
+TEST_F(EtcdFormat, HasPlainValuesAndNoDictionaryButKeepsExcludedPrefixes) {
+  kv::Store store = kv::compressing_store();
+  store.apply(kv::compressed_for(store, kv::Command(kv::json_put("a"))));
+  const Bytes dictionary = store.compression().current()->bytes();
+  store.apply(kv::Command(kv::ChangeCompression{std::vector<std::string>{"secret/"}}));
+  ASSERT_TRUE(store.find("a")->is_compressed());
+  const std::string file = snapshot_of(store);
+  std::map<std::string, std::uint64_t> levels;
+  for (const auto& [key, value] : records_in(file, "anchor")) {
+    EXPECT_FALSE(value.contains(dictionary.text()));
+    if (storage::SnapshotReader reader; key.starts_with("state") && reader.take(as_bytes(value)))
+      levels[key] = reader.finish().value().store.settings().feature_level;
+  }
+  EXPECT_EQ(levels, (std::map<std::string, std::uint64_t>{{"state", 5}, {"state6", 6}}));
+  const kv::Store back = imported(file).value();
+  EXPECT_EQ(as_text(back.find("a")->stored_value()), kv::json_put("a").value.text());
+  EXPECT_EQ(back.compression().rules().excluded, std::vector<std::string>{"secret/"});
 }
 
 TEST_F(EtcdFormat, LastRecordHasRevisionOfTheLastDelete) {

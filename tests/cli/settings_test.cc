@@ -16,6 +16,28 @@ TEST(Settings, AcceptsUnits) {
                                      R"("session_ttl_ms":300000,"lease_count":7}])"});
 }
 
+TEST(Settings, SwitchesCompressionByWordOrNumber) {
+  FakeNode node(response(200, "{}"));
+  for (const char* word : {"compression=on", "compression=off", "compression=1"})
+    EXPECT_EQ(run_cli({"settings", word, "--endpoints", node.endpoint()}).code, ExitCode::kOk);
+  const std::string on = R"(PUT /settings [{"compression":1}])";
+  EXPECT_EQ(node.requests(),
+            (std::vector<std::string>{on, R"(PUT /settings [{"compression":0}])", on}));
+  EXPECT_EQ(run_cli({"settings", "compression=much"}).code, ExitCode::kUsage);
+}
+
+TEST(Settings, WarnsOfOlderAgentsBeforeLevel6AndAsksOnlyOnATerminal) {
+  FakeNode node(response(200, "{}"));
+  const std::vector<std::string> raise{"settings", "feature_level=6", "--endpoints",
+                                       node.endpoint()};
+  EXPECT_EQ(run_cli(raise).code, ExitCode::kUsage);
+  EXPECT_TRUE(node.requests().empty());
+  const CliResult in_script = run_cli(raise, "");
+  EXPECT_EQ(in_script.code, ExitCode::kOk);
+  EXPECT_TRUE(in_script.error.starts_with("warning: backup agents")) << in_script.error;
+  EXPECT_EQ(run_cli({"settings", "feature_level=5", "--endpoints", node.endpoint()}).error, "");
+}
+
 TEST(Settings, RefusesInvalidSettings) {
   for (const char* word : {"quota_bytes", "=5", "quota_bytes=much", "session_ttl_ms=5MiB"}) {
     EXPECT_EQ(run_cli({"settings", word}).code, ExitCode::kUsage) << word;

@@ -5,13 +5,16 @@
 #include <filesystem>
 #include <fstream>
 #include <iostream>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/kv/types/capabilities.h"
 #include "tests/cluster/harness/data_sample.h"
+#include "tests/cluster/harness/file_damage.h"
 #include "tests/cluster/harness/lost_commit.h"
+#include "tests/cluster/harness/process.h"
 #include "tests/cluster/harness/steady_clients.h"
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/cluster/harness/test_users.h"
@@ -116,6 +119,7 @@ TEST_F(Compatibility, RollingUpgradeAndDowngradeFailNoRequest) {
   ASSERT_TRUE(clients.wait_for_acknowledged(500));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
   raise_feature_level(leader, kNewestLevel);
+  write_compressed_sample(leader);
   ASSERT_TRUE(clients.wait_for_acknowledged(500));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
 
@@ -240,6 +244,55 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
   EXPECT_EQ(read_newest_sample(node, written), raised);
   expect_lock_is_held(node.client(), written);
+}
+
+// --- The released anchorctl ---------------------------------------------------------------------
+
+// A server of this version at level 6, with compressed values.
+class ReleasedAnchorctl : public testing::Test {
+ protected:
+  void SetUp() override {
+    if (released_level() != 5 || !std::filesystem::exists(program_))
+      GTEST_SKIP() << "needs the anchorctl of a release with level 5 at " << program_;
+    ASSERT_TRUE(cluster_.start());
+    write_compressed_sample(cluster_[0]);
+  }
+
+  std::unique_ptr<cluster::Process> start(std::vector<std::string> arguments) const {
+    std::filesystem::remove(output_path_);
+    return std::make_unique<cluster::Process>(
+        std::move(arguments), output_path_,
+        cluster::Surroundings{.program = program_,
+                              .environment = {"ANCHOR_ENDPOINTS=" + cluster_[0].http_address()}});
+  }
+  std::string output() const { return cluster::contents_of_file(output_path_); }
+  std::string run(std::vector<std::string> arguments) const {
+    EXPECT_EQ(start(std::move(arguments))->wait(), Ended{.exit_code = 0}) << output();
+    return output();
+  }
+
+  const std::string program_ =
+      std::filesystem::path(released_program()).replace_filename("anchorctl");
+  Cluster cluster_{1};
+  const std::string output_path_ = cluster_.path_of("anchorctl.log");
+};
+
+TEST_F(ReleasedAnchorctl, SavesAndRestoresPlainValues) {
+  const std::string keys = run({"export"});
+  ASSERT_TRUE(keys.contains("the same in every object"));
+  const std::string file = cluster_.path_of("saved");
+  run({"snapshot", "save", file});
+  const std::string restored = cluster_.path_of("restored");
+  run({"snapshot", "restore", file, "--dir", restored, "--id", "r", "--advertise", "127.0.0.1:1"});
+  EXPECT_EQ(run({"-q", "export", "--from", restored}), keys);
+}
+
+TEST_F(ReleasedAnchorctl, AgentSaysThatItIsTooOldAndStoresNothing) {
+  const std::string url = cluster_.path_of("backup");
+  const auto agent = start({"backup", "run", "--to", url});
+  EXPECT_TRUE(cluster::eventually([&] { return output().contains("upgrade anchorctl"); }))
+      << output();
+  EXPECT_FALSE(std::filesystem::exists(url));
 }
 
 // --- Feature levels -----------------------------------------------------------------------------

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Prints the path of a released server. The argument is a commit, which is built first, or the path
-# of a program. The default is the last release.
+# of a program. The default is the last release. The tests look for its anchorctl beside it.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
@@ -23,6 +23,10 @@ build_commit() (
   export CCACHE_BASEDIR=$sources
   cmake -S "$sources" -B "$sources/build" -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo >/dev/null
   ninja -C "$sources/build" -j "$(.dev/jobs.sh)" anchor
+  if [[ $1 == "$last_release"* ]]; then
+    ninja -C "$sources/build" -j "$(.dev/jobs.sh)" anchorctl
+    mv "$sources/build/anchorctl" "$directory"
+  fi
   mv "$sources/build/anchor" "$2"
 )
 
@@ -34,6 +38,8 @@ else
   commit=$(git rev-parse --verify --quiet "$program^{commit}") ||
     fail "$program is neither a program nor a commit of this clone (try git fetch --unshallow)"
   program=$PWD/build/released/$commit/anchor
-  [[ -x $program ]] || build_commit "$commit" "$program" >&2
+  needed=$program
+  [[ $commit != "$last_release"* ]] || needed=${program}ctl
+  [[ -x $program && -x $needed ]] || build_commit "$commit" "$program" >&2
 fi
 echo "$program"

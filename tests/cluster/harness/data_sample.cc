@@ -7,6 +7,7 @@
 #include <string>
 
 #include "core/base/text.h"
+#include "tests/cluster/harness/eventually.h"
 #include "tests/cluster/harness/test_users.h"
 
 namespace anchor::cluster {
@@ -111,7 +112,29 @@ json read_sample_rights(const Node& node, const std::string& credential, const j
           {"session", verdict(node.client_as(credential), "POST /txn", "{}", out_of_order)}};
 }
 
+std::string similar_value(int number, std::size_t size) {
+  std::string value;
+  for (int field = 0; value.size() < size; ++field)
+    value += "field-" + std::to_string(field * 7919 % 1000) + ": the same in every object\n";
+  return value + "name: " + std::to_string(number);
+}
+
 }  // namespace
+
+// The many values are written and deleted in one revision each, since a sample's description has
+// the keys of every revision.
+void write_compressed_sample(const Node& node) {
+  json puts = json::array();
+  for (int i = 0; i < 100; ++i) {
+    const std::string key = (i < 10 ? "similar/" : "training/") + std::to_string(i);
+    puts.push_back(
+        {{"op", "put"}, {"key", key}, {"value", similar_value(i, i < 10 ? 400 : 13'000)}});
+  }
+  expect_ok(node.client(), "POST /txn", json{{"success", puts}}.dump());
+  EXPECT_TRUE(eventually(
+      [&] { return expect_ok(node.client(), "GET /compression").at("compressed_values") >= 100; }));
+  expect_ok(node.client(), "DELETE /kv/?prefix=training/");
+}
 
 json write_data_sample(HttpClient client) {
   put(client, "unicode%2Fgr%C3%B6%C3%9Fe%20%E2%82%AC", "größe");
@@ -172,7 +195,10 @@ json write_newest_sample(Node& node, int level) {
   expect_ok(node.client(), "POST /auth/enable", kInsecurePeers);
   json users = json::array({write_sample_user(node, "anna")});
   if (level_5) users.push_back(write_etcd_user(node, "carl", 7'000'000'001));
+  if (level >= 6) write_compressed_sample(node);
   json written = write_data_sample(node.client());
+  if (HttpClient client = node.client(); level >= 6)
+    put(client, "similar/0", similar_value(100, 400));
   users.push_back(write_sample_user(node, "bert"));
   if (level_5) {
     users.push_back(write_etcd_user(node, "dora", 7'000'000'002));

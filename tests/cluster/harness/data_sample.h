@@ -18,11 +18,16 @@ nlohmann::json read_data_sample(HttpClient client, const nlohmann::json& written
 
 // Raises the feature level to `level`, and writes the sample above there. From level 2 on,
 // access control is on, and there are users, roles, and leases and sessions with owners, both in
-// the snapshot and in the log after it. Level 5 adds etcd's users and members. The node's clients
-// then use the authorization that the result has in "root". Requires: the server is the only member
-// of its cluster, and from level 5 on has a --max-txn-ops above 300.
+// the snapshot and in the log after it. Level 5 adds etcd's users and members, and level 6
+// compressed values. The node's clients then use the authorization that the result has in "root".
+// Requires: the server is the only member of its cluster, and from level 5 on has a --max-txn-ops
+// above 300.
 nlohmann::json write_newest_sample(Node& node, int level);
 nlohmann::json read_newest_sample(const Node& node, const nlohmann::json& written);
+
+// Writes values that are similar to each other, and waits until the server has compressed them.
+// Leaves ten keys under "similar/". Requires: level 6.
+void write_compressed_sample(const Node& node);
 
 // Returns `now` without the fields that `before` lacks: a later version may report more.
 nlohmann::json without_new_fields(nlohmann::json now, const nlohmann::json& before);
