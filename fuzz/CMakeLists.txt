@@ -33,6 +33,7 @@ anchor_fuzzer(replica_hostile anchor_core)
 anchor_fuzzer(replica_step anchor_core)
 anchor_fuzzer(router anchor_server)
 anchor_fuzzer(snapshot anchor_core)
+anchor_fuzzer(stored_value anchor_io)
 anchor_fuzzer(tls_engine anchor_io)
 anchor_fuzzer(write_ahead anchor_io)
 

@@ -4,9 +4,13 @@
 
 #include "core/kv/commands/command.h"
 
+#include <algorithm>
+#include <tuple>
+
 #include "core/kv/commands/lease_query.h"
 #include "core/kv/store/store.h"
 #include "fuzz/round_trip.h"
+#include "tests/core/kv/compressed_values.h"
 #include "tests/core/kv/sample_users.h"
 
 namespace {
@@ -52,6 +56,7 @@ bool may_change(const kv::CommandResult& result) {
          std::holds_alternative<kv::AccessChanged>(result) ||
          std::holds_alternative<kv::DigestNoted>(result) ||
          std::holds_alternative<kv::CompactionDone>(result) ||
+         std::holds_alternative<kv::CompressionChanged>(result) ||
          std::holds_alternative<kv::LoggedIn>(result) ||
          std::holds_alternative<kv::LeaseGranted>(result) ||
          std::holds_alternative<kv::LeaseRevoked>(result) ||
@@ -97,6 +102,32 @@ void apply_with_users(const Bytes& bytes) {
   ANCHOR_ASSERT(restored && restored->digest() == store.access().digest());
 }
 
+// Applies the command to a store with two dictionaries and compressed values. Servers propose only
+// values that they have expanded, and reading any other ends the process, so those are left out.
+void apply_with_dictionaries(const Bytes& bytes) {
+  static const kv::Store compressing = [] {
+    kv::Store store = kv::compressing_store();
+    for (const char* key : {"a", "a", "a7"})
+      store.apply(kv::compressed_for(store, kv::json_put(key)));
+    store.apply(kv::OpenSession{});
+    store.apply(kv::next_dictionary(store));
+    return store;
+  }();
+  const auto command = kv::decode_command(bytes);
+  if (!command) return;
+  bool sound = true;
+  const auto verify = [&](const auto& put) {
+    const kv::StoredValue value = compressing.value_of(put.value, put.compressed);
+    if (!value.dictionary) return;
+    sound = sound && kv::CompressedValue(value.bytes).is_intact(put.key) &&
+            kv::Item::create_stored(put.key, value, {})->value_is_sound();
+  };
+  kv::for_each_put(command->body, verify);
+  if (const auto* recompress = std::get_if<kv::Recompress>(&command->body))
+    std::ranges::for_each(recompress->values, verify);
+  if (sound) apply_twice(bytes, compressing);
+}
+
 // Checks that a session can store its answers, and that a leader can send the others, unless their
 // views are too large for a reply.
 void answer_is_bounded(const Bytes& bytes, kv::Store store) {
@@ -130,6 +161,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   anchor::fuzz::check_round_trip(bytes, kv::decode_command, [](const kv::Command& command) {
     return kv::encode_command(command);
   });
+  std::ignore = kv::values_are_intact(bytes);
   anchor::fuzz::check_round_trip(bytes, kv::decode_result, kv::encode_result);
   anchor::fuzz::check_round_trip(bytes, kv::decode_lease_query, kv::encode_lease_query);
   anchor::fuzz::check_round_trip(bytes, kv::decode_lease_answer, kv::encode_lease_answer);
@@ -140,6 +172,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   apply_twice(bytes, kv::at_level(kv::kFeatureLevel, small_store()));
   evaluate(bytes);
   apply_with_users(bytes);
+  apply_with_dictionaries(bytes);
   static const kv::Store large = kv::at_etcd_level(large_store());
   answer_is_bounded(bytes, large);
   static const kv::Store newest = kv::at_level(kv::kFeatureLevel, large);

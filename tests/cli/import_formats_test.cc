@@ -42,7 +42,7 @@ class ImportFormats : public testing::Test {
     if (!done) return {{"error", done.error().message}};
     Keys keys;
     for (auto at = set_.keys().begin(); at.valid(); at.next())
-      keys.emplace(at.item()->key(), as_text(at.item()->value()));
+      keys.emplace(at.item()->key(), at.item()->copy_of_value());
     return keys;
   }
   Keys read_bytes(const std::string& bytes) {
@@ -111,7 +111,7 @@ TEST_F(ImportFormats, CsvGuardsFormulasAndGivesThemBack) {
   KeySet exact({});
   std::istringstream text("key,value\na,'=1\n");
   ASSERT_TRUE(read_text_keys(text, {"csv", true}, exact));
-  EXPECT_EQ(as_text(exact.keys().begin().item()->value()), "'=1");
+  EXPECT_EQ(exact.keys().begin().item()->copy_of_value(), "'=1");
 }
 
 TEST_F(ImportFormats, RecordsOfEtcdAreDecodedAndThoseOfAnchorAreNot) {

@@ -13,6 +13,7 @@
 
 #include "tests/cluster/harness/test_certificates.h"
 #include "tests/cluster/harness/test_users.h"
+#include "tests/core/base/sample_values.h"
 
 // The promises of docs/operate/access-control.md. rights_test.cc tests the rights of each route.
 namespace anchor::cluster::access_control_test {
@@ -223,7 +224,7 @@ TEST_F(AccessOnOneServer, RevocationCutsBackupOff) {
   enable_access_control(cluster_);
   // More than the sockets can buffer.
   for (int i = 0; i < 16; ++i)
-    ASSERT_TRUE(node_.put("/kv/" + std::to_string(i), std::string(1 << 20, 'x')));
+    ASSERT_TRUE(node_.put("/kv/" + std::to_string(i), random_value(1 << 20)));
   HttpClient client = node_.client_as(add_user(node_, "saver", R"({"rights": ["backup"]})").bearer);
   ASSERT_TRUE(client.send(HttpMethod::kGet, "/backup"));
   ASSERT_TRUE(client.peek_until("\r\n\r\n").value().starts_with("HTTP/1.1 200"));

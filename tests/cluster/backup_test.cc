@@ -6,6 +6,7 @@
 #include "core/storage/snapshot_codec.h"
 #include "tests/cli/run_cli.h"
 #include "tests/cluster/harness/test_cluster.h"
+#include "tests/core/base/sample_values.h"
 
 // POST /snapshot and GET /backup.
 namespace anchor::cluster::backup_test {
@@ -111,14 +112,15 @@ TEST_F(BackupOfAServer, ContainsAllAcknowledgedWrites) {
   const Node& asked = follower();
   for (const std::string value : {"second", "third"}) {
     ASSERT_EQ(asked.put("/kv/a", value)->status, 200);
-    const auto backup = asked.get("/backup");
+    const auto backup =
+        asked.request(HttpMethod::kGet, "/backup", {.header_lines = "Anchor-Feature-Level: 6\r\n"});
     ASSERT_TRUE(backup);
     ASSERT_EQ(backup->status, 200) << backup->body;
     EXPECT_EQ(backup->header("Content-Type"), "application/octet-stream");
     EXPECT_EQ(backup->header("Content-Length"), std::to_string(backup->body.size()));
     const auto snapshot = read(*backup);
     ASSERT_TRUE(snapshot) << snapshot.error().message;
-    EXPECT_EQ(as_text(snapshot->store.find("a")->value()), value);
+    EXPECT_EQ(snapshot->store.find("a")->copy_of_value(), value);
     EXPECT_EQ(backup->header("Anchor-Revision"),
               std::to_string(snapshot->store.revision().value()));
     EXPECT_EQ(backup->header("Anchor-Digest"), asked.status()->at("digest").get<std::string>());
@@ -128,7 +130,7 @@ TEST_F(BackupOfAServer, ContainsAllAcknowledgedWrites) {
 // The backup is larger than the output that a server buffers for a client.
 TEST_F(BackupOfAServer, IsSentToSeveralClientsDuringWrites) {
   const Node& asked = follower();
-  const std::string value(1 << 20, 'v');
+  const std::string value = random_value(1 << 20);
   for (int i = 0; i < 4; ++i) {
     ASSERT_EQ(asked.put("/kv/large" + std::to_string(i), value)->status, 200);
   }
@@ -144,7 +146,7 @@ TEST_F(BackupOfAServer, IsSentToSeveralClientsDuringWrites) {
     ASSERT_TRUE(backup) << backup.error().message;
     const auto snapshot = read(*backup);
     ASSERT_TRUE(snapshot) << snapshot.error().message;
-    EXPECT_EQ(snapshot->store.find("large3")->value().size(), value.size());
+    EXPECT_EQ(snapshot->store.find("large3")->value_size(), value.size());
   }
 }
 

@@ -8,6 +8,7 @@
 #include "tests/cluster/harness/load.h"
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/cluster/harness/test_users.h"
+#include "tests/core/base/sample_values.h"
 
 namespace anchor::cluster::crash_test {
 namespace {
@@ -53,7 +54,7 @@ TEST(Crash, AcknowledgedWritesSurviveKillingAllServersAtLevel3) {
   for (const int large_values : {0, 2, 7}) {
     ASSERT_TRUE(load.wait_for_acknowledged(100));
     for (int i = 0; i < large_values; ++i)
-      static_cast<void>(cluster[0].put("/kv/large", std::string(1 << 20, 'v')));
+      static_cast<void>(cluster[0].put("/kv/large", random_value(1 << 20)));
     for (const auto& node : cluster.nodes()) node->kill();
     for (const auto& node : cluster.nodes()) node->start();
     ASSERT_TRUE(cluster.wait_until_ready());

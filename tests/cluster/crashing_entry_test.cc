@@ -8,6 +8,7 @@
 #include "tests/cli/run_cli.h"
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/cluster/harness/test_users.h"
+#include "tests/core/base/sample_values.h"
 
 // Follows docs/operate/crashing-entry.md. Servers and anchorctl have the bug of
 // harness/crashing_put_preload.cc.
@@ -124,8 +125,7 @@ TEST_F(CrashingEntry, OperatorRecoversClusterBeforeEntry) {
 TEST_F(CrashingEntry, EveryEndDuringReplayNamesEntry) {
   const std::string index = write_poison();
   // A start applies all but the last 8 MiB while it reads the log.
-  for (int i = 0; i < 10; ++i)
-    expect_ok(first_.client(), "PUT /kv/large", std::string(1 << 20, 'x'));
+  for (int i = 0; i < 10; ++i) expect_ok(first_.client(), "PUT /kv/large", random_value(1 << 20));
   ASSERT_TRUE(first_.terminate());
   for (const auto& [how, ended] : {std::pair("abort", Ended{.signal = SIGABRT}),
                                    std::pair("exception", Ended{.signal = SIGABRT}),

@@ -10,6 +10,7 @@
 
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/cluster/harness/test_users.h"
+#include "tests/core/base/sample_values.h"
 #include "tests/io/small_disk.h"
 
 namespace anchor::cluster::disk_full_test {
@@ -20,7 +21,7 @@ constexpr Ended kStorage{.exit_code = 10};
 // Writes through another server until `node` has ended. Returns how it ended; nullopt if it did
 // not.
 std::optional<Ended> write_until_it_ends(const Cluster& cluster, Node& node) {
-  const std::string value(64 << 10, 'v');
+  const std::string value = random_value(64 << 10);
   const auto others = cluster.others(node);
   std::optional<Ended> ended;
   eventually([&] {
@@ -122,7 +123,7 @@ TEST(VolumeWithoutSize, AcceptsWrites) {
 
 // Writes 200 MiB to a few keys of 256 KiB. The server may refuse writes while it frees space.
 void expect_overwrites_to_continue(Node& node, int keys) {
-  const std::string value(256 << 10, 'v');
+  const std::string value = random_value(256 << 10);
   for (int i = 0; i < 800; ++i) {
     ASSERT_TRUE(eventually([&] {
       const auto answer = node.put("/kv/key" + std::to_string(i % keys), value);
@@ -190,7 +191,7 @@ class FullDisks : public testing::Test {
   }
   // Writes 7 MiB, which is too little for cutting the log to help, and then shrinks the disks.
   bool fill() {
-    const std::string value(64 << 10, 'v');
+    const std::string value = random_value(64 << 10);
     for (int i = 0; i < 112; ++i)
       EXPECT_EQ(cluster_[i % 3].put("/kv/large" + std::to_string(i), value)->status, 200);
     for (const auto& disk : disks_) EXPECT_TRUE(disk->resize("20m"));
@@ -253,7 +254,7 @@ TEST(FullDisk, RefusesRequestedSnapshotThatDoesNotFit) {
   node.start({"--disk-reserve", "1MiB", "--history-bytes", "0"});
   ASSERT_TRUE(cluster.wait_until_ready());
   for (int i = 0; i < 7; ++i)
-    ASSERT_EQ(node.put("/kv/large" + std::to_string(i), std::string(1 << 20, 'v'))->status, 200);
+    ASSERT_EQ(node.put("/kv/large" + std::to_string(i), random_value(1 << 20))->status, 200);
   ASSERT_TRUE(disk.resize("15m"));  // the write-ahead file has 4 MiB
   ASSERT_TRUE(eventually([&] { return node.status()->at("short_of_disk") == true; }));
   const auto answer = node.request(io::HttpMethod::kPost, "/snapshot");
@@ -283,7 +284,7 @@ TEST_F(FullDisksWithHistory, CompactHistoryToFreeSpace) {
     const auto answer = cluster_[server].put("/kv/key", value);
     return answer ? answer->status : 0;
   };
-  const std::string value(64 << 10, 'v');
+  const std::string value = random_value(64 << 10);
   ASSERT_TRUE(eventually([&] { return status_of_put(0, value) == 507; }));
   for (std::size_t i = 0; i < 3; ++i) {
     EXPECT_TRUE(eventually([&] { return status_of_put(i, "1") == 200; })) << cluster_[i].output();

@@ -10,6 +10,7 @@
 
 #include "io/system/control_groups.h"
 #include "tests/cluster/harness/test_cluster.h"
+#include "tests/core/base/sample_values.h"
 
 // Real servers whose log or data is larger than the memory that they have for it.
 namespace anchor::cluster::large_data_test {
@@ -18,7 +19,7 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-const std::string kValue(500'000, 'v');
+const std::string kValue = random_value(500'000);
 
 // Writes new keys until one is not accepted, and returns the last answer.
 HttpAnswer fill(const Node& node, int count, const std::string& prefix = "k") {

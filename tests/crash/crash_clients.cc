@@ -38,7 +38,7 @@ std::vector<std::string> Clients::acknowledged() const {
 }
 
 void Clients::run(const std::stop_token& stop) {
-  const std::string filler = value_of("filler", kFillerBytes);
+  const std::string filler = value_of("random-filler", kFillerBytes);
   while (!stop.stop_requested()) {
     const std::size_t i = write_count_++;
     cluster::HttpClient server(ports_[i % ports_.size()]);

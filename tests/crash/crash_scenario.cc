@@ -7,6 +7,7 @@
 #include <functional>
 #include <thread>
 
+#include "tests/cluster/harness/saved_state.h"
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/crash/crash_clients.h"
 #include "tests/crash/recording.h"
@@ -35,12 +36,14 @@ class Scenario {
         {"elections at level 1", [&] { return elect(); }},
         {"install at level 1", [&] { return install("O_DSYNC raft.db", false); }},
         {"raising the level", [&] { return raise_level(); }},
-        {"snapshots at level 5", [&] { return load(240); }},
-        {"elections at level 5", [&] { return elect(); }},
+        {"first dictionary", [&] { return add_objects() && compress_with(1); }},
+        {"snapshots at level 6", [&] { return load(240); }},
+        {"elections at level 6", [&] { return elect(); }},
         {"interrupted install", [&] { return install("O_DSYNC raft.wal", true); }},
         {"truncation", [&] { return truncate(); }},
+        {"next dictionary", [&] { return replace_dictionary(); }},
         {"restarts", [&] { return restart(); }},
-        {"install at level 5",
+        {"install at level 6",
          [&] { return enlarge_state() && install("O_DSYNC raft.wal", false); }},
         {"planned stop", [&] { return stop(); }}};
     std::ofstream notes(cluster_.path_of(std::string(kNotesFile)));
@@ -81,7 +84,34 @@ class Scenario {
   // Makes snapshots so large that they are written and sent in several blocks.
   bool enlarge_state() {
     cluster::HttpClient server = cluster_[0].client();
-    return eventually([&] { return clients_.write(server, "large", 540 << 10); });
+    return eventually([&] { return clients_.write(server, "random-large", 540 << 10); });
+  }
+
+  // Writes enough data for a first dictionary.
+  bool add_objects() {
+    cluster::HttpClient server = cluster_[0].client();
+    for (int i = 0; i < 16; ++i) {
+      const std::string key = "object-" + std::to_string(i);
+      if (!eventually([&] { return clients_.write(server, key, 64 << 10); })) return false;
+    }
+    return true;
+  }
+
+  // Waits until stored values were compressed again, with this dictionary or a later one.
+  bool compress_with(std::uint64_t number) const {
+    return cluster::compression_becomes(cluster_.leader(), [&](const kv::Compression& state) {
+      return state.current() && state.current()->number() >= number &&
+             state.held().back().items >= 16;
+    });
+  }
+
+  // A follower is killed while the leader expands the values, and returns while it trains again.
+  bool replace_dictionary() {
+    Node& follower = cluster_.follower();
+    return succeeds(io::HttpMethod::kPut, "/settings", R"({"compression": 0})") &&
+           kill_after(follower, "O_DSYNC raft.wal") &&
+           succeeds(io::HttpMethod::kPut, "/settings", R"({"compression": 1})") &&
+           rejoin(follower) && compress_with(2);
   }
 
   bool load(std::size_t write_count) {
@@ -114,7 +144,7 @@ class Scenario {
   bool raise_level() {
     Node& follower = cluster_.follower();
     request_kill(follower, "create raft.wal");
-    return succeeds(io::HttpMethod::kPut, "/settings", R"({"feature_level": 5})") &&
+    return succeeds(io::HttpMethod::kPut, "/settings", R"({"feature_level": 6})") &&
            was_killed(follower) && rejoin(follower) && load(10);
   }
 

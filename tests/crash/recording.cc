@@ -10,7 +10,9 @@
 #include <span>
 #include <utility>
 
+#include "core/base/hash.h"
 #include "io/storage/file.h"
+#include "tests/core/base/sample_values.h"
 
 namespace anchor::crash {
 namespace {
@@ -79,10 +81,8 @@ std::map<std::string_view, std::size_t> answers_by_tag(const std::vector<Event>&
 }  // namespace
 
 std::string value_of(const std::string& key, std::size_t size) {
-  std::string value;
-  while (value.size() < size) value += key;
-  value.resize(size);
-  return value;
+  const std::uint64_t seed = hash_bytes(as_bytes(key));
+  return key.starts_with("random-") ? random_value(size, seed) : json_value(size, seed);
 }
 
 std::string describe(const Event& event) {

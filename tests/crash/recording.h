@@ -21,7 +21,8 @@ inline const std::array<std::string, 3> kServers{"n1", "n2", "n3"};
 // ETAG" for each write that was answered with 200.
 inline constexpr std::string_view kNotesFile = "notes";
 
-// Returns the value that the scenario writes to a key.
+// Returns the value that the scenario writes to a key. It compresses well, unless the key begins
+// with "random-".
 std::string value_of(const std::string& key, std::size_t size);
 
 // One operation of a server. The fields are those of RecordHeader.

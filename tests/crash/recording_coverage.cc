@@ -102,8 +102,10 @@ void cover_states(const Recording& recording, std::size_t server, const std::str
         ImageRecovery(scratch + "/" + kServers[server], {}).finish();
     if (!after) continue;
     coverage["a cut log at level 1"] |= after->feature_level == 1 && after->base > 0;
-    coverage["a cut log at level 5"] |= before.feature_level == 5 && after->base > before.base;
-    coverage["a raised feature level"] |= before.feature_level == 1 && after->feature_level == 5;
+    coverage["a cut log at level 6"] |= before.feature_level == 6 && after->base > before.base;
+    coverage["a raised feature level"] |= before.feature_level == 1 && after->feature_level == 6;
+    coverage["values with the first dictionary"] |= after->dictionary == 1;
+    coverage["values with a later dictionary"] |= after->dictionary > 1;
     coverage["a truncated log"] |= replaces_entry(before, *after);
     before = *after;
   }

@@ -22,7 +22,7 @@ namespace anchor::crash {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(StoredVote, boot, term, vote)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(RecoveredImage, is_member, has_founding_proposal, recovered,
-                                   copy, feature_level, base, terms, writes)
+                                   copy, feature_level, dictionary, base, terms, writes)
 
 namespace {
 
@@ -97,9 +97,12 @@ Result<RecoveredImage> recover_here(const std::string& path,
   image.recovered = stored_vote(member.recovered.boot.value() - 1, member.recovered.hard_state);
   image.feature_level = member.recovered.features.level;
   replay_log(member, image);
+  for (const kv::Compression::Held& held : member.state.compression().held()) {
+    if (held.items > 0) image.dictionary = held.dictionary->number();
+  }
   for (std::size_t i = 0; i < writes.size(); ++i) {
     const kv::ItemRef item = member.state.find(writes[i].key);
-    if (item && as_text(item->value()) == writes[i].value) image.writes[i] = '1';
+    if (item && item->copy_of_value() == writes[i].value) image.writes[i] = '1';
   }
   return image;
 }

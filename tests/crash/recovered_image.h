@@ -26,6 +26,8 @@ struct RecoveredImage {
   StoredVote recovered{};
   StoredVote copy{};  // the file "hardstate" before the recovery
   std::uint64_t feature_level = 0;
+  // The newest dictionary that a current value uses; zero if all values are plain.
+  std::uint64_t dictionary = 0;
   // A snapshot covers the entries up to `base`. `terms` has those of the base and each later entry.
   std::uint64_t base = 0;
   std::vector<std::uint64_t> terms{0};

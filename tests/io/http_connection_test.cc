@@ -248,11 +248,11 @@ TEST_F(HttpConnectionTest, DoesNotCopyLargeValues) {
   connection_.take_output(now_, output);
   output.collect(0, pieces);
   ASSERT_EQ(pieces.size(), 2U);
-  EXPECT_EQ(pieces[1].data(), item->value().data());
+  EXPECT_EQ(pieces[1].data(), item->stored_value().data());
   // Continues after a write of the head and three bytes.
   output.collect(pieces[0].size() + 3, pieces);
   ASSERT_EQ(pieces.size(), 1U);
-  EXPECT_EQ(pieces[0].data(), item->value().data() + 3);
+  EXPECT_EQ(pieces[0].data(), item->stored_value().data() + 3);
 }
 
 TEST_F(HttpConnectionTest, DrainingAnswersReceivedRequestsThenCloses) {

@@ -154,7 +154,7 @@ TEST_F(SnapshotWorkerTest, DoesNotSendRemovedSnapshot) {
 // Changes one bit of a value, as faulty memory would.
 void damage(const kv::Store& store, std::string_view key) {
   const kv::ItemRef item = store.find(key);
-  const_cast<std::byte&>(item->value().front()) ^= std::byte(1);
+  const_cast<std::byte&>(item->stored_value().front()) ^= std::byte(1);
 }
 
 TEST_F(SnapshotWorkerTest, ScrubbingFindsDamageInMemory) {

@@ -119,7 +119,7 @@ TEST(EtcdEncoder, WritesEventsAsProtobufDoes) {
                                   {{}, kv::Revision(3), 2, kv::lease_of_etcd_id(-7)}));
   expected.add_events()->mutable_kv()->set_key("a");
   Encoder encoder(Form::kJson, false);
-  encoder.add_list({11, "events", true}, [&, at = 0]() mutable {
+  encoder.add_list({11, "events", true}, [&, at = 0](ValuePart /*part*/) mutable {
     return at < expected.events_size() ? &expected.events(at++) : nullptr;
   });
   EXPECT_EQ(std::get<std::string>(encoder.finish().value().as_answer().body), json_of(expected));

@@ -50,7 +50,7 @@ TEST_F(Level4Routes, PutKeepsValueOrLease) {
   put(R"("value": "2", "keep_lease": true)");
   EXPECT_TRUE(holds(R"("key": "a", "target": "lease", "op": "=", "value": 18446744073709551615)"));
   put(R"("keep_value": true)");
-  EXPECT_EQ(as_text(store_.find("a")->value()), "2");
+  EXPECT_EQ(store_.find("a")->copy_of_value(), "2");
   EXPECT_EQ(store_.find("a")->lease(), kv::LeaseId());
   expect_error(put(R"("value": "3", "keep_value": true)"), 400, "bad_request");
   expect_error(put(R"("value": "3", "lease": 1, "keep_lease": true)"), 400, "bad_request");

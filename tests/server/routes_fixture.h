@@ -61,7 +61,7 @@ inline std::string refusal(HttpMethod method, std::string_view target, const Hea
 inline std::string body_of(const HttpResponse& response) {
   if (const auto* text = std::get_if<std::string>(&response.body)) return *text;
   const auto& item = std::get<kv::ItemRef>(response.body);
-  return std::string(as_text(item->value()));
+  return item->copy_of_value();
 }
 inline bool has_line(const HttpResponse& response, std::string_view line) {
   return ("\r\n" + response.header_lines).contains("\r\n" + std::string(line) + "\r\n");

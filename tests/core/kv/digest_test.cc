@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/kv/store/store.h"
+#include "core/kv/store/store_restorer.h"
 #include "tests/core/kv/sample_users.h"
 
 namespace anchor::kv::digest_test {

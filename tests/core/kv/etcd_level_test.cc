@@ -49,7 +49,7 @@ std::string viewed(const CommandResult& result, std::size_t at) {
   const RangeView view = part<ViewResult>(result, at).view;
   std::string text;
   for (RangeView::Reader reader(view); const ItemRef item = reader.next();) {
-    text += std::string(item->key()) + "=" + std::string(as_text(item->value())) + " ";
+    text += std::string(item->key()) + "=" + item->copy_of_value() + " ";
   }
   return text;
 }
@@ -185,10 +185,10 @@ TEST_F(EtcdLevel, PutKeepsValueOrLeaseOfExistingKey) {
   own.ttl = 1s;
   apply(own);
   apply(all_of({keeping("a", true, true)}));
-  EXPECT_EQ(as_text(store_.find("a")->value()), "2");
+  EXPECT_EQ(store_.find("a")->copy_of_value(), "2");
   EXPECT_EQ(store_.find("a")->version(), 3U);
   apply(all_of({keeping("a", false, true)}));
-  EXPECT_TRUE(store_.find("a")->value().empty());
+  EXPECT_TRUE(store_.find("a")->copy_of_value().empty());
   EXPECT_TRUE(store_.leases().find(store_.find("a")->lease()));
   apply(all_of({keeping("a", true, false)}));
   EXPECT_EQ(store_.leases().size(), 0U);
@@ -486,7 +486,7 @@ TEST(LogIn, RestoreRefusesMalformedAndRepeatedRecords) {
   const ItemRef record = logins.table().tree().begin().item();
   Logins again;
   EXPECT_FALSE(again.restore(Item::create(record->key(), {}, record->fields())));
-  EXPECT_FALSE(again.restore(Item::create("x", record->value(), record->fields())));
+  EXPECT_FALSE(again.restore(Item::create("x", record->stored_value(), record->fields())));
   EXPECT_TRUE(again.restore(record));
   EXPECT_FALSE(again.restore(record));
 }

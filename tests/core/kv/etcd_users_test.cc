@@ -5,6 +5,7 @@
 #include <string>
 #include <variant>
 
+#include "core/kv/store/store_restorer.h"
 #include "tests/core/kv/sample_users.h"
 
 namespace anchor::kv::etcd_users_test {

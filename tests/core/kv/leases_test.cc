@@ -13,6 +13,12 @@ namespace {
 
 using Keys = std::vector<std::string>;
 
+void move_key(Leases& leases, const std::string& key, LeaseId from, LeaseId to) {
+  leases.replace_key(
+      Item::create(key, {}, {.create_revision = {}, .mod_revision = {}, .lease = from}),
+      Item::create(key, {}, {.create_revision = {}, .mod_revision = {}, .lease = to}));
+}
+
 TEST(Leases, IdsAreNeverReused) {
   Leases leases;
   const LeaseId first = leases.grant(10s, false);
@@ -31,15 +37,15 @@ TEST(Leases, ReturnTheirKeysInOrder) {
   Leases leases;
   const LeaseId id = leases.grant(10s, false);
   const LeaseId other = leases.grant(10s, false);
-  leases.move_key("b", LeaseId(), id);
-  leases.move_key("a", LeaseId(), id);
-  leases.move_key("c", LeaseId(), other);
+  move_key(leases, "b", LeaseId(), id);
+  move_key(leases, "a", LeaseId(), id);
+  move_key(leases, "c", LeaseId(), other);
   EXPECT_EQ(leases.keys(id), (Keys{"a", "b"}));
   EXPECT_EQ(leases.key_count(id), 2u);
   EXPECT_EQ(leases.keys(id, "aa"), (Keys{"b"}));
   EXPECT_EQ(leases.keys(id, {}, 1), (Keys{"a"}));
-  leases.move_key("a", id, other);
-  leases.move_key("b", id, LeaseId());
+  move_key(leases, "a", id, other);
+  move_key(leases, "b", id, LeaseId());
   EXPECT_EQ(leases.keys(id), Keys{});
   EXPECT_EQ(leases.keys(other), (Keys{"a", "c"}));
   EXPECT_TRUE(leases.find(id)) << "a lease that was not granted for one key continues without keys";
@@ -48,10 +54,10 @@ TEST(Leases, ReturnTheirKeysInOrder) {
 TEST(Leases, LeaseGrantedForKeyEndsWithKey) {
   Leases leases;
   const LeaseId id = leases.grant(10s, true);
-  leases.move_key("a", LeaseId(), id);
+  move_key(leases, "a", LeaseId(), id);
   EXPECT_TRUE(leases.find(id));
   EXPECT_TRUE(leases.sound());
-  leases.move_key("a", id, LeaseId());
+  move_key(leases, "a", id, LeaseId());
   EXPECT_FALSE(leases.find(id));
   EXPECT_EQ(leases.size_bytes(), 0u);
 }
@@ -78,7 +84,7 @@ RC_GTEST_PROP(LeasesProperty, KeysFollowMovesBetweenLeases, ()) {
       rc::gen::pair(rc::gen::element<std::string>("", "a", "ab", "b", "\xff"),
                     rc::gen::inRange<std::size_t>(0, 5)));
   for (const auto& [key, to] : moves) {
-    leases.move_key(key, of_key[key], ids[to]);
+    move_key(leases, key, of_key[key], ids[to]);
     of_key[key] = ids[to];
   }
   for (std::size_t i = 1; i < ids.size(); ++i) {

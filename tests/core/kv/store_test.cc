@@ -1,4 +1,4 @@
-#include "core/kv/store/store.h"
+#include "core/kv/store/store_restorer.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
@@ -46,7 +46,7 @@ TEST(Store, FirstWriteCreatesKey) {
   EXPECT_EQ(store.apply(put_of("a", "1")), CommandResult(PutDone{Revision(2)}));
   const ItemRef item = store.find("a");
   ASSERT_TRUE(item);
-  EXPECT_EQ(as_text(item->value()), "1");
+  EXPECT_EQ(item->copy_of_value(), "1");
   EXPECT_EQ(item->create_revision(), Revision(2));
   EXPECT_EQ(item->mod_revision(), Revision(2));
   EXPECT_EQ(item->version(), 1u);
@@ -114,7 +114,7 @@ TEST(Store, CopiesValuesFromCommands) {
   Store store;
   const Bytes encoded = encode_command(put_of("a", "1"));
   store.apply(encoded);
-  const ByteView value = store.find("a")->value();
+  const ByteView value = store.find("a")->stored_value();
   const bool inside =
       value.data() >= encoded.data() && value.data() < encoded.data() + encoded.size();
   EXPECT_FALSE(inside);
@@ -127,7 +127,7 @@ TEST(Store, IfAbsentFailsForExistingKey) {
   EXPECT_FALSE(failed(store.apply(put_of("a", "1", IfAbsent{}))));
   EXPECT_EQ(store.apply(put_of("a", "2", IfAbsent{})),
             CommandResult(ConditionFailed{Revision(2), Revision(2)}));
-  EXPECT_EQ(as_text(store.find("a")->value()), "1");
+  EXPECT_EQ(store.find("a")->copy_of_value(), "1");
 }
 
 TEST(Store, IfPresentFailsForMissingKey) {

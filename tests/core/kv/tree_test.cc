@@ -32,7 +32,7 @@ ItemRef make_item(std::string_view key, std::string_view value = "value") {
 
 std::optional<std::string> text_of(const ItemRef& item) {
   if (!item) return std::nullopt;
-  return std::string(as_text(item->value()));
+  return item->copy_of_value();
 }
 
 std::vector<std::string> keys_forwards(const Tree& tree) {

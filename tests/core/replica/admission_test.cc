@@ -235,7 +235,7 @@ TEST(KeptValues, AreRefusedUnlessTheyFitBesideUnappliedWrites) {
   EXPECT_TRUE(std::holds_alternative<kv::ChangeRefused>(std::get<WriteApplied>(keep(5)).result));
   keep(3);
   EXPECT_EQ(version_of(leader, "0"), 2U);
-  EXPECT_EQ(leader.store().find("0")->value().size(), 1U << 20);
+  EXPECT_EQ(leader.store().find("0")->value_size(), 1U << 20);
 }
 
 }  // namespace

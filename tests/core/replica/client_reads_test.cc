@@ -31,7 +31,7 @@ TEST(ReplicaReads, SeeEarlierWritesOnEveryServer) {
     servers.heartbeat(1);
     const auto* found = servers[server].answer<ReadDone>(present);
     ASSERT_TRUE(found && found->item) << server;
-    EXPECT_EQ(as_text(found->item->value()), "1");
+    EXPECT_EQ(found->item->copy_of_value(), "1");
     EXPECT_EQ(found->revision, kv::Revision(2));
     ASSERT_TRUE(servers[server].answer<ReadDone>(absent));
     EXPECT_FALSE(servers[server].answer<ReadDone>(absent)->item);
@@ -217,7 +217,7 @@ TEST(ReplicaReads, ByLeaseAreAnsweredByLeaderImmediately) {
   const RequestId id = ask(servers[1], {.of = "a", .consistency = Consistency::kLease});
   const auto* found = servers[1].answer<ReadDone>(id);
   ASSERT_TRUE(found && found->item);
-  EXPECT_EQ(as_text(found->item->value()), "1");
+  EXPECT_EQ(found->item->copy_of_value(), "1");
   EXPECT_EQ(found->age, std::nullopt);
 }
 
@@ -232,7 +232,7 @@ TEST(ReplicaReads, ByLeaseThroughFollowerNeedNoQuorum) {
   for (raft::Message& message : servers[1].take_sent()) servers.carry(std::move(message));
   const auto* found = servers[2].answer<ReadDone>(id);
   ASSERT_TRUE(found && found->item);
-  EXPECT_EQ(as_text(found->item->value()), "1");
+  EXPECT_EQ(found->item->copy_of_value(), "1");
 }
 
 // The first read waits for a quorum, and does not delay the second, which needs none.
@@ -261,7 +261,7 @@ TEST(ReplicaReads, StaleAreAnsweredImmediatelyWithAge) {
   const RequestId id = ask(servers[2], {.of = "a", .consistency = Consistency::kStale});
   const auto* found = servers[2].answer<ReadDone>(id);
   ASSERT_TRUE(found && found->item);
-  EXPECT_EQ(as_text(found->item->value()), "1");
+  EXPECT_EQ(found->item->copy_of_value(), "1");
   ASSERT_TRUE(found->age);
   EXPECT_GE(*found->age, 7ms);
   EXPECT_LT(*found->age, 1s);

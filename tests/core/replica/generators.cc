@@ -95,7 +95,11 @@ CommandBody any_body() {
        RevokeLease{any_number<LeaseId>()},
        ExpireLeases{any_number(), any_list(any_number<LeaseId>), any_number<LeaseId>()},
        any_change(), Compact{any_number<Revision>()},
-       LogIn{any_text(), any_number(), any_number(), any_number()}});
+       LogIn{any_text(), any_number(), any_number(), any_number()},
+       ChangeCompression{draw_flag() ? std::optional(any_list(any_text)) : std::nullopt,
+                         draw_flag()},
+       AddDictionary{any_number(), any_bytes()}, DropDictionary{any_number()},
+       Recompress{{{any_text(), any_number<Revision>(), any_bytes()}}}});
 }
 
 Command any_command() {
@@ -155,6 +159,8 @@ CommandResult any_result() {
                                      LeasesFull{},
                                      CompactionDone{revision},
                                      LoggedIn{any_number()},
+                                     CompressionChanged{any_number()},
+                                     DictionaryDropped{},
                                      Unmet{static_cast<Unmet::Reason>(draw_below(4))}});
 }
 

@@ -63,6 +63,7 @@ class Server {
     }
     if (output.persist && output.persist->features) features_ = *output.persist->features;
     if (output.snapshot_save) snapshot_save_ = std::move(output.snapshot_save);
+    if (output.compression_job) compression_job_ = std::move(output.compression_job);
     std::ranges::move(output.log_reads, std::back_inserter(log_reads_));
     std::ranges::move(output.messages, std::back_inserter(sent_));
     std::ranges::move(held_.hold(std::move(output.messages_after_persist)),
@@ -166,6 +167,9 @@ class Server {
   std::optional<SnapshotSave> take_snapshot_save() {
     return std::exchange(snapshot_save_, std::nullopt);
   }
+  std::optional<CompressionJob> take_compression_job() {
+    return std::exchange(compression_job_, std::nullopt);
+  }
 
   // --- Outputs ----------------------------------------------------------------------------------
 
@@ -207,6 +211,7 @@ class Server {
   // The newest write that is not durable yet.
   std::optional<raft::WriteId> write_;
   std::optional<SnapshotSave> snapshot_save_;
+  std::optional<CompressionJob> compression_job_;
   raft::FeatureNote features_;
   DeferredMessages held_;
   std::vector<raft::Message> sent_;

@@ -153,9 +153,9 @@ TEST(Watches, ShowValuesBeforeAndAfterChange) {
   watches.notice(store);
   const auto read = std::get<Watches::Events>(watches.read(id, store, kMuch));
   ASSERT_EQ(read.events.size(), 2u);
-  EXPECT_EQ(as_text(read.events[0].change.before->value()), "1");
-  EXPECT_EQ(as_text(read.events[0].change.after->value()), "2");
-  EXPECT_EQ(as_text(read.events[1].change.before->value()), "2");
+  EXPECT_EQ(read.events[0].change.before->copy_of_value(), "1");
+  EXPECT_EQ(read.events[0].change.after->copy_of_value(), "2");
+  EXPECT_EQ(read.events[1].change.before->copy_of_value(), "2");
   EXPECT_FALSE(read.events[1].change.after);
 }
 

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "core/base/crc32c.h"
+#include "core/kv/store/store_restorer.h"
 #include "tests/core/codec/golden.h"
+#include "tests/core/kv/compressed_values.h"
 #include "tests/core/kv/sample_users.h"
 #include "tests/core/storage/snapshots.h"
 
@@ -180,7 +182,7 @@ TEST(FeatureLevels, LevelFiveHasRecordedRefusals) {
 }
 
 TEST(FeatureLevels, EachLevelHasRecordedLimitOfOperations) {
-  for (const auto& [level, limit] : {std::pair(3U, 128U), {4U, 256U}, {5U, 4096U}}) {
+  for (const auto& [level, limit] : {std::pair(3U, 128U), {4U, 256U}, {5U, 4096U}, {6U, 4096U}}) {
     kv::Store store = Outcome(level).store;
     for (const unsigned length : {limit, limit + 1}) {
       kv::Transaction transaction;
@@ -219,6 +221,53 @@ TEST(FeatureLevels, LevelFiveHasRecordedCommands) {
   }
   const Bytes put = kv::encode_command(put_of("a", "first"));
   codec::expect_golden("command", "put_with_time", kv::with_time(put, 1'800'000'000));
+}
+
+kv::Command by_server(kv::Command command) {
+  return kv::by(Caller::server(), std::move(command));
+}
+
+// Returns commands that leave plain and compressed values, and two dictionaries. Requires:
+// the store is Outcome(6).store.
+std::vector<kv::Command> level_six_commands(kv::Revision revision) {
+  const auto put = [](const char* key, char letter, std::uint32_t dictionary) {
+    return kv::PutOperation{
+        .key = key, .value = kv::compressed_run(key, letter, dictionary), .compressed = true};
+  };
+  const kv::Compare unchanged{"a6", kv::CompareTarget::kModRevision, kv::CompareOperator::kEqual,
+                              revision.next().value()};
+  const kv::ViewOperation view{kv::KeyRange::of_key("a6")};
+  return {
+      by_server(kv::AddDictionary{1, Bytes::copy_of("first dictionary")}),
+      kv::by(kv::kAnna, kv::Put{"a6", put("a6", 'a', 1).value, kv::Always{}, false, {}, {}, true}),
+      kv::by(kv::kAnna, put_of("a7", std::string(200, 'b'))),
+      by_server(kv::AddDictionary{2, Bytes()}),
+      kv::by(kv::kAdmin, kv::ChangeCompression{{{"secret/"}}, true}),
+      by_server(kv::AddDictionary{5, Bytes::copy_of("third dictionary")}),
+      kv::by(kv::kAnna, kv::Transaction{{unchanged}, {put("a6", 'c', 5)}, {view}}),
+      by_server(kv::Recompress{{{"a7", revision + 2, put("a7", 'b', 5).value, true}}}),
+      by_server(kv::DropDictionary{2}),
+      kv::by(kv::kAnna, kv::Transaction{{}, {put("a8", 'd', 2)}, {}}),
+      kv::by(kv::kAdmin, kv::ChangeSettings{{{"compression", 0}}})};
+}
+
+TEST(FeatureLevels, LevelSixHasRecordedCommandsResultsDigestAndSnapshot) {
+  Outcome outcome(6);
+  int number = 0;
+  for (const kv::Command& command : level_six_commands(outcome.store.revision())) {
+    codec::expect_golden("command", "level_6_" + std::to_string(++number),
+                         kv::encode_command(command));
+    outcome.apply(command);
+  }
+  EXPECT_EQ(outcome.effects, Outcome(5).effects + "+++++++++-+");
+  EXPECT_EQ(outcome.results_checksum, 0x9db653a6U);
+  EXPECT_EQ(outcome.store.digest(), 0x3b311cb971820fa3U);
+  const Bytes file = file_of(meta_at(9, 2), outcome.store);
+  codec::expect_golden("snapshot", "level_6", file);
+  const kv::Store read = read_file(file).value().store;
+  EXPECT_EQ(read.digest(), outcome.store.digest());
+  EXPECT_EQ(read.compression().items(), 2U);
+  EXPECT_EQ(read.find("a7")->copy_of_value(), std::string(200, 'b'));
 }
 
 TEST(FeatureLevels, SnapshotKeepsUsersRolesAndOwners) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/random.h"
+#include "core/kv/store/store_restorer.h"
 #include "tests/core/storage/snapshots.h"
 
 // A history with several kept trees, in memory and in the snapshots of feature level 4.
@@ -29,13 +30,13 @@ void expect_state(const kv::Store& store, kv::Revision at, const Keys& expected)
   for (kv::RangeView::Reader reader(view); reader.peek();) {
     const kv::ItemRef& item = reader.next();
     ASSERT_TRUE(found.empty() || found.rbegin()->first < item->key());
-    found.emplace(item->key(), as_text(item->value()));
+    found.emplace(item->key(), item->copy_of_value());
   }
   ASSERT_EQ(found, expected) << at.value();
   ASSERT_EQ(view.count(), expected.size());
   for (const std::string key : {"0/same start/1", "1/same start/7"}) {
     const kv::ItemRef item = store.find(key, at).value();
-    ASSERT_EQ(item ? as_text(item->value()) : "", expected.contains(key) ? expected.at(key) : "");
+    ASSERT_EQ(item ? item->copy_of_value() : "", expected.contains(key) ? expected.at(key) : "");
   }
 }
 

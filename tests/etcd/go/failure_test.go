@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"math/rand"
 	"os"
 	"strconv"
 	"strings"
@@ -76,7 +77,10 @@ func TestFailureOfQuorumEndsOnlyRequestsThatNeedLeader(t *testing.T) {
 }
 
 func TestFailureOfFollowerGivesNoOldRevision(t *testing.T) {
-	all, value := dialAll(t), strings.Repeat("x", 300_000)
+	// The follower would catch up too soon with values that compress.
+	random := make([]byte, 300_000)
+	rand.Read(random)
+	all, value := dialAll(t), string(random)
 	c, lagging := all[0], all[1]
 	lease := c.grant(600)
 	defer func() { check(t, lagging.signal(syscall.SIGCONT)) }()
