@@ -165,8 +165,12 @@ void Replica::take(const PeerMessage& input) {
 
 // Drops the keys if the snapshot that this server is receiving would not fit beside them.
 void Replica::make_room_for(const raft::SnapshotFile& file) {
-  const bool fits =
-      state_.store.snapshot_bytes() + file.size_bytes <= state_.options.two_states_bytes;
+  // Records of small items take several times their size in memory, so such a file tells little.
+  // The new state is then taken to be at least as large as this one.
+  const std::uint64_t own_bytes = state_.store.snapshot_bytes();
+  const bool has_records = state_.store.settings().has(kv::Capability::kCompression);
+  const std::uint64_t new_bytes = std::max(file.size_bytes, has_records ? own_bytes : 0);
+  const bool fits = own_bytes + new_bytes <= state_.options.two_states_bytes;
   // A wrong state may be replaced by a snapshot at its own index.
   const bool replaces = file.position.index > state_.applied_index ||
                         (state_.raft.state().needs_snapshot() &&

@@ -67,6 +67,16 @@ TEST_F(ReplicaMemory, HistoryGoesBeforeWritesAreRefused) {
   EXPECT_TRUE(servers_[1].answer<WriteApplied>(put_at(1)));
 }
 
+TEST_F(ReplicaMemory, SmallFileOfRecordsMayStandForLargeState) {
+  servers_[1].ask(kv::ChangeSettings{{{"feature_level", 6}}}, 10s);
+  servers_[1].write("large", std::string(60'000, 'v'));
+  settle();
+  Server& follower = servers_[3];
+  ASSERT_TRUE(follower.store().settings().has(kv::Capability::kCompression));
+  follower.hear(1, raft::InstallSnapshot{.file = {{raft::Index(100), follower.term()}, 20'000, 1}});
+  EXPECT_TRUE(follower.store().tree().empty());
+}
+
 TEST_F(ReplicaMemory, KeysAreDroppedOnlyForSnapshotThatDoesNotFitBesideThem) {
   Server& follower = servers_[3];
   raft::SnapshotFile file{{raft::Index(100), follower.term()}, 90'000, 1};
