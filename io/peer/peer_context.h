@@ -189,6 +189,8 @@ struct PeerContext {
   std::optional<PeerMembership> membership{};
   TlsPolicy tls{};
   PeerReporter* reporter = nullptr;
+  // Tells the transport that a member has connected.
+  std::function<void(const PeerHello&)> welcomed{};
   // Servers that do not know this feature level are refused.
   std::uint64_t required_level = 1;
   HandleCount open_handles{};

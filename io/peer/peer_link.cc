@@ -193,10 +193,19 @@ kj::Promise<void> PeerLink::keep_connected() {
       .catch_([this](kj::Exception&& reason) { failed(describe(reason, context_, address_)); })
       .then([this] {
         disconnected();
-        return context_.port.timer().afterDelay(to_kj(next_backoff())).then([this] {
-          return keep_connected();
-        });
+        auto ended = kj::newPromiseAndFulfiller<void>();
+        end_backoff_ = kj::mv(ended.fulfiller);
+        return context_.port.timer()
+            .afterDelay(to_kj(next_backoff()))
+            .exclusiveJoin(kj::mv(ended.promise))
+            .then([this] { return keep_connected(); });
       });
+}
+
+void PeerLink::peer_has_connected(raft::Boot boot) {
+  if (std::exchange(peer_boot_, boot) == boot) return;
+  backoff_ = context_.options.backoff_min;
+  if (end_backoff_.get() != nullptr) end_backoff_->fulfill();
 }
 
 kj::Promise<void> PeerLink::connect_once() {

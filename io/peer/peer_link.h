@@ -31,6 +31,8 @@ class PeerLink final : private Flushable {
   const DurationHistogram& round_trips() const { return round_trips_; }
   // Queues the frame of a message with this body.
   void send(Bytes frame, const raft::MessageBody& body);
+  // Ends the back-off if the peer has started again, which would otherwise wait for this link.
+  void peer_has_connected(raft::Boot boot);
   // Requires: connected().
   void ask_for_report(const PeerQuestion& question);
 
@@ -61,6 +63,8 @@ class PeerLink final : private Flushable {
   bool sent_something_ = false;       // over the current connection
   DurationHistogram round_trips_;
   Duration backoff_;
+  kj::Own<kj::PromiseFulfiller<void>> end_backoff_;  // null before the first
+  raft::Boot peer_boot_;
 
   kj::Promise<void> task_;
 };

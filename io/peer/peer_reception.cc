@@ -243,6 +243,7 @@ std::optional<PeerRefusal> PeerReception::welcome(const PeerHello& hello,
   if (names_no_server(*stream_))
     sender_->address = recorded_address(context_, *stream_, hello.peer.id).value_or("");
   stream_->lift_input_limit();
+  context_.welcomed(hello);
   context_.handler.on_connected(hello);
   return std::nullopt;
 }

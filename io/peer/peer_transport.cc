@@ -46,6 +46,10 @@ PeerTransport::PeerTransport(KjEventPort& port, const PeerTransportOptions& opti
                              PeerTransportHandler& handler)
     : Flushable(port), context_{port, options, handler, Random(options.seed)} {
   tasks_.emplace(static_cast<kj::TaskSet::ErrorHandler&>(*this));
+  context_.welcomed = [this](const PeerHello& hello) {
+    const auto link = links_.find(hello.peer.id);
+    if (link != links_.end()) link->second->peer_has_connected(hello.boot);
+  };
 }
 
 PeerTransport::~PeerTransport() noexcept {

@@ -154,6 +154,20 @@ TEST_F(PeerTransportTest, ReconnectsAfterPeerRestarts) {
   EXPECT_EQ(a.unreachable.size(), 1U);
 }
 
+TEST_F(PeerTransportTest, PeerThatConnectsAfterItsStartEndsBackOff) {
+  Node& a = start_member("a", {.backoff_min = 10h, .backoff_max = 10h});
+  Node& b = start_member("b");
+  const std::uint16_t port = b.transport.port();
+  ASSERT_TRUE(connect(a, b));
+  ASSERT_TRUE(goes_through(a, b));
+  stop(b);
+  ASSERT_TRUE(run_until([&] { return a.unreachable.size() == 1; }));
+
+  Node& again = start_member("b", {}, port);
+  ASSERT_TRUE(connect(again, a));
+  EXPECT_TRUE(run_until([&] { return a.transport.connected(again.self.id); }));
+}
+
 TEST_F(PeerTransportTest, DoesNotReportLostPeerIfNothingWasSent) {
   Node& a = start_member("a");
   Node& b = start_member("b");
