@@ -26,8 +26,8 @@ extern char** environ;
 
 // Unused memory returns to the system within ten seconds: a history that is compacted every few
 // seconds would otherwise be faulted in again each time. Huge pages save most of the other page
-// faults. Threads cache a few large blocks, since calloc() would otherwise fetch new pages for each
-// RPC message. MALLOC_CONF overrides these options.
+// faults, if MemoryWatch allows them. Threads cache a few large blocks, since calloc() would
+// otherwise fetch new pages for each RPC message. MALLOC_CONF overrides these options.
 const char* malloc_conf =
     "max_background_threads:1,dirty_decay_ms:10000,thp:always,tcache_max:262144,"
     "tcache_nslots_large:4";

@@ -1,6 +1,7 @@
 #include "server/process/memory_watch.h"
 
 #include <pthread.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -55,6 +56,18 @@ MemoryWatch::~MemoryWatch() {
   }
   wake_.notify_one();
   thread_.join();
+}
+
+void MemoryWatch::expect(std::uint64_t state_bytes, std::uint64_t quota_bytes, std::uint64_t keys) {
+  keys_.store(keys, std::memory_order_relaxed);
+  state_bytes_.store(state_bytes, std::memory_order_relaxed);
+  quota_bytes_.store(quota_bytes, std::memory_order_relaxed);
+  // Huge pages make a large state quicker to load and to search. But each part of the heap then
+  // takes whole pages of 2 MiB, which adds about 60 MiB.
+  constexpr std::uint64_t kLargeStateBytes = 256 << 20;
+  const bool is_small = state_bytes < kLargeStateBytes;
+  if (std::exchange(avoids_huge_pages_, is_small) != is_small)
+    ::prctl(PR_SET_THP_DISABLE, is_small ? 1UL : 0UL, 0UL, 0UL, 0UL);
 }
 
 // Returns zero without /proc.

@@ -33,11 +33,8 @@ class MemoryWatch {
 
   // Sets the sizes from which that message derives the memory needed: of the state that this server
   // has or is loading, and of the quota, if known. Room is kept for deleting all keys at once.
-  void expect(std::uint64_t state_bytes, std::uint64_t quota_bytes = 0, std::uint64_t keys = 0) {
-    keys_.store(keys, std::memory_order_relaxed);
-    state_bytes_.store(state_bytes, std::memory_order_relaxed);
-    quota_bytes_.store(quota_bytes, std::memory_order_relaxed);
-  }
+  // Call it on one thread only.
+  void expect(std::uint64_t state_bytes, std::uint64_t quota_bytes = 0, std::uint64_t keys = 0);
 
  private:
   void run();
@@ -52,6 +49,7 @@ class MemoryWatch {
   std::atomic<std::uint64_t> state_bytes_ = 0;
   std::atomic<std::uint64_t> quota_bytes_ = 0;
   std::atomic<std::uint64_t> keys_ = 0;
+  bool avoids_huge_pages_ = false;
   std::mutex mutex_;
   std::condition_variable wake_;
   bool stops_ = false;
