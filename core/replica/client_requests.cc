@@ -120,7 +120,7 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
   const Instant patience =
       leader_answers && !delayed ? input.deadline : now + replica.options.leader_wait;
   request.expires = std::min(input.deadline, patience);
-  bytes_.add(input.caller.sender, request.command_bytes());
+  bytes_.add(input.caller.sender, request.counted_bytes());
   if (!for_lock) counts_.add(input.caller.sender, 1);
   add_expiry({request.expires, input.id});
   requests_.insert(input.id.value(), std::move(request));
@@ -245,10 +245,10 @@ bool ClientRequests::send_plain(RequestId id, Request& request, Instant now) {
   auto command = kv::decode_command(payload);
   if (!command || !kv::expand_values(command->body, *dictionary)) return false;
   end_forwarding(id, request);
-  bytes_.remove(request.caller.sender, payload.size());
+  bytes_.remove(request.caller.sender, request.counted_bytes());
   payload = kv::encode_command(*command);
-  bytes_.add(request.caller.sender, payload.size());
-  request.cost.work += payload.size() / kv::Work::kCopiedBytes;
+  request.cost.saved_bytes = 0;
+  bytes_.add(request.caller.sender, request.counted_bytes());
   request.handed_over = false;
   unsent_writes_.push_back(id);
   return true;
@@ -265,7 +265,7 @@ void ClientRequests::reply(RequestId id, Outcome&& outcome, Instant now) {
       queued_.erase(id.value(), found->caller.sender, found->lane);
     end_forwarding(id, *found);
     erase_expiry({found->expires, id});
-    bytes_.remove(found->caller.sender, found->command_bytes());
+    bytes_.remove(found->caller.sender, found->counted_bytes());
     if (!Locks::is_internal_request(id)) counts_.remove(found->caller.sender, 1);
     requests_.erase(id.value());
   }
@@ -363,7 +363,7 @@ void ClientRequests::check_invariants() const {
   for (const auto& [expires, id] : expiries_) {
     const Request* request = find(id);
     ANCHOR_ASSERT(request != nullptr && request->expires == expires);
-    bytes += request->command_bytes();
+    bytes += request->counted_bytes();
   }
   ANCHOR_ASSERT(bytes == bytes_.total());
   ANCHOR_ASSERT(expiries_.size() == requests_.size());

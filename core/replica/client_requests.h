@@ -64,6 +64,9 @@ class ClientRequests {
       const auto* proposal = std::get_if<raft::Proposal>(&body);
       return proposal == nullptr ? 0 : raft::command_bytes(*proposal);
     }
+    // The limit on waiting bytes counts plain values, since the command may be sent again with
+    // them.
+    std::size_t counted_bytes() const { return command_bytes() + cost.saved_bytes; }
   };
   struct Unsent : LeaderRequest {
     RequestId id;

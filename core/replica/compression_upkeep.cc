@@ -66,10 +66,10 @@ std::optional<CompressionUpkeep::Due> CompressionUpkeep::due(const ReplicaState&
   if ((trains || passes) && !replica.raft.quorum_short_of_disk() &&
       !replica.writes_delayed_until()) {
     if (trains) return Due{Task::kTrain, at};
-    // Without a dictionary, values grow.
+    // Only values that leave a retired dictionary may grow.
     const bool has_memory =
         replica.memory_room == MemoryRoom::kAmple && !replica.raft.quorum_short_of_memory();
-    if (has_memory || compression.current()) return Due{Task::kRecompress, at};
+    if (has_memory || !has_values_of_retired(compression)) return Due{Task::kRecompress, at};
   }
   if (unused_dictionary(store) == nullptr) return std::nullopt;
   return Due{Task::kDrop, std::max(at, leading_->rules_changed + replica.options.dictionary_grace)};

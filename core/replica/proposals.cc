@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/text.h"
 #include "core/replica/features.h"
 
 namespace anchor {
@@ -30,11 +29,10 @@ std::optional<Outcome> refuse_copies(const ReplicaState& replica, const Bytes& e
   if (session && command.session->sequence <= session->last_sequence) return std::nullopt;
   if (cost.copied_bytes <= std::max<std::uint64_t>(room, kv::kLargeValueBytes))
     return NotApplied{Refusal::kOverloaded};
-  return WriteApplied{
-      kv::ChangeRefused{kv::ChangeRefused::Reason::kLimit,
-                        "the transaction would copy " + grouped(cost.copied_bytes) +
-                            " bytes of kept values, but the leader has memory for " +
-                            grouped(room) + "; split it, or compact the history"}};
+  // The sizes are stored ones, which not every writer may see.
+  return WriteApplied{kv::ChangeRefused{kv::ChangeRefused::Reason::kLimit,
+                                        "the transaction would copy more kept values than the "
+                                        "leader has memory for; split it, or compact the history"}};
 }
 
 }  // namespace

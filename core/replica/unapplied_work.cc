@@ -13,13 +13,15 @@ void UnappliedWork::begin(raft::Index inherited, raft::Index applied) {
 
 void UnappliedWork::appended(raft::Index index, Lane lane, const kv::Cost& cost,
                              std::uint64_t size_bytes, Instant now) {
-  const Amounts added{lane == Lane::kLong ? 0 : cost.work, size_bytes, cost.copied_bytes,
-                      cost.puts};
+  constexpr std::uint64_t kLargeSavingBytes = 16 << 10;
+  const Amounts added{lane == Lane::kLong ? 0 : cost.work, size_bytes, cost.copied_bytes, cost.puts,
+                      cost.saved_bytes > kLargeSavingBytes ? 1U : 0U};
   entries_.push_back({index, added});
   sum_.short_work += added.short_work;
   sum_.size_bytes += added.size_bytes;
   sum_.copied_bytes += added.copied_bytes;
   sum_.puts += added.puts;
+  sum_.large_values += added.large_values;
   if (lane != Lane::kLong) return;
   long_index_ = index;
   long_appended_ = now;
@@ -34,6 +36,7 @@ void UnappliedWork::applied(raft::Index index, Instant now) {
     sum_.size_bytes -= done.size_bytes;
     sum_.copied_bytes -= done.copied_bytes;
     sum_.puts -= done.puts;
+    sum_.large_values -= done.large_values;
   }
 }
 
@@ -54,6 +57,8 @@ kv::Cost UnappliedWork::afterwards(kv::Cost cost) const {
       std::min<std::uint64_t>(sum_.size_bytes, cost.kept_values * kv::kLargeValueBytes);
   cost.copied_bytes += grown;
   cost.work += grown / kv::Work::kCopiedBytes + cost.scans * sum_.puts;
+  if (sum_.large_values > 0)
+    cost.work += cost.ordered_values * (kv::kLargeValueBytes / kv::Work::kExpandedBytes);
   // The applied state may be far behind, so only a few such commands are admitted.
   if (applied_ < inherited_) cost.work += limit_ / 8;
   return cost;

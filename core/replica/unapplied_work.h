@@ -43,6 +43,8 @@ class UnappliedWork {
     std::uint64_t size_bytes = 0;
     std::uint64_t copied_bytes = 0;
     std::uint64_t puts = 0;
+    // Commands with a compressed value that may take long to expand.
+    std::uint64_t large_values = 0;
   };
   struct Entry {
     raft::Index index;

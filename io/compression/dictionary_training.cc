@@ -58,9 +58,9 @@ SampleSets sample_sets_of(const kv::StoreState& store) {
 
 // Returns an empty dictionary if the samples have too little in common. zstd chooses pieces of
 // single samples, which may hold anything, so only their common strings are kept.
-std::string dictionary_for(const SampleValues& samples) {
+std::string dictionary_for(const SampleValues& samples, std::size_t content_bytes) {
   const auto count = static_cast<unsigned>(samples.sizes.size());
-  std::string trained(std::min(kContentBytes, samples.bytes.size() / 8), '\0');
+  std::string trained(std::min(content_bytes, samples.bytes.size() / 8), '\0');
   std::size_t size = ZDICT_trainFromBuffer(trained.data(), trained.size(), samples.bytes.data(),
                                            samples.sizes.data(), count);
   if (ZDICT_isError(size) != 0) return {};
@@ -100,7 +100,10 @@ std::optional<kv::AddDictionary> train_dictionary(const kv::StoreState& store) {
   constexpr std::size_t kPercentOfCurrent = 88;
   const SampleSets sets = sample_sets_of(store);
   if (sets.trial.sizes.empty()) return std::nullopt;
-  const std::string trained = dictionary_for(sets.training);
+  // In a small store, a large dictionary would take more than it saves.
+  const std::size_t content_bytes =
+      std::clamp<std::uint64_t>(store.size_bytes() / 64, kContentBytes / 8, kContentBytes);
+  const std::string trained = dictionary_for(sets.training, content_bytes);
   const kv::SharedDictionary current = store.compression().current();
   const std::size_t most = current ? stored_size_with(current, sets.trial) * kPercentOfCurrent
                                    : sets.trial.bytes.size() * kPercentOfPlain;

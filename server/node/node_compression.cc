@@ -11,7 +11,7 @@ namespace {
 // Takes a few milliseconds.
 constexpr std::size_t kRecompressedBytes = 1 << 20;
 
-// Makes the compressor that of the store's current dictionary, or none if there is no such.
+// Keeps the compressor on the store's current dictionary, and resets it if there is none.
 void follow_dictionary(std::optional<io::ValueCompressor>& compressor, const kv::Store& store) {
   kv::SharedDictionary current = store.compression().current();
   if (!current) return compressor.reset();

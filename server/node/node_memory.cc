@@ -8,8 +8,13 @@ namespace anchor::server {
 MemoryRoom NodeMemory::update() {
   const kv::Store& store = replica_.store();
   const auto& receiving = replica_.raft().state().snapshots.receiving();
+  // The quota counts plain bytes.
+  const std::uint64_t percent = store.compression().saved_bytes() == 0
+                                    ? 100
+                                    : 100 * store.stored_bytes() / store.size_bytes();
+  const std::uint64_t quota_bytes = store.settings().quota_bytes * percent / 100;
   watch_.expect(std::max(store.snapshot_bytes(), receiving ? receiving->size_bytes : 0),
-                store.settings().quota_bytes, store.tree().size());
+                quota_bytes, store.tree().size());
   return std::exchange(room_, watch_.room());
 }
 

@@ -262,6 +262,9 @@ bool returns_items(const Transaction& transaction) {
 }
 
 bool may_write_twice(const Transaction& transaction) {
+  // Most transactions have one operation in each list.
+  const bool is_short = transaction.success.size() <= 1 && transaction.failure.size() <= 1;
+  if (is_short && !has_operation<Transaction>(transaction)) return false;
   return !possible_writes(transaction);
 }
 

@@ -42,6 +42,10 @@ struct Compare {
   // keys counts as one key that does not exist.
   std::optional<KeyRange> range{};
 
+  bool orders_values() const {
+    return target == CompareTarget::kValue &&
+           (compare == CompareOperator::kLess || compare == CompareOperator::kGreater);
+  }
   friend bool operator==(const Compare&, const Compare&) = default;
 };
 

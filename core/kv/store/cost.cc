@@ -40,6 +40,7 @@ struct CostCounter {
     for (const Compare& compare : transaction.compare) {
       cost.scans += compare.range ? 1 : 0;
       if (!compare.range) expansion += TransactionPlan::expansion_of(store, compare);
+      if (compare.orders_values() && !store.compression().held().empty()) ++cost.ordered_values;
     }
     const std::uint64_t success = of_list(transaction.success);
     return std::max(success, of_list(transaction.failure));
@@ -67,10 +68,15 @@ Cost cost_of(const Store& store, const Transaction& transaction) {
 }
 
 Cost cost_of(const Store& store, const CommandBody& body, std::size_t size_bytes) {
-  const Cost least = Cost::of_one_key(size_bytes);
+  // The server that has compressed the values had work for their plain size, and so have watches.
+  std::uint64_t saved_bytes = 0;
+  for_each_put(body, [&](const auto& put) { saved_bytes += put.value_size() - put.value.size(); });
+  Cost least = Cost::of_one_key(size_bytes + saved_bytes);
+  least.saved_bytes = saved_bytes;
   if (const auto* transaction = std::get_if<Transaction>(&body)) {
     Cost cost = cost_of(store, *transaction);
     cost.work += least.work;
+    cost.saved_bytes = saved_bytes;
     return cost;
   }
   if (!std::holds_alternative<DeleteRange>(body) && !std::holds_alternative<RevokeLease>(body))
@@ -79,7 +85,8 @@ Cost cost_of(const Store& store, const CommandBody& body, std::size_t size_bytes
 }
 
 Cost cost_of(const Store& store, const Bytes& command) {
-  if (writes_one_key(command)) return Cost::of_one_key(command.size());
+  if (store.compression().held().empty() && writes_one_key(command))
+    return Cost::of_one_key(command.size());
   const auto decoded = decode_command(command);
   return decoded ? cost_of(store, decoded->body, command.size()) : Cost::of_one_key(command.size());
 }

@@ -15,15 +15,19 @@ struct Cost {
   // The stored size of the values that puts keep. The history holds the old items, so each is
   // copied.
   std::uint64_t copied_bytes = 0;
+  // How much larger the command would be with plain values.
+  std::uint64_t saved_bytes = 0;
   std::uint32_t puts = 0;
   std::uint32_t kept_values = 0;
   // Ranges, leases and past states that are examined.
   std::uint32_t scans = 0;
+  // Comparisons that expand a value whatever its size, should it be compressed.
+  std::uint32_t ordered_values = 0;
 
   static Cost of_one_key(std::size_t size_bytes) {
     return {.work = Work::kPerElement + size_bytes / Work::kCopiedBytes, .puts = 1};
   }
-  bool depends_on_state() const { return kept_values > 0 || scans > 0; }
+  bool depends_on_state() const { return kept_values > 0 || scans > 0 || ordered_values > 0; }
 };
 
 // `size_bytes` is that of the encoded command.

@@ -232,7 +232,7 @@ CommandResult Store::grant_lease(const GrantLease& command, UserId user) {
   return LeaseGranted{command.id, command.ttl};
 }
 
-// These checks follow changes of the state at a moderate rate, which suits a renewal too.
+// A check follows changes of the state within seconds, so it also starts the history's renewal.
 CommandResult Store::check_digest(const CheckDigest& command) {
   history_.begin_renewal(tree_);
   digest_check_ = {command.number, digest()};

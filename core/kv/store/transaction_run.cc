@@ -43,27 +43,22 @@ std::uint64_t number_of(const ItemRef* item, CompareTarget target) {
   return 0;
 }
 
-bool is_ordered(CompareOperator how) {
-  return how == CompareOperator::kLess || how == CompareOperator::kGreater;
-}
-
 // Returns whether a comparison of values must read the item's, since the sizes do not decide.
-bool reads_value(const Item& item, CompareOperator how, const Bytes& with) {
-  return is_ordered(how) || item.value_size() == with.size();
+bool reads_value(const Item& item, const Compare& compare, const Bytes& with) {
+  return compare.orders_values() || item.value_size() == with.size();
 }
 
 std::uint64_t expansion_for(const ItemRef* item, const Compare& compare) {
   const auto* bytes = std::get_if<Bytes>(&compare.with);
   const bool expands = bytes != nullptr && item != nullptr && (*item)->is_compressed() &&
-                       reads_value(**item, compare.compare, *bytes);
+                       reads_value(**item, compare, *bytes);
   return expands ? (*item)->value_size() / Work::kExpandedBytes : 0;
 }
 
 bool holds_for(const ItemRef* item, const Compare& compare) {
   if (const auto* bytes = std::get_if<Bytes>(&compare.with)) {
     if (item == nullptr) return false;
-    if (!reads_value(**item, compare.compare, *bytes))
-      return compare.compare == CompareOperator::kNotEqual;
+    if (!reads_value(**item, compare, *bytes)) return compare.compare == CompareOperator::kNotEqual;
     const PlainValue value(**item);
     return compares(value.text(), compare.compare, bytes->text());
   }
@@ -148,7 +143,7 @@ std::uint64_t TransactionPlan::expansion_of(const StoreState& store, const Compa
   const auto* bytes = std::get_if<Bytes>(&compare.with);
   if (bytes == nullptr || store.compression().saved_bytes() == 0) return 0;
   if (!compare.range) return expansion_for(store.tree().find(compare.key), compare);
-  const std::uint64_t each = is_ordered(compare.compare) ? kLargeValueBytes : bytes->size();
+  const std::uint64_t each = compare.orders_values() ? kLargeValueBytes : bytes->size();
   return std::min(each * store.count(*compare.range), store.size_bytes()) / Work::kExpandedBytes;
 }
 

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "server/etcd/messages/etcd_sorting.h"
+
 namespace anchor::etcd {
 namespace {
 
@@ -75,62 +77,28 @@ class KeyOrder {
   pb::KeyValue element_;
 };
 
+// Requires: the target is a number.
 std::strong_ordering compare_by(Range::SortTarget target, const kv::Item& a, const kv::Item& b) {
-  switch (target) {
-    case Range::VERSION:
-      return a.version() <=> b.version();
-    case Range::CREATE:
-      return a.create_revision() <=> b.create_revision();
-    case Range::MOD:
-      return a.mod_revision() <=> b.mod_revision();
-    default:
-      break;
-  }
-  const kv::PlainValue of_a(a);
-  const kv::PlainValue of_b(b);
-  return of_a.text() <=> of_b.text();
-}
-
-// An item to be sorted, and the one that is compared in its place.
-struct SortedItem {
-  const kv::Item* item = nullptr;
-  kv::ItemRef plain{};
-
-  const kv::Item& compared() const { return plain ? *plain : *item; }
-};
-
-// Expands values for a sort by value, as far as a budget allows. Each comparison expands the
-// others.
-void expand_for_sorting(std::vector<SortedItem>& items) {
-  std::size_t left_bytes = 64 << 20;
-  for (auto& [item, plain] : items) {
-    if (!item->is_compressed() || item->value_size() > left_bytes) continue;
-    left_bytes -= item->value_size();
-    const kv::PlainValue value(*item);
-    plain = kv::Item::create(item->key(), value.view(), item->fields());
-  }
+  if (target == Range::VERSION) return a.version() <=> b.version();
+  if (target == Range::CREATE) return a.create_revision() <=> b.create_revision();
+  return a.mod_revision() <=> b.mod_revision();
 }
 
 // The first items in another order than that of their keys. Ties are in the order of the keys.
 struct SortedItems {
   SortedItems(const kv::RangeView& view, const Range& request, SortedCount& count)
       : source(view, request), all(count) {
-    std::vector<SortedItem> found;
-    while (const kv::Item* item = source.next_item()) found.push_back({item});
-    if (request.sort_target() == Range::VALUE) expand_for_sorting(found);
-    const auto before = [&request](const SortedItem& a, const SortedItem& b) {
-      const auto order = compare_by(request.sort_target(), a.compared(), b.compared());
-      if (std::is_eq(order)) return a.item->key() < b.item->key();
-      return std::is_lt(order) != (request.sort_order() == Range::DESCEND);
-    };
-    more = found.size() > limit_of(request);
-    if (more) {
-      std::nth_element(found.begin(), found.begin() + request.limit(), found.end(), before);
-      found.resize(limit_of(request));
+    while (const kv::Item* item = source.next_item()) items.push_back(item);
+    more = items.size() > limit_of(request);
+    const ItemOrder order{request.sort_order() == Range::DESCEND, limit_of(request)};
+    if (request.sort_target() == Range::VALUE) {
+      items = first_by_value(items, order);
+    } else {
+      keep_first(items, order.limit, [&](const kv::Item* a, const kv::Item* b) {
+        return order.precedes(compare_by(request.sort_target(), *a, *b), *a, *b);
+      });
     }
-    std::sort(found.begin(), found.end(), before);
-    items.reserve(found.size());
-    for (const SortedItem& each : found) items.push_back(each.item);
+    items.shrink_to_fit();
     all += items.size();
   }
   ~SortedItems() { all -= items.size(); }

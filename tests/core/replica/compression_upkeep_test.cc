@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "tests/core/kv/compressed_values.h"
 #include "tests/core/replica/replicas.h"
@@ -123,6 +124,31 @@ TEST_F(CompressingReplicas, SwitchingOffExpandsAllValuesAlsoOfLateWrites) {
   run_for(5s);
   EXPECT_TRUE(compression().held().empty());
   EXPECT_EQ(trainings_, 1);
+}
+
+TEST_F(CompressingReplicas, ExcludedValuesAreExpandedOnlyWhileMemoryIsAmple) {
+  compress_ten_values();
+  leader().step({MemoryRoom::kTight});
+  apply(kv::ChangeCompression{.excluded = std::vector<std::string>{"1"}});
+  run_for(2s);
+  ASSERT_TRUE(compression().current());
+  EXPECT_EQ(kv::dictionary_of(leader().store(), "1"), 1U);
+  leader().step({MemoryRoom::kAmple});
+  run_for(2s);
+  EXPECT_EQ(kv::dictionary_of(leader().store(), "1"), 0U);
+}
+
+TEST_F(CompressingReplicas, AdmissionExpectsComparisonsToExpandUnappliedValue) {
+  compress_ten_values();
+  const raft::Index before = leader().replica().raft().log().last().index;
+  leader().ask(kv::compressed_for(leader().store(), kv::json_put("large", 1, 100'000)), 10s);
+  const kv::Compare ordered{"large", kv::CompareTarget::kValue, kv::CompareOperator::kGreater,
+                            Bytes()};
+  const kv::Transaction compares{{ordered, ordered}, {kv::PutOperation{"a", {}}}, {}};
+  for (int i = 0; i < 5; ++i) leader().ask(kv::Command(compares), 10s);
+  EXPECT_EQ(leader().replica().raft().log().last().index - before, 2U);
+  servers_.settle();
+  EXPECT_EQ(version_of(leader(), "a"), 5U);
 }
 
 TEST_F(CompressingReplicas, NextLeaderFinishesPassAndFormerLeadersJobIsIgnored) {

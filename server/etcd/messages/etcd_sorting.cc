@@ -1,0 +1,74 @@
+#include "server/etcd/messages/etcd_sorting.h"
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace anchor::etcd {
+namespace {
+
+using ItemList = std::vector<const kv::Item*>;
+
+struct ExpandedItem {
+  const kv::Item* item;
+  std::string expanded;
+
+  explicit ExpandedItem(const kv::Item* of)
+      : item(of), expanded(of->is_compressed() ? of->copy_of_value() : std::string()) {}
+  bool precedes(const ExpandedItem& other, const ItemOrder& order) const {
+    return order.precedes(value() <=> other.value(), *item, *other.item);
+  }
+  std::string_view value() const {
+    return item->is_compressed() ? expanded : as_text(item->stored_value());
+  }
+};
+
+std::vector<ItemList> sorted_runs(const ItemList& items, const ItemOrder& order,
+                                  std::size_t run_bytes) {
+  std::vector<ItemList> runs;
+  for (auto next = items.begin(); next != items.end();) {
+    std::vector<ExpandedItem> run;
+    for (std::size_t bytes = 0; next != items.end() && bytes < run_bytes; ++next)
+      bytes += sizeof(ExpandedItem) + run.emplace_back(*next).expanded.size();
+    keep_first(run, order.limit, [&order](const ExpandedItem& a, const ExpandedItem& b) {
+      return a.precedes(b, order);
+    });
+    ItemList& sorted = runs.emplace_back();
+    for (const ExpandedItem& each : run) sorted.push_back(each.item);
+  }
+  return runs;
+}
+
+}  // namespace
+
+ItemList first_by_value(const ItemList& items, const ItemOrder& order, std::size_t run_bytes) {
+  struct Head {
+    ExpandedItem first;
+    ItemList::const_iterator next;
+    ItemList::const_iterator end;
+  };
+  std::vector<ItemList> runs = sorted_runs(items, order, run_bytes);
+  if (runs.size() == 1) return std::move(runs.front());
+  std::vector<Head> heads;
+  for (const ItemList& run : runs)
+    heads.push_back({ExpandedItem(run.front()), run.begin() + 1, run.end()});
+  const auto later = [&order](const Head& a, const Head& b) {
+    return b.first.precedes(a.first, order);
+  };
+  std::ranges::make_heap(heads, later);
+  ItemList merged;
+  while (!heads.empty() && merged.size() < order.limit) {
+    std::ranges::pop_heap(heads, later);
+    Head& head = heads.back();
+    merged.push_back(head.first.item);
+    if (head.next == head.end) {
+      heads.pop_back();
+    } else {
+      head.first = ExpandedItem(*head.next++);
+      std::ranges::push_heap(heads, later);
+    }
+  }
+  return merged;
+}
+
+}  // namespace anchor::etcd
