@@ -57,8 +57,10 @@ kv::Cost UnappliedWork::afterwards(kv::Cost cost) const {
       std::min<std::uint64_t>(sum_.size_bytes, cost.kept_values * kv::kLargeValueBytes);
   cost.copied_bytes += grown;
   cost.work += grown / kv::Work::kCopiedBytes + cost.scans * sum_.puts;
-  if (sum_.large_values > 0)
-    cost.work += cost.ordered_values * (kv::kLargeValueBytes / kv::Work::kExpandedBytes);
+  // A comparison of a range may expand all unapplied values, whose work counts their plain size.
+  const std::uint64_t expanded = (sum_.large_values > 0 ? kv::kLargeValueBytes : 0) +
+                                 (cost.scans > 0 ? sum_.short_work * kv::Work::kCopiedBytes : 0);
+  cost.work += cost.ordered_values * (expanded / kv::Work::kExpandedBytes);
   // The applied state may be far behind, so only a few such commands are admitted.
   if (applied_ < inherited_) cost.work += limit_ / 8;
   return cost;

@@ -89,6 +89,8 @@ void SnapshotRequests::serve_from_file() {
   }
   if (waiting_.empty()) return;
   if (node_.raft().commit_index() == raft::Index()) return refuse_all(nothing_committed());
+  const auto is_plain = [this](const Waiting& each) { return needs_plain_values(each.request); };
+  if (std::ranges::all_of(waiting_, is_plain)) return;
   if (const auto error = obstacle()) return refuse_all(*error);
   // After a start, the log is applied in many steps. A snapshot before the last one is too old.
   const raft::Index wanted = std::ranges::max(waiting_, {}, &Waiting::committed).committed;

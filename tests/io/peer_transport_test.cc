@@ -155,7 +155,7 @@ TEST_F(PeerTransportTest, ReconnectsAfterPeerRestarts) {
 }
 
 TEST_F(PeerTransportTest, PeerThatConnectsAfterItsStartEndsBackOff) {
-  Node& a = start_member("a", {.backoff_min = 10h, .backoff_max = 10h});
+  Node& a = start_member("a", {.backoff_min = 36000s, .backoff_max = 36000s});
   Node& b = start_member("b");
   const std::uint16_t port = b.transport.port();
   ASSERT_TRUE(connect(a, b));
