@@ -54,9 +54,8 @@ std::string quota_remedy(const Cluster& cluster, const Status& status) {
   const std::uint64_t holds = *least->status->memory_holds_bytes;
   if (is_near_quota(status.quota_bytes.value_or(0), holds) || least->status->short_of_memory)
     return "delete keys, or give " + least->id + " more memory before you raise the quota";
-  const std::string raise =
-      "delete keys, or raise the quota up to 'anchorctl settings quota_bytes=" +
-      std::to_string(holds >> 20) + "MiB'";
+  std::string raise = "delete keys, or raise the quota up to 'anchorctl settings quota_bytes=" +
+                      std::to_string(holds >> 20) + "MiB'";
   if (!least->status->is_compressed()) return raise;
   return raise + "; leave a margin: if values compress less than now, the memory is full first";
 }

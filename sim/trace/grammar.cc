@@ -310,6 +310,29 @@ Phrase convert_step(Syntax syntax, TraceStep step) {
 
 // --- The head -----------------------------------------------------------------------------------
 
+template <typename Visit>
+void visit_background_settings(const Visit& visit) {
+  const auto of_background = [&](const char* name, auto field) {
+    visit(name, [field](Setup& setup) -> auto& { return setup.background.*field; });
+  };
+  of_background("shortest-delay", &Background::delay_least);
+  of_background("longest-delay", &Background::delay_most);
+  of_background("ordered-links", &Background::ordered_links);
+  of_background("loss", &Background::loss_ppm);
+  of_background("duplicates", &Background::duplicate_ppm);
+  of_background("corruption", &Background::corrupt_ppm);
+  of_background("stragglers", &Background::straggler_ppm);
+  of_background("longest-straggler", &Background::straggler_most);
+  of_background("shortest-write", &Background::disk_least);
+  of_background("longest-write", &Background::disk_most);
+  of_background("longest-slice", &Background::slice_most);
+  of_background("longest-job", &Background::job_most);
+  of_background("damaged-records", &Background::damaged_record_ppm);
+  of_background("failed-saves", &Background::failed_save_ppm);
+  of_background("clock-drift", &Background::drift_ppm);
+  of_background("drift-at-bound", &Background::drift_at_bound);
+}
+
 // Calls `visit` with the name of each setting and a function that selects it in a setup.
 template <typename Visit>
 void visit_settings(const Visit& visit) {
@@ -318,9 +341,6 @@ void visit_settings(const Visit& visit) {
   };
   const auto of_raft = [&](const char* name, auto field) {
     visit(name, [field](Setup& setup) -> auto& { return setup.raft.*field; });
-  };
-  const auto of_background = [&](const char* name, auto field) {
-    visit(name, [field](Setup& setup) -> auto& { return setup.background.*field; });
   };
   of_setup("seed", &Setup::seed);
   of_setup("servers", &Setup::nodes);
@@ -353,22 +373,7 @@ void visit_settings(const Visit& visit) {
   of_setup("training-bytes", &Setup::training_bytes);
   of_setup("compression-pause", &Setup::compression_pause);
   of_setup("dictionary-grace", &Setup::dictionary_grace);
-  of_background("shortest-delay", &Background::delay_least);
-  of_background("longest-delay", &Background::delay_most);
-  of_background("ordered-links", &Background::ordered_links);
-  of_background("loss", &Background::loss_ppm);
-  of_background("duplicates", &Background::duplicate_ppm);
-  of_background("corruption", &Background::corrupt_ppm);
-  of_background("stragglers", &Background::straggler_ppm);
-  of_background("longest-straggler", &Background::straggler_most);
-  of_background("shortest-write", &Background::disk_least);
-  of_background("longest-write", &Background::disk_most);
-  of_background("longest-slice", &Background::slice_most);
-  of_background("longest-job", &Background::job_most);
-  of_background("damaged-records", &Background::damaged_record_ppm);
-  of_background("failed-saves", &Background::failed_save_ppm);
-  of_background("clock-drift", &Background::drift_ppm);
-  of_background("drift-at-bound", &Background::drift_at_bound);
+  visit_background_settings(visit);
   of_setup("torn-commit-grace", &Setup::torn_commit_grace);
   of_setup("damaged-states", &Setup::damaged_states);
   of_setup("clock-jumps", &Setup::clock_jumps);

@@ -325,7 +325,7 @@ void History::renew_next() {
   std::size_t place = renewal_->serial - released_;
   const std::size_t chunk = (place - 1) / kChunkSize;
   // Copies of the history share the full chunks.
-  std::vector<Kept> changes = chunk < full_.size() ? full_[chunk]->changes : std::move(growing_);
+  std::vector<Kept> changes = chunk < full_.size() ? full_[chunk]->changes : growing_;
   for (; place > std::max(first, chunk * kChunkSize); --place) {
     Change& change = changes[(place - 1) % kChunkSize].change;
     if (std::exchange(renewal_->revision, change.revision) != change.revision)

@@ -34,7 +34,7 @@ inline Store compressing_store() {
 }
 
 // The frames depend on the version of zstd. Recorded bytes need compressed_run().
-inline Compress compressor_for(SharedDictionary dictionary) {
+inline Compress compressor_for(const SharedDictionary& dictionary) {
   return [dictionary](std::string_view key, ByteView plain) -> std::optional<Bytes> {
     const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> context(ZSTD_createCCtx(),
                                                                        ZSTD_freeCCtx);

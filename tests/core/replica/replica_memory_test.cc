@@ -68,10 +68,14 @@ TEST_F(ReplicaMemory, HistoryGoesBeforeWritesAreRefused) {
 }
 
 TEST_F(ReplicaMemory, SmallFileOfRecordsMayStandForLargeState) {
-  servers_[1].ask(kv::ChangeSettings{{{"feature_level", 6}}}, 10s);
-  servers_[1].write("large", std::string(60'000, 'v'));
-  settle();
-  Server& follower = servers_[3];
+  Replica::Options at_level = options();
+  at_level.first_settings = {{"feature_level", kv::level_of(kv::Capability::kCompression)}};
+  Servers servers = with_leader(at_level);
+  servers[1].write("large", std::string(60'000, 'v'));
+  servers.heartbeat(1);
+  servers.heartbeat(1);
+  Server& follower = servers[3];
+  ASSERT_FALSE(follower.store().tree().empty());
   ASSERT_TRUE(follower.store().settings().has(kv::Capability::kCompression));
   follower.hear(1, raft::InstallSnapshot{.file = {{raft::Index(100), follower.term()}, 20'000, 1}});
   EXPECT_TRUE(follower.store().tree().empty());
