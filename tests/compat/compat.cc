@@ -258,10 +258,10 @@ class ReleasedAnchorctl : public testing::Test {
     write_compressed_sample(cluster_[0]);
   }
 
-  std::unique_ptr<cluster::Process> start(std::vector<std::string> arguments) const {
+  std::unique_ptr<cluster::Process> start(const std::vector<std::string>& arguments) const {
     std::filesystem::remove(output_path_);
     return std::make_unique<cluster::Process>(
-        std::move(arguments), output_path_,
+        arguments, output_path_,
         cluster::Surroundings{.program = program_,
                               .environment = {"ANCHOR_ENDPOINTS=" + cluster_[0].http_address()}});
   }
