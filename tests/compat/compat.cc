@@ -266,8 +266,8 @@ class ReleasedAnchorctl : public testing::Test {
                               .environment = {"ANCHOR_ENDPOINTS=" + cluster_[0].http_address()}});
   }
   std::string output() const { return cluster::contents_of_file(output_path_); }
-  std::string run(std::vector<std::string> arguments) const {
-    EXPECT_EQ(start(std::move(arguments))->wait(), Ended{.exit_code = 0}) << output();
+  std::string run(const std::vector<std::string>& arguments) const {
+    EXPECT_EQ(start(arguments)->wait(), Ended{.exit_code = 0}) << output();
     return output();
   }
 
