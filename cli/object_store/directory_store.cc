@@ -1,5 +1,6 @@
 #include "cli/object_store/directory_store.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -40,8 +41,11 @@ class FileUpload final : public ObjectStore::Upload {
     constexpr std::uint64_t kUnsyncedBytes = 16 << 20;
     const std::uint64_t offset = std::exchange(size_bytes_, size_bytes_ + bytes.size());
     const Result<void> written = part_.write_at(offset, as_bytes(bytes));
-    const bool due = offset / kUnsyncedBytes != size_bytes_ / kUnsyncedBytes;
-    return written && due ? part_.sync() : written;
+    const auto passes = [&](std::uint64_t step) { return offset / step != size_bytes_ / step; };
+    // The disk works while the next bytes are encoded. The sync reports any error.
+    constexpr std::uint64_t kUnwrittenBytes = 1 << 20;
+    if (passes(kUnwrittenBytes)) sync_file_range(part_.descriptor(), 0, 0, SYNC_FILE_RANGE_WRITE);
+    return written && passes(kUnsyncedBytes) ? part_.sync() : written;
   }
 
   Result<void> finish() override {

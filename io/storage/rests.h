@@ -13,14 +13,10 @@ class Rests {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // Call these three on the loop's thread. A write counts for longer, since its sync may wait for
+  // Call these two on the loop's thread. A write counts for longer, since its sync may wait for
   // the long work.
   void note_answer() { note_busy_until(Clock::now() + std::chrono::milliseconds(25)); }
-  void note_write() {
-    writes_until_ = Clock::now() + std::chrono::milliseconds(200);
-    note_busy_until(writes_until_);
-  }
-  bool has_recent_write() const { return Clock::now() < writes_until_; }
+  void note_write() { note_busy_until(Clock::now() + std::chrono::milliseconds(200)); }
 
   // Returns the rest after a step of long work; zero if the server was idle during that step.
   Clock::duration after(Clock::time_point began, Clock::time_point ended) const {
@@ -38,7 +34,6 @@ class Rests {
                       std::memory_order_relaxed);
   }
 
-  Clock::time_point writes_until_{};
   std::atomic<Clock::time_point> busy_until_{};
 };
 

@@ -9,8 +9,12 @@ namespace anchor::server {
 
 SnapshotRequests::Download::Download(SnapshotRequests& owner,
                                      std::shared_ptr<const io::Backup> backup, const Caller& caller,
-                                     std::function<void()> wake)
-    : owner_(owner), backup_(std::move(backup)), caller_(caller), wake_(std::move(wake)) {}
+                                     std::function<void()> wake, std::shared_ptr<bool> memory_claim)
+    : owner_(owner),
+      backup_(std::move(backup)),
+      caller_(caller),
+      wake_(std::move(wake)),
+      memory_claim_(std::move(memory_claim)) {}
 
 std::optional<std::string> SnapshotRequests::Download::next() {
   if (failed_ || owner_.node_.access().check(caller_, kv::Right::kBackup)) return std::nullopt;
@@ -64,15 +68,12 @@ bool SnapshotRequests::needs_plain_values(const SnapshotRequest& request) const 
          node_.settings().has(kv::Capability::kCompression);
 }
 
-// An idle server need not write a file only to read it again. The download keeps the values that
-// are overwritten meanwhile, so there must be room for all of them.
+// A server need not write a file only to read it again. The download keeps the values that are
+// overwritten meanwhile, so there must be room for all of them, and no second such download.
 bool SnapshotRequests::is_faster_from_memory(const Waiting& waiting) const {
   const std::vector<raft::SnapshotFile>& files = node_.raft().state().snapshots.all();
   const bool has_file = !files.empty() && files.back().position.index >= waiting.committed;
-  if (!waiting.request.reads_compression || has_file || node_.replica().saves_snapshot() ||
-      node_.snapshots().rests().has_recent_write()) {
-    return false;
-  }
+  if (!waiting.request.reads_compression || has_file || memory_claim_.use_count() > 1) return false;
   const MemoryWatch& memory = node_.memory().watch();
   return memory.resident_bytes() + node_.store().snapshot_bytes() < memory.budget().ample_bytes();
 }
@@ -105,7 +106,7 @@ void SnapshotRequests::serve_from_memory() {
   const bool has_no_files = node_.files().are_missing();
   if (has_no_files && node_.raft().commit_index() == raft::Index())
     return refuse_all(nothing_committed());
-  for (const Waiting& each : std::exchange(waiting_, {})) {
+  for (Waiting& each : std::exchange(waiting_, {})) {
     const bool plain = needs_plain_values(each.request);
     const bool from_memory = has_no_files || plain || is_faster_from_memory(each);
     if (has_no_files && !each.request.wants_file) {
@@ -114,6 +115,7 @@ void SnapshotRequests::serve_from_memory() {
       waiting_.push_back(each);
     } else {
       using enum io::SnapshotBackups::Values;
+      each.memory_claim = memory_claim_;
       backups_.open(node_.files().meta_of_state(), node_.store(), plain ? kPlain : kAsStored,
                     when_opened(each), each.caller.sender);
     }
@@ -150,8 +152,8 @@ void SnapshotRequests::answer(const Waiting& waiting, std::shared_ptr<const io::
   if (const auto denied = node_.access().check(waiting.caller, waiting.request.right())) {
     return refuse(waiting, access_denied(*denied));
   }
-  waiting.answered(
-      std::make_shared<Download>(*this, std::move(backup), waiting.caller, waiting.wake));
+  waiting.answered(std::make_shared<Download>(*this, std::move(backup), waiting.caller,
+                                              waiting.wake, waiting.memory_claim));
 }
 
 std::optional<ApiError> SnapshotRequests::obstacle() const {

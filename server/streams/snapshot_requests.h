@@ -34,7 +34,7 @@ class SnapshotRequests {
   class Download : public std::enable_shared_from_this<Download> {
    public:
     Download(SnapshotRequests& owner, std::shared_ptr<const io::Backup> backup,
-             const Caller& caller, std::function<void()> wake);
+             const Caller& caller, std::function<void()> wake, std::shared_ptr<bool> memory_claim);
 
     const storage::SnapshotSummary& summary() const { return backup_->summary; }
     // Returns the next piece: empty if it is not there yet, nullopt if the file cannot be read or
@@ -49,6 +49,7 @@ class SnapshotRequests {
     const std::shared_ptr<const io::Backup> backup_;
     const Caller caller_;
     const std::function<void()> wake_;
+    const std::shared_ptr<bool> memory_claim_;
     std::uint64_t offset_ = 0;
     std::string piece_;
     bool reading_ = false;
@@ -81,7 +82,8 @@ class SnapshotRequests {
 
  private:
   struct Waiting : Client {
-    raft::Index committed;  // the commit index when the request came
+    raft::Index committed;                 // the commit index when the request came
+    std::shared_ptr<bool> memory_claim{};  // set if the snapshot comes from memory
   };
 
   bool needs_plain_values(const SnapshotRequest& request) const;
@@ -102,6 +104,8 @@ class SnapshotRequests {
   Log& log_;
   io::SnapshotBackups backups_;
   std::vector<Waiting> waiting_;
+  // Each snapshot that is sent from memory has a copy.
+  const std::shared_ptr<bool> memory_claim_ = std::make_shared<bool>();
   bool ended_ = false;
 };
 

@@ -2,7 +2,6 @@
 
 import json
 import subprocess
-import time
 from pathlib import Path
 
 from harness import BackupCase, ask, eventually
@@ -125,17 +124,12 @@ class Compressed(BackupCase):
         for source in (directory, self.path("recovered")):
             self.assertEqual(self.ctl("export", "--from", source).out, wanted)
 
-    def test_idle_server_sends_a_snapshot_without_saving_it(self):
+    def test_server_sends_a_snapshot_without_saving_it(self):
         self.start_cluster()
-
-        def saves_nothing():
-            self.put("a", "1")
-            time.sleep(0.3)
-            saved = json.loads(self.ctl("snapshot", "save", self.path("saved"), "-o", "json").out)
-            files = (self.servers[0].directory / "snapshots").glob("*.snap")
-            return saved["index"] not in [int(path.name.split("-")[0]) for path in files]
-
-        eventually(saves_nothing, seconds=20)
+        self.put("a", "1")
+        saved = json.loads(self.ctl("snapshot", "save", self.path("saved"), "-o", "json").out)
+        files = (self.servers[0].directory / "snapshots").glob("*.snap")
+        self.assertNotIn(saved["index"], [int(path.name.split("-")[0]) for path in files])
         self.assertIn('"key":"a"', self.ctl("export", "--from", self.path("saved")).out)
 
     def test_sample_of_layout_2_opens(self):
