@@ -59,7 +59,18 @@ cmd_etcd() {
   tests/etcd/etcdctl.sh build --long
   tests/etcd/gateway.sh build
   tests/etcd/in_place.sh build
+  tests/etcd/deployers.sh build
+  tests/etcd/takeover.sh build
+  tests/etcd/tls.sh build
   tests/etcd/go_clients.sh build --long
+  .dev/fetch_etcd_3_5.sh build/etcd-3.5
+  echo "With etcd 3.5"
+  PATH=$PWD/build/etcd-3.5/usr/bin:$PATH
+  tests/etcd/etcdctl.sh build
+  tests/etcd/gateway.sh build
+  tests/etcd/in_place.sh build
+  tests/etcd/takeover.sh build
+  tests/etcd/go_clients.sh build --long --only-comparison
 }
 
 cmd_apiserver() {

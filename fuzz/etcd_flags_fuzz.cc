@@ -6,6 +6,7 @@
 #include <ranges>
 
 #include "core/base/assert.h"
+#include "io/net/server_name.h"
 #include "server/options/etcd_options.h"
 
 namespace anchor::server {
@@ -25,9 +26,13 @@ void check_command_line(const std::string& text) {
   };
   const bool tls = std::ranges::any_of(options->listen_client_urls, &io::Url::tls);
   ANCHOR_ASSERT(!tls || options->tls.for_clients());
-  ANCHOR_ASSERT(!tls || !is("client-cert-auth", "true") ||
+  ANCHOR_ASSERT(!tls || !is("client-cert-auth", "true") || options->tls.automatic ||
                 options->tls.client_auth == ClientAuth::kRequire);
-  ANCHOR_ASSERT(options->listen_peer_urls.front().tls == options->tls.for_peers());
+  ANCHOR_ASSERT(std::ranges::any_of(options->listen_peer_urls, &io::Url::tls) ==
+                options->tls.for_peers());
+  ANCHOR_ASSERT(is("enable-grpc-gateway", "false") == options->no_etcd_gateway);
+  ANCHOR_ASSERT(io::check_server_id(options->id).has_value());
+  for (const io::Url& url : options->listen_peer_urls) ANCHOR_ASSERT(url.socket_path.empty());
   ANCHOR_ASSERT(!is("initial-cluster-state", "existing") ||
                 (!options->bootstrap_expect && !options->peers.empty()));
 }

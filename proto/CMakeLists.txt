@@ -22,7 +22,7 @@ endfunction()
 
 anchor_schema_library(anchor_proto_data
   admin.capnp message.capnp record.capnp command.capnp founding.capnp joining.capnp snapshot.capnp
-  repair.capnp)
+  repair.capnp standing.capnp)
 target_link_libraries(anchor_proto_data PUBLIC PkgConfig::CAPNP)
 
 anchor_schema_library(anchor_proto_rpc peer.capnp)

@@ -394,6 +394,7 @@ struct ChangeAccess {
     grantKeys @17 :GrantKeys;
     enableForRoot @18 :Void;
   }
+  asEtcd @19 :Bool;  # has an effect only with the setting etcd_rules
 }
 
 struct GrantKeys {

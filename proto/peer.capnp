@@ -54,6 +54,10 @@ interface Gate {
 
   # Asks for data that a damaged member lacks (core/repair/repair_messages.h).
   repair @3 (question :Data) -> (answer :Data);
+
+  # Asks what the server has in its directory (core/discovery/standing.h). The release 1ac75ca lacks
+  # this method.
+  standing @4 () -> (standing :Data);
 }
 
 interface Peer {

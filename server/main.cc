@@ -50,10 +50,12 @@ int ends(const anchor::server::Exit& exit) {
   return exit.code;
 }
 
-// Prints why the process ends: as a line of JSON if the log has that format.
+// Prints why the process ends: as a line of the log if that is JSON, or has files.
 int ends(const anchor::server::Exit& exit, const anchor::server::Options& options) {
   anchor::server::Log log(options.log_level, options.log_format, options.id);
-  if (log.format() != anchor::server::LogFormat::kJson) return ends(exit);
+  // The cause may be one of these files.
+  const bool has_files = !options.log_files.empty() && log.open_files(options);
+  if (!has_files && log.format() != anchor::server::LogFormat::kJson) return ends(exit);
   std::string_view text = exit.text;
   text.remove_prefix(text.starts_with("anchor: ") ? 8 : 0);
   text.remove_suffix(text.ends_with('\n') ? 1 : 0);
@@ -87,10 +89,15 @@ int run(anchor::server::Options options, const anchor::server::RunHooks& hooks) 
   if (!begun) return ends(begun.error(), options);
   if (hooks.begun) hooks.begun();
   server::Log log(options.log_level, options.log_format, begun->id);
+  if (const auto opened = log.open_files(options); !opened) log.warn(opened.error().message);
   for (const std::string& name : options.unknown_variables) {
     log.warn(name + " in the environment is not an option: see anchor --help");
   }
   for (const std::string& note : options.notes) log.info(note);
+  if (options.as_etcd && options.id != begun->id) {
+    log.warn("--name is " + options.id + ", but this member keeps the name " + begun->id);
+    options.id = begun->id;
+  }
   const bool ran = server::Server(options, std::move(*begun), memory, log).run(hooks.listening);
   if (!ran) return server::kExitFailed;
   log.info("stopped");
@@ -102,7 +109,8 @@ int run(anchor::server::Options options, const anchor::server::RunHooks& hooks) 
 int main(int argc, char** argv) {
   namespace server = anchor::server;
   anchor::io::occupy_standard_streams();
-  const auto options = server::parse_options({argv, argv + argc}, environment());
+  const auto options =
+      server::parse_options({argv, argv + argc}, environment(), server::check_start);
   if (!options) return ends(options.error());
   if (!options->tui) return run(*options, {});
   return server::run_with_tui(*options,

@@ -2,14 +2,16 @@
 
 #include <algorithm>
 #include <iostream>
-#include <set>
+#include <iterator>
 #include <utility>
 
 #include "core/base/text.h"
 #include "core/codec/founding_codec.h"
 #include "io/net/host_port.h"
 #include "server/access/root_token.h"
+#include "server/access/tls_warnings.h"
 #include "server/discovery/lone_server.h"
+#include "server/discovery/ports.h"
 #include "server/node/replica_sizes.h"
 #include "server/options/usable_cores.h"
 #include "server/options/version.h"
@@ -20,11 +22,11 @@
 namespace anchor::server {
 namespace {
 
-constexpr const char* kAcceptsPlain = "--tls-transition accepts plain connections";
-constexpr const char* kEndTransition = "remove it when all servers and clients use TLS";
-constexpr const char* kAccessWithoutTls =
-    "access control is on, but without TLS anyone who reaches the peer port can read and change "
-    "everything";
+std::string open_peer_port_warning(const TlsOptions& tls) {
+  return std::string("access control is on, but without ") +
+         (tls.for_peers() ? "verified certificates" : "TLS") +
+         " anyone who reaches the peer port can read and change everything";
+}
 
 }  // namespace
 
@@ -40,6 +42,7 @@ Server::Server(const Options& options, StartUp start_up, MemoryWatch& memory, Lo
       certificates_(std::move(start_up.certificates)),
       admission_(loop_.get(), options, id_, log, connection_log_,
                  {.answer_founder = std::bind_front(&Server::answer_founder, this),
+                  .standing = [this] { return standing(); },
                   .shuts_down = [this] { return shutdown_.begun(); },
                   .accepts_hosts = [this] { return certificates_.accepts_hosts(); }}),
       transport_(port_, {.seed = fresh_seed()}, admission_),
@@ -67,7 +70,9 @@ ClientPort::Options Server::client_port_options() {
                .accept_failed = std::bind_front(&ConnectionLog::accept_failed, &connection_log_),
                .full =
                    [this] { connection_log_.full(describe_full(descriptor_limit_, io_threads_)); },
-               .tls_refused = std::bind_front(&ConnectionLog::cut_off, &connection_log_)},
+               .tls_refused = std::bind_front(&ConnectionLog::cut_off, &connection_log_),
+               .plain_hosts = options_.host_whitelist,
+               .closed_gateway = std::string(options_.no_etcd_gateway ? etcd::kGatewayPrefix : "")},
       .web_origins = {options_.cors_origins, own ? own->host : ""},
       .slow_request = options_.slow_request};
 }
@@ -102,7 +107,8 @@ bool Server::run(const std::function<void()>& listening) {
     if (listening) listening();
     begin();
     tick_timer_.start(0ms, ClusterMonitor::kTickInterval);
-    ServiceManager::ready();
+    // Without waiting for a leader: servers that are started in turn would wait for each other.
+    if (!options_.as_etcd) service_manager_.ready();
   } else {
     shutdown_.close();
   }
@@ -111,32 +117,15 @@ bool Server::run(const std::function<void()>& listening) {
 }
 
 Result<void> Server::open_ports() {
-  struct Port {
-    const char* flag;
-    io::HostPort address;
-    std::optional<io::HttpEntrance> entrance{};  // nullopt: for peers
-  };
-  using enum io::HttpPort;
-  std::vector<Port> ports;
-  for (const io::Url& url : options_.listen_peer_urls)
-    ports.push_back({"--listen-peer-urls", url.address});
-  if (ports.empty()) ports.push_back({"--port", {options_.listen, options_.port}});
-  for (const io::Url& url : options_.listen_client_urls)
-    ports.push_back({"--listen-client-urls", url.address, {{kAsEtcd, !url.tls}}});
-  if (options_.listen_client_urls.empty())
-    ports.push_back({"--http-port", {options_.http_listen, options_.http_port}, {{kUsual}}});
-  if (options_.etcd_port != 0)
-    ports.push_back({"--etcd-port", {options_.http_listen, options_.etcd_port}, {{kBesideUsual}}});
-  for (const io::Url& url : options_.listen_metrics_urls)
-    ports.push_back({"--listen-metrics-urls", url.address, {{kMetrics, !url.tls}}});
-  std::set<std::pair<std::string_view, std::string>> opened;
-  for (const auto& [flag, address, entrance] : ports) {
-    // A list may name an address twice.
-    if (!opened.emplace(flag, io::to_text(address)).second) continue;
-    const Result<void> listens = entrance
-                                     ? clients_.http().listen(address.host, address.port, *entrance)
-                                     : transport_.listen(address.host, address.port);
+  ClientPort& http = clients_.http();
+  for (const auto& [flag, address, entrance, plain_for_peers, path] : ports_of(options_)) {
+    const Result<void> listens =
+        !entrance      ? transport_.listen(address.host, address.port, plain_for_peers)
+        : path.empty() ? http.listen(address.host, address.port, *entrance)
+                       : http.listen_at(path, *entrance);
     if (!listens) return failure(flag + (": " + listens.error().message));
+    if (entrance && path.empty() && address.port == 0)
+      log_.info(flag + (": listening on " + io::to_text({address.host, http.last_port()})));
   }
   return {};
 }
@@ -161,17 +150,30 @@ bool Server::listen() {
 }
 
 void Server::begin() {
-  signals_.emplace(loop_.get(), options_.ends_with_terminal, log_,
-                   Signals::Handlers{.reload = [this] { reload(); },
-                                     .shut_down = [this] { shutdown_.begin(); }});
+  signals_.emplace(
+      loop_.get(), options_.ends_with_terminal, log_,
+      Signals::Handlers{.reload = [this] { service_manager_.report_reload([this] { reload(); }); },
+                        .shut_down =
+                            [this] {
+                              if (!shutdown_.begun()) shutdown_.begin();
+                            }});
   watch_certificates();
   Beginning beginning = std::get<Beginning>(std::move(phase_));
+  learn_schemes(beginning);
   if (auto* resume = std::get_if<ResumeMember>(&beginning)) {
     become_member(std::move(resume->opened)).addresses->register_address();
   } else if (auto* join = std::get_if<JoinCluster>(&beginning)) {
     become_joiner(std::move(*join));
   } else if (auto* damaged = std::get_if<RepairMember>(&beginning)) {
     become_repairer(std::move(*damaged));
+  } else if (auto* takeover = std::get_if<TakeOver>(&beginning)) {
+    phase_ = std::make_unique<TakeoverPhase>(loop_.get(), std::move(*takeover), options_,
+                                             directory_, transport_, log_);
+    std::get<InTakeover>(phase_)->start();
+  } else if (auto* forced = std::get_if<ForceCluster>(&beginning)) {
+    phase_ = std::make_unique<ForcedRecovery>(loop_.get(), std::move(*forced), options_, directory_,
+                                              transport_, log_);
+    std::get<InRecovery>(phase_)->start();
   } else {
     become_founder(std::move(std::get<FoundCluster>(beginning)));
   }
@@ -188,6 +190,7 @@ bool Server::turn() {
     admission_.turn();
     member->addresses->turn();
   }
+  follow_etcd_rules();
   // Messages leave first, so that the other servers work while this one answers its clients.
   port_.drain();
   clients_.turn(io::loop_time(loop_.get()));
@@ -199,6 +202,10 @@ bool Server::turn() {
 
 void Server::tick() {
   clients_.tick();
+  // Ends revoked connections whose handshakes were in progress when the list changed.
+  if (!options_.tls.peer_crl.empty()) transport_.set_tls(certificates_.for_peers());
+  if (options_.as_etcd && !shutdown_.begun()) follow_etcd_lifecycle();
+  log_tls_warnings();
   if (history_.mending() && node() != nullptr && !node()->mends() && directory_.is_at_its_path())
     history_.set_mending(false);
   const Instant now = io::loop_time(loop_.get());
@@ -212,6 +219,21 @@ void Server::tick() {
       now, node() != nullptr ? "removed from the cluster" : *health().front().failure);
 }
 
+// An alarm does not delay the readiness: systemd would end the server that must clear it.
+void Server::follow_etcd_lifecycle() {
+  if (node() == nullptr) return;
+  const auto fails = [](const HealthCheck& check) { return check.failure && !check.bearable; };
+  if (!service_manager_.is_ready() && std::ranges::none_of(health(), fails))
+    service_manager_.ready();
+  if (!node()->removed()) return;
+  log_.warn(
+      "shutting down: this member was removed from its cluster. To join again, empty the "
+      "whole directory " +
+      options_.dir + ", not only 'member', and run 'etcdctl member add'");
+  ServiceManager::stopping();
+  shutdown_.begin();
+}
+
 std::vector<HealthCheck> Server::health() const {
   std::vector<HealthCheck> checks;
   if (node() != nullptr) {
@@ -219,6 +241,11 @@ std::vector<HealthCheck> Server::health() const {
     admission_.amend(*std::ranges::find(checks, "member", &HealthCheck::name));
   } else if (const auto ongoing = repairs().ongoing) {
     checks.push_back({.name = "member", .failure = "being repaired: " + *ongoing});
+  } else if (const auto* takeover = std::get_if<InTakeover>(&phase_)) {
+    checks.push_back(
+        {.name = "member", .failure = "taking over from etcd: " + (*takeover)->progress()});
+  } else if (std::holds_alternative<InRecovery>(phase_)) {
+    checks.push_back({.name = "member", .failure = "recovering for --force-new-cluster"});
   } else {
     const bool joins = std::holds_alternative<AsJoiner>(phase_);
     checks.push_back(
@@ -233,7 +260,8 @@ std::vector<HealthCheck> Server::health() const {
 std::vector<monitor::Warning> Server::warnings() const {
   std::vector<monitor::Warning> all = certificates_.warnings();
   if (auto shortage = connection_log_.lasting_shortage()) all.push_back({*std::move(shortage)});
-  if (options_.tls.transition) all.push_back({kAcceptsPlain, kEndTransition, true});
+  std::ranges::move(tls_warnings(options_), std::back_inserter(all));
+  std::ranges::move(tls_warnings(transport_), std::back_inserter(all));
   if (auto damage = history_.warning(unix_seconds())) all.push_back(*std::move(damage));
   const auto* member = std::get_if<AsMember>(&phase_);
   if (member == nullptr || !member->addresses) return all;
@@ -251,8 +279,9 @@ std::vector<monitor::Warning> Server::warnings() const {
     all.push_back({"cannot save a snapshot, so its log grows",
                    "check its disk; 'anchorctl events' has the error"});
   }
-  if (member->node->access().enabled() && !options_.tls.for_peers()) {
-    all.push_back({kAccessWithoutTls, "set up TLS: see docs/operate/tls.md", true});
+  if (member->node->access().enabled() && !options_.tls.authenticates_peers()) {
+    all.push_back(
+        {open_peer_port_warning(options_.tls), "set up TLS: see docs/operate/tls.md", true});
   }
   return all;
 }
@@ -290,6 +319,8 @@ bool Server::is_placed_by_operator() const {
 
 void Server::become_joiner(JoinCluster beginning) {
   log_.info("asking to join the cluster of --peers");
+  if (const auto marked = mark_etcd_data(options_, directory_); !marked)
+    exit_with(log_, kExitStorage, with_advice(marked.error()));
   std::get<raft::AddServer>(beginning.options.request.request).only_if_added =
       is_placed_by_operator();
   const auto rejected = [this](const std::string& why) {
@@ -343,10 +374,16 @@ Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
   if (const auto stored = forget_other_histories(options_, opened, log_); !stored) {
     exit_with(log_, kExitStorage, with_advice(stored.error()));
   }
+  if (const auto marked = keep_etcd_out(options_, directory_); !marked)
+    exit_with(log_, kExitStorage, with_advice(marked.error()));
+  if (options_.force_new_cluster)
+    log_.warn("remove --force-new-cluster: it acts again only after a start without it");
+  if (const auto ignored = ignored_etcd_folder(options_)) log_.warn(*ignored);
   log_recovery(opened, history_, log_);
   io::give_up_damaged_snapshots(directory_, opened);
-  if (opened.recovered.features.access_index != raft::Index() && !options_.tls.for_peers()) {
-    log_.warn(kAccessWithoutTls);
+  if (opened.recovered.features.access_index != raft::Index() &&
+      !options_.tls.authenticates_peers()) {
+    log_.warn(open_peer_port_warning(options_.tls));
   }
   const Node::Options options{
       .replica = fitting_replica_options(options_, opened.recovered.features.level,
@@ -375,9 +412,7 @@ void Server::advance_phase() {
   const auto* founder = std::get_if<AsFounder>(&phase_);
   const auto* joiner = std::get_if<AsJoiner>(&phase_);
   if (founder != nullptr && founder->must_join) {
-    auto joining = begin_joining(options_, directory_);
-    if (!joining) exit_with(log_, joining.error().code, trimmed(joining.error().text));
-    become_joiner(std::move(*joining));
+    join_instead();
   } else if (founder != nullptr && founder->founded) {
     const FoundingProposal& proposal = *founder->founded;
     auto opened = store_founder(directory_, id_, proposal);
@@ -400,30 +435,60 @@ void Server::advance_phase() {
     if (!opened) return;
     admission_.set_repairer(nullptr);
     become_member(*std::move(opened)).addresses->register_address();
+  } else {
+    advance_from_etcd();
   }
+}
+
+void Server::advance_from_etcd() {
+  std::optional<io::OpenedLogStore> opened;
+  if (const auto* takeover = std::get_if<InTakeover>(&phase_)) {
+    if ((*takeover)->must_join()) return join_instead();
+    opened = (*takeover)->take_opened();
+  } else if (const auto* recovery = std::get_if<InRecovery>(&phase_)) {
+    opened = (*recovery)->take_opened();
+  }
+  if (opened) become_member(*std::move(opened)).addresses->register_address();
+}
+
+void Server::join_instead() {
+  auto joining = begin_joining(options_, directory_);
+  if (!joining) exit_with(log_, joining.error().code, trimmed(joining.error().text));
+  become_joiner(std::move(*joining));
+}
+
+Standing Server::standing() const {
+  if (const auto* takeover = std::get_if<InTakeover>(&phase_)) return (*takeover)->standing();
+  if (std::holds_alternative<InRecovery>(phase_)) return OtherStanding::kForcing;
+  return std::holds_alternative<AsRepairer>(phase_) ? OtherStanding::kDamaged
+                                                    : OtherStanding::kEmpty;
 }
 
 Bytes Server::answer_founder(const Bytes& message) {
   if (auto* phase = std::get_if<AsFounder>(&phase_)) return phase->founder->answer(message);
   const bool damaged = std::holds_alternative<AsRepairer>(phase_);
-  return codec::encode_founding_reply(
-      FoundingRefused{id_ + (damaged ? " is being repaired" : " is about to join a cluster")});
+  const char* state = damaged                                    ? " is being repaired"
+                      : std::holds_alternative<AsJoiner>(phase_) ? " is about to join a cluster"
+                                                                 : " has the data of a cluster";
+  return codec::encode_founding_reply(FoundingRefused{id_ + state});
 }
 
 // --- Certificates -------------------------------------------------------------------------------
 
 // Requires: the loop has not run yet, so no connection has been accepted.
 void Server::watch_certificates() {
-  if (!options_.tls.enabled()) return;
+  for (const monitor::Warning& each : tls_warnings(options_))
+    log_.warn(each.text + ": " + each.next);
+  if (!options_.tls.has_certificates()) return;
   use_certificates();
-  certificates_.warn_of_missing_hosts(log_);
-  if (options_.tls.transition) log_.warn(std::string(kAcceptsPlain) + ": " + kEndTransition);
+  follow_etcd_rules();
+  log_tls_warnings();
   certificate_timer_.start(0ms, CertificateFiles::kCheckInterval);
 }
 
 void Server::reload() {
   const bool has_token = node() != nullptr && install_root_token(options_.dir, *node(), log_);
-  if (options_.tls.enabled()) return reload_certificates(true);
+  if (options_.tls.has_certificates()) return reload_certificates(true);
   if (has_token) return;
   log_.warn("received SIGHUP: nothing was reloaded; restart this server to apply new options");
 }
@@ -436,6 +501,52 @@ void Server::reload_certificates(bool requested) {
 void Server::use_certificates() {
   transport_.set_tls(certificates_.for_peers());
   clients_.http().set_tls(certificates_.for_clients());
+}
+
+void Server::follow_etcd_rules() {
+  if (!options_.tls.has_certificates()) return;
+  const bool is_new =
+      std::holds_alternative<AsFounder>(phase_) || std::holds_alternative<AsJoiner>(phase_) ||
+      std::holds_alternative<AsRepairer>(phase_) || std::holds_alternative<InTakeover>(phase_);
+  const EtcdTlsRules rules = etcd_tls_rules(
+      options_, {.node = node(),
+                 .is_new = is_new,
+                 .own_certificate_lacks_usages = certificates_.lacks_usages(),
+                 .has_dialled_without_usages = transport_.has_dialled_without_usages()});
+  if (!certificates_.follow(rules)) return;
+  transport_.set_tls(certificates_.for_peers());
+  clients_.http().set_metrics_guard(rules.metrics);
+}
+
+// A node keeps the schemes current by itself.
+void Server::learn_schemes(const Beginning& beginning) {
+  if (options_.peer_urls.empty()) return;
+  io::PeerSchemes& schemes = transport_.schemes().emplace(
+      options_.peer_urls, (options_.tls.for_peers() && !options_.tls.has_plain_peer_url) ||
+                              std::ranges::any_of(options_.advertise_peer_urls, &io::Url::tls));
+  if (!options_.tls.can_dial()) schemes.set_uncertified(options_.advertise);
+  if (options_.tls.for_peers() && !options_.tls.has_plain_peer_url)
+    schemes.set_certified(options_.advertise);
+  if (const auto* takeover = std::get_if<TakeOver>(&beginning)) {
+    for (const EtcdMember& member : takeover->options.holdings.members)
+      schemes.record(member.address, member.urls.peer);
+  } else if (const auto* forced = std::get_if<ForceCluster>(&beginning)) {
+    schemes.record(*forced->data->log.configuration());
+  } else if (const auto* damaged = std::get_if<RepairMember>(&beginning)) {
+    if (const auto& members = damaged->directory->repair().damage().holdings.members)
+      schemes.record(*members);
+  }
+}
+
+void Server::log_tls_warnings() {
+  std::vector<monitor::Warning> all;
+  if (options_.tls.has_certificates()) all = certificates_.misfits();
+  std::ranges::move(tls_warnings(transport_), std::back_inserter(all));
+  for (const monitor::Warning& each : all) {
+    if (std::ranges::count(logged_tls_warnings_, each) == 0)
+      log_.warn(each.text + ": " + each.next);
+  }
+  logged_tls_warnings_ = std::move(all);
 }
 
 std::optional<NodeStatus::Tls> Server::tls_status() {
@@ -487,6 +598,8 @@ void Server::close() {
   if (auto* joiner = std::get_if<AsJoiner>(&phase_)) joiner->joiner->stop();
   if (auto* damaged = std::get_if<AsRepairer>(&phase_))
     return damaged->repairer->close(close_ports);
+  if (auto* takeover = std::get_if<InTakeover>(&phase_)) return (*takeover)->close(close_ports);
+  if (auto* recovery = std::get_if<InRecovery>(&phase_)) return (*recovery)->close(close_ports);
   auto* member = std::get_if<AsMember>(&phase_);
   if (member == nullptr) return close_ports();
   member->addresses->stop();

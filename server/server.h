@@ -19,6 +19,7 @@
 #include "server/discovery/peer_admission.h"
 #include "server/discovery/repairer.h"
 #include "server/discovery/start_up.h"
+#include "server/discovery/takeover_phase.h"
 #include "server/node/node.h"
 #include "server/node/quota_check.h"
 #include "server/options/options.h"
@@ -43,7 +44,8 @@ class Server {
 
  private:
   // With an empty data directory, a server is first a founder or a joiner, and with a damaged one
-  // a repairer. Their results wait for turn(), since they arrive while these are running.
+  // a repairer. etcd's directory and --force-new-cluster have phases too. The results wait for
+  // turn(), since they arrive while these are running.
   struct AsFounder {
     std::unique_ptr<Founder> founder{};
     std::optional<FoundingProposal> founded{};
@@ -56,11 +58,14 @@ class Server {
   struct AsRepairer {
     std::unique_ptr<Repairer> repairer{};
   };
+  using InTakeover = std::unique_ptr<TakeoverPhase>;
+  using InRecovery = std::unique_ptr<ForcedRecovery>;
   struct AsMember {
     std::unique_ptr<Node> node{};
     std::unique_ptr<AddressChange> addresses{};
   };
-  using Phase = std::variant<Beginning, AsFounder, AsJoiner, AsRepairer, AsMember>;
+  using Phase =
+      std::variant<Beginning, AsFounder, AsJoiner, AsRepairer, InTakeover, InRecovery, AsMember>;
 
   // Returns null unless this server is a member.
   Node* node() const;
@@ -74,6 +79,7 @@ class Server {
   void begin();
   bool turn();
   void tick();
+  void follow_etcd_lifecycle();
   std::vector<HealthCheck> health() const;
   std::vector<monitor::Warning> warnings() const;
   NodeStatus::Repairs repairs() const;
@@ -86,6 +92,9 @@ class Server {
   void become_repairer(RepairMember beginning);
   AsMember& become_member(io::OpenedLogStore opened);
   void advance_phase();
+  void advance_from_etcd();
+  void join_instead();
+  Standing standing() const;
   Bytes answer_founder(const Bytes& message);
 
   // --- Certificates ---
@@ -93,6 +102,9 @@ class Server {
   void reload();
   void reload_certificates(bool requested);
   void use_certificates();
+  void follow_etcd_rules();
+  void learn_schemes(const Beginning& beginning);
+  void log_tls_warnings();
   std::optional<NodeStatus::Tls> tls_status();
 
   // --- Shutdown ---
@@ -107,6 +119,7 @@ class Server {
   const std::size_t io_threads_;
   io::DataDirectory directory_;
   CertificateFiles certificates_;
+  std::vector<monitor::Warning> logged_tls_warnings_;
   ServiceManager service_manager_;
   QuotaCheck quota_{options_};
   RepairHistory history_{directory_.path()};

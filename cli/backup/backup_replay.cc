@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "cli/formats/value_check.h"
 #include "core/kv/store/entry_note.h"
+#include "io/import/value_check.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -100,7 +100,7 @@ Result<Replay> Replay::begin(std::shared_ptr<const Archive> archive, raft::Clust
                              const Span& span, const SnapshotObject& snapshot) {
   auto loaded = read_snapshot_with<storage::SnapshotReader>(*archive, cluster_id, snapshot);
   if (!loaded) return std::unexpected(loaded.error());
-  if (const auto sound = check_values(loaded->store); !sound) {
+  if (const auto sound = io::check_values(loaded->store); !sound) {
     return std::unexpected(
         damaged_object(*archive, path_of(cluster_id, snapshot), sound.error().message));
   }
@@ -184,7 +184,7 @@ Result<void> Replay::check(const kv::Command& command) {
                    " lacks the dictionary for entry " + std::to_string(index() + 1) +
                    ": an older agent stored it after the raise to feature level 6");
   }
-  const Result<void> sound = check_values(command.body, store_);
+  const Result<void> sound = io::check_values(command.body, store_);
   if (sound) return {};
   return std::unexpected(damaged_object(
       *archive_, path_of(cluster_id(), segments_[next_segment_ - 1]), sound.error().message));

@@ -8,6 +8,7 @@
 
 #include "core/base/text.h"
 #include "core/kv/users/access.h"
+#include "io/tls/secrets.h"
 
 namespace anchor::cli {
 namespace {
@@ -175,10 +176,10 @@ Argument Arguments::user_name(const char* kind, const char* help, std::string& t
   return add("name", kind, help, take).required();
 }
 
-Argument Arguments::role_name(const char* kind, const char* help, std::string& target) {
+Argument Arguments::existing_name(const char* kind, const char* help, std::string& target) {
   const auto take = [&target](const std::string& text) {
     target = text;
-    return check_access_name(text);
+    return check_existing_name(text);
   };
   return add("name", kind, help, take).required();
 }
@@ -196,6 +197,11 @@ Result<void> check_access_name(const std::string& name) {
   return failure(
       "invalid name of a user or role: use 1 to 64 letters, digits and ._@-, beginning with a "
       "letter or digit; that of a user may also contain ':'");
+}
+
+Result<void> check_existing_name(const std::string& name) {
+  const bool may_exist = kv::valid_etcd_name(name) && !io::contains_token(name);
+  return may_exist ? Result<void>() : check_access_name(name);
 }
 
 std::string Arguments::escaped(std::string word) {

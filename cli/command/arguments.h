@@ -91,9 +91,10 @@ class Arguments {
 
   // Declares the required positional `key`, which must not be empty.
   Argument key(std::string& target);
-  // Declare the required positional `name`, of a user or a role.
+  // Declares the required positional `name`, of a user or a role.
   Argument user_name(const char* kind, const char* help, std::string& target);
-  Argument role_name(const char* kind, const char* help, std::string& target);
+  // Does the same for one that exists, whose name may be of etcd's form.
+  Argument existing_name(const char* kind, const char* help, std::string& target);
   // Declares --consistency, for reads.
   Argument consistency(std::string& target);
 
@@ -119,5 +120,7 @@ class Arguments {
 
 // Checks whether the text may be the name of a user or a role.
 Result<void> check_access_name(const std::string& name);
+// Also accepts the names that etcd's rules allow.
+Result<void> check_existing_name(const std::string& name);
 
 }  // namespace anchor::cli

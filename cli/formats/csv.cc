@@ -110,7 +110,7 @@ bool needs_guard(std::string_view cell) {
 // Turns rows into keys. The first row that is not empty determines the columns.
 class CsvKeys {
  public:
-  CsvKeys(KeySet& keys, bool exact) : keys_(keys), exact_(exact) {}
+  CsvKeys(io::KeySet& keys, bool exact) : keys_(keys), exact_(exact) {}
 
   Result<void> add(const CsvRow& row) {
     if (used_width(row) == 0 || (row.size() == 1 && trimmed(row[0]).empty())) return {};
@@ -165,7 +165,7 @@ class CsvKeys {
         "them");
   }
 
-  KeySet& keys_;
+  io::KeySet& keys_;
   const bool exact_;
   bool begun_ = false;
   CsvColumns columns_;
@@ -188,7 +188,7 @@ std::optional<std::string> guard_formula(std::string_view cell) {
   return needs_guard(cell) ? std::optional("'" + std::string(cell)) : std::nullopt;
 }
 
-Result<void> read_csv(TextInput& text, bool exact, KeySet& keys) {
+Result<void> read_csv(TextInput& text, bool exact, io::KeySet& keys) {
   const std::string_view start = text.peek();
   const Result<char> separator =
       start.starts_with("sep=") && start.size() > 4 ? start[4] : find_separator(start);
@@ -198,7 +198,7 @@ Result<void> read_csv(TextInput& text, bool exact, KeySet& keys) {
     const std::uint64_t line = text.line();
     const Result<CsvRow> row = read_csv_row(text, *separator);
     const Result<void> added = row ? rows.add(*row) : std::unexpected(row.error());
-    if (!added) return error_at("line " + std::to_string(line), added.error());
+    if (!added) return io::error_at("line " + std::to_string(line), added.error());
     text.end_record();
   }
   return {};

@@ -5,14 +5,14 @@
 #include <string_view>
 
 #include "cli/files/text_input.h"
-#include "cli/formats/key_set.h"
+#include "io/import/key_set.h"
 
 namespace anchor::cli {
 
 // Reads keys from CSV (RFC 4180) with commas, semicolons, tabs or bars, and any line ends. A header
 // names the columns "key" and "value"; without one there must be exactly these two.
 // Unless `exact`, removes the apostrophes that guard_formula() has added.
-Result<void> read_csv(TextInput& text, bool exact, KeySet& keys);
+Result<void> read_csv(TextInput& text, bool exact, io::KeySet& keys);
 
 // Returns the cell with an apostrophe in front if a spreadsheet would run it, or if it has
 // apostrophes before such a text. So the change can be undone. Nullopt if it needs none.

@@ -4,10 +4,10 @@
 #include <set>
 #include <utility>
 
-#include "cli/formats/protobuf.h"
 #include "cli/formats/records.h"
 #include "core/base/text.h"
 #include "core/raft/types/configuration.h"
+#include "io/import/protobuf.h"
 
 namespace anchor::cli {
 namespace {
@@ -43,10 +43,10 @@ bool use_go_snapshot(GoLog& log) {
   if (log.files->snapshot_meta.size() > kv::kValueBytes) return false;
   const auto meta = read_record(log.files->snapshot_meta, RecordSyntax::kJson);
   if (!meta || meta->number("size") != log.files->snapshot_data.size()) return false;
-  const std::string hash = sha256_releasing_pages(log.files->snapshot_data);
+  const std::string hash = io::sha256_releasing_pages(log.files->snapshot_data);
   std::string checksum = "sha256:";
   for (std::size_t at = 0; at < hash.size(); at += 8)
-    checksum += hex16(big_endian_number(hash.substr(at)));
+    checksum += hex16(io::big_endian_number(hash.substr(at)));
   const std::uint64_t index = meta->number("lastIncludedIndex").value_or(0);
   if (meta->text("checksum") != checksum || index > INT64_MAX) return false;
   log.base = index;
@@ -54,7 +54,7 @@ bool use_go_snapshot(GoLog& log) {
   return true;
 }
 
-Result<GoLog> read_go_log(const GoFiles& files, KeySet& keys) {
+Result<GoLog> read_go_log(const GoFiles& files, io::KeySet& keys) {
   GoLog log{&files};
   const bool damaged =
       (!files.snapshot_meta.empty() || !files.snapshot_data.empty()) && !use_go_snapshot(log);
@@ -68,12 +68,12 @@ Result<GoLog> read_go_log(const GoFiles& files, KeySet& keys) {
   bool obsolete = false;
   Result<void> read = files.database.for_each(
       "logs", [&](std::string_view key, std::string_view value) -> Result<void> {
-        const auto fields = read_protobuf(value);
+        const auto fields = io::read_protobuf(value);
         if (!fields) return std::unexpected(fields.error());
         const std::uint64_t index = fields->numbers[1];
         const GoEntry entry{
             .term = fields->numbers[2], .type = fields->numbers[3], .data = fields->bytes[4]};
-        if (index != big_endian_number(key))
+        if (index != io::big_endian_number(key))
           return failure("a record is damaged: its index differs from its key");
         obsolete |= index > log.base && entry.term < log.base_term;
         if (index <= log.base || obsolete) return {};
@@ -83,7 +83,7 @@ Result<GoLog> read_go_log(const GoFiles& files, KeySet& keys) {
       });
   if (!read) return std::unexpected(read.error());
   read = files.database.for_each("stable", [&](std::string_view key, std::string_view value) {
-    const bool lost = key == "compactedIndex" && big_endian_number(value) > log.last_index();
+    const bool lost = key == "compactedIndex" && io::big_endian_number(value) > log.last_index();
     return lost ? missing(log.last_index() + 1) : Result<void>();
   });
   if (!read) return std::unexpected(read.error());
@@ -102,8 +102,8 @@ class GoVoters {
   std::uint64_t count() const { return count_; }
 
   Result<void> read_entry(std::string_view data) {
-    const auto read = read_protobuf(data, [&](std::string_view bytes) -> Result<void> {
-      const auto server = read_protobuf(bytes);
+    const auto read = io::read_protobuf(data, [&](std::string_view bytes) -> Result<void> {
+      const auto server = io::read_protobuf(bytes);
       if (!server) return std::unexpected(server.error());
       if (server->numbers[3] != 0) add(server->bytes[1], server->bytes[2]);
       return {};
@@ -156,11 +156,11 @@ Result<bool> may_be_committed(const std::vector<GoLog>& logs, std::uint64_t inde
 // Returns the last entry to keep. As in Raft, each entry is judged by the configuration at its
 // index.
 Result<std::uint64_t> last_kept_entry(const std::vector<GoLog>& logs, const GoLog& newest,
-                                      const GoCluster& cluster, KeySet& keys) {
+                                      const GoCluster& cluster, io::KeySet& keys) {
   GoVoters initial(cluster);
   if (newest.base > 0) {
     if (const auto read = initial.read_snapshot_meta(newest.files->snapshot_meta); !read)
-      return error_at("meta.json", read.error());
+      return io::error_at("meta.json", read.error());
   }
   std::uint64_t listed = initial.count();
   // Clusters have an odd size, and a missing voter errs towards keeping entries.
@@ -173,11 +173,11 @@ Result<std::uint64_t> last_kept_entry(const std::vector<GoLog>& logs, const GoLo
     if (entry.type == kGoConfiguration) {
       GoVoters changed(cluster);
       if (const auto read = changed.read_entry(entry.data); !read)
-        return error_at("entry " + std::to_string(index), read.error());
+        return io::error_at("entry " + std::to_string(index), read.error());
       listed = changed.count();
     }
     const Result<bool> held = may_be_committed(logs, index, entry, voters());
-    if (!held) return error_at("entry " + std::to_string(index), held.error());
+    if (!held) return io::error_at("entry " + std::to_string(index), held.error());
     if (*held) kept = index;
   }
   const std::string source =
@@ -194,7 +194,7 @@ Result<std::uint64_t> last_kept_entry(const std::vector<GoLog>& logs, const GoLo
 
 using GoKeys = std::map<std::string, std::string>;
 
-Result<GoKeys> replay_go_log(const GoLog& log, std::uint64_t last, KeySet& keys) {
+Result<GoKeys> replay_go_log(const GoLog& log, std::uint64_t last, io::KeySet& keys) {
   GoKeys state;
   if (log.base > 0) {
     const auto read = read_fields(log.files->snapshot_data, [&](Record& part) -> Result<void> {
@@ -205,13 +205,13 @@ Result<GoKeys> replay_go_log(const GoLog& log, std::uint64_t last, KeySet& keys)
       }
       return {};
     });
-    if (!read) return error_at("snapshot.dat", read.error());
+    if (!read) return io::error_at("snapshot.dat", read.error());
   }
   for (std::uint64_t index = log.base + 1; index <= last; ++index) {
     const GoEntry& entry = *log.at(index);
     if (entry.type != kGoCommand || entry.data.empty()) continue;
     const auto command = read_record(entry.data, RecordSyntax::kJson);
-    if (!command) return error_at("entry " + std::to_string(index), command.error());
+    if (!command) return io::error_at("entry " + std::to_string(index), command.error());
     const std::string key(command->text("key").value_or(""));
     if (command->text("op") == "set") {
       state[key] = command->text("value").value_or("");
@@ -227,11 +227,11 @@ Result<GoKeys> replay_go_log(const GoLog& log, std::uint64_t last, KeySet& keys)
 }  // namespace
 
 Result<void> read_go_servers(const std::vector<GoFiles>& servers, const GoCluster& cluster,
-                             KeySet& keys) {
+                             io::KeySet& keys) {
   std::vector<GoLog> logs;
   for (const GoFiles& files : servers) {
     auto log = read_go_log(files, keys);
-    if (!log) return error_at(files.name, log.error());
+    if (!log) return io::error_at(files.name, log.error());
     if (log->last_index() == 0 && servers.size() > 1)
       return failure(
           files.name +
@@ -244,13 +244,13 @@ Result<void> read_go_servers(const std::vector<GoFiles>& servers, const GoCluste
   const GoLog& newest = *std::ranges::max_element(logs, {}, &GoLog::newness);
   const std::string& name = newest.files->name;
   const auto last = last_kept_entry(logs, newest, cluster, keys);
-  if (!last) return error_at(name, last.error());
+  if (!last) return io::error_at(name, last.error());
   keys.note("using the log of " + name + " up to entry " + std::to_string(*last) +
             "; no later entry can have reached a majority");
   const auto state = replay_go_log(newest, *last, keys);
-  if (!state) return error_at(name, state.error());
+  if (!state) return io::error_at(name, state.error());
   for (const auto& [key, value] : *state) {
-    if (const auto added = keys.add(key, value); !added) return error_at(name, added.error());
+    if (const auto added = keys.add(key, value); !added) return io::error_at(name, added.error());
   }
   return {};
 }

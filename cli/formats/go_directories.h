@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/formats/bolt.h"
-#include "cli/formats/key_set.h"
+#include "io/import/bolt.h"
+#include "io/import/key_set.h"
 
 namespace anchor::cli {
 
@@ -17,7 +17,7 @@ namespace anchor::cli {
 // The files of one server, each a MappedFile. The snapshot's files are empty if it has none.
 struct GoFiles {
   std::string name;
-  Bolt database;
+  io::Bolt database;
   std::string_view snapshot_meta{};
   std::string_view snapshot_data{};
 };
@@ -32,6 +32,6 @@ struct GoCluster {
 // Applies the newest log as far as a majority may have held it, and notes what was assumed. The
 // files have no commit index. Requires: at least one server.
 Result<void> read_go_servers(const std::vector<GoFiles>& servers, const GoCluster& cluster,
-                             KeySet& keys);
+                             io::KeySet& keys);
 
 }  // namespace anchor::cli

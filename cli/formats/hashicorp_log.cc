@@ -11,7 +11,8 @@ constexpr std::array<std::string_view, 6> kHashicorpTypes{
     "command", "no-op", "add peer", "remove peer", "barrier", "configuration"};
 
 // Adds one key for each server in a configuration entry.
-Result<void> add_hashicorp_servers(const std::string& folder, std::string_view data, KeySet& keys) {
+Result<void> add_hashicorp_servers(const std::string& folder, std::string_view data,
+                                   io::KeySet& keys) {
   return read_records(data, RecordSyntax::kMessagePack, 2, [&](const Record& server) {
     const bool votes = server.number("Suffrage").value_or(0) == 0;
     return keys.add(
@@ -20,7 +21,8 @@ Result<void> add_hashicorp_servers(const std::string& folder, std::string_view d
   });
 }
 
-Result<void> add_hashicorp_entry(const std::string& index, std::string_view bytes, KeySet& keys) {
+Result<void> add_hashicorp_entry(const std::string& index, std::string_view bytes,
+                                 io::KeySet& keys) {
   if (bytes.size() > 2 * kv::kValueBytes)
     return failure("the entry is larger than the limit of 1 MiB");
   const auto entry = read_record(bytes, RecordSyntax::kMessagePack);
@@ -40,19 +42,19 @@ Result<void> add_hashicorp_entry(const std::string& index, std::string_view byte
 
 }  // namespace
 
-Result<void> read_hashicorp_log(const Bolt& database, KeySet& keys) {
+Result<void> read_hashicorp_log(const io::Bolt& database, io::KeySet& keys) {
   keys.note(
       "the commands in a hashicorp/raft log belong to its application; they are imported as raw "
       "bytes, and not applied");
   Result<void> read = database.for_each("logs", [&](std::string_view key, std::string_view value) {
-    const std::string index = std::to_string(big_endian_number(key));
+    const std::string index = std::to_string(io::big_endian_number(key));
     const Result<void> added = add_hashicorp_entry(index, value, keys);
-    return added ? added : error_at("entry " + index, added.error());
+    return added ? added : io::error_at("entry " + index, added.error());
   });
   if (!read) return read;
   return database.for_each("conf", [&](std::string_view key, std::string_view value) {
     return keys.add("conf/" + std::string(key),
-                    key.ends_with("Term") ? std::to_string(big_endian_number(value)) : value);
+                    key.ends_with("Term") ? std::to_string(io::big_endian_number(value)) : value);
   });
 }
 

@@ -10,13 +10,14 @@
 #include <utility>
 
 #include "cli/files/unpacked_input.h"
-#include "cli/formats/etcd_database.h"
 #include "cli/formats/hashicorp_log.h"
 #include "cli/formats/key_files.h"
 #include "cli/formats/text_formats.h"
 #include "cli/process/descriptor.h"
 #include "core/base/text.h"
 #include "core/codec/frame.h"
+#include "io/import/etcd_database.h"
+#include "io/import/takeover_mark.h"
 
 namespace anchor::cli {
 namespace {
@@ -34,7 +35,7 @@ std::filesystem::path database_in(const std::filesystem::path& directory) {
   return {};
 }
 
-Result<std::string> format_of(const Bolt& database) {
+Result<std::string> format_of(const io::Bolt& database) {
   for (const auto& [bucket, format] : {std::pair("key", "etcd"), std::pair("stable", "anchor-go"),
                                        std::pair("conf", "hashicorp")}) {
     const Result<bool> found = database.has_bucket(bucket);
@@ -52,7 +53,7 @@ std::unexpected<Error> own_data(const std::string& path) {
 
 class SourceReader {
  public:
-  SourceReader(const ImportSources& sources, KeySet& keys)
+  SourceReader(const ImportSources& sources, io::KeySet& keys)
       : sources_(sources), format_(sources.format), keys_(keys) {}
 
   // `path` is empty for a pipe.
@@ -70,7 +71,7 @@ class SourceReader {
       const auto bytes = map(path);
       if (!bytes) return std::unexpected(bytes.error());
       if (starts_with_frame(*bytes)) return own_data(path);
-      const bool database = !format_.empty() || Bolt::recognises(*bytes);
+      const bool database = !format_.empty() || io::Bolt::recognises(*bytes);
       if (database && !is_packed(*bytes)) return read_database(path, *bytes);
       files_.pop_back();
     }
@@ -94,7 +95,7 @@ class SourceReader {
     const std::string_view start = input.peek();
     if (const auto wrapping = describe_wrapping(start)) return failure("the file is " + *wrapping);
     if (starts_with_frame(start)) return own_data(path.empty() ? "FILE" : path);
-    const bool database = format_.empty() ? Bolt::recognises(start) : !wants_text();
+    const bool database = format_.empty() ? io::Bolt::recognises(start) : !wants_text();
     if (database && !path.empty()) {
       const auto bytes = map_unpacked(input);
       return bytes ? read_database(path, *bytes) : std::unexpected(bytes.error());
@@ -129,7 +130,7 @@ class SourceReader {
   }
 
   Result<std::string_view> map(const std::string& path) {
-    auto file = MappedFile::open(path);
+    auto file = io::MappedFile::open(path);
     if (!file) return std::unexpected(file.error());
     return files_.emplace_back(*std::move(file)).bytes();
   }
@@ -137,7 +138,7 @@ class SourceReader {
   Result<void> read_files(const std::string& directory) {
     return read_key_files(
         directory, [&](std::string_view key, std::string_view value) -> Result<void> {
-          const bool database = key.ends_with("/raft.db") || Bolt::recognises(value);
+          const bool database = key.ends_with("/raft.db") || io::Bolt::recognises(value);
           if (format_ == "dir" || !database) return keys_.add(key, value);
           return failure(in_quotes(key) +
                          " is a database. Name each server's own directory or file; or use "
@@ -150,15 +151,19 @@ class SourceReader {
     if (database.empty() && format_.empty()) return read_files(path);
     if (database.empty()) return failure("a directory, but not in the format " + format_);
     if (is_plain_file(path / "hardstate")) return own_data(path);
+    if (io::has_takeover_mark(database.parent_path().parent_path())) {
+      keys_.note(
+          "anchor has taken this directory over, and etcd's data in it lacks all later writes");
+    }
     const auto bytes = map(database);
     if (!bytes) return std::unexpected(bytes.error());
-    if (Bolt::recognises(*bytes)) return read_database(database, *bytes);
+    if (io::Bolt::recognises(*bytes)) return read_database(database, *bytes);
     return failure(database.string() +
                    " is not a bbolt database; if the files are keys, use --format dir");
   }
 
   Result<void> read_database(const std::filesystem::path& path, std::string_view bytes) {
-    const auto database = Bolt::open(bytes);
+    const auto database = io::Bolt::open(bytes);
     if (!database) return std::unexpected(database.error());
     const auto format = format_of(*database);
     if (!format) return std::unexpected(format.error());
@@ -172,11 +177,11 @@ class SourceReader {
       return failure(
           "a second database of etcd could bring back deleted keys; name only one snapshot, or the "
           "last leader's directory");
-    const Result<void> verified = verify_etcd_file(bytes, keys_);
-    return verified ? read_etcd(*database, keys_) : verified;
+    const Result<void> verified = io::verify_etcd_file(bytes, keys_);
+    return verified ? io::read_etcd(*database, keys_) : verified;
   }
 
-  Result<void> add_go_server(const std::filesystem::path& path, const Bolt& database) {
+  Result<void> add_go_server(const std::filesystem::path& path, const io::Bolt& database) {
     std::error_code unknown;
     const auto same = [&](const GoFiles& other) { return equivalent(path, other.name, unknown); };
     if (std::ranges::any_of(go_servers_, same))
@@ -196,8 +201,8 @@ class SourceReader {
 
   const ImportSources& sources_;
   const std::string& format_;
-  KeySet& keys_;
-  std::vector<MappedFile> files_;
+  io::KeySet& keys_;
+  std::vector<io::MappedFile> files_;
   std::vector<GoFiles> go_servers_;
   bool has_etcd_ = false;
 };
@@ -212,13 +217,13 @@ bool starts_with_frame(std::string_view bytes) {
 }
 
 Result<void> read_sources(const ImportSources& sources, std::istream& standard_input,
-                          KeySet& keys) {
+                          io::KeySet& keys) {
   SourceReader reader(sources, keys);
   for (const std::string& path : sources.paths) {
     keys.begin_source();
     const Result<void> read =
         path == "-" ? reader.read_stream(standard_input) : reader.read_path(path);
-    if (!read) return error_at(path == "-" ? "standard input" : path, read.error());
+    if (!read) return io::error_at(path == "-" ? "standard input" : path, read.error());
   }
   return reader.finish();
 }

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/formats/go_directories.h"
-#include "cli/formats/key_set.h"
+#include "io/import/key_set.h"
 
 namespace anchor::cli {
 
@@ -27,6 +27,7 @@ struct ImportSources {
 bool starts_with_frame(std::string_view bytes);
 
 // Reads all sources into `keys`. Errors name the path.
-Result<void> read_sources(const ImportSources& sources, std::istream& standard_input, KeySet& keys);
+Result<void> read_sources(const ImportSources& sources, std::istream& standard_input,
+                          io::KeySet& keys);
 
 }  // namespace anchor::cli

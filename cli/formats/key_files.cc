@@ -52,7 +52,7 @@ Result<void> read_key_file(const std::string& path, const std::string& key,
       std::min<std::uint64_t>(file->size_bytes().value_or(UINT64_MAX), kv::kLargeValueBytes) + 1,
       '\0');
   const auto size = file->read_at(0, std::as_writable_bytes(std::span(value)));
-  if (!size) return error_at(in_quotes(key), size.error());
+  if (!size) return io::error_at(in_quotes(key), size.error());
   return take(key, std::string_view(value).substr(0, *size));
 }
 

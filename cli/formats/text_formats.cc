@@ -33,7 +33,7 @@ Result<std::string> encoded_field(const Record& record, const char* name, const 
   return field_bytes(record, name, encoded);
 }
 
-Result<void> add_api_record(const Record& record, KeySet& keys) {
+Result<void> add_api_record(const Record& record, io::KeySet& keys) {
   const auto key = encoded_field(record, "key", "key_encoding");
   if (!key) return std::unexpected(key.error());
   const auto value = encoded_field(record, "value", "encoding");
@@ -42,7 +42,7 @@ Result<void> add_api_record(const Record& record, KeySet& keys) {
     if (record.find(name) != nullptr && !record.number(name))
       return failure("the field " + in_quotes(name) + " must be a whole number");
   }
-  kv::Item::Fields fields = KeySet::kNewKey;
+  kv::Item::Fields fields = io::KeySet::kNewKey;
   const std::uint64_t lease = record.number("lease").value_or(0);
   const std::uint64_t ttl_ms = record.number("ttl_ms").value_or(0);
   if (lease != 0 && ttl_ms != 0) {
@@ -53,7 +53,7 @@ Result<void> add_api_record(const Record& record, KeySet& keys) {
   return keys.add(*key, *value, fields);
 }
 
-Result<void> add_consul_record(const Record& record, KeySet& keys) {
+Result<void> add_consul_record(const Record& record, io::KeySet& keys) {
   const auto key = field_bytes(record, "key", false);
   if (!key) return std::unexpected(key.error());
   if (record.number("flags").value_or(0) != 0) keys.note("dropped the Consul flags of a key");
@@ -75,7 +75,7 @@ bool is_etcd_record(const Record& record) {
          (record.find("value") == nullptr || field_bytes(record, "value", true));
 }
 
-Result<void> add_etcd_record(const Record& record, KeySet& keys) {
+Result<void> add_etcd_record(const Record& record, io::KeySet& keys) {
   const auto key = field_bytes(record, "key", true);
   const auto value = record.find("value") == nullptr ? "" : field_bytes(record, "value", true);
   if (!key || !value)
@@ -87,7 +87,7 @@ Result<void> add_etcd_record(const Record& record, KeySet& keys) {
 }
 
 // Refuses a repeated field, and notes unknown ones.
-Result<void> check_field_names(const Record& record, KeySet& keys) {
+Result<void> check_field_names(const Record& record, io::KeySet& keys) {
   static constexpr auto kKnown = std::to_array<std::string_view>(
       {"key", "value", "lease", "flags", "ttl_ms", "encoding", "key_encoding"});
   for (const auto& [name, value] : record.fields) {
@@ -102,7 +102,7 @@ Result<void> check_field_names(const Record& record, KeySet& keys) {
 
 // Without a format, Consul's records are recognised by two signs, which must agree.
 Result<void> add_json_record(const Record& record, bool in_array, std::string_view format,
-                             KeySet& keys) {
+                             io::KeySet& keys) {
   if (format == "etcd-json") return add_etcd_record(record, keys);
   if (record.find("kvs") != nullptr && record.find("key") == nullptr) {
     return failure("this is a whole answer, not a key; pass it through: jq -c '.kvs[]'");
@@ -118,7 +118,7 @@ Result<void> add_json_record(const Record& record, bool in_array, std::string_vi
 }
 
 // Accepts objects and arrays of objects, with any white space between and within them.
-Result<void> read_json_keys(TextInput& text, std::string_view format, KeySet& keys) {
+Result<void> read_json_keys(TextInput& text, std::string_view format, io::KeySet& keys) {
   bool array = false;
   bool first = true;
   const TakeRecord add = [&](const Record& record) {
@@ -145,7 +145,7 @@ Result<void> read_json_keys(TextInput& text, std::string_view format, KeySet& ke
     if (whole) text.skip(line.size());
     const Result<void> read = whole ? add(record) : read_records(stream, array ? 1 : 0, add);
     if (!read)
-      return error_at("line " + std::to_string(array ? text.line() : first_line), read.error());
+      return io::error_at("line " + std::to_string(array ? text.line() : first_line), read.error());
   }
   return {};
 }
@@ -160,7 +160,7 @@ bool looks_like_json(std::string_view start) {
 
 }  // namespace
 
-Result<void> read_text_keys(std::istream& source, const TextFormat& format, KeySet& keys) {
+Result<void> read_text_keys(std::istream& source, const TextFormat& format, io::KeySet& keys) {
   TextInput text(source);
   const bool json = format.name.empty() ? looks_like_json(text.peek()) : format.name != "csv";
   Result<void> read =

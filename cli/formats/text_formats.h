@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "cli/formats/key_set.h"
+#include "io/import/key_set.h"
 
 namespace anchor::cli {
 
@@ -16,7 +16,7 @@ struct TextFormat {
 };
 
 // Reads all keys. If the format has no name, recognises it from the content. Errors name the line.
-Result<void> read_text_keys(std::istream& source, const TextFormat& format, KeySet& keys);
+Result<void> read_text_keys(std::istream& source, const TextFormat& format, io::KeySet& keys);
 
 struct ExportedKey {
   std::string_view key;

@@ -6,10 +6,10 @@
 
 #include "cli/command/input.h"
 #include "cli/files/unpacked_input.h"
-#include "cli/formats/bolt.h"
 #include "cli/formats/import_sources.h"
-#include "cli/formats/value_check.h"
 #include "core/codec/frame.h"
+#include "io/import/bolt.h"
+#include "io/import/value_check.h"
 
 namespace anchor::cli {
 namespace {
@@ -31,7 +31,7 @@ Failure not_a_snapshot(const std::string& name, std::string_view start) {
   if (start.empty()) return is("empty", "use another backup");
   if (const auto wrapping = describe_wrapping(start))
     return is(*wrapping, "anchorctl itself unpacks only gzip and zstd; '-' reads from a pipe");
-  if (Bolt::recognises(start))
+  if (io::Bolt::recognises(start))
     return foreign_database(name, "; a database cannot be read from a pipe");
   if (!start.contains('\0'))
     return is(
@@ -45,7 +45,7 @@ Failure not_a_snapshot(const std::string& name, std::string_view start) {
 std::expected<storage::Snapshot, Failure> read_etcd_format(const std::string& path,
                                                            std::uint64_t size_bytes,
                                                            const Context& context) {
-  KeySet keys({});
+  io::KeySet keys({});
   const Result<void> read = read_sources({{path}, "", {}}, context.console.in, keys);
   if (read && !keys.origin()) return std::unexpected(foreign_database(path));
   auto store = read ? keys.to_store(keys.origin()->settings) : std::unexpected(read.error());
@@ -92,7 +92,7 @@ std::expected<storage::Snapshot, Failure> read_snapshot(UnpackedInput& input,
     return damaged("the data ends in the middle of a frame");
   auto snapshot = reader.finish();
   if (!snapshot) return damaged(snapshot.error().message);
-  if (const auto sound = check_values(snapshot->store); !sound) {
+  if (const auto sound = io::check_values(snapshot->store); !sound) {
     return std::unexpected(
         Failure{ExitCode::kLocalFile, name + ": " + sound.error().message, kAnotherBackupHint});
   }
@@ -114,7 +114,7 @@ std::expected<storage::Snapshot, Failure> load_snapshot(const std::string& path,
     if (!unknown) size_bytes = size;
   }
   UnpackedInput input(from_input ? context.console.in : file);
-  if (size_bytes > 0 && Bolt::recognises(input.peek()))
+  if (size_bytes > 0 && io::Bolt::recognises(input.peek()))
     return read_etcd_format(path, size_bytes, context);
   ProgressBar bar(context);
   return read_snapshot(input, from_input ? "standard input" : path, size_bytes, bar);

@@ -123,7 +123,10 @@ void print_new_cluster(const Json& description, const Context& context) {
       << "\nIts usual configuration works too, if this directory is moved to the configured place."
          "\nThen start the other servers with empty directories; move their old ones aside. Their "
          "usual options work, if --peers names "
-      << printable(text_in(description, "peers")) << "\n";
+      << printable(text_in(description, "peers"))
+      << "\nWith etcd's command line, use that for the first start too: it decides which "
+         "certificates the servers may have. Run 'etcdctl member add' before you start each other "
+         "server.\n";
   if (description.contains("access_control")) {
     print_note("access control is on, with the users and tokens of the source", context,
                "add --tls-cert, --tls-key and --tls-ca; without them the peer port is unprotected");

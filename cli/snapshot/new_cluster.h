@@ -8,6 +8,7 @@
 #include "cli/command/output.h"
 #include "core/kv/store/store.h"
 #include "core/raft/types/configuration.h"
+#include "io/storage/offline_directory.h"
 
 namespace anchor::cli {
 
@@ -15,7 +16,7 @@ namespace anchor::cli {
 struct NewCluster {
   std::string directory;
   raft::Member member{};
-  std::uint64_t revision_gap = 1'000'000'000;
+  std::uint64_t revision_gap = io::kRecoveryGap;
 
   // Declares --id, --advertise and --http-advertise.
   void declare_member(Arguments& arguments);

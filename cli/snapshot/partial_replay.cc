@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "cli/formats/value_check.h"
+#include "io/import/value_check.h"
 #include "io/storage/stopped_member.h"
 
 namespace anchor::cli {
@@ -45,7 +45,7 @@ Result<ReplayedDirectory> replay_directory(const std::string& path,
   if (!member) return std::unexpected(member.error());
   auto salvaged = storage::salvage(member->stored, member->snapshots, stop);
   if (!salvaged) return std::unexpected(salvaged.error());
-  if (const auto sound = check_values(salvaged->state); !sound)
+  if (const auto sound = io::check_values(salvaged->state); !sound)
     return std::unexpected(sound.error());
   ReplayedDirectory data{*std::move(salvaged), {}};
   if (!stop.before) return data;

@@ -9,7 +9,6 @@
 #include "cli/files/sink.h"
 #include "cli/formats/key_files.h"
 #include "cli/formats/text_formats.h"
-#include "cli/formats/value_check.h"
 #include "cli/snapshot/backup_download.h"
 #include "cli/snapshot/backup_file.h"
 #include "cli/snapshot/partial_replay.h"
@@ -18,6 +17,7 @@
 #include "core/base/text.h"
 #include "io/etcd/etcd_rights.h"
 #include "io/etcd/etcd_snapshot.h"
+#include "io/import/value_check.h"
 #include "io/storage/file.h"
 
 namespace anchor::cli {
@@ -31,7 +31,7 @@ std::expected<storage::Snapshot, Failure> download_state(const Context& context)
   if (!downloaded) return std::unexpected(downloaded.error());
   auto state = reader.finish();
   if (!state) return std::unexpected(Failure{ExitCode::kFailed, state.error().message});
-  if (const auto sound = check_values(state->store); !sound)
+  if (const auto sound = io::check_values(state->store); !sound)
     return std::unexpected(Failure{ExitCode::kFailed, sound.error().message});
   return *std::move(state);
 }

@@ -17,7 +17,7 @@ namespace anchor::cli {
 namespace {
 
 // Prints the keys that a dry run would write, one per line.
-void print_planned_keys(const KeySet& keys, const Uploaded& planned, const Context& context) {
+void print_planned_keys(const io::KeySet& keys, const Uploaded& planned, const Context& context) {
   auto outcome = planned.outcomes.begin();
   for (auto at = keys.keys().begin(); at.valid(); at.next(), ++outcome) {
     if (*outcome == KeyOutcome::kUnchanged) continue;
@@ -32,7 +32,7 @@ void print_planned_keys(const KeySet& keys, const Uploaded& planned, const Conte
   }
 }
 
-void note_users_left_out(const KeySet& keys, const Context& context) {
+void note_users_left_out(const io::KeySet& keys, const Context& context) {
   if (keys.access() && keys.access()->version() == 0) return;
   print_note(
       "the source's users and roles are not imported into a running cluster, and do not protect "
@@ -41,7 +41,7 @@ void note_users_left_out(const KeySet& keys, const Context& context) {
 }
 
 // Tells what a new cluster means for the users of the source.
-void note_users_kept(const KeySet& keys, const Context& context) {
+void note_users_kept(const io::KeySet& keys, const Context& context) {
   const Result<kv::Access>& access = keys.access();
   if (!access->enabled()) {
     print_note(
@@ -116,11 +116,12 @@ class ImportVerb final : public Verb {
 
  private:
   Result<void> take_aliases(const std::string& list);
-  ExitCode write_directory(const KeySet& keys, const Context& context) const;
-  ExitCode print_result(const KeySet& keys, const Uploaded& uploaded, const Context& context) const;
+  ExitCode write_directory(const io::KeySet& keys, const Context& context) const;
+  ExitCode print_result(const io::KeySet& keys, const Uploaded& uploaded,
+                        const Context& context) const;
 
   ImportSources sources_;
-  KeySet::Renaming renaming_;
+  io::KeySet::Renaming renaming_;
   UploadOptions options_;
   NewCluster cluster_{.directory = {}, .revision_gap = 0};
   bool without_users_ = false;
@@ -138,7 +139,7 @@ Result<void> ImportVerb::take_aliases(const std::string& list) {
   return {};
 }
 
-ExitCode ImportVerb::write_directory(const KeySet& keys, const Context& context) const {
+ExitCode ImportVerb::write_directory(const io::KeySet& keys, const Context& context) const {
   kv::Settings settings{.feature_level = feature_level_.value_or(kv::kFeatureLevel)};
   std::error_code unknown;
   std::filesystem::path volume = std::filesystem::absolute(cluster_.directory, unknown);
@@ -163,15 +164,10 @@ ExitCode ImportVerb::write_directory(const KeySet& keys, const Context& context)
       *std::move(store), origin ? std::optional(origin->meta.cluster_id) : std::nullopt);
   if (!written) return report(written.error(), context);
   print_new_cluster(*written, context);
-  if (keys.has_database()) {
-    print_note("the first start decides for good which certificates the servers may have", context,
-               "to keep those of etcd, make that start with etcd's command line, or add "
-               "--peer-identity host");
-  }
   return ExitCode::kOk;
 }
 
-ExitCode ImportVerb::print_result(const KeySet& keys, const Uploaded& uploaded,
+ExitCode ImportVerb::print_result(const io::KeySet& keys, const Uploaded& uploaded,
                                   const Context& context) const {
   const auto count = [&](KeyOutcome outcome) -> std::uint64_t {
     return std::ranges::count(uploaded.outcomes, outcome);
@@ -207,7 +203,7 @@ ExitCode ImportVerb::run(const Context& context) const {
     if (const auto vacant = check_vacant(cluster_.directory); !vacant)
       return report(vacant.error(), context);
   }
-  KeySet keys(renaming_, feature_level_.value_or(kv::kFeatureLevel));
+  io::KeySet keys(renaming_, feature_level_.value_or(kv::kFeatureLevel));
   if (without_users_) keys.leave_out_users();
   ProgressBar bar(context);
   bar.draw("import", 0, "reading");

@@ -7,6 +7,8 @@
 #include "cli/verbs/access_calls.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
+#include "core/kv/users/access.h"
+#include "io/http/percent_encoding.h"
 
 namespace anchor::cli {
 namespace {
@@ -35,11 +37,13 @@ AccessRows role_rows(const Json& roles) {
 class RoleVerb : public Verb {
  public:
   void declare(Arguments& arguments) override {
-    arguments.role_name("ROLE", "the role's name", name_);
+    arguments.existing_name("ROLE", "the role's name", name_);
   }
 
  protected:
-  std::string target() const { return "/auth/roles/" + name_; }
+  std::string target() const {
+    return "/auth/roles/" + (kv::valid_name(name_) ? name_ : io::percent_encoded(name_));
+  }
 
   std::string name_;
 };

@@ -23,7 +23,7 @@ Result<void> add_setting(std::string_view word, Json& settings) {
   if (settings.contains(name)) return failure(name + " is given twice");
   if (const auto number = parse_number(value)) {
     settings[name] = *number;
-  } else if (name == "compression") {
+  } else if (name == "compression" || name == "etcd_rules") {
     if (value != "on" && value != "off") return failure(name + ": expected on or off");
     settings[name] = value == "on" ? 1 : 0;
   } else if (name.ends_with("_ms")) {

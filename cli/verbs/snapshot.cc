@@ -41,7 +41,7 @@ Json members_json(const raft::Configuration& configuration) {
 
 Json settings_json(const kv::Settings& settings) {
   Json json;
-  for (const kv::Setting& setting : kv::settings_at(settings.feature_level))
+  for (const kv::Setting& setting : kv::required_settings(settings))
     json[setting.name] = settings.*setting.value;
   return json;
 }

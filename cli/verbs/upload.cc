@@ -34,7 +34,7 @@ struct PlannedKey {
 // The state that the workers share. Thread-safe.
 class UploadQueue {
  public:
-  UploadQueue(const KeySet& keys, const Context& context)
+  UploadQueue(const io::KeySet& keys, const Context& context)
       : keys_(keys),
         next_(keys.keys().begin()),
         bar_(context),
@@ -115,7 +115,7 @@ class UploadQueue {
 
   const SignalQueue signals_;
   std::mutex mutex_;
-  const KeySet& keys_;
+  const io::KeySet& keys_;
   kv::Tree::Cursor next_;
   std::size_t taken_ = 0;
   ProgressBar bar_;
@@ -278,7 +278,7 @@ class UploadWorker {
 
 }  // namespace
 
-Uploaded upload(const KeySet& keys, UploadOptions options, const Context& context) {
+Uploaded upload(const io::KeySet& keys, UploadOptions options, const Context& context) {
   UploadQueue queue(keys, context);
   queue.read_existing_leases(context.client);
   // Every worker would print the same notes about retries.

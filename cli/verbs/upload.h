@@ -6,7 +6,7 @@
 
 #include "cli/command/context.h"
 #include "cli/command/output.h"
-#include "cli/formats/key_set.h"
+#include "io/import/key_set.h"
 
 namespace anchor::cli {
 
@@ -24,6 +24,6 @@ struct Uploaded {
 
 // Compares the keys with the cluster's, and writes those that differ in transactions. Keys with a
 // lease get a new one. Shows its progress on a terminal.
-Uploaded upload(const KeySet& keys, UploadOptions options, const Context& context);
+Uploaded upload(const io::KeySet& keys, UploadOptions options, const Context& context);
 
 }  // namespace anchor::cli

@@ -9,6 +9,8 @@
 #include "cli/verbs/access_calls.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
+#include "core/kv/users/access.h"
+#include "io/http/percent_encoding.h"
 
 namespace anchor::cli {
 namespace {
@@ -27,7 +29,7 @@ struct UserFields {
         .list("--role", "ROLE,...", "all roles of the user; '' for none",
               [this](const std::string& role) {
                 if (std::ranges::find(roles, role) == roles.end()) roles.push_back(role);
-                return check_access_name(role);
+                return check_existing_name(role);
               })
         .sets(sets_roles);
     arguments.flag("--password", "ask for the user's new password", asks_password);
@@ -91,11 +93,13 @@ ExitCode print_token(const AccessAnswer& answer, const Context& context) {
 class UserVerb : public Verb {
  public:
   void declare(Arguments& arguments) override {
-    arguments.user_name("USER", "the user's name", name_);
+    arguments.existing_name("USER", "the user's name", name_);
   }
 
  protected:
-  std::string target() const { return "/auth/users/" + name_; }
+  std::string target() const {
+    return "/auth/users/" + (kv::valid_user_name(name_) ? name_ : io::percent_encoded(name_));
+  }
 
   ExitCode show_token(AccessAnswer answer, const Context& context) const {
     if (!answer && answer.error().code == ExitCode::kUnknown) {

@@ -24,6 +24,7 @@ struct CreateWatch {
   bool previous = false;
   bool fragments = false;
   bool notifies_progress = false;
+  bool from_is_negative = false;  // then the watch is refused
 };
 struct CancelWatch {
   std::int64_t name = 0;
@@ -58,7 +59,13 @@ struct WatchResponse {
   // The watch, or each of the stream, has sent all events up to the revision.
   struct Progress {};
   struct Created {};
-  enum class Invalid : std::uint8_t { kKeyTooLong, kEmptyRange, kNameTaken, kTooManyWatches };
+  enum class Invalid : std::uint8_t {
+    kKeyTooLong,
+    kEmptyRange,
+    kNameTaken,
+    kTooManyWatches,
+    kNegativeRevision,
+  };
   struct Refused {
     std::variant<Invalid, kv::Denied> reason;
   };

@@ -167,6 +167,7 @@ std::optional<WatchResponse> WatchSession::serve(RequestProgress /*request*/) {
 std::optional<WatchResponse::Refused> WatchSession::refusal_of(const CreateWatch& create) const {
   using enum WatchResponse::Invalid;
   using Refused = WatchResponse::Refused;
+  if (create.from_is_negative) return Refused{kNegativeRevision};
   const kv::KeyRange& range = create.range;
   if (range.start.size() > kv::kKeyBytes || (range.end && range.end->size() > kv::kKeyBytes + 1))
     return Refused{kKeyTooLong};

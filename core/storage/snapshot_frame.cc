@@ -99,7 +99,7 @@ struct PartWriter {
     builder.setNextLease(header.state.next_lease.value());
     builder.setNextSession(header.state.next_session.value());
     const kv::Settings& settings = header.state.settings;
-    const auto count = static_cast<unsigned>(kv::settings_at(settings.feature_level).size());
+    const auto count = static_cast<unsigned>(kv::required_settings(settings).size());
     kv::write_settings(builder.initSettings(count), settings);
     builder.setDigestCheckNumber(header.state.digest_check.number);
     builder.setDigestCheckDigest(header.state.digest_check.digest);

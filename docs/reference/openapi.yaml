@@ -3356,6 +3356,13 @@ components:
           type: integer
           minimum: 0
           maximum: 1
+        etcd_rules:
+          description: >-
+            1 if etcd's API follows etcd's rules for users. It exists from feature level 6 on, and
+            answers leave it out while it is 0.
+          type: integer
+          minimum: 0
+          maximum: 1
     AllSettings:
       type: object
       required:
@@ -3424,9 +3431,13 @@ components:
           $ref: '#/components/schemas/Number'
 
     AccessName:
-      description: The name of a user or role. Only a user's may contain `:`, from feature level 5 on.
+      description: >-
+        The name of a user or role. A new one has 1 to 64 letters, digits and `._@-`, and begins
+        with a letter or digit. A user's may also contain `:`, from feature level 5 on. With the
+        setting `etcd_rules`, etcd's API creates any name of up to 256 bytes without control
+        characters.
       type: string
-      pattern: '^[A-Za-z0-9][A-Za-z0-9._@:-]{0,63}$'
+      pattern: '^.{1,256}$'
     RoleNames:
       type: array
       items: {$ref: '#/components/schemas/AccessName'}

@@ -123,13 +123,16 @@ BoltRecord role_record(const kv::Role& role) {
   return record;
 }
 
-void add_access_buckets(const kv::Access& access, std::vector<BoltBucket>& buckets) {
+void add_access_buckets(const kv::Store& store, std::vector<BoltBucket>& buckets) {
+  const kv::Access& access = store.access();
   std::vector<BoltRecord> users;
   for (const auto& [name, user] : access.users()) users.push_back(user_record(access, *user));
   std::vector<BoltRecord> roles;
   // In etcd, scripts add the role root before they use it.
+  const bool has_root =
+      access.has_added_root_role() || (!users.empty() && !store.settings().follows_etcd());
   for (const auto& [name, role] : access.roles()) {
-    if (name != kv::kRootRole || !users.empty()) roles.push_back(role_record(*role));
+    if (name != kv::kRootRole || has_root) roles.push_back(role_record(*role));
   }
   buckets.push_back(BoltWriter::bucket_of("authUsers", std::move(users)));
   buckets.push_back(BoltWriter::bucket_of("authRoles", std::move(roles)));
@@ -169,7 +172,7 @@ std::vector<BoltBucket> etcd_buckets_of(const storage::SnapshotMeta& meta, const
   std::vector buckets{key_bucket(store), BoltWriter::bucket_of("meta", std::move(facts)),
                       anchor_bucket(meta, store)};
   add_lease_buckets(store.leases(), buckets);
-  add_access_buckets(store.access(), buckets);
+  add_access_buckets(store, buckets);
   for (const char* name : {"alarm", "cluster", "members", "members_removed"})
     buckets.push_back({name});
   return buckets;

@@ -4,6 +4,7 @@
 #include <cctype>
 #include <string>
 
+#include "core/base/hash.h"
 #include "core/base/text.h"
 #include "io/net/host_port.h"
 
@@ -22,6 +23,21 @@ Result<void> check_server_id(std::string_view text) {
                    "is a letter or a digit");
   }
   return {};
+}
+
+std::string server_id_for(std::string_view name) {
+  if (check_server_id(name)) return std::string(name);
+  constexpr std::size_t kKeptBytes = 46;
+  std::string id;
+  for (const char c : name) {
+    if (id.size() == kKeptBytes) break;
+    if (check_server_id(id + c)) {
+      id += c;
+    } else if (!id.empty()) {
+      id += '-';
+    }
+  }
+  return id + (id.empty() ? "" : "-") + hex16(hash_bytes(as_bytes(name)));
 }
 
 Result<void> check_dialled_address(std::string_view text) {

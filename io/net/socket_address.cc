@@ -90,7 +90,7 @@ std::string peer_address(const uv_tcp_t& tcp) {
   if (uv_tcp_getpeername(&tcp, reinterpret_cast<sockaddr*>(&address), &size) != 0) {
     return "a closed connection";
   }
-  return to_text(address);
+  return address.ss_family == AF_UNIX ? "unix-socket" : to_text(address);
 }
 
 }  // namespace anchor::io

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "io/net/socket_address.h"
+#include "io/net/unix_socket.h"
 
 namespace anchor::io {
 namespace {
@@ -16,8 +17,8 @@ namespace {
 constexpr int kBacklog = 1024;
 constexpr std::uint64_t kPauseMs = 100;
 
-// Returns the socket, or libuv's error.
-int listen_on(const sockaddr_storage& address) {
+// Returns the socket, or libuv's error. Unless it `listens`, the socket is only bound.
+int listen_on(const sockaddr_storage& address, bool listens) {
   const int socket = ::socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (socket < 0) return -errno;
   const int on = 1;
@@ -28,7 +29,7 @@ int listen_on(const sockaddr_storage& address) {
   // A port is free even if its last connections are still in TIME_WAIT.
   if (both && ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
       ::bind(socket, reinterpret_cast<const sockaddr*>(&address), size_of(address)) == 0 &&
-      ::listen(socket, kBacklog) == 0) {
+      (!listens || ::listen(socket, kBacklog) == 0)) {
     return socket;
   }
   const int error = -errno;
@@ -40,12 +41,12 @@ int listen_on(const sockaddr_storage& address) {
 // this host does not have are skipped, unless none is left: many hosts have a name for the IPv6
 // loopback without having IPv6.
 std::expected<std::vector<int>, int> listen_on_all(std::vector<sockaddr_storage> addresses,
-                                                   std::uint16_t port) {
+                                                   std::uint16_t port, bool listens = true) {
   std::vector<int> sockets;
   int missing = UV_EADDRNOTAVAIL;
   for (sockaddr_storage& address : addresses) {
     set_port(address, port);
-    const int socket = listen_on(address);
+    const int socket = listen_on(address, listens);
     if (socket >= 0) {
       sockets.push_back(socket);
       port = local_port(socket);
@@ -75,6 +76,30 @@ Result<std::unique_ptr<TcpListener>> TcpListener::listen(uv_loop_t* loop, Handle
       new TcpListener(loop, open_handles, *sockets, std::move(handlers)));
 }
 
+Result<std::unique_ptr<TcpListener>> TcpListener::listen_at(uv_loop_t* loop,
+                                                            HandleCount& open_handles,
+                                                            const std::string& path,
+                                                            Handlers handlers) {
+  const Result<int> socket = listen_at_path(path, kBacklog);
+  if (!socket) return std::unexpected(socket.error());
+  std::unique_ptr<TcpListener> listener(
+      new TcpListener(loop, open_handles, {*socket}, std::move(handlers)));
+  listener->path_ = path;
+  return listener;
+}
+
+Result<void> TcpListener::check(uv_loop_t* loop, const std::string& host, std::uint16_t port) {
+  const HostPort where{host, port};
+  const std::string problem = "cannot listen on " + to_text(where);
+  auto addresses = resolve_all_now(loop, where);
+  if (!addresses) return failure(problem + ": " + addresses.error().message);
+  const auto sockets = listen_on_all(std::move(*addresses), port, /*listens=*/false);
+  if (!sockets && sockets.error() != UV_EADDRINUSE)
+    return failure(describe_uv_error(problem, sockets.error()));
+  for (const int socket : sockets.value_or(std::vector<int>())) ::close(socket);
+  return {};
+}
+
 TcpListener::TcpListener(uv_loop_t* loop, HandleCount& open_handles,
                          const std::vector<int>& sockets, Handlers handlers)
     : handlers_(std::move(handlers)), pause_(new Handle<uv_timer_t>{open_handles, this}) {
@@ -92,6 +117,7 @@ TcpListener::TcpListener(uv_loop_t* loop, HandleCount& open_handles,
 }
 
 TcpListener::~TcpListener() {
+  if (!path_.empty()) ::unlink(path_.c_str());
   for (Socket& socket : sockets_) {
     socket.poll.reset();
     ::close(socket.descriptor);

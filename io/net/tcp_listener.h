@@ -16,8 +16,8 @@ namespace anchor::io {
 // Attaches the waiting connection to an unused handle. Returns zero, or libuv's error.
 using TcpAccept = std::function<int(uv_tcp_t&)>;
 
-// Listens for TCP connections until it is destroyed. Does not use uv_listen, which may retry
-// endlessly when no more files can be opened, and block the loop.
+// Listens on a TCP port or a Unix socket until it is destroyed. Does not use uv_listen, which may
+// retry endlessly when no more files can be opened, and block the loop.
 class TcpListener {
  public:
   struct Handlers {
@@ -37,6 +37,11 @@ class TcpListener {
   static Result<std::unique_ptr<TcpListener>> listen(uv_loop_t* loop, HandleCount& open_handles,
                                                      const std::string& host, std::uint16_t port,
                                                      Handlers handlers);
+  // Listens on a Unix socket, whose file it removes at the end.
+  static Result<std::unique_ptr<TcpListener>> listen_at(uv_loop_t* loop, HandleCount& open_handles,
+                                                        const std::string& path, Handlers handlers);
+  // Returns why listen() would fail, unless the cause is that the port is in use.
+  static Result<void> check(uv_loop_t* loop, const std::string& host, std::uint16_t port);
 
   TcpListener(const TcpListener&) = delete;
   TcpListener& operator=(const TcpListener&) = delete;
@@ -76,6 +81,7 @@ class TcpListener {
 
   const Handlers handlers_;
   std::vector<Socket> sockets_;
+  std::string path_;  // of a Unix socket
   HandlePointer<uv_timer_t> pause_;
 };
 

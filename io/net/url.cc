@@ -1,19 +1,39 @@
 #include "io/net/url.h"
 
+#include <sys/un.h>
+
 #include <algorithm>
 #include <ranges>
+#include <tuple>
 #include <utility>
 
 #include "core/base/text.h"
 #include "io/net/server_name.h"
 
 namespace anchor::io {
+namespace {
 
-Result<Url> parse_url(std::string_view text) {
+// As in etcd, all after the scheme is the path, even if it has the form HOST:PORT.
+Result<Url> parse_socket_url(std::string_view text, UrlsFor use) {
+  if (use == UrlsFor::kPeers)
+    return failure(in_quotes(text) + ": peers cannot use Unix sockets; give an http or https URL");
+  const std::string path(text.substr(text.find("//") + 2));
+  const auto printable = [](unsigned char c) { return c >= ' ' && c != 0x7f && c != ','; };
+  if (path.empty() || path.size() >= sizeof(sockaddr_un::sun_path) || !valid_utf8(path) ||
+      !std::ranges::all_of(path, printable)) {
+    return failure(in_quotes(text) + ": the path of a socket needs 1 to 107 printable bytes");
+  }
+  return Url{std::string(text), text.starts_with("unixs"), {"localhost", 0}, path};
+}
+
+}  // namespace
+
+Result<Url> parse_url(std::string_view text, UrlsFor use) {
   const auto invalid = [text] {
     return failure(in_quotes(text) + " is not of the form http://HOST:PORT or https://HOST:PORT");
   };
-  if (text.starts_with("unix")) return failure("anchor does not listen on Unix sockets");
+  if (text.starts_with("unix://") || text.starts_with("unixs://"))
+    return parse_socket_url(text, use);
   const bool tls = text.starts_with("https://");
   if (!tls && !text.starts_with("http://")) return invalid();
   const std::string_view rest = text.substr(text.find("//") + 2);
@@ -21,28 +41,34 @@ Result<Url> parse_url(std::string_view text) {
   constexpr std::size_t kMostBytes = 262;
   if (rest.size() > kMostBytes || rest.find_first_of("/?#@,\"'") != std::string_view::npos)
     return invalid();
-  auto address = parse_host_port(lower_case(rest));
-  if (!address || (!is_wildcard(address->host) && !check_dialled_address(rest))) return invalid();
+  // The two checks below know only ports that can be dialled.
+  const bool any_port = rest.ends_with(":0");
+  std::string checked = lower_case(rest);
+  if (any_port) checked.back() = '1';
+  auto address = parse_host_port(checked);
+  if (!address || (!is_wildcard(address->host) && !check_dialled_address(checked)))
+    return invalid();
+  if (any_port) address->port = 0;
   return Url{std::string(text), tls, *std::move(address)};
 }
 
-Result<std::vector<Url>> parse_urls(const std::vector<std::string>& texts) {
+Result<std::vector<Url>> parse_urls(const std::vector<std::string>& texts, UrlsFor use) {
   constexpr std::size_t kMostUrls = 16;
   if (texts.empty() || texts.size() > kMostUrls) return failure("give 1 to 16 URLs");
   std::vector<Url> urls;
   for (const std::string& text : texts) {
-    auto url = parse_url(text);
+    auto url = parse_url(text, use);
     if (!url) return std::unexpected(url.error());
     urls.push_back(*std::move(url));
   }
   return urls;
 }
 
-Result<std::vector<Url>> parse_url_list(std::string_view list) {
+Result<std::vector<Url>> parse_url_list(std::string_view list, UrlsFor use) {
   std::vector<std::string> texts;
   for (const auto part : std::views::split(list, ','))
     texts.emplace_back(trimmed(std::string_view(part)));
-  return parse_urls(texts);
+  return parse_urls(texts, use);
 }
 
 std::vector<std::string> texts_of(const std::vector<Url>& urls) {
@@ -56,10 +82,11 @@ std::string dialled_address_of(const std::vector<Url>& urls) {
     const std::string& host = url.address.host;
     const bool local =
         is_wildcard(host) || host == "localhost" || host == "::1" || host.starts_with("127.");
-    return std::pair(local, to_text(url.address));
+    return std::tuple(url.address.port == 0, local, to_text(url.address));
   };
   HostPort address = std::ranges::min(urls, {}, rank).address;
   if (is_wildcard(address.host)) address.host = address.host.contains(':') ? "::1" : "127.0.0.1";
+  if (address.port == 0) address.port = 1;
   return to_text(address);
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -9,22 +10,29 @@
 
 namespace anchor::io {
 
-// An address as etcd writes it: "http://host:port" or "https://host:port".
+// An address as etcd writes it: "http://host:port" or "https://host:port", or a Unix socket,
+// "unix://path" or "unixs://path". The port may be zero, and is zero for a socket.
 struct Url {
   std::string text;  // as it was given
   bool tls = false;
   HostPort address{};
+  std::string socket_path{};  // empty unless this is a Unix socket
 };
 
-Result<Url> parse_url(std::string_view text);
+// Only the URLs for clients may be Unix sockets.
+enum class UrlsFor : std::uint8_t { kPeers, kClients };
+
+Result<Url> parse_url(std::string_view text, UrlsFor use = UrlsFor::kPeers);
 // Parses 1 to 16 URLs, and keeps their order.
-Result<std::vector<Url>> parse_urls(const std::vector<std::string>& texts);
+Result<std::vector<Url>> parse_urls(const std::vector<std::string>& texts,
+                                    UrlsFor use = UrlsFor::kPeers);
 // Does the same for a list with commas.
-Result<std::vector<Url>> parse_url_list(std::string_view list);
+Result<std::vector<Url>> parse_url_list(std::string_view list, UrlsFor use = UrlsFor::kPeers);
 
 std::vector<std::string> texts_of(const std::vector<Url>& urls);
 // Returns the one address to connect to for a server with these URLs. It does not depend on their
-// order. A wildcard stands for the loopback address. Requires: there is a URL.
+// order. A wildcard stands for the loopback address. If no URL has a port, the address has port 1,
+// since the cluster records one for each member. Requires: there is a URL.
 std::string dialled_address_of(const std::vector<Url>& urls);
 
 }  // namespace anchor::io

@@ -326,6 +326,11 @@ std::string KjStream::peer_name() const {
 
 // --- TLS --------------------------------------------------------------------------------------
 
+void KjStream::connect_plain(std::function<void()> answered_with_tls) {
+  undecided_.emplace();
+  answered_with_tls_ = std::move(answered_with_tls);
+}
+
 kj::Promise<bool> KjStream::connect_tls(const TlsContext& context, const std::string& host) {
   tls_ = std::make_unique<TlsEngine>(context, host);
   mark_dirty();
@@ -338,14 +343,17 @@ kj::Promise<bool> KjStream::connect_tls(const TlsContext& context, const std::st
 bool KjStream::check_first_byte(char first) {
   using std::string_literals::operator""s;
   const std::optional<TlsPolicy> policy = std::exchange(undecided_, std::nullopt);
+  if (on_tls_answer_ && (tls_ || begins_tls(first))) on_tls_answer_();
   if (tls_ && !begins_tls(first)) {
     fail_tls("the other side does not use TLS", {});
   } else if (policy && begins_tls(first) && policy->context) {
     tls_ = std::make_unique<TlsEngine>(*policy->context);
   } else if (policy && begins_tls(first)) {
+    if (answered_with_tls_) answered_with_tls_();
     fail_tls(
         "TLS handshake on a plain connection: the other side uses TLS; this server needs "
-        "--tls-cert, --tls-key and --tls-ca for that",
+        "--tls-cert, --tls-key and --tls-ca for that. With etcd's command line, the member's "
+        "recorded peer URL and its --listen-peer-urls must both be http or both https",
         {});
   } else if (policy && !policy->allows_plain) {
     // The alert "unexpected message" (RFC 8446, section 6) shows that this port uses TLS.

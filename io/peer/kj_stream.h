@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "io/loop/uv_support.h"
 #include "io/net/tcp_listener.h"
@@ -58,11 +59,20 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   // Lets the first byte that arrives decide whether the connection uses TLS, and breaks it off if
   // the policy does not allow that. Call this or connect_tls() before anything else.
   void detect_tls(const TlsPolicy& policy) { undecided_ = policy; }
+  // Call instead on an outgoing plain connection. `answered_with_tls` is called before the
+  // connection is broken off for that reason.
+  void connect_plain(std::function<void()> answered_with_tls);
   // Makes a TLS handshake with the server at `host`. The result is false if the server has closed
   // the connection without a TLS answer. Any other failure rejects the promise.
   kj::Promise<bool> connect_tls(const TlsContext& context, const std::string& host);
+  // `answered` is called if bytes arrive on a connection on which either side uses TLS.
+  void on_tls_answer(std::function<void()> answered) { on_tls_answer_ = std::move(answered); }
   // Returns null for a plain connection.
   const TlsEngine* tls() const { return tls_.get(); }
+  // Returns the other side's verified certificate; null if there is none.
+  const Certificate* certificate() const {
+    return tls_ && tls_->certificate() ? &*tls_->certificate() : nullptr;
+  }
   // Returns why the connection was broken off because of TLS; empty if it was not.
   const std::string& tls_problem() const { return tls_problem_; }
 
@@ -114,6 +124,8 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   UvSocketPointer socket_;
 
   std::optional<TlsPolicy> undecided_;
+  std::function<void()> answered_with_tls_;
+  std::function<void()> on_tls_answer_;
   std::unique_ptr<TlsEngine> tls_;
   kj::Own<kj::PromiseFulfiller<bool>> handshake_;  // null unless connect_tls() waits
   bool received_any_ = false;

@@ -12,12 +12,14 @@
 #include "core/base/random.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
+#include "core/discovery/standing.h"
 #include "core/raft/types/message.h"
 #include "core/raft/upkeep/member_records.h"
 #include "core/repair/repair_messages.h"
 #include "io/loop/uv_support.h"
 #include "io/net/name_cache.h"
 #include "io/peer/kj_event_port.h"
+#include "io/peer/peer_schemes.h"
 #include "io/tls/tls_engine.h"
 
 namespace anchor::io {
@@ -59,7 +61,7 @@ struct PeerHello {
   raft::Term start_term;
   raft::Index start_index;
   std::uint64_t feature_level = 1;  // the newest that the server knows
-  bool requires_tls = false;        // its peer port refuses plain connections
+  bool requires_tls = false;        // its peer port admits only certified servers
   bool makes_reports = false;
   bool log_end_unknown = false;
 
@@ -131,6 +133,8 @@ class PeerTransportHandler {
   // A server asks to join, or to have its new address registered. Call `reply` once. It does
   // nothing after that, or when the connection is gone.
   virtual void on_join_message(const Bytes& message, std::function<void(Bytes)> reply) = 0;
+  // Returns what any server may know about this one.
+  virtual Standing standing() { return OtherStanding::kEmpty; }
   // A damaged member asks for data. Its certificate fits its id. `reply` is as above.
   virtual void on_repair_question(const repair::Question& /*question*/,
                                   const std::function<void(const repair::Answer&)>& reply) {
@@ -202,6 +206,9 @@ struct PeerContext {
   std::map<raft::ServerId, PeerTraffic> traffic{};
   // All incoming connections, the oldest first.
   std::vector<PeerReception*> receptions{};
+  // nullopt: all peers are dialled as `tls` says.
+  std::optional<PeerSchemes> schemes{};
+  bool has_dialled_without_usages = false;
 };
 
 }  // namespace anchor::io

@@ -59,6 +59,8 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   kj::Promise<void> until_broken() { return kj::mv(until_broken_); }
 
   bool plain() const { return gate_.stream().tls() == nullptr; }
+  const Certificate* certificate() const { return gate_.stream().certificate(); }
+  void give_up() { call_failed_->fulfill(); }
   // The cluster's level may have risen since the handshake.
   bool knows_level() const { return welcome_.feature_level >= link_.context_.required_level; }
 
@@ -253,6 +255,11 @@ Duration PeerLink::next_backoff() {
 
 bool PeerLink::connected_without_tls() const {
   return connection_ != nullptr && connection_->plain();
+}
+
+void PeerLink::end_if_revoked(const TlsContext& tls) {
+  const Certificate* certificate = connection_ != nullptr ? connection_->certificate() : nullptr;
+  if (certificate != nullptr && tls.revokes(*certificate)) connection_->give_up();
 }
 
 // Sends a reply in the answer to one of the peer's calls, if possible. Some replies still get calls

@@ -27,6 +27,8 @@ class PeerLink final : private Flushable {
   const std::string& address() const { return address_; }
   bool connected() const { return connection_ != nullptr; }
   bool connected_without_tls() const;
+  // Gives the connection up if this context revokes the peer's certificate.
+  void end_if_revoked(const TlsContext& tls);
   // How long messages took until the peer acknowledged them.
   const DurationHistogram& round_trips() const { return round_trips_; }
   // Queues the frame of a message with this body.

@@ -10,6 +10,7 @@
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
 #include "core/codec/message_codec.h"
+#include "core/codec/standing_codec.h"
 #include "core/kv/types/capabilities.h"
 #include "core/wire/flat_message.h"
 #include "io/peer/peer_wire.h"
@@ -116,6 +117,12 @@ class PeerReception::Gate final : public proto::Gate::Server {
     return kj::READY_NOW;
   }
 
+  kj::Promise<void> standing(StandingContext context) override {
+    const Bytes standing = codec::encode_standing(owner_->get().context_.handler.standing());
+    context.getResults().setStanding(wire::as_data(standing.view()));
+    return kj::READY_NOW;
+  }
+
   kj::Promise<void> join(JoinContext context) override {
     PeerReception& reception = owner_->get();
     const Bytes request = Bytes::copy_of(wire::as_view(context.getParams().getRequest()));
@@ -171,7 +178,7 @@ class PeerReception::Gate final : public proto::Gate::Server {
 
 #pragma GCC diagnostic pop
 
-PeerReception::PeerReception(PeerContext& context, kj::Own<KjStream> stream)
+PeerReception::PeerReception(PeerContext& context, kj::Own<KjStream> stream, const TlsPolicy& tls)
     : context_(context),
       stream_(kj::mv(stream)),
       address_(stream_->peer_name()),
@@ -180,7 +187,7 @@ PeerReception::PeerReception(PeerContext& context, kj::Own<KjStream> stream)
       system_(capnp::makeRpcServer(network_,
                                    proto::Gate::Client(kj::heap<Gate>(kj::addRef(*owner_))))) {
   owner_->reception = this;
-  stream_->detect_tls(context_.tls);
+  stream_->detect_tls(tls);
   stream_->limit_input(kBytesBeforeHandshake);
   auto pair = kj::newPromiseAndFulfiller<void>();
   end_ = kj::mv(pair.fulfiller);

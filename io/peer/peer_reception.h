@@ -21,7 +21,7 @@ namespace anchor::io {
 class PeerReception {
  public:
   // `context` must outlive this object.
-  PeerReception(PeerContext& context, kj::Own<KjStream> stream);
+  PeerReception(PeerContext& context, kj::Own<KjStream> stream, const TlsPolicy& tls);
   ~PeerReception() noexcept(false);
   PeerReception(const PeerReception&) = delete;
   PeerReception& operator=(const PeerReception&) = delete;
@@ -31,6 +31,7 @@ class PeerReception {
   // Returns who the sender is; nullopt until its handshake was accepted.
   const std::optional<PeerHello>& sender() const { return sender_; }
   bool plain() const { return stream_->tls() == nullptr; }
+  const Certificate* certificate() const { return stream_->certificate(); }
   // Ends the connection, and tells the handler why.
   void cut_off(const std::string& reason);
   // Ends the connection. Later input is ignored.

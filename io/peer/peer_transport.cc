@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/codec/message_codec.h"
+#include "core/codec/standing_codec.h"
 #include "core/wire/flat_message.h"
 #include "io/peer/peer_link.h"
 #include "io/peer/peer_reception.h"
@@ -21,6 +22,13 @@ kj::Promise<Bytes> ask_to_found(GateConnection& connection, const Bytes& message
   return request.send().then([](capnp::Response<proto::Gate::FoundResults>&& response) {
     return Bytes::copy_of(wire::as_view(response.getReply()));
   });
+}
+
+kj::Promise<Bytes> ask_for_standing(GateConnection& connection, const Bytes& /*message*/) {
+  return connection.gate().standingRequest().send().then(
+      [](capnp::Response<proto::Gate::StandingResults>&& response) {
+        return Bytes::copy_of(wire::as_view(response.getStanding()));
+      });
 }
 
 kj::Promise<Bytes> ask_to_join(GateConnection& connection, const Bytes& message) {
@@ -56,14 +64,15 @@ PeerTransport::~PeerTransport() noexcept {
   ANCHOR_ASSERT(!tasks_ && context_.open_handles.none());
 }
 
-Result<void> PeerTransport::listen(const std::string& host, std::uint16_t port) {
+Result<void> PeerTransport::listen(const std::string& host, std::uint16_t port, bool never_tls) {
   ANCHOR_ASSERT(!context_.closing);
   auto listener = TcpListener::listen(
       context_.port.loop(), context_.open_handles, host, port,
-      {.waiting = [this](const TcpAccept& into) { accept(into); },
+      {.waiting = [this, never_tls](const TcpAccept& into) { accept(into, never_tls); },
        .failed = [this](const Error& error) { context_.handler.on_accept_failed(error); }});
   if (!listener) return std::unexpected(listener.error());
   listeners_.push_back(std::move(*listener));
+  has_plain_listener_ |= never_tls;
   return {};
 }
 
@@ -71,11 +80,29 @@ void PeerTransport::join_cluster(raft::ClusterId cluster_id, raft::ServerStart s
                                  std::string address) {
   ANCHOR_ASSERT(!context_.membership);
   context_.membership =
-      PeerMembership{cluster_id, std::move(start), std::move(address), !context_.tls.allows_plain};
+      PeerMembership{cluster_id, std::move(start), std::move(address), admits_only_certified()};
+}
+
+void PeerTransport::set_tls(TlsPolicy policy) {
+  context_.tls = std::move(policy);
+  const std::optional<TlsContext>& tls = context_.tls.for_dialling();
+  if (!tls) return;
+  for (const auto& [id, link] : links_) link->end_if_revoked(*tls);
+  const auto receptions = context_.receptions;
+  for (PeerReception* reception : receptions) {
+    if (reception->certificate() != nullptr && tls->revokes(*reception->certificate()))
+      reception->cut_off("TLS: the certificate is revoked");
+  }
+}
+
+bool PeerTransport::admits_only_certified() const {
+  const TlsPolicy& tls = context_.tls;
+  return !tls.allows_plain && !has_plain_listener_ && tls.context &&
+         tls.context->requires_servers();
 }
 
 bool PeerTransport::requires_tls(const raft::Peer& member) const {
-  if (member == context_.membership->self()) return !context_.tls.allows_plain;
+  if (member == context_.membership->self()) return admits_only_certified();
   return std::ranges::any_of(context_.receptions, [&](const PeerReception* reception) {
     const auto& sender = reception->sender();
     return sender && sender->peer == member && sender->requires_tls;
@@ -90,6 +117,26 @@ std::set<std::string> PeerTransport::plain_peers() const {
   for (const auto& [id, link] : links_) {
     if (link->connected_without_tls()) ids.insert(id.name());
   }
+  return ids;
+}
+
+std::vector<raft::ServerId> PeerTransport::unexpectedly_plain_peers() const {
+  std::vector<raft::ServerId> ids;
+  for (const auto& [id, link] : links_) {
+    if (!context_.schemes || !link->connected_without_tls()) continue;
+    if (uses_tls() || context_.schemes->requires_tls(link->address())) ids.push_back(id);
+  }
+  return ids;
+}
+
+std::vector<raft::ServerId> PeerTransport::peers_without_usages() const {
+  std::vector<raft::ServerId> ids;
+  for (const PeerReception* reception : context_.receptions) {
+    const Certificate* certificate = reception->sender() ? reception->certificate() : nullptr;
+    if (certificate != nullptr && !certificate->has_usages && !certificate->server_id)
+      ids.push_back(reception->sender()->peer.id);
+  }
+  std::ranges::sort(ids);
   return ids;
 }
 
@@ -155,6 +202,14 @@ void PeerTransport::call_repair(const std::string& address, Bytes message, Durat
   call(address, std::move(message), timeout, std::move(answered), ask_to_repair);
 }
 
+void PeerTransport::call_standing(const std::string& address, Duration timeout,
+                                  std::function<void(Result<Standing>)> answered) {
+  const auto decode = [answered = std::move(answered)](const Result<Bytes>& answer) {
+    answered(answer ? codec::decode_standing(*answer) : std::unexpected(answer.error()));
+  };
+  call(address, Bytes(), timeout, decode, ask_for_standing);
+}
+
 template <typename Ask>
 void PeerTransport::call(const std::string& address, Bytes message, Duration timeout,
                          std::function<void(Result<Bytes>)> answered, Ask ask) {
@@ -164,21 +219,28 @@ void PeerTransport::call(const std::string& address, Bytes message, Duration tim
       [this, answered = std::move(answered)](Result<Bytes> result) {
         if (!context_.closing) answered(std::move(result));
       });
-  auto answer = dial_peer(context_, address)
-                    .then([this, ask, message = std::move(message)](kj::Own<KjStream>&& stream) {
-                      auto connection = kj::heap<GateConnection>(kj::mv(stream), context_.options);
-                      auto reply = ask(*connection, message);
-                      return reply.attach(kj::mv(connection));
-                    });
+  auto tls_answered = std::make_shared<bool>();
+  auto answer = dial_peer(context_, address, [tls_answered] {
+                  *tls_answered = true;
+                }).then([this, ask, message = std::move(message)](kj::Own<KjStream>&& stream) {
+    auto connection = kj::heap<GateConnection>(kj::mv(stream), context_.options);
+    auto reply = ask(*connection, message);
+    return reply.attach(kj::mv(connection));
+  });
   tasks_->add(context_.port.timer()
                   .timeoutAfter(to_kj(timeout), kj::mv(answer))
                   .then([report](Bytes&& reply) { (*report)(std::move(reply)); },
-                        [this, report, address](kj::Exception&& reason) {
+                        [this, report, address, tls_answered](kj::Exception&& reason) {
                           // The answer of another protocol is invalid in this one.
                           const bool foreign = reason.getType() == kj::Exception::Type::FAILED;
+                          // In TLS 1.3 a server refuses a certificate after the handshake, and the
+                          // reset of the connection may overtake its alert.
+                          const bool by_tls = *tls_answered &&
+                                              reason.getType() == kj::Exception::Type::DISCONNECTED;
                           (*report)(failure("no answer from " + address + ": " +
-                                            describe(reason, context_, address) +
-                                            (foreign ? "; is that a server's --port?" : "")));
+                                                describe(reason, context_, address) +
+                                                (foreign ? "; is that a server's --port?" : ""),
+                                            by_tls ? kTlsFailed : Error::Kind::kOther));
                         }));
 }
 
@@ -197,12 +259,13 @@ void PeerTransport::end_connections(const std::function<bool(const PeerHello&)>&
   }
 }
 
-void PeerTransport::accept(const TcpAccept& into) {
+void PeerTransport::accept(const TcpAccept& into, bool never_tls) {
   UvSocketPointer socket = accept_socket(context_.port.loop(), into, context_.open_handles);
   if (!socket) return;
   if (context_.receptions.size() >= context_.options.connections && !make_room()) return;
   auto reception =
-      kj::heap<PeerReception>(context_, kj::heap<KjStream>(context_.port, std::move(socket)));
+      kj::heap<PeerReception>(context_, kj::heap<KjStream>(context_.port, std::move(socket)),
+                              never_tls ? TlsPolicy() : context_.tls);
   auto ended = reception->until_ended();
   tasks_->add(ended.attach(kj::mv(reception)));
 }

@@ -26,6 +26,9 @@ namespace anchor::io {
 class PeerLink;
 class PeerReception;
 
+// The kind of a call's error if a server is at the address, but TLS with it has failed.
+inline constexpr Error::Kind kTlsFailed = Error::Kind::kUnreadable;
+
 // Carries messages between servers. Each server dials a connection of its own to every peer that it
 // sends to, and dials again when the connection breaks. Messages may be lost, as Raft allows, but
 // those that arrive over one connection are whole and in order. All happens on the loop's thread.
@@ -38,20 +41,30 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   ~PeerTransport() noexcept override;
 
   // Starts to listen; port 0 picks a free port. Until join_cluster() only the bootstrap protocol is
-  // served, and every handshake is refused. May be called for several addresses.
-  Result<void> listen(const std::string& host, std::uint16_t port);
+  // served, and every handshake is refused. May be called for several addresses. With
+  // `never_tls`, this address takes only plain connections, whatever set_tls() says.
+  Result<void> listen(const std::string& host, std::uint16_t port, bool never_tls = false);
   // Returns the first port that the transport listens on. Requires: listening.
   std::uint16_t port() const { return listeners_.front()->port(); }
 
-  // Sets how new connections use TLS. Requires: the context expects server certificates, and
-  // `allows_plain` does not change after join_cluster().
-  void set_tls(TlsPolicy policy) { context_.tls = std::move(policy); }
+  // Sets how new connections use TLS, and ends those whose certificates are revoked now. Requires:
+  // whether certificates are required does not change after join_cluster().
+  void set_tls(TlsPolicy policy);
   bool uses_tls() const { return context_.tls.context.has_value(); }
-  // Returns whether the peer port of this member, which may be this server, is known to refuse
-  // plain connections.
+  // If this is set, it decides which peers are dialled with TLS. Open connections continue.
+  std::optional<PeerSchemes>& schemes() { return context_.schemes; }
+  // Returns whether the peer port of this member, which may be this server, is known to admit only
+  // servers with verified certificates.
   bool requires_tls(const raft::Peer& member) const;
   // Returns the ids of the servers that have a plain connection from or to this one.
   std::set<std::string> plain_peers() const;
+  // Returns those to which this server has a plain one, although its own port uses TLS or the URL
+  // of the peer is https.
+  std::vector<raft::ServerId> unexpectedly_plain_peers() const;
+  // Returns the servers that are connected with host certificates without extended key usages.
+  std::vector<raft::ServerId> peers_without_usages() const;
+  // Returns whether a server that this one has dialled has ever presented such a certificate.
+  bool has_dialled_without_usages() const { return context_.has_dialled_without_usages; }
 
   // Stops all messages from and to servers that do not know this feature level.
   void require_feature_level(std::uint64_t level);
@@ -94,6 +107,10 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   void call_repair(const std::string& address, Bytes message, Duration timeout,
                    std::function<void(Result<Bytes>)> answered);
 
+  // Does the same to ask for the server's standing.
+  void call_standing(const std::string& address, Duration timeout,
+                     std::function<void(Result<Standing>)> answered);
+
   // Ends the connections of the senders for which `unwelcome` returns true. They dial again and are
   // told why they are refused.
   void end_connections(const std::function<bool(const PeerHello&)>& unwelcome);
@@ -106,13 +123,15 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   template <typename Ask>
   void call(const std::string& address, Bytes message, Duration timeout,
             std::function<void(Result<Bytes>)> answered, Ask ask);
-  void accept(const TcpAccept& into);
+  bool admits_only_certified() const;
+  void accept(const TcpAccept& into, bool never_tls);
   bool make_room();
   void flush() override;
   void taskFailed(kj::Exception&& exception) override;
 
   PeerContext context_;
   std::vector<std::unique_ptr<TcpListener>> listeners_;
+  bool has_plain_listener_ = false;
 
   std::map<raft::ServerId, std::unique_ptr<PeerLink>> links_;
   // Removed links, until they can be destroyed where none of their promises runs.

@@ -16,18 +16,68 @@ namespace {
 constexpr std::size_t kEnvelopeBytes = 64 << 10;
 constexpr int kNestingLimit = 16;
 
-kj::Promise<kj::Own<KjStream>> dial_named(PeerContext& context, const std::string& address) {
+kj::Promise<kj::Own<KjStream>> dial_named(PeerContext& context, const std::string& address,
+                                          const std::function<void()>& tls_answered) {
   return resolve_later(context.port, context.names, address)
       .then([&context, address](const std::vector<sockaddr_storage>& resolved) {
         return dial_tcp(context.port, context.open_handles, address, resolved);
+      })
+      .then([tls_answered](kj::Own<KjStream>&& stream) {
+        stream->on_tls_answer(tls_answered);
+        return kj::mv(stream);
       });
 }
 
-kj::Promise<kj::Own<KjStream>> dial_plain(PeerContext& context, const std::string& address) {
-  return dial_named(context, address).then([](kj::Own<KjStream>&& stream) {
-    stream->detect_tls({});
-    return kj::mv(stream);
-  });
+kj::Promise<kj::Own<KjStream>> dial_plain(PeerContext& context, const std::string& address,
+                                          const std::function<void()>& tls_answered) {
+  return dial_named(context, address, tls_answered)
+      .then([&context, address](kj::Own<KjStream>&& stream) {
+        stream->connect_plain([&context, address] {
+          if (context.schemes) context.schemes->set_answers_with_tls(address, true);
+        });
+        return kj::mv(stream);
+      });
+}
+
+kj::Exception dial_failure(const char* why) {
+  return kj::Exception(kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__, kj::str(why));
+}
+
+// Continues after the server has closed the connection without an answer to the TLS handshake.
+kj::Promise<kj::Own<KjStream>> dial_plain_if_allowed(PeerContext& context,
+                                                     const std::string& address,
+                                                     const std::function<void()>& tls_answered) {
+  if (!context.schemes) {
+    if (context.tls.allows_plain) return dial_plain(context, address, tls_answered);
+    return dial_failure(
+        "no answer to the TLS handshake: is that a server's --port? While some servers have no "
+        "TLS, the others need --tls-transition");
+  }
+  context.schemes->set_answers_with_tls(address, false);
+  if (!context.schemes->requires_tls(address)) return dial_plain(context, address, tls_answered);
+  // The connection was accepted, so a server is there.
+  if (tls_answered) tls_answered();
+  return dial_failure(
+      "no answer to the TLS handshake, although the peer URL is https: start that server with an "
+      "https URL in --listen-peer-urls, or change its URL with 'etcdctl member update'. If this "
+      "server has missed the update of its own URL, start it once with http");
+}
+
+kj::Promise<kj::Own<KjStream>> dial_tls(PeerContext& context, const std::string& address,
+                                        const std::function<void()>& tls_answered) {
+  return dial_named(context, address, tls_answered)
+      .then([&context, address, tls_answered](kj::Own<KjStream>&& stream) {
+        const std::string host = parse_host_port(named_address(address))->host;
+        auto handshake = stream->connect_tls(*context.tls.for_dialling(), host);
+        return handshake.then([&context, address, tls_answered, stream = kj::mv(stream)](
+                                  bool answered) mutable -> kj::Promise<kj::Own<KjStream>> {
+          if (!answered) return dial_plain_if_allowed(context, address, tls_answered);
+          const Certificate* certificate = stream->certificate();
+          context.has_dialled_without_usages |=
+              names_no_server(*stream) && !certificate->has_usages;
+          return kj::mv(stream);
+        });
+      });
 }
 
 }  // namespace
@@ -112,32 +162,32 @@ std::string describe(const kj::Exception& exception, const PeerContext& context,
   return dns.empty() || text.contains(dns) ? text : text + "; " + dns;
 }
 
-kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string& address) {
-  if (!context.tls.context) return dial_plain(context, address);
-  auto secure = [&context, address](kj::Own<KjStream>&& stream) {
-    const std::string host = parse_host_port(named_address(address))->host;
-    auto handshake = stream->connect_tls(*context.tls.context, host);
-    return handshake.then([&context, address, stream = kj::mv(stream)](
-                              bool answered) mutable -> kj::Promise<kj::Own<KjStream>> {
-      if (answered) return kj::mv(stream);
-      if (context.tls.allows_plain) return dial_plain(context, address);
-      return kj::Exception(
-          kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__,
-          kj::str("no answer to the TLS handshake: is that a server's --port? While some servers "
-                  "have no TLS, the others need --tls-transition"));
-    });
-  };
-  return dial_named(context, address).then(kj::mv(secure));
+kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string& address,
+                                         const std::function<void()>& tls_answered) {
+  const std::optional<PeerSchemes>& schemes = context.schemes;
+  const bool required = schemes && schemes->requires_tls(address);
+  if (context.tls.for_dialling() && (!schemes || required || schemes->answers_with_tls(address)))
+    return dial_tls(context, address, tls_answered);
+  if (!required || schemes->ignores_https()) return dial_plain(context, address, tls_answered);
+  constexpr const char* kUncertified =
+      "the peer URL is https, but this server has no usable certificates for peers: give it "
+      "--peer-cert-file, --peer-key-file and --peer-trusted-ca-file, or --peer-auto-tls";
+  if (!tls_answered) return dial_failure(kUncertified);
+  // Connects only to learn whether a server is there.
+  return dial_named(context, address, {})
+      .then([tls_answered](kj::Own<KjStream>&&) -> kj::Promise<kj::Own<KjStream>> {
+        tls_answered();
+        return dial_failure(kUncertified);
+      });
 }
 
 bool names_no_server(const KjStream& stream) {
-  return stream.tls() != nullptr && stream.tls()->certificate() &&
-         !stream.tls()->certificate()->server_id;
+  return stream.certificate() != nullptr && !stream.certificate()->server_id;
 }
 
 std::string certificate_mismatch(const KjStream& stream, const raft::ServerId& id,
                                  const std::string& address) {
-  if (stream.tls() == nullptr) return {};
+  if (stream.tls() == nullptr || !stream.tls()->verifies()) return {};
   const std::string certified =
       stream.tls()->certificate().value_or(Certificate()).server_id.value_or("");
   if (certified != id.name() && !names_no_server(stream)) {

@@ -35,15 +35,19 @@ std::string describe(const kj::Exception& exception);
 std::string describe(const kj::Exception& exception, const PeerContext& context,
                      const std::string& address);
 
-// Connects to the peer port at `address`, with TLS if this server has it. There is no time limit.
-kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string& address);
+// Connects to the peer port at `address`, with TLS if the peer's URL says so; without schemes, if
+// this server has it. There is no time limit. `tls_answered` is called when a server proves to be
+// there on a connection that uses or needs TLS, whether or not the handshake then succeeds.
+kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string& address,
+                                         const std::function<void()>& tls_answered = {});
 
 // Returns whether the other side has a certificate without a server's id.
 bool names_no_server(const KjStream& stream);
 
 // Returns why the certificate of the other side does not belong to the server with this id and
-// address. Returns an empty text if it does, or if the connection is plain. An empty address is not
-// checked. If names_no_server(), the id is not checked, so the address must be a recorded one.
+// address. Returns an empty text if it does, or if the connection verifies nobody. An empty address
+// is not checked. If names_no_server(), the id is not checked, so the address must be a recorded
+// one.
 std::string certificate_mismatch(const KjStream& stream, const raft::ServerId& id,
                                  const std::string& address);
 

@@ -80,6 +80,9 @@ HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHa
   uv_timer_start(
       &sweep_timer_, [](uv_timer_t* timer) { static_cast<HttpServer*>(timer->data)->sweep(); },
       kSweepIntervalMs, kSweepIntervalMs);
+  shared_.rules = {.plain_hosts = options_.plain_hosts,
+                   .closed_gateway = options_.closed_gateway,
+                   .respond = std::bind_front(&HttpServer::respond, this)};
   shared_.common_lines = date_line();
 }
 
@@ -530,6 +533,8 @@ void HttpServer::sweep() {
 // left. Answers that are being sent go on.
 void HttpServer::mind_certificate(Connection& connection,
                                   std::chrono::system_clock::time_point wall) {
+  if (shared_.tls.context && shared_.tls.context->revokes(*connection.peer.certificate))
+    return close_connection(connection);
   // In finer units, the year 9999 would overflow.
   const auto left =
       connection.peer.certificate->expires - std::chrono::floor<std::chrono::seconds>(wall);

@@ -62,8 +62,9 @@ class HttpServer final : public HttpResponder {
   // this function or listen().
   void adopt(int socket, std::uint64_t id, HttpEntrance entrance = {});
 
-  // Sets how new connections use TLS.
+  // Sets how new connections use TLS. Those whose certificates it revokes end within a second.
   void set_tls(TlsPolicy policy) { shared_.tls = std::move(policy); }
+  void set_metrics_guard(MetricsGuard guard) { shared_.rules.metrics = guard; }
 
   // While this is false, gRPC connections are drained, and new ones are closed before the first
   // frame. Clients then use their other servers; after a refused call they would keep this one.
@@ -147,7 +148,8 @@ class HttpServer final : public HttpResponder {
   void make_room();
   void close_connection(Connection& connection);
   void sweep();
-  // Ends the connection gently if its client's certificate is about to expire.
+  // Ends the connection gently if its client's certificate is about to expire, and abruptly if
+  // that is revoked.
   void mind_certificate(Connection& connection, std::chrono::system_clock::time_point wall);
   void report_drained();
   template <typename Handle>

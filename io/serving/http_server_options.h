@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "core/base/result.h"
 #include "core/base/time.h"
@@ -51,6 +52,9 @@ struct HttpServerOptions {
   std::function<void()> full{};
   // Called when a connection is refused because of TLS, or its lack. May be empty.
   std::function<void(const std::string& address, const std::string& reason)> tls_refused{};
+  // As in PortRules.
+  std::vector<std::string> plain_hosts{};
+  std::string closed_gateway{};
   // If set, `connection_count` and `held_bytes` limit this group, which must outlive the server.
   HttpServerGroup* group = nullptr;
   // If set, counts the gRPC calls, and must outlive the server.

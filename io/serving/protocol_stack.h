@@ -12,6 +12,7 @@
 #include "io/http/http_connection.h"
 #include "io/http/http_output.h"
 #include "io/serving/http_server_options.h"
+#include "io/serving/port_guard.h"
 #include "io/tls/tls_engine.h"
 
 namespace anchor::io {
@@ -41,6 +42,7 @@ class ProtocolStack {
   struct Shared {
     const HttpServerOptions& options;
     HttpHandler& handler;
+    PortRules rules{};
     TlsPolicy tls{};
     bool draining = false;
     bool serves_grpc = true;
@@ -53,7 +55,8 @@ class ProtocolStack {
   // `shared` must outlive this object.
   ProtocolStack(std::uint64_t connection, Shared& shared, Instant now)
       : id(connection),
-        http(connection, shared.options.limits, shared.common_lines, shared.handler, now),
+        guard(shared.rules, peer, shared.handler),
+        http(connection, shared.options.limits, shared.common_lines, guard, now),
         shared_(shared) {}
 
   // Takes bytes from the socket. Returns false if TLS has failed; it may then have an alert to
@@ -79,10 +82,11 @@ class ProtocolStack {
   std::size_t protocol_bytes() const { return grpc ? grpc->held_bytes() : http.held_bytes(); }
 
   const std::uint64_t id;
+  HttpPeer peer;
+  PortGuard guard;
   HttpConnection http;
   std::unique_ptr<GrpcConnection> grpc;  // replaces `http` after the preface of HTTP/2
   std::unique_ptr<TlsEngine> tls;        // null for a plain connection
-  HttpPeer peer;
   // The connection is beyond the server's limit, or has one of its last places.
   bool surplus = false;
   bool scarce = false;

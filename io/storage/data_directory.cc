@@ -104,6 +104,14 @@ DataDirectory::DataDirectory(std::string path, File directory, File file)
       lock_{std::move(directory), std::move(file)} {}
 
 std::expected<DataDirectory, DataDirectoryFailure> DataDirectory::open(const std::string& path) {
+  auto directory = open_unchanged(path);
+  if (!directory) return directory;
+  if (auto locked = directory->lock_file(); !locked) return std::unexpected(locked.error());
+  return directory;
+}
+
+std::expected<DataDirectory, DataDirectoryFailure> DataDirectory::open_unchanged(
+    const std::string& path) {
   std::error_code error;
   std::filesystem::path whole = std::filesystem::absolute(path, error).lexically_normal();
   if (error) return failed("not a path: " + path, error.value());
@@ -119,13 +127,31 @@ std::expected<DataDirectory, DataDirectoryFailure> DataDirectory::open(const std
   // Other errors mean that the file system cannot lock directories.
   if (::flock(directory->descriptor(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
     return in_use(whole.string());
-  auto lock = lock_file_in(whole.string());
-  if (!lock) return std::unexpected(lock.error());
+  Result<File> again = File::open(whole.string(), O_RDONLY | O_DIRECTORY);
+  if (!again) return std::unexpected<DataDirectoryFailure>(std::move(again.error()));
   // A killed process may have renamed a file without syncing, and this one will act on that file.
   if (auto synced = sync_directory(whole.string()); !synced) {
     return std::unexpected<DataDirectoryFailure>(std::move(synced.error()));
   }
-  return DataDirectory(whole.string(), *std::move(directory), *std::move(lock));
+  return DataDirectory(whole.string(), *std::move(directory), *std::move(again));
+}
+
+std::expected<void, DataDirectoryFailure> DataDirectory::lock_file() {
+  auto file = lock_file_in(path_);
+  if (!file) return std::unexpected(file.error());
+  lock_.file = *std::move(file);
+  lock_.of_file = FilePlace(lock_.file);
+  return {};
+}
+
+std::expected<void, DataDirectoryFailure> DataDirectory::check_usable(const std::string& path) {
+  std::error_code error;
+  std::filesystem::path nearest = std::filesystem::absolute(path, error).lexically_normal();
+  if (error) return failed("not a path: " + path, error.value());
+  while (nearest.has_relative_path() && !exists(nearest, error)) nearest = nearest.parent_path();
+  if (!is_directory(nearest, error)) return failed(nearest.string(), ENOTDIR);
+  if (::access(nearest.c_str(), W_OK | X_OK) == 0) return {};
+  return failed("cannot write in " + nearest.string(), errno);
 }
 
 bool DataDirectory::is_at_its_path() const {
@@ -135,11 +161,8 @@ bool DataDirectory::is_at_its_path() const {
 
 Result<void> DataDirectory::lock_again() {
   if (is_at_its_path()) {
-    auto file = lock_file_in(path_);
-    if (!file) return plain_error(file.error());
-    lock_.file = *std::move(file);
-    lock_.of_file = FilePlace(lock_.file);
-    return {};
+    const auto locked = lock_file();
+    return locked ? Result<void>() : plain_error(locked.error());
   }
   // Files below a mount point would be hidden when the volume returns with its older ones.
   if (const std::string now = mount_point_of(path_); now != mount_point_) {

@@ -30,6 +30,11 @@ class DataDirectory {
  public:
   // Opens and locks the directory. Creates missing directories of the path, durably.
   static std::expected<DataDirectory, DataDirectoryFailure> open(const std::string& path);
+  // Does the same, but creates no file in it. Call lock_file() before changing a member's files.
+  static std::expected<DataDirectory, DataDirectoryFailure> open_unchanged(const std::string& path);
+  std::expected<void, DataDirectoryFailure> lock_file();
+  // Fails if open() could neither create the directory nor write in it. Changes nothing.
+  static std::expected<void, DataDirectoryFailure> check_usable(const std::string& path);
 
   const std::string& path() const { return path_; }
   std::string path_of(std::string_view name) const;
@@ -58,7 +63,7 @@ class DataDirectory {
   // that deleting the file lets no second server in.
   struct Lock {
     File directory;
-    File file;
+    File file;  // the directory again, until lock_file()
     FilePlace of_directory{directory};
     FilePlace of_file{file};
   };

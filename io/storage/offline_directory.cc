@@ -1,21 +1,14 @@
 #include "io/storage/offline_directory.h"
 
+#include <filesystem>
 #include <memory>
 #include <utility>
 
+#include "core/storage/snapshot_directory.h"
 #include "core/storage/snapshot_save.h"
-#include "io/storage/log_store.h"
 #include "io/storage/stopped_member.h"
 
 namespace anchor::io {
-namespace {
-
-// The position of a written directory's snapshot. Released versions use it too, so it is frozen.
-// A configuration at index 1 would mark a bootstrap. A server that is alone after a bootstrap may
-// exit when a member of another cluster calls it (Server::refuse_stranger).
-constexpr raft::LogPosition kCopyStart{raft::Index(2), raft::Term(1)};
-
-}  // namespace
 
 Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta meta,
                            kv::Store store) {
@@ -41,34 +34,52 @@ Result<void> check_accessible(const std::string& directory) {
   return lock ? Result<void>() : std::unexpected(lock.error());
 }
 
+Result<OpenedLogStore> create_first_member(const DataDirectory& directory,
+                                           raft::ClusterId cluster_id, raft::Configuration members,
+                                           const raft::ServerId& self, kv::Store store) {
+  const raft::FeatureNote features{store.settings().feature_level,
+                                   store.access().enabled() ? kCopyStart.index : raft::Index()};
+  const codec::StableState initial{.cluster_id = cluster_id,
+                                   .self = members.find(self)->peer(),
+                                   .boot = {},
+                                   .hard_state = {.term = kCopyStart.term, .vote = {}}};
+  const Result<void> saved = save_snapshot(
+      directory.path(),
+      {.cluster_id = cluster_id,
+       .position = kCopyStart,
+       .configuration_index = kCopyStart.index,
+       .configuration = std::make_shared<const raft::Configuration>(std::move(members))},
+      std::move(store));
+  if (!saved) return std::unexpected(saved.error());
+  // This also opens the directory as a server does, and so verifies the snapshot.
+  auto opened = LogStore::create(directory, initial, {}, features);
+  if (!opened || opened->damaged_snapshots.empty()) return opened;
+  return failure("the written snapshot cannot be read back: " +
+                 opened->damaged_snapshots.front().reason);
+}
+
+Result<void> remove_first_snapshot(const DataDirectory& directory) {
+  const std::string folder = directory.path_of("snapshots");
+  std::error_code error;
+  if (!std::filesystem::is_directory(folder, error)) return {};
+  for (const std::string& name :
+       {storage::snapshot_name(kCopyStart), storage::unfinished_snapshot_name(kCopyStart)}) {
+    std::filesystem::remove(std::filesystem::path(folder) / name, error);
+    if (error) return std::unexpected(system_error("cannot empty " + folder, error.value()));
+  }
+  return sync_directory(folder);
+}
+
 Result<void> write_data_directory(const std::string& directory, raft::ClusterId cluster_id,
-                                  const raft::Member& member, kv::Store store) {
+                                  const raft::Member& member, kv::Store store, bool accepts_hosts) {
   const auto locked = DataDirectory::open(directory);
   if (!locked)
     return failure(std::visit([](const auto& each) { return each.message; }, locked.error()));
-  const raft::PersistBatch note{
-      .id = {},
-      .features = raft::FeatureNote{store.settings().feature_level,
-                                    store.access().enabled() ? kCopyStart.index : raft::Index()}};
-  Result<void> saved = save_snapshot(directory,
-                                     {.cluster_id = cluster_id,
-                                      .position = kCopyStart,
-                                      .configuration_index = kCopyStart.index,
-                                      .configuration = std::make_shared<const raft::Configuration>(
-                                          raft::founding_configuration({member}))},
-                                     std::move(store));
-  if (!saved) return saved;
-  // This also opens the directory as a server does, and so verifies the snapshot.
-  const auto opened = LogStore::create(*locked,
-                                       {.cluster_id = cluster_id,
-                                        .self = member.peer(),
-                                        .boot = {},
-                                        .hard_state = {.term = kCopyStart.term, .vote = {}}},
-                                       {});
-  if (!opened) return std::unexpected(opened.error());
-  if (opened->damaged_snapshots.empty()) return opened->store->commit(std::span(&note, 1));
-  return failure("the written snapshot cannot be read back: " +
-                 opened->damaged_snapshots.front().reason);
+  raft::Configuration members = raft::founding_configuration({member});
+  members.accepts_hosts = accepts_hosts;
+  const auto opened =
+      create_first_member(*locked, cluster_id, std::move(members), member.id, std::move(store));
+  return opened ? Result<void>() : std::unexpected(opened.error());
 }
 
 // Other snapshots need a leader to commit their entries, and each leader has a later term.

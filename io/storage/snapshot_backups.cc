@@ -94,7 +94,14 @@ class StateVerification {
   BackupOutcome begin() {
     if (store_.digest() != store_.recomputed_digest())
       return failure("the data in memory is damaged");
-    if (values_ == SnapshotBackups::Values::kPlain) store_ = store_.without_compression();
+    if (values_ == SnapshotBackups::Values::kPlain) {
+      if (store_.access().has_etcd_names()) {
+        return failure(
+            "a snapshot of level 5 cannot hold the name of a user or role: use a newer anchorctl, "
+            "or send the header Anchor-Feature-Level: 6");
+      }
+      store_ = store_.without_compression();
+    }
     writer_.emplace(meta_, store_);
     return std::nullopt;
   }

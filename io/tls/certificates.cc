@@ -18,15 +18,6 @@ constexpr std::string_view kServerUri = "anchor://server/";
 
 // --- Reading ------------------------------------------------------------------------------------
 
-Owned<BIO> reader_of(const PemFile& file) {
-  return Owned<BIO>(BIO_new_mem_buf(file.text.data(), static_cast<int>(file.text.size())));
-}
-
-// Without this callback, OpenSSL would wait for a passphrase at the terminal.
-int no_passphrase(char* /*buffer*/, int /*size*/, int /*writes*/, void* /*data*/) {
-  return -1;
-}
-
 std::string utf8_of(const ASN1_STRING* string) {
   unsigned char* bytes = nullptr;
   const int size = ASN1_STRING_to_UTF8(&bytes, string);
@@ -42,9 +33,20 @@ std::string common_name_of(const X509& certificate) {
   return utf8_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
 }
 
-std::optional<std::string> server_id_of(const X509& certificate) {
-  const Owned<GENERAL_NAMES> names(static_cast<GENERAL_NAMES*>(
+Owned<GENERAL_NAMES> alternative_names_of(const X509& certificate) {
+  return Owned<GENERAL_NAMES>(static_cast<GENERAL_NAMES*>(
       X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)));
+}
+
+bool has_host_among(const Owned<GENERAL_NAMES>& names) {
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const int type = sk_GENERAL_NAME_value(names.get(), i)->type;
+    if (type == GEN_DNS || type == GEN_IPADD) return true;
+  }
+  return false;
+}
+
+std::optional<std::string> server_id_among(const Owned<GENERAL_NAMES>& names) {
   for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
     const GENERAL_NAME* name = sk_GENERAL_NAME_value(names.get(), i);
     if (name->type != GEN_URI) continue;
@@ -88,15 +90,18 @@ bool is_plain_name(std::string_view name) {
 
 // Returns a server's alternative names in the syntax of x509v3_config(5).
 Result<std::string> alternative_names(const CertificateRequest& request) {
-  if (!is_plain_name(request.name))
+  const bool has_id = request.kind == Kind::kServer;
+  if (!has_id && request.kind != Kind::kSelfSigned) return "";
+  if (has_id && !is_plain_name(request.name))
     return failure(in_quotes(request.name) + " is not a server's id");
-  std::string names = "URI:" + std::string(kServerUri) + request.name;
+  std::string names = has_id ? "URI:" + std::string(kServerUri) + request.name : "";
   for (const std::string& host : request.hosts) {
     const bool numeric = !host.contains('%') && numeric_address({host, 1});
     if (!numeric && !is_plain_name(host.substr(host.starts_with("*.") ? 2 : 0))) {
       return failure(in_quotes(host) + " is neither a DNS name nor an IP address");
     }
-    names += (numeric ? ",IP:" : ",DNS:") + without_final_dot(host);
+    if (!names.empty()) names += ',';
+    names += (numeric ? "IP:" : "DNS:") + without_final_dot(host);
   }
   return names;
 }
@@ -117,7 +122,7 @@ bool add_extensions(X509* certificate, X509* issuer, Kind kind, const std::strin
   return add(NID_basic_constraints, "critical,CA:FALSE") &&
          add(NID_key_usage, "critical,digitalSignature") &&
          add(NID_authority_key_identifier, "keyid,issuer") &&
-         add(NID_ext_key_usage, kind == Kind::kServer ? "serverAuth,clientAuth" : "clientAuth") &&
+         add(NID_ext_key_usage, kind == Kind::kClient ? "clientAuth" : "serverAuth,clientAuth") &&
          (names.empty() || add(NID_subject_alt_name, names.c_str()));
 }
 
@@ -150,7 +155,8 @@ Result<CertifiedKey> as_pem(const X509* certificate, X509* issuer, const EVP_PKE
   };
   if (PEM_write_bio_X509(bio.get(), certificate) != 1) return failure(take_error());
   // Those who trust only the root need the intermediate CA.
-  if (X509_self_signed(issuer, 0) == 0 && PEM_write_bio_X509(bio.get(), issuer) != 1)
+  if (issuer != certificate && X509_self_signed(issuer, 0) == 0 &&
+      PEM_write_bio_X509(bio.get(), issuer) != 1)
     return failure(take_error());
   PemFile first = take();
   if (PEM_write_bio_PrivateKey(bio.get(), key, nullptr, nullptr, 0, nullptr, nullptr) != 1) {
@@ -191,14 +197,20 @@ Result<Owned<EVP_PKEY>> parse_key(const PemFile& file) {
                                   : " has no complete private key in PEM"));
 }
 
+std::string serial_text(const ASN1_INTEGER& serial) {
+  return hexadecimal(std::as_bytes(std::span(serial.data, serial.length)));
+}
+
 Certificate summary_of(const X509& certificate) {
   std::tm expires{};
   ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &expires);
-  const ASN1_INTEGER* serial = X509_get0_serialNumber(&certificate);
+  const Owned<GENERAL_NAMES> names = alternative_names_of(certificate);
   return {.common_name = common_name_of(certificate),
-          .server_id = server_id_of(certificate),
-          .serial = hexadecimal(std::as_bytes(std::span(serial->data, serial->length))),
-          .expires = std::chrono::sys_seconds(std::chrono::seconds(::timegm(&expires)))};
+          .server_id = server_id_among(names),
+          .serial = serial_text(*X509_get0_serialNumber(&certificate)),
+          .expires = std::chrono::sys_seconds(std::chrono::seconds(::timegm(&expires))),
+          .has_usages = X509_get_ext_by_NID(&certificate, NID_ext_key_usage, -1) >= 0,
+          .has_hosts = has_host_among(names)};
 }
 
 bool covers_host(X509& certificate, const std::string& host) {
@@ -234,9 +246,9 @@ Result<std::vector<Certificate>> certificates_in(const PemFile& file) {
 Result<CertifiedKey> issue_certificate(const CertificateRequest& request,
                                        const CertifiedKey& authority) {
   using namespace openssl;
-  const Result<std::string> names = request.kind == Kind::kServer ? alternative_names(request) : "";
+  const Result<std::string> names = alternative_names(request);
   if (!names) return std::unexpected(names.error());
-  const bool signs_itself = request.kind == Kind::kAuthority;
+  const bool signs_itself = request.kind == Kind::kAuthority || request.kind == Kind::kSelfSigned;
   const Result<Signer> signer = signs_itself ? Signer() : signer_of(authority);
   if (!signer) return std::unexpected(signer.error());
 

@@ -10,7 +10,8 @@
 
 namespace anchor::io {
 
-// Certificates or a private key in PEM. The text is empty if no file was given.
+// Certificates or a private key in PEM, or revocation lists. The text is empty if no file was
+// given.
 struct PemFile {
   std::string path{};  // for error messages
   std::string text{};
@@ -28,15 +29,17 @@ struct Certificate {
   std::optional<std::string> server_id{};
   std::string serial{};  // hexadecimal
   std::chrono::sys_seconds expires{};
+  bool has_usages = true;  // the extension "extended key usage"
+  bool has_hosts = true;   // DNS names or IP addresses
 };
 
 // Returns all certificates in the file, at least one.
 Result<std::vector<Certificate>> certificates_in(const PemFile& file);
 
 struct CertificateRequest {
-  enum class Kind : std::uint8_t { kAuthority, kServer, kClient };
+  enum class Kind : std::uint8_t { kAuthority, kServer, kClient, kSelfSigned };
   Kind kind = Kind::kAuthority;
-  // The authority's name, the server's id or the user's name.
+  // The server's id, the user's name, or else any name.
   std::string name{};
   // The DNS names and IP addresses of a server.
   std::vector<std::string> hosts{};
@@ -47,10 +50,12 @@ struct CertificateRequest {
 struct CertifiedKey {
   PemFile certificate{};
   PemFile key{};
+  friend bool operator==(const CertifiedKey&, const CertifiedKey&) = default;
 };
 
 // Creates a key (ECDSA, P-256) and its certificate, which expires no later than `authority`.
-// The authority's file may hold other certificates too. A new authority signs itself.
+// The authority's file may hold other certificates too. A new authority signs itself, like
+// a certificate of kSelfSigned, which is for hosts and has no server's id.
 Result<CertifiedKey> issue_certificate(const CertificateRequest& request,
                                        const CertifiedKey& authority = {});
 

@@ -7,11 +7,13 @@
 #include <openssl/x509v3.h>
 
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/base/result.h"
+#include "io/tls/certificate_rules.h"
 #include "io/tls/certificates.h"
 
 namespace anchor::io::openssl {
@@ -22,6 +24,7 @@ struct Free {
   void operator()(EVP_PKEY* key) const { EVP_PKEY_free(key); }
   void operator()(GENERAL_NAMES* names) const { GENERAL_NAMES_free(names); }
   void operator()(X509* certificate) const { X509_free(certificate); }
+  void operator()(X509_CRL* list) const { X509_CRL_free(list); }
   void operator()(X509_EXTENSION* extension) const { X509_EXTENSION_free(extension); }
   void operator()(X509_STORE_CTX* context) const { X509_STORE_CTX_free(context); }
 };
@@ -35,10 +38,21 @@ inline std::string take_error() {
   return reason == nullptr ? "unknown error in OpenSSL" : reason;
 }
 
+// Requires: the file outlives the reader.
+inline Owned<BIO> reader_of(const PemFile& file) {
+  return Owned<BIO>(BIO_new_mem_buf(file.text.data(), static_cast<int>(file.text.size())));
+}
+
+// Without this callback, OpenSSL would wait for a passphrase at the terminal.
+inline int no_passphrase(char* /*buffer*/, int /*size*/, int /*writes*/, void* /*data*/) {
+  return -1;
+}
+
 // Returns all certificates in the file, at least one.
 Result<std::vector<Owned<X509>>> parse_certificates(const PemFile& file);
 Result<Owned<EVP_PKEY>> parse_key(const PemFile& file);
 
+std::string serial_text(const ASN1_INTEGER& serial);
 Certificate summary_of(const X509& certificate);
 // For certificates, "db1.example.com." and "db1.example.com" are the same name.
 inline std::string without_final_dot(const std::string& host) {
@@ -46,5 +60,10 @@ inline std::string without_final_dot(const std::string& host) {
 }
 // Returns whether the certificate is valid for a DNS name or an IP address.
 bool covers_host(X509& certificate, const std::string& host);
+
+bool has_allowed_name(X509& certificate, const AllowedNames& names);
+// Returns whether a certificate of the verified chain, which begins with the other side's own, has
+// one of these serial numbers.
+bool is_revoked(const STACK_OF(X509) * chain, const std::set<std::string>& serials);
 
 }  // namespace anchor::io::openssl

@@ -95,17 +95,17 @@ Result<std::string> hash_password(std::string_view password) {
   return scrypt(password, random_secret(kSaltBytes));
 }
 
-Result<std::string> hash_password_for_etcd(std::string_view password) {
-  constexpr unsigned long kCost = 10;  // etcd's default
-  if (password.size() > kBcryptPasswordBytes || password.contains('\0'))
-    return hash_password(password);
-  const std::string salt = random_secret(kSaltBytes);
-  std::array<char, CRYPT_GENSALT_OUTPUT_SIZE> setting{};
-  if (crypt_gensalt_rn(std::string(kBcryptPrefix).c_str(), kCost, salt.data(), kSaltBytes,
-                       setting.data(), setting.size()) == nullptr) {
-    return failure("libcrypt provides no bcrypt");
+bool contains_token(std::string_view text) {
+  constexpr std::string_view kPrefix = "anchor_";
+  constexpr std::size_t kDigits = 64;
+  for (auto at = text.find(kPrefix); at != std::string_view::npos;
+       at = text.find(kPrefix, at + 1)) {
+    const std::string_view rest = text.substr(at + kPrefix.size(), kDigits);
+    if (rest.size() == kDigits &&
+        rest.find_first_not_of("0123456789abcdef") == std::string_view::npos)
+      return true;
   }
-  return bcrypt(password, setting.data());
+  return false;
 }
 
 bool is_bcrypt_hash(std::string_view hash) {

@@ -9,6 +9,9 @@
 
 namespace anchor::io {
 
+// Returns whether a part of the text has the form of a token. Such a text is never taken for a
+// name, because names are logged.
+bool contains_token(std::string_view text);
 // Returns "anchor_" and 256 random bits in hexadecimal. The prefix lets tools find leaked tokens.
 std::string new_token();
 
@@ -22,9 +25,6 @@ bool equal_in_constant_time(std::string_view a, std::string_view b);
 // 32 MiB, and fails if that memory is not available.
 Result<std::string> hash_password(std::string_view password);
 
-// Returns a bcrypt hash, which etcd can verify too. For a password that bcrypt would cut short, at
-// 72 bytes or at a zero byte, returns that of hash_password().
-Result<std::string> hash_password_for_etcd(std::string_view password);
 // Returns whether this is a bcrypt hash with a cost of at most 14. A higher one would delay all
 // logins by seconds.
 bool is_bcrypt_hash(std::string_view hash);

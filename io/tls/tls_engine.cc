@@ -39,6 +39,10 @@ std::string certificate_problem(int error, const std::string& host) {
       return "has a key that is too weak: RSA needs at least 2048 bits";
     case X509_V_ERR_CA_MD_TOO_WEAK:
       return "is signed with a hash that is too weak: use SHA-256";
+    case X509_V_ERR_CERT_REVOKED:
+      return "is revoked, or its CA is";
+    case X509_V_ERR_APPLICATION_VERIFICATION:
+      return "has none of the allowed names";
     case X509_V_ERR_CERT_REJECTED:
       return "is not a server certificate: it lacks the URI anchor://server/ID";
     default:
@@ -55,15 +59,20 @@ std::string certificate_problem(const X509_STORE_CTX* check, const std::string& 
 }
 
 // Returns why a connection has failed, and clears OpenSSL's errors.
-std::string protocol_problem() {
+std::string protocol_problem(SSL_CTX* context) {
+  const bool has_tls12 = SSL_CTX_get_min_proto_version(context) == TLS1_2_VERSION;
+  const bool has_tls13 = SSL_CTX_get_max_proto_version(context) == TLS1_3_VERSION;
+  const std::string versions = !has_tls12 ? "1.3" : has_tls13 ? "1.2 or 1.3" : "1.2";
   const int code = ERR_GET_REASON(ERR_peek_error());
   std::string reason = openssl::take_error();
   switch (code) {
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_VERSION_TOO_LOW:
-      return "unsupported protocol version: TLS 1.2 or 1.3 is required";
+      return "unsupported protocol version: TLS " + versions + " is required";
     case SSL_R_NO_SHARED_CIPHER:
-      return "no shared cipher: ECDHE with AES-GCM or ChaCha20 is required";
+      return "no shared cipher: one of this server's cipher suites is required, and it must fit "
+             "the "
+             "key of its certificate; by default, these are ECDHE with AES-GCM or ChaCha20";
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
       return "no certificate was presented: this port requires a server certificate";
     case SSL_R_WRONG_VERSION_NUMBER:
@@ -175,7 +184,23 @@ int choose_http_version(SSL* /*ssl*/, const unsigned char** chosen, unsigned cha
   return result;
 }
 
-bool set_protocol(SSL_CTX* context) {
+// Returns the suites for TLS 1.2 in the syntax of openssl-ciphers(1). The strong ones are
+// preferred.
+std::string cipher_list_of(const TlsProtocol& protocol) {
+  std::string list;
+  for (const auto kind : {CipherSuite::Kind::kStrong, CipherSuite::Kind::kWeak}) {
+    for (const CipherSuite& suite : protocol.cipher_suites) {
+      if (suite.kind != kind) continue;
+      list.append(OPENSSL_cipher_name(std::string(suite.name).c_str())).append(":");
+    }
+  }
+  // Without a suite, TLS 1.2 is off, but OpenSSL accepts no empty list.
+  return list.empty() ? "ECDHE+AESGCM:ECDHE+CHACHA20" : list;
+}
+
+bool set_protocol(SSL_CTX* context, const TlsProtocol& protocol) {
+  const int min_version = protocol.allows_tls12() ? TLS1_2_VERSION : TLS1_3_VERSION;
+  const int max_version = protocol.allows_tls13() ? TLS1_3_VERSION : TLS1_2_VERSION;
   SSL_CTX_set_security_level(context, kSecurityLevel);
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
                                    SSL_OP_PRIORITIZE_CHACHA);
@@ -185,7 +210,7 @@ bool set_protocol(SSL_CTX* context) {
   SSL_CTX_set_client_hello_cb(context, prefer_fast_groups, nullptr);
   // Sessions are resumed from memory: decoding a client's certificate from an encrypted ticket
   // would take longer than a full handshake. Each context has its own cache, so no session is valid
-  // on the other port, or after the CAs have changed.
+  // on the other port, or after the CAs or the revocation lists have changed.
   SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
   SSL_CTX_sess_set_cache_size(context, 4096);
   SSL_CTX_sess_set_new_cb(context, limit_session);
@@ -193,19 +218,14 @@ bool set_protocol(SSL_CTX* context) {
   const unsigned char session_context = 1;
   return SSL_CTX_set_session_id_context(context, &session_context, 1) == 1 &&
          SSL_CTX_set_num_tickets(context, 1) == 1 &&
-         SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1 &&
+         SSL_CTX_set_min_proto_version(context, min_version) == 1 &&
+         SSL_CTX_set_max_proto_version(context, max_version) == 1 &&
          // With finite-field groups, a client could demand far more CPU time.
          SSL_CTX_set1_groups_list(context, "X25519:P-256:P-384:P-521") == 1 &&
-         SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1 &&
+         SSL_CTX_set_cipher_list(context, cipher_list_of(protocol).c_str()) == 1 &&
          SSL_CTX_set_ciphersuites(context,
                                   "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:"
                                   "TLS_CHACHA20_POLY1305_SHA256") == 1;
-}
-
-// For OpenSSL, a certificate without extended key usages has them all.
-bool has_server_auth(X509& certificate) {
-  return (X509_get_extension_flags(&certificate) & EXFLAG_XKUSAGE) != 0 &&
-         (X509_get_extended_key_usage(&certificate) & XKU_SSL_SERVER) != 0;
 }
 
 }  // namespace
@@ -246,16 +266,13 @@ struct TlsEngine::Callbacks {
   static int verify(int valid, X509_STORE_CTX* check) {
     const auto* ssl =
         static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
-    if (valid == 1) {
-      const bool needs_id = (SSL_get_verify_mode(ssl) & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) != 0 &&
-                            X509_STORE_CTX_get_error_depth(check) == 0;
-      if (!needs_id || openssl::summary_of(*X509_STORE_CTX_get0_cert(check)).server_id) return 1;
-      const bool accepts_hosts = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)) != nullptr;
-      if (accepts_hosts && has_server_auth(*X509_STORE_CTX_get0_cert(check))) return 1;
-      X509_STORE_CTX_set_error(
-          check, accepts_hosts ? X509_V_ERR_INVALID_PURPOSE : X509_V_ERR_CERT_REJECTED);
-    }
     TlsEngine& self = engine(SSL_get_rbio(ssl));
+    if (valid == 1) {
+      if (X509_STORE_CTX_get_error_depth(check) > 0) return 1;
+      const int verdict = self.context_.judge(check, SSL_is_server(ssl) == 1);
+      if (verdict == X509_V_OK) return 1;
+      X509_STORE_CTX_set_error(check, verdict);
+    }
     self.error_ = Error{certificate_problem(check, self.host_)};
     return 0;
   }
@@ -264,20 +281,22 @@ struct TlsEngine::Callbacks {
 // --- The context --------------------------------------------------------------------------------
 
 Result<TlsContext> TlsContext::create(const CertifiedKey& own, const PemFile& authorities,
-                                      Expects expects) {
+                                      Expects expects, const TlsProtocol& protocol,
+                                      CertificateRules rules) {
   TlsContext made;
   made.context_.reset(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+  made.rules_ = std::make_shared<const CertificateRules>(std::move(rules));
+  made.expects_ = expects;
   SSL_CTX* context = made.context_.get();
-  if (context == nullptr || !set_protocol(context))
+  if (context == nullptr || !set_protocol(context, protocol))
     return failure("cannot set up TLS: " + openssl::take_error());
+  const bool verifies = expects != Expects::kUnverified;
   Result<void> done = use_certificate(context, own);
-  if (done) done = trust_authorities(context, authorities);
+  if (done && verifies) done = trust_authorities(context, authorities);
   if (!done) return std::unexpected(done.error());
 
-  int mode = expects == Expects::kNothing ? SSL_VERIFY_NONE : SSL_VERIFY_PEER;
-  // Any pointer tells Callbacks::verify() so.
-  if (expects == Expects::kHostCertificate) SSL_CTX_set_app_data(context, context);
-  if (expects == Expects::kServerCertificate || expects == Expects::kHostCertificate) {
+  int mode = !verifies || expects == Expects::kNothing ? SSL_VERIFY_NONE : SSL_VERIFY_PEER;
+  if (made.requires_servers()) {
     mode |= SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
     // Servers connect seldom, so each of their connections is verified in full.
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
@@ -285,15 +304,40 @@ Result<TlsContext> TlsContext::create(const CertifiedKey& own, const PemFile& au
   } else {
     SSL_CTX_set_alpn_select_cb(context, choose_http_version, nullptr);
   }
-  SSL_CTX_set_verify(context, mode, TlsEngine::Callbacks::verify);
+  SSL_CTX_set_verify(context, mode, verifies ? TlsEngine::Callbacks::verify : nullptr);
   return made;
+}
+
+TlsContext TlsContext::with_optional_usages(bool optional) const {
+  TlsContext copy = *this;
+  copy.usages_are_optional_ = optional;
+  return copy;
+}
+
+// For OpenSSL, a certificate without extended key usages has them all.
+bool TlsContext::has_usages_of_server(X509& certificate, bool of_caller) const {
+  if (of_caller && rules_->callers_are_clients) return true;
+  if ((X509_get_extension_flags(&certificate) & EXFLAG_XKUSAGE) == 0) return usages_are_optional_;
+  return (X509_get_extended_key_usage(&certificate) & XKU_SSL_SERVER) != 0;
+}
+
+int TlsContext::judge(X509_STORE_CTX* check, bool of_caller) const {
+  X509& certificate = *X509_STORE_CTX_get0_cert(check);
+  if (openssl::is_revoked(X509_STORE_CTX_get0_chain(check), rules_->revoked_serials))
+    return X509_V_ERR_CERT_REVOKED;
+  if (!openssl::has_allowed_name(certificate, rules_->names))
+    return X509_V_ERR_APPLICATION_VERIFICATION;
+  if (!requires_servers() || openssl::summary_of(certificate).server_id) return X509_V_OK;
+  if (expects_ == Expects::kServerCertificate) return X509_V_ERR_CERT_REJECTED;
+  return has_usages_of_server(certificate, of_caller) ? X509_V_OK : X509_V_ERR_INVALID_PURPOSE;
 }
 
 Result<void> TlsContext::verify_own_certificate(Use use) const {
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(context_.get(), static_cast<void*>(&chain));
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
-    if (use == Use::kAsClient && purpose == X509_PURPOSE_SSL_SERVER) continue;
+    const bool as_caller = purpose == X509_PURPOSE_SSL_CLIENT;
+    if (use == (as_caller ? Use::kAsListener : Use::kAsClient)) continue;
     const openssl::Owned<X509_STORE_CTX> check(X509_STORE_CTX_new());
     X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context_.get()),
                         SSL_CTX_get0_certificate(context_.get()), chain);
@@ -302,8 +346,8 @@ Result<void> TlsContext::verify_own_certificate(Use use) const {
     if (X509_verify_cert(check.get()) == 1) {
       X509& own = *SSL_CTX_get0_certificate(context_.get());
       const bool by_host =
-          SSL_CTX_get_app_data(context_.get()) != nullptr && !openssl::summary_of(own).server_id;
-      if (!by_host || has_server_auth(own)) continue;
+          expects_ == Expects::kHostCertificate && !openssl::summary_of(own).server_id;
+      if (!by_host || has_usages_of_server(own, as_caller)) continue;
       X509_STORE_CTX_set_error(check.get(), X509_V_ERR_INVALID_PURPOSE);
     }
     const bool lacks_issuer =
@@ -322,7 +366,8 @@ bool TlsContext::own_certificate_covers(const std::string& host) const {
 
 // --- A connection -------------------------------------------------------------------------------
 
-TlsEngine::TlsEngine(const TlsContext& context) : ssl_(SSL_new(context.context_.get())) {
+TlsEngine::TlsEngine(const TlsContext& context)
+    : context_(context), ssl_(SSL_new(context.context_.get())) {
   BIO* bio = BIO_new(Callbacks::transport());
   ANCHOR_ASSERT(ssl_ != nullptr && bio != nullptr, "out of memory");
   BIO_set_data(bio, this);
@@ -334,7 +379,8 @@ TlsEngine::TlsEngine(const TlsContext& context) : ssl_(SSL_new(context.context_.
 TlsEngine::TlsEngine(const TlsContext& context, const std::string& host) : TlsEngine(context) {
   host_ = openssl::without_final_dot(host);
   SSL_set_connect_state(ssl_);
-  SSL_set_verify(ssl_, SSL_get_verify_mode(ssl_) | SSL_VERIFY_PEER, Callbacks::verify);
+  if (verifies())
+    SSL_set_verify(ssl_, SSL_get_verify_mode(ssl_) | SSL_VERIFY_PEER, Callbacks::verify);
   SSL_set_hostflags(ssl_, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
   const bool named =
       X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), host.c_str()) == 1 ||
@@ -377,8 +423,8 @@ void TlsEngine::continue_handshake() {
   ERR_clear_error();
   if (const int result = SSL_do_handshake(ssl_); result != 1) return interrupted(result);
   established_ = true;
-  if (const X509* presented = SSL_get0_peer_certificate(ssl_))
-    certificate_ = openssl::summary_of(*presented);
+  const X509* presented = SSL_get0_peer_certificate(ssl_);
+  if (presented != nullptr && verifies()) certificate_ = openssl::summary_of(*presented);
 }
 
 void TlsEngine::interrupted(int result) {
@@ -386,7 +432,8 @@ void TlsEngine::interrupted(int result) {
   if (error == SSL_ERROR_WANT_READ) return;
   input_ended_ = error == SSL_ERROR_ZERO_RETURN;
   if (input_ended_ && established_) return;
-  std::string problem = input_ended_ ? "the other side ended the handshake" : protocol_problem();
+  std::string problem = input_ended_ ? "the other side ended the handshake"
+                                     : protocol_problem(context_.context_.get());
   if (!error_) error_ = Error{std::move(problem)};
 }
 
@@ -407,7 +454,11 @@ void TlsEngine::close() {
 }
 
 bool TlsEngine::certificate_covers(const std::string& host) const {
-  return certificate_ && openssl::covers_host(*SSL_get0_peer_certificate(ssl_), host);
+  using enum CertificateRules::CallersHost;
+  if (!certificate_) return false;
+  const auto rule = SSL_is_server(ssl_) == 1 ? context_.rules_->callers_host : kChecked;
+  return rule == kUnchecked || (rule == kCheckedIfNamed && !certificate_->has_hosts) ||
+         openssl::covers_host(*SSL_get0_peer_certificate(ssl_), host);
 }
 
 }  // namespace anchor::io

@@ -10,7 +10,9 @@
 #include <string_view>
 
 #include "core/base/result.h"
+#include "io/tls/certificate_rules.h"
 #include "io/tls/certificates.h"
+#include "io/tls/tls_protocol.h"
 
 namespace anchor::io {
 
@@ -18,12 +20,12 @@ namespace anchor::io {
 // connection begins to end, so that the client comes back with the renewed one.
 inline constexpr std::chrono::seconds kCertificateMargin{30};
 
-// The certificates and rules for one kind of TLS connections. Allows TLS 1.3, and TLS 1.2 with
-// forward secrecy and authenticated encryption. Copies share one immutable context.
+// The certificates and rules for one kind of TLS connections. Copies share one immutable context.
 class TlsContext {
  public:
   // The certificate that the other side must present. A server always presents one.
   enum class Expects : std::uint8_t {
+    kUnverified,  // even that of a server is not verified, and it identifies nobody
     kNothing,
     kOptionalCertificate,
     kServerCertificate,  // one with a server's id (Certificate::server_id)
@@ -32,23 +34,47 @@ class TlsContext {
 
   // `own` may be empty for a client. If `authorities` is empty, the system's CAs are trusted.
   static Result<TlsContext> create(const CertifiedKey& own, const PemFile& authorities,
-                                   Expects expects);
+                                   Expects expects, const TlsProtocol& protocol = {},
+                                   CertificateRules rules = {});
+  // Returns a copy in which kHostCertificate includes those without extended key usages, or not.
+  TlsContext with_optional_usages(bool optional) const;
 
-  enum class Use : std::uint8_t { kAsServer, kAsClient };  // a server is also a client
+  // kAsServer includes both others.
+  enum class Use : std::uint8_t { kAsServer, kAsClient, kAsListener };
   // Returns why servers with the same CAs would refuse this context's certificate now. Both
   // functions require that the context has a certificate.
   Result<void> verify_own_certificate(Use use = Use::kAsServer) const;
   bool own_certificate_covers(const std::string& host) const;
 
+  // Returns whether only servers with verified certificates can connect.
+  bool requires_servers() const {
+    return expects_ == Expects::kServerCertificate || expects_ == Expects::kHostCertificate;
+  }
+  bool revokes(const Certificate& certificate) const {
+    return rules_->revoked_serials.contains(certificate.serial);
+  }
+
  private:
   friend class TlsEngine;
+  // Returns whether a certificate without a server's id has the usages of a server.
+  bool has_usages_of_server(X509& certificate, bool of_caller) const;
+  // Judges a chain that OpenSSL has verified, and returns one of X509_V_*.
+  int judge(X509_STORE_CTX* check, bool of_caller) const;
+
   std::shared_ptr<SSL_CTX> context_;
+  std::shared_ptr<const CertificateRules> rules_;
+  Expects expects_ = Expects::kNothing;
+  bool usages_are_optional_ = false;
 };
 
 // How a listening port, and the connections that belong to it, use TLS.
 struct TlsPolicy {
   std::optional<TlsContext> context{};  // nullopt: TLS is off
   bool allows_plain = true;
+  // Replaces `context` for outgoing connections.
+  std::optional<TlsContext> dialling{};
+
+  const std::optional<TlsContext>& for_dialling() const { return dialling ? dialling : context; }
 };
 
 // Returns whether the first byte of a connection begins a TLS handshake or alert. No HTTP request
@@ -85,7 +111,10 @@ class TlsEngine {
   bool input_ended() const { return input_ended_; }
   // Returns the other side's verified certificate; nullopt if it has none, and until established().
   const std::optional<Certificate>& certificate() const { return certificate_; }
+  // Also returns true if the rules do not require that of this certificate.
   bool certificate_covers(const std::string& host) const;
+  // Returns false if the other side stays anonymous, as on a plain connection.
+  bool verifies() const { return context_.expects_ != TlsContext::Expects::kUnverified; }
 
  private:
   friend class TlsContext;
@@ -95,6 +124,7 @@ class TlsEngine {
   // Call when an operation of OpenSSL has returned `result` and was not completed.
   void interrupted(int result);
 
+  const TlsContext context_;
   SSL* ssl_;
   std::string host_;
   std::string_view input_;  // during receive(): the bytes that OpenSSL has not taken yet

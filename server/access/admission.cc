@@ -12,6 +12,7 @@ kv::Right right_for(Needs needs) {
     case Needs::kUserEvenIfOff:
       return kv::Right::kUser;
     case Needs::kMonitor:
+    case Needs::kMonitorUnlessEtcd:
       return kv::Right::kMonitor;
     case Needs::kOperate:
       return kv::Right::kOperate;

@@ -21,6 +21,7 @@ enum class Needs : std::uint8_t {
   kKeys,   // a user with the rights on the request's keys, which the replica checks
   kOwner,  // the user who owns the session or lease, which the replica checks
   kMonitor,
+  kMonitorUnlessEtcd,  // with the setting etcd_rules, like kAnyone
   kOperate,
   kBackup,
   kRoot,

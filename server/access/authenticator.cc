@@ -54,12 +54,14 @@ Authenticator::Verdict Authenticator::judge(Attempt& attempt) {
   if ((node_ == nullptr && !withholds_rights_) || needs == Needs::kAnyone) return Caller();
   if (node_ == nullptr || !node_->rights_known()) return rights_unknown();
 
-  attempt.strict =
-      node_->access().enabled() || needs == Needs::kRootEvenIfOff || needs == Needs::kUserEvenIfOff;
+  // Credentials then only add the series that need the right monitor.
+  const bool open = needs == Needs::kMonitorUnlessEtcd && node_->settings().follows_etcd();
+  attempt.strict = (node_->access().enabled() && !open) || needs == Needs::kRootEvenIfOff ||
+                   needs == Needs::kUserEvenIfOff;
   Verdict verdict = identify(attempt);
   if (!attempt.strict && std::holds_alternative<ApiError>(verdict)) return kUnrecognisedCaller;
   const auto* caller = std::get_if<Caller>(&verdict);
-  if (caller == nullptr || right_for(needs) == kv::Right::kUser) return verdict;
+  if (caller == nullptr || open || right_for(needs) == kv::Right::kUser) return verdict;
   const auto denied = node_->access().check(*caller, right_for(needs));
   if (!denied) return verdict;
   if (catches_up(attempt)) return Wait();
@@ -84,7 +86,8 @@ Authenticator::Verdict Authenticator::by_token(std::string_view token, Attempt& 
   if (const auto login = LoginToken::parse(token); login && !caller) {
     const HeldLogin held{login->number, io::sha256(login->secret)};
     caller = node_->store().logins().find(held.number, held.hash, unix_seconds());
-    if (caller) renew_if_due(held_logins_[attempt.connection] = held, *caller);
+    if (caller && login_times_.renews_idle()) held_logins_[attempt.connection] = held;
+    if (caller) renew_if_due(held, *caller);
   }
   if (!caller) return reject("the token is unknown or was revoked", attempt);
   return accept(*caller, "token", attempt);
@@ -93,8 +96,8 @@ Authenticator::Verdict Authenticator::by_token(std::string_view token, Attempt& 
 void Authenticator::renew_if_due(const HeldLogin& login, const Caller& caller) {
   const kv::Store& store = node_->store();
   const std::uint64_t now = unix_seconds();
-  const std::uint64_t end = now + LoginToken::kLifetimeSeconds;
-  if (store.logins().expires_s(login.number) + LoginToken::kRenewalSeconds > end ||
+  const std::uint64_t end = login_times_.end(now);
+  if (!login_times_.is_due(store.logins().expires_s(login.number), now) ||
       node_->access().user_of(caller) == nullptr ||
       !store.settings().has(kv::Capability::kRenewedLogins) ||
       !renewing_.insert(login.number).second) {

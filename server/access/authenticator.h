@@ -11,6 +11,7 @@
 #include "core/base/caller.h"
 #include "server/access/admission.h"
 #include "server/access/audit_log.h"
+#include "server/access/login_times.h"
 #include "server/access/passwords.h"
 #include "server/node/node.h"
 #include "server/options/options.h"
@@ -38,13 +39,14 @@ class Authenticator {
     std::function<void()> expire_admissions;
   };
 
-  // All references must outlive this object.
+  // All references but `options` must outlive this object.
   Authenticator(const Responder& http, Passwords& passwords, AuditLog& audit,
-                ClientAuth client_auth, Handlers handlers)
+                const Options& options, Handlers handlers)
       : http_(http),
         passwords_(passwords),
         audit_(audit),
-        client_auth_(client_auth),
+        client_auth_(options.tls.client_auth),
+        login_times_(options.etcd_limits),
         handlers_(std::move(handlers)) {}
 
   void set_node(Node& node) {
@@ -109,6 +111,7 @@ class Authenticator {
   Passwords& passwords_;
   AuditLog& audit_;
   const ClientAuth client_auth_;
+  const LoginTimes login_times_;
   const Handlers handlers_;
   Node* node_ = nullptr;
   bool withholds_rights_ = false;

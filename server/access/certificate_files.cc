@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 
 #include "core/base/text.h"
 #include "io/net/host_port.h"
@@ -16,40 +17,84 @@ Result<CertificateFiles> CertificateFiles::load(const Options& options, const st
   made.accepts_hosts_ = accepts_hosts;
   if (!accepts_hosts && tls.peer_identity != PeerIdentity::kAuto)
     made.accepts_hosts_ = tls.peer_identity == PeerIdentity::kHost;
-  if (!tls.enabled()) return made;
+  if (!tls.has_certificates()) return made;
   made.options_ = tls;
   made.id_ = id;
-  const auto host_of = [](const std::string& address) {
-    return io::parse_host_port(address).value_or(io::HostPort()).host;
-  };
-  const std::string peer_host = host_of(options.advertise);
-  const std::string client_host = host_of(options.http_advertise);
-  if (tls.for_peers()) made.advertised_hosts_.push_back({peer_host, true});
-  if (tls.for_clients() && (client_host != peer_host || tls.cert != tls.peer_cert))
-    made.advertised_hosts_.push_back({client_host, false});
+  made.asks_for_etcd_rules_ = options.asks_for_etcd_rules();
+  made.note_hosts(options);
   if (const Result<bool> loaded = made.update(); !loaded) return std::unexpected(loaded.error());
   if (!made.accepts_hosts_) made.accepts_hosts_ = made.names_only_host();
   return made;
 }
 
+void CertificateFiles::note_hosts(const Options& options) {
+  using enum Host::Use;
+  const auto host_of = [](const std::string& address) {
+    return io::parse_host_port(address).value_or(io::HostPort()).host;
+  };
+  const std::string peer_host = host_of(options.advertise);
+  const std::string client_host = host_of(options.http_advertise);
+  if (options_.for_peers() && !options_.peer_automatic)
+    advertised_hosts_.push_back({peer_host, kPeers, options_.peer_cert});
+  if (options_.for_peers() && !options_.peer_client_cert.empty() && !options_.skips_callers_host)
+    advertised_hosts_.push_back({peer_host, kDialling, options_.peer_client_cert});
+  if (!options_.cert.empty() &&
+      (client_host != peer_host || options_.cert != options_.peer_cert || !options_.for_peers()))
+    advertised_hosts_.push_back({client_host, kClients, options_.cert});
+
+  std::set<std::string> hosts{peer_host, client_host};
+  for (const auto* urls : {&options.listen_peer_urls, &options.listen_client_urls}) {
+    for (const io::Url& url : *urls) hosts.insert(url.address.host);
+  }
+  // A certificate has no form for the zone of an IPv6 address.
+  std::erase_if(hosts, [](const std::string& host) { return host.contains('%'); });
+  automatic_request_ = {.kind = io::CertificateRequest::Kind::kSelfSigned,
+                        .name = "anchor, automatic",
+                        .hosts = {hosts.begin(), hosts.end()},
+                        .lifetime = std::chrono::days(365 * options_.automatic_years)};
+}
+
 Result<void> CertificateFiles::set_accepts_hosts(bool accepts) {
-  if (std::exchange(accepts_hosts_, accepts) == accepts || !options_.enabled()) return {};
+  if (std::exchange(accepts_hosts_, accepts) == accepts || !options_.has_certificates()) return {};
   Result<Loaded> parsed = parse(loaded_.files);
   if (!parsed) return std::unexpected(parsed.error());
   loaded_ = *std::move(parsed);
   return {};
 }
 
+io::TlsPolicy CertificateFiles::for_peers() const {
+  const auto with = [](const std::optional<io::TlsContext>& context, bool lenient) {
+    return context ? std::optional(context->with_optional_usages(lenient)) : std::nullopt;
+  };
+  return {.context = with(loaded_.peers.listening, rules_.lenient_to_callers),
+          .allows_plain = !loaded_.peers.listening || options_.transition,
+          .dialling = with(loaded_.peers.dialling, rules_.lenient_to_dialled)};
+}
+
+// --- Loading ------------------------------------------------------------------------------------
+
+Result<void> CertificateFiles::renew_automatic() {
+  const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+  if ((!options_.automatic && !options_.peer_automatic) || now < automatic_renewal_) return {};
+  auto issued = io::issue_certificate(automatic_request_);
+  if (!issued) return std::unexpected(issued.error());
+  automatic_ = *std::move(issued);
+  automatic_.certificate.path = "memory";
+  automatic_renewal_ = now + automatic_request_.lifetime / 2;
+  return {};
+}
+
 Result<bool> CertificateFiles::update() {
-  const std::array paths{options_.cert,      options_.key,      options_.ca,     options_.client_ca,
-                         options_.peer_cert, options_.peer_key, options_.peer_ca};
-  Files files;
-  for (std::size_t i = 0; i < files.size(); ++i) {
-    Result<io::PemFile> file = io::read_pem_file(paths[i]);
-    if (!file) return std::unexpected(file.error());
-    files[i] = *std::move(file);
-  }
-  if (files == loaded_.files) return false;
+  if (const Result<void> renewed = renew_automatic(); !renewed)
+    return std::unexpected(renewed.error());
+  Result<ClientTlsFiles> clients = read_client_files(options_);
+  if (!clients) return std::unexpected(clients.error());
+  Files files{*std::move(clients), read_peer_files(options_)};
+  if (options_.automatic) files.clients.own = automatic_;
+  if (options_.peer_automatic && files.peers) files.peers->own = automatic_;
+  const Result<PeerTlsFiles>& old = loaded_.files.peers;
+  const bool same_for_peers = files.peers ? old && *old == *files.peers : !old;
+  if (same_for_peers && files.clients == loaded_.files.clients) return false;
   Result<Loaded> parsed = parse(files);
   if (!parsed) return std::unexpected(parsed.error());
   loaded_ = *std::move(parsed);
@@ -58,38 +103,19 @@ Result<bool> CertificateFiles::update() {
 }
 
 Result<CertificateFiles::Loaded> CertificateFiles::parse(const Files& files) const {
-  using Expects = io::TlsContext::Expects;
-  const auto& [cert, key, ca, client_ca, peer_cert, peer_key, peer_ca] = files;
-  Loaded loaded{files};
-  for (const auto& [name, file] :
-       {std::pair("cert", &cert), std::pair("peer_cert", &peer_cert), std::pair("ca", &ca),
-        std::pair("client_ca", &client_ca), std::pair("peer_ca", &peer_ca)}) {
-    if ((file == &peer_cert && *file == cert) || (file == &peer_ca && *file == ca)) continue;
-    for (io::Certificate& each :
-         io::certificates_in(*file).value_or(std::vector<io::Certificate>())) {
-      loaded.certificates.push_back({name, file->path, std::move(each)});
-    }
-  }
-  if (options_.for_peers()) {
-    const auto own = io::certificates_in(peer_cert);
-    if (!own) return std::unexpected(own.error());
-    loaded.names_id = own->front().server_id.has_value();
-    const bool by_host = accepts_hosts_.value_or(!loaded.names_id);
-    const auto peers =
-        io::TlsContext::create({peer_cert, peer_key}, peer_ca,
-                               by_host ? Expects::kHostCertificate : Expects::kServerCertificate);
-    if (!peers) return std::unexpected(peers.error());
-    Result<void> checked = check_id(own->front(), by_host);
-    if (checked) checked = peers->verify_own_certificate();
-    if (!checked) return failure(peer_cert.path + ": " + checked.error().message);
-    loaded.peers = *peers;
+  Loaded loaded{.files = files, .certificates = list(files)};
+  if (options_.can_dial()) {
+    // The next start will not know the setting either, so only the option counts.
+    const bool lenient = asks_for_etcd_rules_ && (!rules_.known_to_be_off || lacks_usages());
+    const Result<PeerContexts> peers =
+        files.peers ? peer_contexts(options_, *files.peers, {id_, accepts_hosts_, lenient})
+                    : std::unexpected(files.peers.error());
+    if (!peers && options_.for_peers()) return std::unexpected(peers.error());
+    loaded.peers = peers.value_or(loaded_.peers);
+    if (!peers) loaded.peer_problem = peers.error().message;
   }
   if (options_.for_clients()) {
-    // Even a required certificate is optional in the handshake, because health checks need none.
-    const auto clients = io::TlsContext::create(
-        {cert, key}, client_ca.text.empty() ? ca : client_ca,
-        options_.client_auth == ClientAuth::kNone ? Expects::kNothing
-                                                  : Expects::kOptionalCertificate);
+    const auto clients = client_context(options_, files.clients);
     if (!clients) return std::unexpected(clients.error());
     loaded.clients = *clients;
   }
@@ -98,25 +124,36 @@ Result<CertificateFiles::Loaded> CertificateFiles::parse(const Files& files) con
   return loaded;
 }
 
-Result<void> CertificateFiles::check_id(const io::Certificate& own, bool accepts_hosts) const {
-  if (own.server_id == id_ || (!own.server_id && accepts_hosts)) return {};
-  return failure((own.server_id ? "the certificate is for the server " + in_quotes(*own.server_id)
-                                : "this is not a server certificate, and the cluster was not "
-                                  "created with --peer-identity host") +
-                 "; this server needs one with the URI anchor://server/" + id_ +
-                 ", as 'anchorctl cert server " + id_ + "' creates it");
+std::vector<CertificateFiles::Listed> CertificateFiles::list(const Files& files) {
+  const ClientTlsFiles& clients = files.clients;
+  const PeerTlsFiles peers = files.peers.value_or(PeerTlsFiles());
+  std::vector<Listed> listed;
+  const auto add = [&listed](const char* name, const io::PemFile& file) {
+    for (io::Certificate& each : io::certificates_in(file).value_or(std::vector<io::Certificate>()))
+      listed.push_back({name, file.path, std::move(each)});
+  };
+  add("cert", clients.own.certificate);
+  if (peers.own.certificate != clients.own.certificate) add("peer_cert", peers.own.certificate);
+  add("peer_client_cert", peers.for_dialling.certificate);
+  add("ca", clients.ca);
+  add("client_ca", clients.client_ca);
+  if (peers.ca != clients.ca) add("peer_ca", peers.ca);
+  return listed;
 }
 
 bool CertificateFiles::covers(const Loaded& loaded, const Host& host) {
-  const std::optional<io::TlsContext>& context = host.for_peers ? loaded.peers : loaded.clients;
+  if (host.use == Host::Use::kDialling && loaded.peers.dials_without_hosts) return true;
+  const std::optional<io::TlsContext>& context = host.use == Host::Use::kClients ? loaded.clients
+                                                 : host.use == Host::Use::kPeers
+                                                     ? loaded.peers.listening
+                                                     : loaded.peers.dialling;
   return context && context->own_certificate_covers(host.name);
 }
 
 Result<void> CertificateFiles::check_hosts(const Loaded& loaded) const {
   for (const Host& host : advertised_hosts_) {
     if (covers(loaded_, host) && !covers(loaded, host))
-      return failure(path_for(host) + ": the new certificate lacks the advertised host " +
-                     host.name);
+      return failure(host.path + ": the new certificate lacks the advertised host " + host.name);
   }
   return {};
 }
@@ -126,10 +163,11 @@ bool CertificateFiles::reload(Log& log, bool requested) {
   const std::string problem = changed ? "" : changed.error().message;
   const bool is_new = std::exchange(logged_problem_, problem) != problem;
   if (changed == true) {
-    log.info("loaded new certificates",
-             Fields()
-                 .add("event", log_event::kCertificatesLoaded)
-                 .add("serial", loaded_.certificates.front().certificate.serial));
+    Fields fields;
+    fields.add("event", log_event::kCertificatesLoaded);
+    if (!loaded_.certificates.empty())
+      fields.add("serial", loaded_.certificates.front().certificate.serial);
+    log.info("loaded new certificates", fields);
   } else if (changed && requested) {
     log.info("received SIGHUP: the certificates are unchanged; other options need a restart");
   } else if (!changed && (is_new || requested)) {
@@ -139,13 +177,28 @@ bool CertificateFiles::reload(Log& log, bool requested) {
   return changed == true;
 }
 
-std::vector<monitor::Warning> CertificateFiles::missing_hosts() const {
+// --- Warnings -----------------------------------------------------------------------------------
+
+std::vector<monitor::Warning> CertificateFiles::misfits() const {
   std::vector<monitor::Warning> found;
   for (const Host& host : advertised_hosts_) {
     if (covers(loaded_, host)) continue;
-    found.push_back({path_for(host) + " is not valid for the advertised host " + host.name +
-                         ", so servers and clients will refuse connections to it",
+    found.push_back({host.path + " is not valid for the advertised host " + host.name +
+                         (host.use == Host::Use::kDialling
+                              ? ", so other servers will refuse this one"
+                              : ", so servers and clients will refuse connections to it"),
                      "create the certificate with --host " + host.name});
+  }
+  if (!loaded_.peer_problem.empty()) {
+    found.push_back({"cannot use the certificates for peers: " + loaded_.peer_problem,
+                     "correct them before a member's peer URL becomes https", true});
+  }
+  if (lacks_usages() && options_.for_peers() && rules_.known_to_be_off) {
+    found.push_back(
+        {"the certificate for peers has no extended key usages, so other servers will "
+         "refuse new connections",
+         "replace it by one with serverAuth and clientAuth, or run 'anchorctl settings "
+         "etcd_rules=1'"});
   }
   return found;
 }
@@ -166,10 +219,6 @@ std::vector<monitor::Warning> CertificateFiles::expiries() const {
   return found;
 }
 
-void CertificateFiles::warn_of_missing_hosts(Log& log) const {
-  for (const monitor::Warning& each : missing_hosts()) log.warn(each.text + ": " + each.next);
-}
-
 void CertificateFiles::warn_of_expiry(Log& log, Instant now) {
   if (now < next_warning_) return;
   for (const monitor::Warning& each : expiries()) {
@@ -180,7 +229,7 @@ void CertificateFiles::warn_of_expiry(Log& log, Instant now) {
 
 std::vector<monitor::Warning> CertificateFiles::warnings() const {
   std::vector<monitor::Warning> all = expiries();
-  std::ranges::move(missing_hosts(), std::back_inserter(all));
+  std::ranges::move(misfits(), std::back_inserter(all));
   if (!logged_problem_.empty()) {
     all.push_back(
         {"cannot load the new certificates: " + logged_problem_,

@@ -1,20 +1,24 @@
 #pragma once
 
-#include <array>
+#include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "io/monitor/answers.h"
 #include "io/tls/tls_engine.h"
+#include "server/access/etcd_tls_rules.h"
+#include "server/access/tls_contexts.h"
 #include "server/options/options.h"
 #include "server/process/metrics.h"
 #include "server/process/server_log.h"
 
 namespace anchor::server {
 
-// The certificates of a server: loads them, notices when their files change, and warns before they
-// expire.
+// The certificates and revocation lists of a server: loads them, notices when their files change,
+// and warns before certificates expire. Automatic ones are only in memory, and are renewed in time.
 class CertificateFiles {
  public:
   // The interval at which to call reload() and warn_of_expiry().
@@ -31,62 +35,72 @@ class CertificateFiles {
   // Returns whether a certificate may identify a member by its host.
   bool accepts_hosts() const { return accepts_hosts_.value_or(false); }
   // Returns whether this server's certificate for peers lacks its id.
-  bool names_only_host() const { return loaded_.peers && !loaded_.names_id; }
+  bool names_only_host() const { return loaded_.peers.listening && loaded_.peers.names_only_host; }
+  // Returns whether it also lacks extended key usages.
+  bool lacks_usages() const { return loaded_.peers.lacks_usages; }
 
-  io::TlsPolicy for_peers() const { return policy(loaded_.peers); }
-  io::TlsPolicy for_clients() const { return policy(loaded_.clients); }
+  // Returns whether the rules have changed.
+  bool follow(const EtcdTlsRules& rules) { return std::exchange(rules_, rules) != rules; }
+  io::TlsPolicy for_peers() const;
+  io::TlsPolicy for_clients() const {
+    return {loaded_.clients, !loaded_.clients || options_.transition};
+  }
 
   // Loads the files if they have changed, and returns whether new certificates are in use. Logs a
   // problem once, and the outcome always if an operator has `requested` this.
   bool reload(Log& log, bool requested);
-  // Logs the advertised hosts that are missing in this server's certificate.
-  void warn_of_missing_hosts(Log& log) const;
+  // Returns why others may refuse this server's certificates, apart from their expiry.
+  std::vector<monitor::Warning> misfits() const;
   // Logs once a day which certificates expire within 30 days.
   void warn_of_expiry(Log& log, Instant now);
-  // Returns all problems that those functions log, and that still exist.
+  // Returns all problems of those functions that still exist.
   std::vector<monitor::Warning> warnings() const;
   void collect(Metrics& metrics) const;
 
  private:
-  // The certificate, its key, the CAs, and the clients' CAs; then the first three for peers.
-  using Files = std::array<io::PemFile, 7>;
+  struct Files {
+    ClientTlsFiles clients{};
+    Result<PeerTlsFiles> peers{};  // an error is not fatal while the peer port is plain
+  };
   struct Listed {
-    std::string file;  // "cert", "ca", "client_ca", "peer_cert" or "peer_ca"
+    std::string file;  // "cert", "ca", "client_ca", "peer_cert", "peer_client_cert" or "peer_ca"
     std::string path;
     io::Certificate certificate;
   };
   struct Loaded {
     Files files{};
-    std::optional<io::TlsContext> peers{};
+    PeerContexts peers{};
+    std::string peer_problem{};  // why a server with a plain peer port cannot dial with TLS
     std::optional<io::TlsContext> clients{};
     std::vector<Listed> certificates{};  // this server's own first
-    bool names_id = false;
   };
   // An advertised host, and the certificate that must cover it.
   struct Host {
+    enum class Use : std::uint8_t { kClients, kPeers, kDialling };
     std::string name;
-    bool for_peers = true;
+    Use use;
+    std::string path;
   };
 
-  io::TlsPolicy policy(const std::optional<io::TlsContext>& context) const {
-    return {context, !context || options_.transition};
-  }
+  void note_hosts(const Options& options);
+  Result<void> renew_automatic();
   // Returns whether the files have changed. After an error, the old certificates stay in use.
   Result<bool> update();
-  std::vector<monitor::Warning> missing_hosts() const;
   std::vector<monitor::Warning> expiries() const;
   Result<Loaded> parse(const Files& files) const;
-  Result<void> check_id(const io::Certificate& own, bool accepts_hosts) const;
+  static std::vector<Listed> list(const Files& files);
   Result<void> check_hosts(const Loaded& loaded) const;
-  const std::string& path_for(const Host& host) const {
-    return host.for_peers ? options_.peer_cert : options_.cert;
-  }
   static bool covers(const Loaded& loaded, const Host& host);
 
   TlsOptions options_;
   std::string id_;
   std::optional<bool> accepts_hosts_;  // nullopt: the first certificate decides
+  bool asks_for_etcd_rules_ = false;
+  EtcdTlsRules rules_;
   std::vector<Host> advertised_hosts_;
+  io::CertificateRequest automatic_request_;
+  io::CertifiedKey automatic_;
+  std::chrono::sys_seconds automatic_renewal_{};
   Loaded loaded_;
   std::string logged_problem_;
   Instant next_warning_{};

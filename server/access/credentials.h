@@ -24,10 +24,6 @@ using Credentials = std::variant<NoCredentials, BearerToken, UserPassword>;
 
 // The token of a login (kv::Logins): a secret, a dot, and the login's number.
 struct LoginToken {
-  // A login ends this long after its last renewal. Its use renews it once in each interval.
-  static constexpr std::uint64_t kLifetimeSeconds = 86'400;
-  static constexpr std::uint64_t kRenewalSeconds = 3'600;
-
   std::string_view secret;
   std::uint64_t number = 0;
 

@@ -4,12 +4,15 @@
 #include <memory>
 #include <utility>
 
+#include "io/etcd/etcd_passwords.h"
 #include "io/tls/secrets.h"
 
 namespace anchor::server {
 
-Passwords::Passwords(uv_loop_t* loop)
-    : fingerprint_key_(io::new_token()), lane_(loop, io::WorkLane::Serves::kClients) {}
+Passwords::Passwords(uv_loop_t* loop, const EtcdLimits& limits)
+    : fingerprint_key_(io::new_token()),
+      bcrypt_cost_(limits.bcrypt_cost),
+      lane_(loop, io::WorkLane::Serves::kClients) {}
 
 Guess Passwords::guess_of(const std::string& address, const UserPassword& given,
                           const kv::Credential& stored) const {
@@ -85,14 +88,17 @@ bool Passwords::hash(std::string password, Setter setter, const Sender& sender,
     return false;
   hashing_.add(sender, 1);
   const auto hashed = std::make_shared<Result<std::string>>();
-  const auto compute =
-      setter == Setter::kThroughEtcd ? io::hash_password_for_etcd : io::hash_password;
-  lane_.run([hashed, compute, password = std::move(password)] { *hashed = compute(password); },
-            [this, hashed, sender, done = std::move(done)] {
-              hashing_.remove(sender, 1);
-              done(*hashed);
-            },
-            sender);
+  auto compute = [hashed, setter, cost = bcrypt_cost_, password = std::move(password)] {
+    *hashed = setter == Setter::kThroughEtcd ? io::etcd_password_hash(password, cost)
+                                             : io::hash_password(password);
+  };
+  lane_.run(
+      std::move(compute),
+      [this, hashed, sender, done = std::move(done)] {
+        hashing_.remove(sender, 1);
+        done(*hashed);
+      },
+      sender);
   return true;
 }
 

@@ -15,6 +15,7 @@
 #include "server/access/credentials.h"
 #include "server/access/guess_limit.h"
 #include "server/access/known_passwords.h"
+#include "server/options/etcd_limits.h"
 
 namespace anchor::server {
 
@@ -37,7 +38,7 @@ class Passwords {
     std::function<void(const std::optional<Result<bool>>& correct)> done;
   };
 
-  explicit Passwords(uv_loop_t* loop);
+  explicit Passwords(uv_loop_t* loop, const EtcdLimits& limits = {});
 
   KnownPasswords& known() { return known_; }
   // `stored` is empty for an unknown user. The fingerprint is useless outside this process.
@@ -75,6 +76,7 @@ class Passwords {
   void finish(const std::string& fingerprint, const std::optional<Result<bool>>& correct);
 
   const std::string fingerprint_key_;
+  const unsigned bcrypt_cost_;
   io::WorkLane lane_;
   KnownPasswords known_;
   std::map<std::string, Verification> verifications_;      // by fingerprint

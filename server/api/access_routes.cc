@@ -1,6 +1,7 @@
 #include "server/api/access_routes.h"
 
 #include <algorithm>
+#include <concepts>
 #include <nlohmann/json.hpp>
 #include <tuple>
 
@@ -23,20 +24,47 @@ using ParsedChange = std::expected<AccessRequest, ApiError>;
 constexpr std::size_t kNameOffset = 12;
 
 // Errors do not quote the path, where a token may stand by mistake.
-std::expected<std::string, ApiError> name_in_path(std::string_view path) {
-  std::string name = io::percent_decoded(path.substr(kNameOffset)).value_or("");
-  const bool of_user = path.starts_with("/auth/users/");
-  if (of_user ? kv::valid_user_name(name) : kv::valid_name(name)) return name;
-  return std::unexpected(
-      bad_request("the name of a user or role has 1 to 64 letters, digits and ._@- and begins with "
-                  "a letter or digit; that of a user may also contain ':'"));
+ApiError bad_access_name() {
+  return bad_request(
+      "the name of a user or role has 1 to 64 letters, digits and ._@- and begins with a letter or "
+      "digit; that of a user may also contain ':'");
 }
 
-std::vector<std::string> read_names(JsonFields& fields, const char* list) {
+// Returns whether a user or role may have this name, by anchor's rules or by etcd's.
+bool may_exist(std::string_view name) {
+  return kv::valid_etcd_name(name) && !io::contains_token(name);
+}
+
+std::expected<std::string, ApiError> name_in_path(std::string_view path) {
+  const std::string_view encoded = path.substr(kNameOffset);
+  std::string name = io::percent_decoded(encoded).value_or("");
+  if (may_exist(name) && !encoded.contains('/')) return name;
+  return std::unexpected(bad_access_name());
+}
+
+// Finds out whether all names in a change are valid by anchor's own rules.
+struct HasOwnNames {
+  static bool of_roles(const std::vector<std::string>& names) {
+    return std::ranges::all_of(names, kv::valid_name);
+  }
+  bool operator()(const kv::SetRole& set) const { return kv::valid_name(set.role.name); }
+  bool operator()(const kv::RemoveRole& remove) const { return kv::valid_name(remove.name); }
+  bool operator()(const kv::AddUser& add) const { return of_roles(add.roles); }
+  bool operator()(const kv::ChangeUser& change) const {
+    return kv::valid_user_name(change.name) && (!change.roles || of_roles(*change.roles));
+  }
+  bool operator()(const kv::RemoveUser& remove) const { return kv::valid_user_name(remove.name); }
+  bool operator()(const kv::AddToken& add) const { return kv::valid_user_name(add.user); }
+  bool operator()(const kv::RevokeToken& revoke) const { return kv::valid_user_name(revoke.user); }
+  bool operator()(const auto& /*without_names*/) const { return true; }
+};
+
+std::vector<std::string> read_names(JsonFields& fields, const char* list,
+                                    bool (*valid)(std::string_view)) {
   std::vector<std::string> names;
   for (const io::JsonValue& element : fields.array(list)) {
     const auto* text = std::get_if<std::string_view>(&element.content);
-    if (text == nullptr || !kv::valid_name(*text) || names.size() == kv::kMaxRoles) {
+    if (text == nullptr || !valid(*text) || names.size() == kv::kMaxRoles) {
       fields.check(list, failure("it must be a short list of valid names"));
       break;
     }
@@ -77,7 +105,7 @@ std::vector<kv::Right> read_rights(JsonFields& fields) {
   constexpr std::array kRights{kv::Right::kMonitor, kv::Right::kOperate, kv::Right::kBackup,
                                kv::Right::kRoot};
   std::vector<kv::Right> rights;
-  for (const std::string& name : read_names(fields, "rights")) {
+  for (const std::string& name : read_names(fields, "rights", kv::valid_name)) {
     const auto* right = std::ranges::find(kRights, name, right_name);
     if (right != kRights.end()) {
       rights.push_back(*right);
@@ -94,7 +122,7 @@ std::optional<AccessRequest> read_user_body(JsonFields& fields, const std::strin
                                             bool creates) {
   AccessRequest parsed;
   std::optional<std::vector<std::string>> roles;
-  if (fields.has("roles")) roles = read_names(fields, "roles");
+  if (fields.has("roles")) roles = read_names(fields, "roles", may_exist);
   if (fields.has("password")) parsed.password = fields.text("password");
   if (parsed.password && (parsed.password->empty() || parsed.password->size() > kMaxSecretBytes))
     return std::nullopt;
@@ -202,6 +230,8 @@ io::HttpResponse render_named(const kv::Access::ByName<T>& all, const std::strin
   if (const auto found = all.find(name); found != all.end())
     return uncached(access_json(*found->second));
   if (!name.empty()) {
+    if (!(std::same_as<T, kv::User> ? kv::valid_user_name(name) : kv::valid_name(name)))
+      return render_error(bad_access_name(), ErrorStyle::kJson);
     return render_error(change_refused({kv::ChangeRefused::Reason::kNotFound,
                                         "there is no " + kind + " " + in_quotes(name)}),
                         ErrorStyle::kJson);
@@ -247,6 +277,7 @@ ParsedChange parse_user_change(const io::HttpRequest& request, const HttpTarget&
   if (!name) return std::unexpected(name.error());
   if (request.method == io::HttpMethod::kDelete) return AccessRequest{{kv::RemoveUser{*name}}};
   const bool creates = request.method == io::HttpMethod::kPost;
+  if (creates && !kv::valid_user_name(*name)) return std::unexpected(bad_access_name());
   auto fields = read_json_body(request);
   if (!fields && fields.error().status == 415) return std::unexpected(std::move(fields.error()));
   if (auto parsed = fields ? read_user_body(*fields, *name, creates) : std::nullopt)
@@ -301,6 +332,14 @@ Result<std::optional<std::string>> old_password_in(const io::HttpRequest& reques
   const auto change = read_password_change(request);
   if (!change) return std::unexpected(change.error());
   return authorization_with(change->old);
+}
+
+std::optional<ApiError> check_names(const AccessRequest& request, const kv::Store& store) {
+  if (store.settings().follows_etcd() || std::visit(HasOwnNames(), request.command.change) ||
+      store.access().has_etcd_names()) {
+    return std::nullopt;
+  }
+  return bad_access_name();
 }
 
 ReplicaRequest with_secrets(AccessRequest request, const std::string& password_hash) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "core/kv/store/store.h"
 #include "core/kv/users/access.h"
 #include "server/api/replica_request.h"
 #include "server/requests/request_parts.h"
@@ -37,6 +38,10 @@ std::expected<AccessRequest, ApiError> parse_own_change(const io::HttpRequest& r
                                                         const HttpTarget& target);
 // Returns the credentials in the body of POST /auth/password, as authorization_with() does.
 Result<std::optional<std::string>> old_password_in(const io::HttpRequest& request);
+
+// Returns an error if the request has a name that only etcd's rules allow, and the store has no use
+// for such names.
+std::optional<ApiError> check_names(const AccessRequest& request, const kv::Store& store);
 
 // Completes the command with a new token if one is wanted, and with the hash of its password.
 ReplicaRequest with_secrets(AccessRequest request, const std::string& password_hash);

@@ -60,6 +60,7 @@ struct OutcomeRenderer {
   }
   io::HttpResponse operator()(const kv::InvalidCommand&) const {
     if (options.needs_compression) return error(compression_needs_level());
+    if (options.needs_etcd_rules) return error(etcd_rules_need_level());
     // The route has checked everything else about the settings.
     if (options.changes_settings) return error(feature_level_lowered());
     if (options.is_extended) return error(extended_commands_needed());

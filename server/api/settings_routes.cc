@@ -28,16 +28,21 @@ std::expected<ReplicaRequest, ApiError> parse_change_settings(const io::HttpRequ
   const auto named = [&](const char* name) {
     return std::ranges::find(change.values, name, &kv::SettingValue::name);
   };
-  const bool needs_compression = named("compression") != change.values.end();
-  if (const auto level = named("feature_level");
-      needs_compression && level != change.values.end() &&
-      !kv::level_has(level->value, kv::Capability::kCompression)) {
-    fields->check("compression", failure("needs feature_level 6, but the request names level " +
-                                         std::to_string(level->value)));
+  const auto level = named("feature_level");
+  for (const kv::Setting& setting : kv::kSettings) {
+    const std::string name(setting.name);
+    if (level == change.values.end() || named(name.c_str()) == change.values.end()) continue;
+    if (setting.level == 1 || level->value >= setting.level) continue;
+    fields->check(name.c_str(),
+                  failure("needs feature_level " + std::to_string(setting.level) +
+                          ", but the request names level " + std::to_string(level->value)));
   }
+  const bool needs_compression = named("compression") != change.values.end();
+  const bool needs_etcd_rules = named("etcd_rules") != change.values.end();
   if (auto error = fields->error()) return std::unexpected(*std::move(error));
   ReplicaRequest write = json_write(std::move(change));
   write.answer.needs_compression = needs_compression;
+  write.answer.needs_etcd_rules = needs_etcd_rules;
   write.answer.changes_settings = true;
   return write;
 }
@@ -62,7 +67,7 @@ io::HttpResponse render(const kv::CompactionDone& done, const AnswerOptions& /*o
 
 io::HttpResponse render_settings(const kv::Settings& settings) {
   nlohmann::ordered_json json;
-  for (const kv::Setting& setting : kv::settings_at(settings.feature_level)) {
+  for (const kv::Setting& setting : kv::required_settings(settings)) {
     json[std::string(setting.name)] = settings.*setting.value;
   }
   io::HttpResponse response = json_answer(json);

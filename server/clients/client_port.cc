@@ -52,14 +52,25 @@ ClientPort::~ClientPort() = default;
 
 Result<void> ClientPort::listen(const std::string& host, std::uint16_t port,
                                 io::HttpEntrance entrance) {
+  return keep(
+      io::TcpListener::listen(loop_, listener_handles_, host, port, listener_handlers(entrance)));
+}
+
+Result<void> ClientPort::listen_at(const std::string& path, io::HttpEntrance entrance) {
+  return keep(
+      io::TcpListener::listen_at(loop_, listener_handles_, path, listener_handlers(entrance)));
+}
+
+io::TcpListener::Handlers ClientPort::listener_handlers(io::HttpEntrance entrance) {
   const auto failed = [this](const Error& error) {
     if (options_.accept_failed) options_.accept_failed(error);
   };
-  auto listener = io::TcpListener::listen(
-      loop_, listener_handles_, host, port,
-      {.failed = failed,
-       .accepted = [this, entrance](int socket) { assign(socket, entrance); },
-       .has_room = [this] { return has_room(); }});
+  return {.failed = failed,
+          .accepted = [this, entrance](int socket) { assign(socket, entrance); },
+          .has_room = [this] { return has_room(); }};
+}
+
+Result<void> ClientPort::keep(Result<std::unique_ptr<io::TcpListener>> listener) {
   if (!listener) return std::unexpected(listener.error());
   listeners_.push_back(std::move(*listener));
   return {};
@@ -80,6 +91,10 @@ bool ClientPort::has_room() const {
 void ClientPort::set_tls(const io::TlsPolicy& policy) {
   allows_plain_ = policy.allows_plain;
   for (const auto& lane : lanes_) lane->call_http(&io::HttpServer::set_tls, policy);
+}
+
+void ClientPort::set_metrics_guard(io::MetricsGuard guard) {
+  for (const auto& lane : lanes_) lane->call_http(&io::HttpServer::set_metrics_guard, guard);
 }
 
 void ClientPort::set_serves_grpc(bool serves) {

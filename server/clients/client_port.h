@@ -38,10 +38,14 @@ class ClientPort final : public Responder {
   // Requires: closed, and the loop has ended.
   ~ClientPort() override;
 
-  // Call once for each address.
+  // Call one of these once for each address. The second is for a Unix socket.
   Result<void> listen(const std::string& host, std::uint16_t port, io::HttpEntrance entrance = {});
+  Result<void> listen_at(const std::string& path, io::HttpEntrance entrance);
+  // Requires: the last of those calls was listen(), and has succeeded.
+  std::uint16_t last_port() const { return listeners_.back()->port(); }
   // Sets how new connections use TLS.
   void set_tls(const io::TlsPolicy& policy);
+  void set_metrics_guard(io::MetricsGuard guard);
   // As in io::HttpServer.
   void set_serves_grpc(bool serves);
   // Returns up to `limit` hosts that have plain connections.
@@ -87,6 +91,8 @@ class ClientPort final : public Responder {
 
   Lane& lane_of(std::uint64_t connection) const { return *lanes_[connection % lanes_.size()]; }
   std::uint64_t client_of(std::uint64_t connection) const;
+  io::TcpListener::Handlers listener_handlers(io::HttpEntrance entrance);
+  Result<void> keep(Result<std::unique_ptr<io::TcpListener>> listener);
   void assign(int socket, io::HttpEntrance entrance);
   bool has_room() const;
   // Begins `step` in every lane, and calls `done` when all have completed it.

@@ -1,7 +1,6 @@
 #include "server/clients/etcd_series.h"
 
-#include <uv.h>
-
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,6 +9,7 @@
 #include "server/etcd/messages/etcd_errors.h"
 #include "server/etcd/messages/etcd_member_id.h"
 #include "server/options/version.h"
+#include "server/process/process_series.h"
 
 namespace anchor::server {
 namespace {
@@ -43,6 +43,14 @@ void collect_etcd_server(const Node& node, Metrics& metrics) {
   metrics.gauge("mvcc_db_total_size_in_use_in_bytes", "the same, since the store has no free pages")
       .add(node.store().size_bytes());
   metrics.gauge("debugging_mvcc_keys_total", "keys in the store").add(node.store().tree().size());
+  metrics.gauge("debugging_mvcc_current_revision", "the store's revision")
+      .add(node.store().revision().value());
+  metrics.gauge("debugging_mvcc_compact_revision", "the oldest revision that can be read")
+      .add(node.store().oldest_readable().value());
+  const std::string_view cluster_version = kEtcdClusterVersion;
+  metrics.gauge("cluster_version", "the version of etcd that the cluster reports")
+      .add(1, {{"cluster_version",
+                std::string(cluster_version.substr(0, cluster_version.rfind('.')))}});
   metrics.histogram("disk_wal_fsync_duration_seconds", "time to write log entries durably")
       .add(node.disk().all_commits());
 }
@@ -91,10 +99,17 @@ std::vector<std::pair<std::size_t, Metrics::Labels>> grpc_methods(const RequestT
 
 }  // namespace
 
-void collect_etcd_series(const Node* node, Metrics& metrics) {
-  metrics.set_prefix("");
-  if (std::size_t bytes = 0; uv_resident_set_memory(&bytes) == 0)
-    metrics.gauge("process_resident_memory_bytes", "resident memory of this process").add(bytes);
+void PutCounter::follow(const kv::History& history) {
+  const std::optional<kv::Revision> seen = std::exchange(seen_, history.newest());
+  if (!seen || *seen >= history.newest() || history.size() == 0) return;
+  for (std::size_t at = history.first_after(std::max(*seen, history.compacted()));
+       at < history.size(); at = history.rest_of_run(at).end) {
+    if (history[at].after) ++count_;
+  }
+}
+
+void collect_etcd_series(const Node* node, const PutCounter& puts, Metrics& metrics) {
+  collect_process_series(metrics);
   metrics.set_prefix("etcd_");
   metrics.gauge("server_version", "the version of etcd that this server reports")
       .add(1, {{"server_version", kEtcdVersion}});
@@ -104,6 +119,7 @@ void collect_etcd_series(const Node* node, Metrics& metrics) {
       .add(node != nullptr && node->raft().is_leader() ? 1U : 0U);
   if (node == nullptr) return;
   collect_etcd_server(*node, metrics);
+  metrics.counter("mvcc_put_total", "keys that this member has seen written").add(puts.count());
   collect_etcd_network(*node, metrics);
 }
 
@@ -114,8 +130,16 @@ void collect_grpc_series(const io::GrpcCounts& counts, const RequestTimes& times
   metrics.counter("received_bytes_total", "bytes of gRPC messages from clients")
       .add(counts.received_bytes);
   metrics.counter("sent_bytes_total", "bytes of gRPC messages to clients").add(counts.sent_bytes);
-  metrics.set_prefix("grpc_server_");
   const auto methods = grpc_methods(times);
+  std::uint64_t unary = 0;
+  std::uint64_t streams = 0;
+  for (const auto& [kind, labels] : methods)
+    (labels.back().second == "unary" ? unary : streams) += counts.kinds[kind].started;
+  metrics.set_prefix("etcd_server_");
+  metrics.counter("client_requests_total", "gRPC calls that have begun")
+      .add(unary, {{"client_api_version", "unknown"}, {"type", "unary"}})
+      .add(streams, {{"client_api_version", "unknown"}, {"type", "stream"}});
+  metrics.set_prefix("grpc_server_");
   const auto started = metrics.counter("started_total", "gRPC calls that have begun");
   for (const auto& [kind, labels] : methods) started.add(counts.kinds[kind].started, labels);
   const auto handled = metrics.counter("handled_total", "gRPC calls that have ended, by status");

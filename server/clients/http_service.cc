@@ -1,11 +1,11 @@
 #include "server/clients/http_service.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <variant>
 
 #include "io/loop/loop_handles.h"
-#include "server/clients/etcd_series.h"
 #include "server/node/node_metrics.h"
 #include "server/options/version.h"
 #include "server/process/system.h"
@@ -21,10 +21,11 @@ HttpService::HttpService(uv_loop_t* loop, const ClientPort::Options& port_option
       log_(log),
       handlers_(std::move(handlers)),
       http_(loop, port_options, *this),
-      passwords_(loop),
-      authenticator_(http_, passwords_, audit_, options.tls.client_auth,
+      passwords_(loop, options.etcd_limits),
+      authenticator_(http_, passwords_, audit_, options,
                      {.admit = std::bind_front(&ClientPort::admit, &http_),
-                      .expire_admissions = [this] { http_.expire_admissions(); }}) {
+                      .expire_admissions = [this] { http_.expire_admissions(); }}),
+      rule_warnings_(options, log) {
   etcd_.emplace(
       loop, http_, passwords_, options.etcd_limits,
       etcd::Service::Handlers{
@@ -127,7 +128,11 @@ void HttpService::turn(Instant now) {
   audit_.turn(now);
   slow_requests_.turn(now);
   authenticator_.turn(now);
-  if (node_ != nullptr) events_.check_rights(node_->access());
+  if (node_ != nullptr) {
+    rule_warnings_.follow(*node_);
+    puts_.follow(node_->store().history());
+    events_.check_rights(node_->access());
+  }
   events_.turn(now);
   etcd_->turn(now);
   http_.set_serves_grpc(etcd_->serves());
@@ -284,6 +289,7 @@ NodeStatus HttpService::status() {
   }
   status.tls = handlers_.tls();
   status.warnings = handlers_.warnings();
+  std::ranges::copy(rule_warnings_.lasting(), std::back_inserter(status.warnings));
   status.repairs = handlers_.repairs();
   status.uptime_ms = io::ceil_ms(boottime_now() - started_);
   return status;
@@ -327,7 +333,7 @@ void HttpService::answer(MetricsRequest request, io::HttpTicket ticket) {
   Metrics metrics;
   if (node_ != nullptr) {
     collect_metrics(*node_, member_->pump.size(), metrics);
-    // The port of --listen-metrics-urls asks for no credentials.
+    // The ports of etcd's command line may ask for no credentials.
     if (node_->rights_known() && !node_->access().check(caller_, kv::Right::kMonitor))
       collect_compression_metrics(*node_, metrics);
   } else {
@@ -336,7 +342,7 @@ void HttpService::answer(MetricsRequest request, io::HttpTicket ticket) {
   http_.read_times([&](const RequestTimes& times) { times.collect(metrics); });
   handlers_.collect(metrics);
   if (request.with_etcd_series) {
-    collect_etcd_series(node_, metrics);
+    collect_etcd_series(node_, puts_, metrics);
     http_.read_times([&](const RequestTimes& times) {
       collect_grpc_series(http_.grpc_counts(), times, metrics);
     });
@@ -363,6 +369,7 @@ void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
     http_.respond(ticket, render_error(error, ErrorStyle::kJson, leader()));
   };
   if (const auto error = takes_no_requests()) return fail(*error);
+  if (const auto error = check_names(request, node_->store())) return fail(*error);
   if (request.needs_secure_peers && !node_->access().enabled()) {
     const std::vector<raft::ServerId> insecure = node_->peers().insecure_members();
     if (!insecure.empty()) return fail(insecure_peers(insecure));

@@ -10,9 +10,11 @@
 
 #include "core/base/time.h"
 #include "server/access/authenticator.h"
+#include "server/access/etcd_rule_warnings.h"
 #include "server/api/event_routes.h"
 #include "server/clients/client_port.h"
 #include "server/clients/cluster_monitor.h"
+#include "server/clients/etcd_series.h"
 #include "server/clients/replica_calls.h"
 #include "server/clients/slow_request_log.h"
 #include "server/etcd/service/etcd_service.h"
@@ -149,6 +151,8 @@ class HttpService final : public ClientHandler {
   AuditLog audit_{log_, http_};
   SlowRequestLog slow_requests_{log_};
   Authenticator authenticator_;
+  EtcdRuleWarnings rule_warnings_;
+  PutCounter puts_;
   // The caller of the request that is being handled. Valid only during handle().
   Caller caller_;
 };

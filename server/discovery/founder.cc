@@ -10,7 +10,9 @@
 namespace anchor::server {
 namespace {
 
+// The timeout of calls to an address doubles after a slow failure, so that slow TLS gets through.
 constexpr Duration kFoundingTimeout = 1s;
+constexpr Duration kLongestFoundingTimeout = 8s;
 
 }  // namespace
 
@@ -21,6 +23,7 @@ Founder::Founder(uv_loop_t* loop, FoundCluster beginning, const io::DataDirector
       expect_(beginning.options.expect),
       named_founders_(!beginning.options.founders.empty()),
       relies_on_dns_(named_founders_ || beginning.options.peers.size() < expect_),
+      expected_addresses_(beginning.options.addresses),
       names_(beginning.options.peers, log),
       founding_(std::move(beginning.options), std::move(beginning.accepted)),
       directory_(directory),
@@ -90,18 +93,43 @@ void Founder::carry_out(Founding::Output output) {
 }
 
 void Founder::call(const Founding::Call& call) {
-  transport_.call_found(call.address, codec::encode_founding_request(call.request),
-                        kFoundingTimeout,
-                        [this, call, alive = std::weak_ptr(alive_)](const Result<Bytes>& answer) {
-                          if (!alive.expired() && !over_) take_answer(call, answer);
-                        });
+  Line& line = lines_[call.address];
+  const auto older = std::ranges::find(line.waiting, call.request.index(),
+                                       [](const auto& each) { return each.request.index(); });
+  if (older == line.waiting.end()) {
+    line.waiting.push_back(call);
+  } else {
+    *older = call;
+  }
+  if (!line.busy) call_next(call.address);
+}
+
+void Founder::call_next(const std::string& address) {
+  Line& line = lines_.at(address);
+  line.busy = !line.waiting.empty();
+  if (!line.busy) return;
+  const Founding::Call next = std::move(line.waiting.front());
+  line.waiting.pop_front();
+  line.timeout = std::max(line.timeout, kFoundingTimeout);
+  // The loop's clock, which measures the timeout, may lag.
+  const Instant late = boottime_now() + line.timeout / 2;
+  const auto answered = [this, &line, next, late,
+                         alive = std::weak_ptr(alive_)](const Result<Bytes>& answer) {
+    if (alive.expired() || over_) return;
+    if (!answer && boottime_now() >= late)
+      line.timeout = std::min(2 * line.timeout, kLongestFoundingTimeout);
+    take_answer(next, answer);
+    if (!over_) call_next(next.address);
+  };
+  transport_.call_found(address, codec::encode_founding_request(next.request), line.timeout,
+                        answered);
 }
 
 // Takes a peer's answer. If the answer is lost or malformed, the peer is asked again.
 void Founder::take_answer(const Founding::Call& call, const Result<Bytes>& answer) {
   const std::string& address = call.address;
   tried_.insert(address);
-  if (!answer) return warn_once(address, answer.error().message);
+  if (!answer) return warn_once(address, missing_at(address) + answer.error().message);
   const auto reply = codec::decode_founding_reply(*answer);
   if (!reply) {
     return warn_once(address, "invalid answer from " + address + ": " + reply.error().message);
@@ -124,6 +152,15 @@ bool Founder::may_join(const FoundingReply& reply) const {
   return !bound_ && member != nullptr &&
          (named_founders_ || member->members.size() < expect_ ||
           std::ranges::count(member->members, self_) > 0);
+}
+
+// Returns the beginning of a warning that names the founder at this address, if that is known.
+std::string Founder::missing_at(const std::string& address) const {
+  for (const auto& [id, expected] : expected_addresses_) {
+    if (expected == address && id != self_)
+      return id.name() + " is missing, and a new cluster needs all its members: ";
+  }
+  return {};
 }
 
 void Founder::warn_once(const std::string& address, const std::string& failure) {

@@ -2,6 +2,7 @@
 
 #include <uv.h>
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -46,12 +47,21 @@ class Founder {
   void stop();
 
  private:
+  // Each call has a connection of its own, so the calls to one address take turns.
+  struct Line {
+    bool busy = false;
+    std::deque<Founding::Call> waiting{};  // the newest of each kind of request
+    Duration timeout{};
+  };
+
   void step();
   void follow_names();
   void carry_out(Founding::Output output);
   void call(const Founding::Call& call);
+  void call_next(const std::string& address);
   void take_answer(const Founding::Call& call, const Result<Bytes>& answer);
   bool may_join(const FoundingReply& reply) const;
+  std::string missing_at(const std::string& address) const;
   void warn_once(const std::string& address, const std::string& failure);
 
   const raft::ServerId self_;
@@ -62,7 +72,9 @@ class Founder {
   const bool named_founders_;
   // Whether DNS tells which servers there are, rather than a list of them in --peers.
   const bool relies_on_dns_;
+  const std::map<raft::ServerId, std::string> expected_addresses_;
   PeerNames names_;
+  std::map<std::string, Line> lines_;
   // The addresses that have answered a call, or have failed to.
   std::set<std::string> tried_;
   Founding founding_;

@@ -37,6 +37,12 @@ std::optional<std::string> lone_server_warning(const Options& options,
     if (!is_this_server(peer, options)) others += (others.empty() ? "" : ", ") + peer;
   }
   if (others.empty()) return std::nullopt;
+  // Its directory may be the only one that was restored or recovered.
+  if (options.as_etcd) {
+    return "this server is alone in its cluster, without " + others +
+           " of --initial-cluster. For each of them, run 'etcdctl member add NAME --peer-urls URL' "
+           "here, and start it with an empty directory; or correct --initial-cluster";
+  }
   return "this server is alone in its cluster, without its --peers " + others +
          ". If that is intended, remove --peers from its options. If it should instead give up its "
          "keys and join their cluster, " +

@@ -42,7 +42,8 @@ Result<void> check_addresses(const raft::AdminRequest& request) {
   const auto check = [](const auto& asks) {
     auto sound = io::check_dialled_address(asks.address);
     for (const auto* urls : {&asks.urls.peer, &asks.urls.client}) {
-      const auto parsed = io::parse_urls(*urls);
+      const auto parsed = io::parse_urls(
+          *urls, urls == &asks.urls.peer ? io::UrlsFor::kPeers : io::UrlsFor::kClients);
       if (!urls->empty() && !parsed) sound = std::unexpected(parsed.error());
     }
     return sound ? io::check_dialled_address(asks.http_address) : sound;
@@ -285,6 +286,14 @@ Bytes PeerAdmission::on_founding_message(const Bytes& message) {
   const raft::State& state = node_->raft().state();
   return codec::encode_founding_reply(
       answer_as_member(state.cluster_id, state.self.id, node_->raft().configuration(), *request));
+}
+
+Standing PeerAdmission::standing() {
+  if (node_ == nullptr) return handlers_.standing();
+  const auto leader = node_->raft().leader();
+  return MemberStanding{.cluster_id = node_->raft().state().cluster_id,
+                        .members = node_->raft().configuration(),
+                        .leader = leader ? std::optional(leader->peer.id) : std::nullopt};
 }
 
 void PeerAdmission::on_join_message(const Bytes& message, std::function<void(Bytes)> reply) {

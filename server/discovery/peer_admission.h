@@ -26,6 +26,8 @@ class PeerAdmission final : public io::PeerTransportHandler {
   struct Handlers {
     // Answers a message of the bootstrap protocol while there is no node.
     std::function<Bytes(const Bytes&)> answer_founder;
+    // Returns this server's standing while there is no node.
+    std::function<Standing()> standing;
     std::function<bool()> shuts_down;
     // Returns whether a certificate may identify a member by its host.
     std::function<bool()> accepts_hosts;
@@ -73,6 +75,7 @@ class PeerAdmission final : public io::PeerTransportHandler {
     connections_.cut_off(address, reason);
   }
   Bytes on_founding_message(const Bytes& message) override;
+  Standing standing() override;
   void on_join_message(const Bytes& message, std::function<void(Bytes)> reply) override;
   void on_repair_question(const repair::Question& question,
                           const std::function<void(const repair::Answer&)>& reply) override;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <utility>
 
 #include "core/codec/founding_codec.h"
@@ -9,8 +10,11 @@
 #include "core/kv/commands/command.h"
 #include "core/raft/types/configuration.h"
 #include "io/storage/offline_directory.h"
-#include "server/discovery/etcd_directory.h"
+#include "io/storage/state_replacement.h"
+#include "io/storage/stopped_member.h"
+#include "server/discovery/ports.h"
 #include "server/process/log_events.h"
+#include "server/process/log_files.h"
 #include "server/process/system.h"
 
 namespace anchor::server {
@@ -31,11 +35,13 @@ Founding::Options founding_options(const Options& options) {
   std::vector<raft::ServerId> founders(options.founders.begin(), options.founders.end());
   std::map<raft::ServerId, std::string> addresses;
   for (const auto& [id, address] : options.peer_addresses) addresses.emplace(id, address);
+  // Tests run many sole members that all advertise etcd's default URL, and listen elsewhere.
+  const bool is_sole = options.as_etcd && options.founders == std::vector{options.id};
   return {.self = {.id = raft::ServerId(options.id),
                    .address = options.advertise,
                    .http_address = options.http_advertise},
           .expect = static_cast<std::uint32_t>(options.bootstrap_expect.value_or(1)),
-          .peers = options.peers,
+          .peers = is_sole ? std::vector<std::string>() : options.peers,
           .seed = fresh_seed(),
           .founders = std::move(founders),
           .feature_level = options.feature_level,
@@ -99,12 +105,24 @@ std::expected<Beginning, Exit> resume_joining(const Options& options, const std:
         refused(kExitStorage, path + ": " + token.error().message +
                                   "; this server has stored nothing else: empty the directory"));
   }
-  if (options.id_given && options.id != token->id.name()) {
+  if (options.id_given && !options.as_etcd && options.id != token->id.name()) {
     return std::unexpected(wrong_id(options, " is the directory of " + token->id.name() +
                                                  ", which is about to join a cluster; start it "
                                                  "with that id, or empty the directory"));
   }
   return join_with(options, *token);
+}
+
+// Judges the options of a server whose directory is empty.
+std::optional<Exit> refuse_first_start(const Options& options) {
+  if (!options.first_start_error.empty()) return refused(kExitUsage, options.first_start_error);
+  const bool joins = !options.peers.empty() && !options.bootstrap_expect;
+  const auto listed = options.peer_addresses.find(options.id);
+  if (joins || listed == options.peer_addresses.end() || listed->second == options.advertise)
+    return std::nullopt;
+  return refused(kExitUsage, "this server advertises " + options.advertise +
+                                 ", but --initial-cluster or --peer-addresses has " +
+                                 listed->second + " for it: make them the same");
 }
 
 std::expected<Beginning, Exit> begin_empty(const Options& options,
@@ -115,19 +133,13 @@ std::expected<Beginning, Exit> begin_empty(const Options& options,
     if (!stored) return std::unexpected(refused(kExitStorage, stored.error().message));
     if (*stored) return resume(options, directory.path_of(file), **stored);
   }
+  if (auto wrong = refuse_first_start(options)) return std::unexpected(*std::move(wrong));
   if (!options.peers.empty() && !options.bootstrap_expect) {
     // Joining stores the id for good, so an id that the certificate contradicts must fail before.
     if (const auto certificates = CertificateFiles::load(options, options.id); !certificates) {
       return std::unexpected(refused(kExitUsage, "TLS: " + certificates.error().message));
     }
     return begin_joining(options, directory);
-  }
-  const auto listed = options.peer_addresses.find(options.id);
-  if (listed != options.peer_addresses.end() && listed->second != options.advertise) {
-    return std::unexpected(
-        refused(kExitUsage, "this server advertises " + options.advertise +
-                                ", but --initial-cluster or --peer-addresses has " +
-                                listed->second + " for it: make them the same"));
   }
   return FoundCluster{.options = founding_options(options), .accepted = {}};
 }
@@ -168,6 +180,9 @@ std::expected<StartUp, Exit> with_certificates(const Options& options, io::DataD
         damaged->directory->repair().damage().holdings.members;
     if (members) stored = members->accepts_hosts;
   }
+  if (const auto* forced = std::get_if<ForceCluster>(&beginning))
+    stored = forced->data->log.configuration()->accepts_hosts;
+  if (std::holds_alternative<TakeOver>(beginning)) stored = true;
   if (found != nullptr && found->accepted) stored = found->accepted->accepts_hosts;
   if (!stored && !may_accept) stored = false;
   auto certificates = CertificateFiles::load(options, id, stored);
@@ -182,7 +197,8 @@ std::expected<StartUp, Exit> with_certificates(const Options& options, io::DataD
 }
 
 std::optional<Exit> refuse_other_id(const Options& options, const std::string& id) {
-  if (!options.id_given || options.id == id) return std::nullopt;
+  // etcd's --name is often the host's name, and only a label.
+  if (!options.id_given || options.as_etcd || options.id == id) return std::nullopt;
   return wrong_id(
       options, " is the directory of " + id + ", not of " + options.id + "; an id never changes");
 }
@@ -240,7 +256,52 @@ std::expected<StartUp, Exit> begin_repair(const Options& options, io::DataDirect
   return resume_member(options, std::move(directory), *std::move(opened));
 }
 
+std::expected<StartUp, Exit> open_member(const Options& options, io::DataDirectory directory) {
+  if (const auto noted = remember_force(options, directory); !noted)
+    return std::unexpected(cannot_open(noted.error()));
+  auto opened = io::LogStore::open(
+      directory, {.expected_id = raft::ServerId(options.id), .doubts_torn_commit = true});
+  if (!opened && opened.error().kind == Error::Kind::kLimit)
+    return std::unexpected(cannot_open(opened.error()));
+  if (!opened) return begin_repair(options, std::move(directory), opened.error());
+  if (*opened) return resume_member(options, std::move(directory), std::move(**opened));
+  auto beginning = begin_empty(options, directory);
+  if (!beginning) return std::unexpected(beginning.error());
+  const std::string id = id_of(options, *beginning);
+  return with_certificates(options, std::move(directory), std::move(*beginning), id);
+}
+
+bool has_entry(const Options& options, const char* name) {
+  std::error_code unknown;
+  return exists(std::filesystem::path(options.dir) / name, unknown);
+}
+
+// Released versions have ignored etcd's --log-outputs, so a member only gets a warning.
+std::optional<Exit> refuse_log_files(const Options& options) {
+  const auto writable = check_log_files(options);
+  if (writable || (options.as_etcd && has_entry(options, "raft.db"))) return std::nullopt;
+  return refused(kExitUsage, writable.error().message);
+}
+
+std::optional<Exit> refuse_join(const Options& options) {
+  const auto joins = join_with(options, {});
+  return joins ? std::nullopt : std::optional(joins.error());
+}
+
+bool does_etcd_run(const Options& options) {
+  const auto database = io::File::open(options.dir + "/member/snap/db", O_RDONLY | O_NONBLOCK);
+  return database && !database->lock_for_reading();
+}
+
 }  // namespace
+
+Exit exit_for(const io::DataDirectoryFailure& failure) {
+  if (const auto* in_use = std::get_if<io::DirectoryInUse>(&failure))
+    return refused(kExitFailed, in_use->message);
+  if (const auto* unusable = std::get_if<io::UnusablePath>(&failure))
+    return refused(kExitUsage, "--dir: " + unusable->message);
+  return cannot_open(std::get<Error>(failure));
+}
 
 std::string with_advice(const Error& error) {
   if (error.kind == Error::Kind::kUnreadable) return error.message + kUnreadableAdvice;
@@ -285,30 +346,55 @@ bool accepts_hosts(const raft::Recovered& recovered) {
 }
 
 std::expected<StartUp, Exit> start_up(const Options& options) {
-  if (const auto advice = refuse_etcd_directory(options))
-    return std::unexpected(refused(kExitStorage, *advice));
-  auto directory = io::DataDirectory::open(options.dir);
-  if (!directory) {
-    if (const auto* in_use = std::get_if<io::DirectoryInUse>(&directory.error())) {
-      return std::unexpected(refused(kExitFailed, in_use->message));
-    }
-    if (const auto* unusable = std::get_if<io::UnusablePath>(&directory.error())) {
-      return std::unexpected(refused(kExitUsage, "--dir: " + unusable->message));
-    }
-    return std::unexpected(cannot_open(std::get<Error>(directory.error())));
+  if (auto wrong = refuse_log_files(options)) return std::unexpected(*std::move(wrong));
+  auto directory = io::DataDirectory::open_unchanged(options.dir);
+  if (!directory) return std::unexpected(exit_for(directory.error()));
+  if (const auto finished = io::finish_replacement(*directory); !finished)
+    return std::unexpected(cannot_open(finished.error()));
+  auto takeover = inspect_etcd_directory(options);
+  if (!takeover) return std::unexpected(refused(kExitStorage, takeover.error().message));
+  if (*takeover) {
+    const std::string id = (*takeover)->options.self.id.name();
+    return with_certificates(options, *std::move(directory), **std::move(takeover), id);
   }
-  auto opened = io::LogStore::open(
-      *directory, {.expected_id = raft::ServerId(options.id), .doubts_torn_commit = true});
-  if (!opened && opened.error().kind == Error::Kind::kLimit)
-    return std::unexpected(cannot_open(opened.error()));
-  if (!opened) return begin_repair(options, std::move(*directory), opened.error());
-  if (!*opened) {
-    auto beginning = begin_empty(options, *directory);
-    if (!beginning) return std::unexpected(beginning.error());
-    const std::string id = id_of(options, *beginning);
-    return with_certificates(options, std::move(*directory), std::move(*beginning), id);
+  auto forced = inspect_for_force(options);
+  if (const auto locked = directory->lock_file(); !locked)
+    return std::unexpected(exit_for(locked.error()));
+  if (!forced) return std::unexpected(refused(kExitStorage, forced.error().message));
+  if (!*forced) return open_member(options, *std::move(directory));
+  const std::string id = (*forced)->data->id.name();
+  return with_certificates(options, *std::move(directory), **std::move(forced), id);
+}
+
+std::optional<Exit> check_start(const Options& options) {
+  if (auto wrong = refuse_log_files(options)) return wrong;
+  if (const auto usable = check_ports(options); !usable)
+    return refused(kExitFailed, usable.error().message);
+  if (const auto usable = io::DataDirectory::check_usable(options.dir); !usable)
+    return exit_for(usable.error());
+  const auto has = std::bind_front(has_entry, std::cref(options));
+  const bool is_empty =
+      !has_etcd_files(options) &&
+      std::ranges::none_of(std::array{"raft.db", "hardstate", "founding", "joining"}, has);
+  if (auto wrong = is_empty ? refuse_first_start(options) : std::nullopt) return wrong;
+  const bool joins = is_empty ? !options.bootstrap_expect : has("joining") && !has("raft.db");
+  if (auto wrong = joins ? refuse_join(options) : std::nullopt) return wrong;
+  if (const auto certificates = CertificateFiles::load(options, options.id); !certificates)
+    return refused(kExitUsage, "TLS: " + certificates.error().message);
+  if (!io::lock_directory(options.dir) || does_etcd_run(options)) return std::nullopt;
+  auto found = inspect_etcd_directory(options);
+  if (!found) return refused(kExitStorage, found.error().message);
+  if (!*found) {
+    const auto forced = inspect_for_force(options);
+    return forced ? std::nullopt : std::optional(refused(kExitStorage, forced.error().message));
   }
-  return resume_member(options, std::move(*directory), std::move(**opened));
+  const EtcdHoldings& held = (*found)->options.holdings;
+  const auto self = std::ranges::find(held.members, held.member, &EtcdMember::id);
+  if (self != held.members.end() && self->is_learner) return refuse_join(options);
+  const auto outcome = Takeover((*found)->options, (*found)->marked).step({}).outcome;
+  const auto* refusal = outcome ? std::get_if<Takeover::Refuse>(&*outcome) : nullptr;
+  if (refusal == nullptr) return std::nullopt;
+  return refused(kExitStorage, "cannot take over from etcd: " + refusal->why);
 }
 
 Result<void> store_proposal(const io::DataDirectory& directory,

@@ -14,6 +14,8 @@
 #include "io/storage/data_directory.h"
 #include "io/storage/log_store.h"
 #include "server/access/certificate_files.h"
+#include "server/discovery/etcd_directory.h"
+#include "server/discovery/forced_recovery.h"
 #include "server/node/repair_history.h"
 #include "server/options/options.h"
 #include "server/process/exit_codes.h"
@@ -39,7 +41,8 @@ struct RepairMember {
   std::unique_ptr<io::DamagedDirectory> directory;
   std::string cause;
 };
-using Beginning = std::variant<ResumeMember, FoundCluster, JoinCluster, RepairMember>;
+using Beginning =
+    std::variant<ResumeMember, FoundCluster, JoinCluster, RepairMember, TakeOver, ForceCluster>;
 
 struct StartUp {
   io::DataDirectory directory;
@@ -52,6 +55,10 @@ struct StartUp {
 // Opens the data directory and decides how to begin. The error says why the server cannot start.
 std::expected<StartUp, Exit> start_up(const Options& options);
 
+// Returns why start_up(), listening or a takeover would fail, as far as that is known without a
+// change in the directory and without other servers. A server may be running there.
+std::optional<Exit> check_start(const Options& options);
+
 // Begins to join the cluster of the peers: stores the token by which its members will know this
 // server. Requires: the directory is empty.
 std::expected<JoinCluster, Exit> begin_joining(const Options& options,
@@ -59,6 +66,7 @@ std::expected<JoinCluster, Exit> begin_joining(const Options& options,
 // Returns whether the newest configuration that a member has stored accepts certificates for hosts.
 bool accepts_hosts(const raft::Recovered& recovered);
 
+Exit exit_for(const io::DataDirectoryFailure& failure);
 // Returns the message of an error in opening the directory, with the next step if it has none.
 std::string with_advice(const Error& error);
 // Returns the message with which a damaged member ends, if the repair has this outcome.

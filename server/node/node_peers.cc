@@ -35,7 +35,7 @@ std::vector<raft::ServerId> NodePeers::insecure_members() const {
 void NodePeers::follow_configuration(Instant now) {
   transport_.require_feature_level(replica_.feature_level());
   const bool changed = book_.follow(raft(), now);
-  if (changed) transport_.set_peers(book_.addresses());
+  if (changed || followed_ != raft().log().configuration()) update_transport();
   // A removed member still gets answers for a while, from which it may learn of its removal. Then
   // its connections are closed. When it reconnects, the refusal says that it was removed.
   const raft::Index committed = raft().log().configuration_at(raft().commit_index()).index;
@@ -46,6 +46,19 @@ void NodePeers::follow_configuration(Instant now) {
   transport_.end_connections([this](const io::PeerHello& hello) {
     return raft::removed_at(raft(), hello.peer) && !book_.addresses().contains(hello.peer.id);
   });
+}
+
+void NodePeers::update_transport() {
+  followed_ = raft().log().configuration();
+  if (std::optional<io::PeerSchemes>& schemes = transport_.schemes(); schemes && followed_) {
+    // A member keeps its scheme at another address, unless that is a second member's.
+    for (const auto& [id, address] : book_.addresses()) {
+      if (const raft::Member* member = followed_->find(id))
+        schemes->record(address, member->urls.peer);
+    }
+    schemes->record(*followed_);
+  }
+  transport_.set_peers(book_.addresses());
 }
 
 void NodePeers::carry_out(Output& output) {
@@ -61,15 +74,13 @@ void NodePeers::durable(raft::WriteId id) {
 
 void NodePeers::send(const raft::Message& message) {
   const std::string* said = transport_.address_said_by(message.to);
-  if (book_.reach(raft(), message.to, said, raft().state().now)) {
-    transport_.set_peers(book_.addresses());
-  }
+  if (book_.reach(raft(), message.to, said, raft().state().now)) update_transport();
   transport_.send(message);
 }
 
 void NodePeers::found(const raft::ServerId& member, const std::string& address) {
   if (transport_.connected(member)) return;
-  if (book_.found(raft(), member, address)) transport_.set_peers(book_.addresses());
+  if (book_.found(raft(), member, address)) update_transport();
 }
 
 }  // namespace anchor::server

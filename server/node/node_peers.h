@@ -34,10 +34,13 @@ class NodePeers {
 
  private:
   const raft::Raft& raft() const { return replica_.raft(); }
+  // Gives the transport the book's addresses, and the schemes of the members' URLs.
+  void update_transport();
 
   const Replica& replica_;
   io::PeerTransport& transport_;
   PeerBook book_;
+  raft::SharedConfiguration followed_;  // by the transport
   DeferredMessages deferred_;
   // The committed configuration and the leader when connections of removed members were last ended.
   raft::Index ended_up_to_;

@@ -76,8 +76,9 @@ Result<void> read_etcd_arguments(std::span<const std::string> arguments, EtcdFla
       text = arguments[i];
     }
     // A script's variable may be unset, and with the defaults the server would create a cluster.
-    if (text.empty() && (name == "initial-cluster" || name == "initial-cluster-state"))
+    if (text.empty() && name == "initial-cluster-state")
       return failure(written + ": the value is empty");
+    if (name == "initial-cluster") flags.has_empty_cluster = text.empty();
     if (auto set = set_etcd_flag(flags, *flag, {text, written, "flag " + written}); !set)
       return set;
   }
@@ -98,9 +99,10 @@ Result<std::string> yaml_text(const YAML::Node& node) {
   return list;
 }
 
-// The keys of a section about TLS have shorter names than their flags.
+// The keys of a section have shorter names than their flags.
 std::string flag_of_key(const std::string& section, const std::string& key) {
   if (section.empty()) return key;
+  if (section == "socket-options") return "socket-" + key;
   const std::string side = section == "peer-transport-security" ? "peer-" : "";
   if (key.starts_with("allowed-")) return (side.empty() ? "client-" : side) + "cert-" + key;
   return key == "crl-file" && side.empty() ? "client-" + key : side + key;
@@ -117,8 +119,8 @@ Result<void> read_yaml_section(const YAML::Node& map, const std::string& section
     const std::string place = path + ": line " + std::to_string(entry.first.Mark().line + 1) + ": ";
     Result<void> read;
     const EtcdFlag* flag = find_etcd_flag(flag_of_key(section, key));
-    if (section.empty() &&
-        (key == "client-transport-security" || key == "peer-transport-security")) {
+    if (section.empty() && (key == "client-transport-security" ||
+                            key == "peer-transport-security" || key == "socket-options")) {
       read = read_yaml_section(entry.second, key, path, flags);
     } else if (flag == nullptr || flag->name == "config-file") {
       // etcd would skip the key, but it may be a misspelt one that protects something.

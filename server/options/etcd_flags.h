@@ -14,7 +14,7 @@
 
 namespace anchor::server {
 
-// A flag of etcd 3.4 to 3.6. Its name may also be written with "experimental-" before it.
+// A flag of etcd 3.4 to 3.7. Its name may also be written with "experimental-" before it.
 struct EtcdFlag {
   enum class Use : std::uint8_t {
     kTranslated,
@@ -41,6 +41,7 @@ struct EtcdFlags {
   // By the names in the table. No value is empty: etcd takes that for its default.
   std::map<std::string, EtcdValue, std::less<>> values{};
   std::vector<std::string> notes{};
+  bool has_empty_cluster = false;  // the flag --initial-cluster is given without a value
   bool help = false;
   bool version = false;
   bool print_config = false;

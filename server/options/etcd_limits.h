@@ -21,6 +21,13 @@ struct EtcdLimits {
   // number of revisions. Zero: it does not.
   Duration compaction_age{};
   std::uint64_t compaction_revisions = 0;
+  // Time for which a token from Authenticate is valid. Zero: a day, and an open connection counts
+  // as a use of its token.
+  Duration token_lifetime{};
+  // Whether that time begins again with each use, as for etcd's simple tokens but not for its JWTs.
+  bool renews_tokens = true;
+  // Cost of the bcrypt hashes of new passwords. Below 4 it counts as 4, and above 14 as 14.
+  unsigned bcrypt_cost = 10;
 };
 
 }  // namespace anchor::server

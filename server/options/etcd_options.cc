@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "io/net/server_name.h"
 #include "io/net/url.h"
+#include "server/options/etcd_values.h"
 
 namespace anchor::server {
 namespace {
@@ -25,8 +27,9 @@ class FlagTranslator {
   Result<TranslatedFlags> run() && {
     using Self = FlagTranslator;
     for (const auto step :
-         {&Self::sort_out, &Self::check_gates, &Self::addresses, &Self::members, &Self::client_tls,
-          &Self::peer_tls, &Self::timing, &Self::limits, &Self::logging}) {
+         {&Self::sort_out, &Self::check_gates, &Self::addresses, &Self::members, &Self::peer_urls,
+          &Self::client_tls, &Self::peer_tls, &Self::tls_protocol, &Self::timing, &Self::limits,
+          &Self::tokens, &Self::passwords, &Self::logging, &Self::log_files}) {
       if (const Result<void> done = (this->*step)(); !done) return std::unexpected(done.error());
     }
     if (!ignored_.empty())
@@ -69,14 +72,22 @@ class FlagTranslator {
 
   // A gate that a later etcd adds might concern security.
   Result<void> check_gates() {
-    constexpr std::array<std::string_view, 7> kTuning{
-        "InitialCorruptCheck", "CompactHashCheck",       "StopGRPCServiceOnDefrag",
-        "LeaseCheckpoint",     "LeaseCheckpointPersist", "TxnModeWriteWithSharedBuffer",
-        "SetMemberLocalAddr"};
+    constexpr std::array<std::string_view, 11> kTuning{"InitialCorruptCheck",
+                                                       "CompactHashCheck",
+                                                       "StopGRPCServiceOnDefrag",
+                                                       "LeaseCheckpoint",
+                                                       "LeaseCheckpointPersist",
+                                                       "TxnModeWriteWithSharedBuffer",
+                                                       "SetMemberLocalAddr",
+                                                       "FastLeaseKeepAlive",
+                                                       "PriorityRequest",
+                                                       "AllAlpha",
+                                                       "AllBeta"};
     const EtcdValue gates = get("feature-gates");
     for (const auto part : std::views::split(gates.text, ',')) {
       const std::string_view gate = trimmed(std::string_view(part));
-      if (std::ranges::count(kTuning, gate.substr(0, gate.find('='))) == 0)
+      if (!gate.empty() &&
+          std::ranges::count(kTuning, trimmed(gate.substr(0, gate.find('=')))) == 0)
         return wrong(gates, "anchor does not know the gate " + in_quotes(gate));
     }
     if (!gates.text.empty()) append_item(ignored_, "--feature-gates", ", ");
@@ -84,7 +95,12 @@ class FlagTranslator {
   }
 
   Result<void> addresses() {
-    set("id", name_);
+    set("id", name_, id_);
+    if (id_ != name_.text)
+      result_.notes.push_back(name_.name + " is not a valid id of anchor, so this member is " +
+                              id_);
+    if (const EtcdValue gateway = get("enable-grpc-gateway"); gateway.text == "false")
+      set("no-etcd-gateway", gateway, "yes");
     set("dir", get("data-dir", name_.text + ".etcd"));
     set("listen-peer-urls", get("listen-peer-urls", kUsualPeerUrl));
     set("initial-advertise-peer-urls", own_urls_);
@@ -94,6 +110,10 @@ class FlagTranslator {
     if (!for_json.text.empty()) append_item(client_urls_.text, for_json.text);
     set("listen-client-urls", client_urls_);
     set("advertise-client-urls", get("advertise-client-urls", client_urls_.text));
+    const EtcdValue hosts = get("host-whitelist");
+    const auto is_any = [](const auto& host) { return trimmed(std::string_view(host)) == "*"; };
+    if (std::ranges::none_of(std::views::split(hosts.text, ','), is_any))
+      set("host-whitelist", hosts);
     const EtcdValue origins = get("cors");
     if (origins.text != "*") set("cors-origin", origins);
     if (origins.text == "*")
@@ -113,10 +133,9 @@ class FlagTranslator {
         return wrong(cluster, in_quotes(pair) + " is not NAME=URL");
       const auto url = io::parse_url(pair.substr(equals + 1));
       if (!url) return wrong(cluster, url.error().message);
-      urls[std::string(pair.substr(0, equals))].push_back(*url);
+      // 'etcdctl member add' prints other members that have not started yet without a name.
+      if (equals > 0) urls[io::server_id_for(pair.substr(0, equals))].push_back(*url);
     }
-    // 'etcdctl member add' prints other members that have not started yet without a name.
-    urls.erase("");
     std::map<std::string, std::string> addresses;
     for (const auto& [name, all] : urls) addresses[name] = io::dialled_address_of(all);
     return addresses;
@@ -126,15 +145,23 @@ class FlagTranslator {
     const auto own = urls_in(own_urls_);
     if (!own) return std::unexpected(own.error());
     std::string alone;
-    for (const io::Url& url : *own) append_item(alone, name_.text + "=" + url.text);
+    for (const io::Url& url : *own) append_item(alone, id_ + "=" + url.text);
     const EtcdValue cluster = get("initial-cluster", alone);
-    const auto addresses = addresses_in(cluster);
-    if (!addresses) return std::unexpected(addresses.error());
     const EtcdValue state = get("initial-cluster-state", "new");
     if (state.text != "new" && state.text != "existing")
       return wrong(state, "it must be new or existing");
-    if (!addresses->contains(name_.text))
-      return wrong(cluster, "it lacks this member, " + in_quotes(name_.text));
+    set("peer-identity", {"host", "", "as etcd"});
+    set("etcd-rules", {"on", "", "as etcd"});
+    result_.force_new_cluster = get("force-new-cluster").text == "true";
+    const auto addresses =
+        flags_.has_empty_cluster ? wrong(cluster, "the value is empty") : addresses_in(cluster);
+    if (!addresses) {
+      result_.first_start_error = addresses.error().message;
+      return {};
+    }
+    const bool is_listed = addresses->contains(id_);
+    if (!is_listed)
+      result_.first_start_error = cluster.name + ": it lacks this member, " + in_quotes(name_.text);
     std::string ids;
     std::string peers;
     std::string pairs;
@@ -146,13 +173,27 @@ class FlagTranslator {
     // With peers but without founders, an empty server only ever joins.
     set("peers", cluster, peers);
     set("peer-addresses", cluster, pairs);
-    if (state.text == "new") set("founders", cluster, ids);
-    set("peer-identity", {"host", "", "as etcd"});
+    if (state.text == "new" && is_listed) set("founders", cluster, ids);
+    return {};
+  }
+
+  // members() reports invalid URLs in the cluster, if they matter.
+  Result<void> peer_urls() {
+    const EtcdValue cluster = get("initial-cluster");
+    std::string urls = own_urls_.text;
+    for (const auto part : std::views::split(cluster.text, ',')) {
+      const std::string_view pair = trimmed(std::string_view(part));
+      if (const auto url = io::parse_url(pair.substr(pair.find('=') + 1)))
+        append_item(urls, url->text);
+    }
+    set("peer-urls", cluster, urls);
     return {};
   }
 
   // Returns whether one of the URLs uses TLS. The options report invalid ones.
-  static bool uses_tls(const EtcdValue& urls) { return urls.text.contains("https://"); }
+  static bool uses_tls(const EtcdValue& urls) {
+    return urls.text.contains("https://") || urls.text.contains("unixs://");
+  }
 
   Result<void> require(std::initializer_list<const char*> flags, const std::string& why) const {
     for (const char* flag : flags) {
@@ -161,11 +202,33 @@ class FlagTranslator {
     return {};
   }
 
+  bool has(const char* flag) const { return !get(flag).text.empty() && get(flag).text != "false"; }
+
+  // Reports those of the flags that are given.
+  void note_void(std::initializer_list<const char*> flags, const std::string& condition) {
+    std::string names;
+    for (const char* flag : flags) {
+      if (has(flag)) append_item(names, std::string("--") + flag, ", ");
+    }
+    if (!names.empty())
+      result_.void_guards.push_back("as in etcd, these have no effect " + condition + ": " + names);
+  }
+
+  // As in etcd, files replace an automatic certificate, which in turn replaces all checks.
   Result<void> client_tls() {
     if (!uses_tls(client_urls_) && !uses_tls(get("listen-metrics-urls"))) {
-      if (!get("cert-file").text.empty() || get("client-cert-auth").text == "true")
+      if (has("cert-file") || has("client-cert-auth") || has("auto-tls"))
         result_.notes.emplace_back(
             "the URLs for clients are http: as in etcd, they use no certificates");
+      return {};
+    }
+    has_tls_ = true;
+    if (has("auto-tls") && !has("cert-file") && !has("key-file")) {
+      set("tls-auto", get("auto-tls"));
+      set("tls-auto-years", get("self-signed-cert-validity"));
+      note_void({"trusted-ca-file", "client-cert-auth", "client-crl-file", "client-cert-allowed-cn",
+                 "client-cert-allowed-hostname"},
+                "with --auto-tls");
       return {};
     }
     if (auto given = require({"cert-file", "key-file"}, "a URL for clients is https"); !given)
@@ -174,28 +237,69 @@ class FlagTranslator {
     set("tls-key", get("key-file"));
     // etcd requires a certificate as soon as it has a CA. Only the switch makes it name a user.
     const EtcdValue ca = get("trusted-ca-file");
-    const EtcdValue names_users = get("client-cert-auth");
-    set("tls-client-ca", ca);
-    if (!ca.text.empty()) set("tls-client-auth", ca, "verify");
-    if (names_users.text != "true") return {};
-    set("tls-client-auth", names_users, "require");
-    return require({"trusted-ca-file"}, "--client-cert-auth is set");
-  }
-
-  Result<void> peer_tls() {
-    if (uses_tls(get("listen-peer-urls")) != uses_tls(own_urls_))
-      return wrong(own_urls_, "it must be http or https as --listen-peer-urls is");
-    if (!uses_tls(own_urls_)) {
-      if (!get("peer-cert-file").text.empty() || get("peer-client-cert-auth").text == "true")
-        result_.notes.emplace_back(
-            "the URLs for peers are http: as in etcd, they use no certificates");
+    if (ca.text.empty() && !has("client-cert-auth")) {
+      note_void({"client-crl-file", "client-cert-allowed-cn", "client-cert-allowed-hostname"},
+                "without --trusted-ca-file");
       return {};
     }
-    set("tls-peer-cert", get("peer-cert-file"));
-    set("tls-peer-key", get("peer-key-file"));
-    set("tls-peer-ca", get("peer-trusted-ca-file"));
-    return require({"peer-cert-file", "peer-key-file", "peer-trusted-ca-file"},
-                   "the URLs for peers are https, and members always verify each other");
+    set("tls-client-ca", ca);
+    set("tls-client-auth", ca, "verify");
+    if (has("client-cert-auth")) set("tls-client-auth", get("client-cert-auth"), "require");
+    if (ca.text.empty()) set("tls-system-ca", ca, "yes");
+    set("tls-client-crl", get("client-crl-file"));
+    set("tls-client-allowed-cn", get("client-cert-allowed-cn"));
+    set("tls-client-allowed-host", get("client-cert-allowed-hostname"));
+    return {};
+  }
+
+  // A server whose own URLs are http needs its certificates for the members with https.
+  Result<void> peer_tls() {
+    const bool listens = uses_tls(get("listen-peer-urls"));
+    if (!listens && (has("peer-cert-file") || has("peer-client-cert-auth") || has("peer-auto-tls")))
+      result_.notes.emplace_back(
+          "the URLs for peers are http: as in etcd, they use no certificates");
+    if (has("peer-auto-tls") && !has("peer-cert-file") && !has("peer-key-file")) {
+      has_tls_ = true;
+      set("tls-peer-auto", get("peer-auto-tls"));
+      set("tls-auto-years", get("self-signed-cert-validity"));
+      note_void({"peer-trusted-ca-file", "peer-client-cert-auth", "peer-crl-file",
+                 "peer-cert-allowed-cn", "peer-cert-allowed-hostname", "peer-client-cert-file"},
+                "with --peer-auto-tls");
+      return {};
+    }
+    if (!listens && !has("peer-cert-file") && !has("peer-trusted-ca-file")) return {};
+    has_tls_ = true;
+    for (const auto& [option, flag] :
+         {std::pair("tls-peer-cert", "peer-cert-file"), std::pair("tls-peer-key", "peer-key-file"),
+          std::pair("tls-peer-ca", "peer-trusted-ca-file"),
+          std::pair("tls-peer-crl", "peer-crl-file"),
+          std::pair("tls-peer-allowed-cn", "peer-cert-allowed-cn"),
+          std::pair("tls-peer-allowed-host", "peer-cert-allowed-hostname"),
+          std::pair("tls-peer-client-cert", "peer-client-cert-file"),
+          std::pair("tls-peer-client-key", "peer-client-key-file")}) {
+      set(option, get(flag));
+    }
+    // A member's only certificate covers its URL's host, or it could not be dialled. anchor checks
+    // that host, and never the address from which a connection comes.
+    if (has("peer-client-cert-file"))
+      set("tls-peer-skip-host", get("peer-skip-client-san-verification"));
+    if (const EtcdValue ca = get("peer-trusted-ca-file"); ca.text.empty()) {
+      set("tls-system-ca", ca, "yes");
+      if (!has("peer-client-cert-auth")) {
+        set("tls-peer-auth", ca, "none");
+        note_void({"peer-crl-file", "peer-cert-allowed-cn", "peer-cert-allowed-hostname"},
+                  "for callers without --peer-trusted-ca-file");
+      }
+    }
+    if (!listens) return {};
+    return require({"peer-cert-file", "peer-key-file"}, "a URL for peers is https");
+  }
+
+  Result<void> tls_protocol() {
+    if (!has_tls_) return {};
+    set("tls-cipher-suites", get("cipher-suites"));
+    for (const char* flag : {"tls-min-version", "tls-max-version"}) set(flag, get(flag));
+    return {};
   }
 
   Result<void> timing() {
@@ -231,9 +335,62 @@ class FlagTranslator {
     return {};
   }
 
+  Result<void> tokens() {
+    const EtcdValue given = get("auth-token", "simple");
+    const auto parsed = parse_etcd_tokens(given.text);
+    if (!parsed) return wrong(given, parsed.error().message);
+    if (parsed->are_jwt) {
+      set("login-ttl", given, parsed->jwt_ttl);
+      set("login-renewal", given, "no");
+      result_.notes.push_back(given.name +
+                              ": anchor's tokens have this lifetime and work on all "
+                              "members, but are not JWTs; the keys are not read");
+      return {};
+    }
+    const EtcdValue ttl = get("auth-token-ttl");
+    if (ttl.text.empty()) return {};
+    const auto seconds = parse_number(ttl.text);
+    if (!seconds) return wrong(ttl, "it must be a number of seconds");
+    set("login-ttl", ttl, seconds == 0 ? "300s" : ttl.text + "s");
+    return {};
+  }
+
+  // etcd replaces a cost that bcrypt does not have by the default.
+  Result<void> passwords() {
+    const EtcdValue given = get("bcrypt-cost");
+    if (given.text.empty()) return {};
+    const auto cost = parse_number(given.text);
+    if (!cost) return wrong(given, "it must be a number");
+    const std::uint64_t used = *cost < 4 || *cost > 31 ? 10 : std::min<std::uint64_t>(*cost, 14);
+    set("bcrypt-cost", given, std::to_string(used));
+    if (used != *cost) {
+      result_.notes.push_back(given.name +
+                              ": anchor allows 4 to 14, and hashes new passwords with "
+                              "the cost " +
+                              std::to_string(used));
+    }
+    return {};
+  }
+
+  Result<void> log_files() {
+    const EtcdValue outputs = get(has("log-outputs") ? "log-outputs" : "log-output");
+    set("log-files", outputs, files_in_log_outputs(outputs.text));
+    if (!has("enable-log-rotation")) return {};
+    const EtcdValue config = get("log-rotation-config-json", "{}");
+    const auto rotation = parse_etcd_log_rotation(config.text);
+    if (!rotation) return wrong(config, rotation.error().message);
+    set("log-file-bytes", config, std::to_string(rotation->megabytes) + "MiB");
+    if (rotation->backups > 0 && rotation->backups < Options().old_log_files)
+      set("old-log-files", config, std::to_string(rotation->backups));
+    if (rotation->limits_age_or_compresses)
+      result_.notes.push_back(config.name + ": maxage and compress have no effect in anchor");
+    return {};
+  }
+
   Result<void> logging() {
     const EtcdValue level = get("log-level");
-    set("log-level", level, level.text == "panic" || level.text == "fatal" ? "error" : level.text);
+    set("log-level", level,
+        level.text.ends_with("panic") || level.text == "fatal" ? "error" : level.text);
     const EtcdValue format = get("log-format");
     set("log-format", format, format.text == "console" ? "logfmt" : format.text);
     return {};
@@ -243,9 +400,11 @@ class FlagTranslator {
   const EtcdFlags& flags_;
   TranslatedFlags result_;
   const EtcdValue name_ = get("name", "default");
+  const std::string id_ = io::server_id_for(name_.text);
   const EtcdValue own_urls_ = get("initial-advertise-peer-urls", kUsualPeerUrl);
   EtcdValue client_urls_ = get("listen-client-urls", "http://localhost:2379");
   std::string ignored_;
+  bool has_tls_ = false;
 };
 
 }  // namespace

@@ -12,6 +12,10 @@ namespace anchor::server {
 struct TranslatedFlags {
   std::vector<ChosenOption> chosen;  // one for each of anchor's options
   std::vector<std::string> notes;
+  // As in Options.
+  bool force_new_cluster = false;
+  std::string first_start_error{};
+  std::vector<std::string> void_guards{};
 };
 
 // Translates etcd's flags into anchor's options. Fails for a flag that would change security or

@@ -233,6 +233,14 @@ Result<void> set_compression(Options& options, std::string_view text) {
   return chosen ? set_first(options, "compression", on) : chosen;
 }
 
+// A server that lacks this setting refuses even its default, so "off" sets nothing.
+Result<void> set_etcd_rules(Options& options, std::string_view text) {
+  bool on = false;
+  const auto chosen = set_choice(
+      on, text, std::array<std::pair<std::string_view, bool>, 2>{{{"on", true}, {"off", false}}});
+  return chosen && on ? set_first(options, "etcd_rules", 1) : chosen;
+}
+
 Result<void> set_feature_level(Options& options, std::string_view text) {
   const auto level = parse_number(text, 1, kv::kFeatureLevel);
   if (!level) return std::unexpected(level.error());
@@ -257,6 +265,22 @@ Result<void> set_log_format(Options& options, std::string_view text) {
                                                              {"json", LogFormat::kJson}}});
 }
 
+Result<void> set_log_file_bytes(Options& options, std::string_view text) {
+  const auto size = parse_size(text, 1 << 10, std::uint64_t{1} << 50);
+  if (!size) return std::unexpected(size.error());
+  options.log_file_bytes = *size;
+  return {};
+}
+
+Result<void> set_old_log_files(Options& options, std::string_view text) {
+  const auto count = parse_number(text, 1, 1000);
+  if (!count) return std::unexpected(count.error());
+  options.old_log_files = *count;
+  return {};
+}
+
+// --- TLS ----------------------------------------------------------------------------------------
+
 Result<void> set_client_auth(Options& options, std::string_view text) {
   return set_choice(
       options.tls.client_auth, text,
@@ -273,13 +297,75 @@ Result<void> set_peer_identity(Options& options, std::string_view text) {
                         {{"auto", kAuto}, {"uri", kUri}, {"host", kHost}}});
 }
 
+Result<void> set_peer_auth(Options& options, std::string_view text) {
+  return set_choice(
+      options.tls.verifies_callers, text,
+      std::array<std::pair<std::string_view, bool>, 2>{{{"require", true}, {"none", false}}});
+}
+
+Result<void> set_tls_version(io::TlsVersion& version, std::string_view text) {
+  using enum io::TlsVersion;
+  return set_choice(version, text,
+                    std::array<std::pair<std::string_view, io::TlsVersion>, 2>{
+                        {{"tls1.2", kTls12}, {"tls1.3", kTls13}}});
+}
+
+Result<void> set_names(std::vector<std::string>& names, std::string_view text) {
+  return set_list(names, text, [](std::string_view item) -> Result<std::string> {
+    if (unquoted(item).empty()) return failure("the list has an empty item");
+    return std::string(unquoted(item));
+  });
+}
+
+// Sets DNS names and IP addresses, in lower case and without brackets.
+Result<void> set_hosts(std::vector<std::string>& hosts, std::string_view text) {
+  return set_list(hosts, text, [](std::string_view item) -> Result<std::string> {
+    std::string host = lower_case(unquoted(item));
+    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+    // For OpenSSL, a leading dot would stand for all subdomains.
+    if (host.empty() || host.starts_with('.'))
+      return failure(in_quotes(item) + " is neither a DNS name nor an IP address");
+    return host;
+  });
+}
+
+Result<void> set_cipher_suites(Options& options, std::string_view text) {
+  std::vector<std::string> names;
+  if (auto set = set_names(names, text); !set) return set;
+  for (const std::string& name : names) {
+    const auto suite = io::find_cipher_suite(name);
+    if (!suite) return std::unexpected(suite.error());
+    options.tls.protocol.cipher_suites.push_back(*suite);
+  }
+  return {};
+}
+
+Result<void> set_automatic_years(Options& options, std::string_view text) {
+  const auto years = parse_number(text, 1, 1000);
+  if (!years) return std::unexpected(years.error());
+  options.tls.automatic_years = *years;
+  return {};
+}
+
 // --- Options for those who come from etcd -------------------------------------------------------
 
-template <std::vector<io::Url> Options::* list>
+template <std::vector<io::Url> Options::* list, io::UrlsFor use = io::UrlsFor::kPeers>
 Result<void> set_urls(Options& options, std::string_view text) {
-  auto urls = io::parse_url_list(text);
+  auto urls = io::parse_url_list(text, use);
   if (!urls) return std::unexpected(urls.error());
   options.*list = *std::move(urls);
+  return {};
+}
+
+// A cluster may have more URLs than one member.
+Result<void> set_peer_urls(Options& options, std::string_view text) {
+  std::vector<std::string> texts;
+  if (auto set = set_names(texts, text); !set) return set;
+  for (const std::string& each : texts) {
+    auto url = io::parse_url(each);
+    if (!url) return std::unexpected(url.error());
+    options.peer_urls.push_back(*std::move(url));
+  }
   return {};
 }
 
@@ -330,6 +416,13 @@ Result<void> set_auto_compaction(Options& options, std::string_view text) {
   return {};
 }
 
+Result<void> set_bcrypt_cost(Options& options, std::string_view text) {
+  const auto cost = parse_number(text, 4, 14);
+  if (!cost) return std::unexpected(cost.error());
+  options.etcd_limits.bcrypt_cost = static_cast<unsigned>(*cost);
+  return {};
+}
+
 Result<void> set_switch(bool& target, std::string_view text) {
   if (text != "true" && text != "false") return set_yes_or_no(target, text);
   target = text == "true";
@@ -374,18 +467,18 @@ constexpr auto kOptions = std::to_array<Option>({
     {"listen-client-urls", "URL,...",
      "addresses for clients instead of --http-listen and --http-port; they answer probes as etcd "
      "does",
-     set_urls<&Options::listen_client_urls>},
+     set_urls<&Options::listen_client_urls, io::UrlsFor::kClients>},
     {"listen-metrics-urls", "URL,...",
      "further addresses that serve only /metrics, with etcd's series, and etcd's probes; they ask "
      "for no credentials",
-     set_urls<&Options::listen_metrics_urls>},
+     set_urls<&Options::listen_metrics_urls, io::UrlsFor::kClients>},
     {"initial-advertise-peer-urls", "URL,...",
      "replaces --advertise; the server then neither adds nor moves itself, but waits for 'etcdctl "
      "member add' or 'member update'",
      set_urls<&Options::advertise_peer_urls>},
     {"advertise-client-urls", "URL,...",
      "replaces --http-advertise; etcd's API lists them as they are given",
-     set_urls<&Options::advertise_client_urls>},
+     set_urls<&Options::advertise_client_urls, io::UrlsFor::kClients>},
     {"http-idle-timeout", "DURATION",
      "time after which a client's idle connection is closed, from 1s to 1h; load balancers must "
      "close theirs first",
@@ -397,6 +490,10 @@ constexpr auto kOptions = std::to_array<Option>({
     {"cors-origin", "ORIGIN,...",
      "origins of web pages that may use this server from a browser, such as https://example.com",
      [](Options& o, std::string_view text) { return set_web_origins(o.cors_origins, text); }},
+    {"host-whitelist", "HOST,...",
+     "refuse plain HTTP requests that name another host, to stop DNS rebinding; gRPC and "
+     "--listen-metrics-urls are exempt",
+     [](Options& o, std::string_view text) { return set_hosts(o.host_whitelist, text); }},
     {"no-console", kSwitch, "do not serve the web console at /console",
      [](Options& o, std::string_view text) { return set_switch(o.no_console, text); }, "no"},
     {"tls-cert", "FILE",
@@ -413,6 +510,15 @@ constexpr auto kOptions = std::to_array<Option>({
      "whether HTTP clients present a certificate: none, request, require, or verify, which "
      "requires one but takes no user from it",
      set_client_auth, "none"},
+    {"tls-client-crl", "FILE", "revocation lists for the clients' certificates, in DER or PEM",
+     [](Options& o, std::string_view text) { return set_text(o.tls.client_crl, text); }},
+    {"tls-client-allowed-cn", "NAME,...",
+     "a client's certificate must have one of these common names",
+     [](Options& o, std::string_view text) {
+       return set_names(o.tls.client_names.common_names, text);
+     }},
+    {"tls-client-allowed-host", "HOST,...", "a client's certificate must cover one of these hosts",
+     [](Options& o, std::string_view text) { return set_hosts(o.tls.client_names.hosts, text); }},
     {"tls-transition", kSwitch,
      "accept plain connections too, while a running cluster changes to TLS",
      [](Options& o, std::string_view text) { return set_switch(o.tls.transition, text); }, "no"},
@@ -422,6 +528,57 @@ constexpr auto kOptions = std::to_array<Option>({
      [](Options& o, std::string_view text) { return set_text(o.tls.peer_key, text); }},
     {"tls-peer-ca", "FILE", "the CAs for the peer port, if they differ from --tls-ca",
      [](Options& o, std::string_view text) { return set_text(o.tls.peer_ca, text); }},
+    {"tls-peer-crl", "FILE", "revocation lists for the other servers' certificates, in DER or PEM",
+     [](Options& o, std::string_view text) { return set_text(o.tls.peer_crl, text); }},
+    {"tls-peer-allowed-cn", "NAME,...",
+     "another server's certificate must have one of these common names",
+     [](Options& o, std::string_view text) {
+       return set_names(o.tls.peer_names.common_names, text);
+     }},
+    {"tls-peer-allowed-host", "HOST,...",
+     "another server's certificate must cover one of these hosts",
+     [](Options& o, std::string_view text) { return set_hosts(o.tls.peer_names.hosts, text); }},
+    {"tls-peer-client-cert", "FILE",
+     "the certificate with which this server connects to others, if it differs from "
+     "--tls-peer-cert",
+     [](Options& o, std::string_view text) { return set_text(o.tls.peer_client_cert, text); }},
+    {"tls-peer-client-key", "FILE", "the private key of --tls-peer-client-cert",
+     [](Options& o, std::string_view text) { return set_text(o.tls.peer_client_key, text); }},
+    {"tls-peer-skip-host", kSwitch,
+     "with --tls-peer-client-cert: the certificate of a server that connects need not cover its "
+     "host",
+     [](Options& o, std::string_view text) { return set_switch(o.tls.skips_callers_host, text); },
+     "no"},
+    {"tls-peer-auth", "MODE",
+     "whether servers that connect need a certificate: require, or none, which lets anyone in",
+     set_peer_auth, "require"},
+    {"tls-system-ca", kSwitch, "trust the system's CAs where a file of CAs is missing",
+     [](Options& o, std::string_view text) { return set_switch(o.tls.system_ca, text); }, "no"},
+    {"tls-min-version", "VERSION", "the oldest version of TLS on all connections: TLS1.2 or TLS1.3",
+     [](Options& o, std::string_view text) {
+       return set_tls_version(o.tls.protocol.min_version, text);
+     },
+     "TLS1.2"},
+    {"tls-max-version", "VERSION", "the newest version of TLS on all connections",
+     [](Options& o, std::string_view text) {
+       return set_tls_version(o.tls.protocol.max_version, text);
+     },
+     "TLS1.3"},
+    {"tls-cipher-suites", "NAME,...",
+     "the cipher suites for TLS 1.2 on all connections, by their IANA names (default: ECDHE with "
+     "AES-GCM or ChaCha20)",
+     set_cipher_suites},
+    {"tls-auto", kSwitch, "TLS for clients with an automatic certificate, which they cannot verify",
+     [](Options& o, std::string_view text) { return set_switch(o.tls.automatic, text); }, "no"},
+    {"tls-peer-auto", kSwitch,
+     "TLS between servers with automatic certificates; the peer port lets anyone in",
+     [](Options& o, std::string_view text) { return set_switch(o.tls.peer_automatic, text); },
+     "no"},
+    {"tls-auto-years", "N", "the lifetime of automatic certificates", set_automatic_years, "1"},
+    {"peer-urls", "URL,...",
+     "connect to each server with or without TLS as its peer URL says: the recorded one, or else "
+     "one of these",
+     set_peer_urls},
     {"peer-identity", "MODE",
      "only before a server is a member: what identifies a member in its certificate: uri; host, "
      "which accepts "
@@ -498,7 +655,7 @@ constexpr auto kOptions = std::to_array<Option>({
      set_feature_level, "6"},
     {"history-revisions", "N",
      "new clusters only: maximum number of past revisions to keep (default: 100000 to 600000, in "
-     "proportion to --history-bytes); this and the next five are initial values, which PUT "
+     "proportion to --history-bytes); this and the next six are initial values, which PUT "
      "/settings can change later",
      [](Options& o, std::string_view text) {
        return set_first_number(o, "history_revisions", text);
@@ -514,6 +671,10 @@ constexpr auto kOptions = std::to_array<Option>({
     {"compression", "on|off",
      "new clusters only: whether values are compressed; needs feature level 6", set_compression,
      "on"},
+    {"etcd-rules", "on|off",
+     "new clusters only: whether etcd's rules for users and certificates apply where anchor's "
+     "differ; needs feature level 6",
+     set_etcd_rules, "off"},
     {"session-ttl", "DURATION", "new clusters only: time after which an unused session expires",
      set_session_ttl, "10m"},
     {"session-count", "N", "new clusters only: maximum number of open sessions",
@@ -529,6 +690,21 @@ constexpr auto kOptions = std::to_array<Option>({
        return set_duration(o.etcd_limits.progress_interval, text, std::chrono::days(1));
      },
      "5s"},
+    {"no-etcd-gateway", kSwitch, "etcd's API: do not serve it as JSON under /v3",
+     [](Options& o, std::string_view text) { return set_switch(o.no_etcd_gateway, text); }, "no"},
+    {"login-ttl", "DURATION",
+     "etcd's API: time for which a token from Authenticate is valid (default: a day, and an open "
+     "connection counts as a use)",
+     [](Options& o, std::string_view text) {
+       return set_duration(o.etcd_limits.token_lifetime, text, std::chrono::days(36600));
+     }},
+    {"login-renewal", "yes|no", "etcd's API: whether that time begins again with each use",
+     [](Options& o, std::string_view text) {
+       return set_yes_or_no(o.etcd_limits.renews_tokens, text);
+     },
+     "yes"},
+    {"bcrypt-cost", "N", "etcd's API: the cost of the hashes of new passwords, from 4 to 14",
+     set_bcrypt_cost, "10"},
     {"auto-compaction", "DURATION|N",
      "compact the history that is older than this time, or than this number of revisions",
      set_auto_compaction},
@@ -537,6 +713,11 @@ constexpr auto kOptions = std::to_array<Option>({
     {"log-level", "LEVEL", "debug, info, warn or error", set_log_level, "info"},
     {"log-format", "FORMAT", "auto (logfmt on a terminal, else JSON), logfmt or json",
      set_log_format, "auto"},
+    {"log-files", "FILE,...", "files that get the log too, beside stderr",
+     [](Options& o, std::string_view text) { return set_names(o.log_files, text); }},
+    {"log-file-bytes", "SIZE", "rotate each of those files at this size", set_log_file_bytes},
+    {"old-log-files", "N", "number of rotated files to keep, up to 1000", set_old_log_files,
+     "1000"},
 });
 
 }  // namespace

@@ -94,71 +94,26 @@ Result<void> complete_addresses(Options& options) {
 }
 
 // Fills in the options that lists of URLs replace.
-Result<void> complete_from_urls(Options& options) {
+void complete_from_urls(Options& options) {
   const std::vector<io::Url>& peers = options.listen_peer_urls;
   if (!peers.empty()) {
     options.listen = peers.front().address.host;
     options.port = peers.front().address.port;
   }
-  if (std::ranges::any_of(peers, [&](const io::Url& url) { return url.tls != peers.front().tls; }))
-    return failure("--listen-peer-urls: all must be http, or all https");
   if (!options.listen_client_urls.empty()) {
     options.http_listen = options.listen_client_urls.front().address.host;
     options.http_port = options.listen_client_urls.front().address.port;
   }
+  // These may have no port to advertise.
+  if (options.port == 0 && options.advertise.empty())
+    options.advertise = io::dialled_address_of(peers);
+  if (!options.listen_client_urls.empty() && options.http_port == 0 &&
+      options.http_advertise.empty())
+    options.http_advertise = io::dialled_address_of(options.listen_client_urls);
   if (!options.advertise_peer_urls.empty())
     options.advertise = io::dialled_address_of(options.advertise_peer_urls);
   if (!options.advertise_client_urls.empty())
     options.http_advertise = io::dialled_address_of(options.advertise_client_urls);
-  return {};
-}
-
-Result<void> require_files(std::initializer_list<std::pair<const char*, const std::string*>> files,
-                           const std::string& rule) {
-  for (const auto& [name, path] : files) {
-    if (path->empty()) return failure(name + (" is missing: " + rule));
-  }
-  return {};
-}
-
-// A server must not run without TLS when the operator has asked for any part of it.
-Result<void> complete_tls(Options& options) {
-  TlsOptions& tls = options.tls;
-  if (tls.peer_identity == PeerIdentity::kHost &&
-      !kv::level_has(options.feature_level, kv::Capability::kEtcdMembers))
-    return failure("--peer-identity host needs feature level 5");
-  const auto any_tls = [](const std::vector<io::Url>& urls) {
-    return std::ranges::any_of(urls, &io::Url::tls);
-  };
-  const bool plain_peers = !options.listen_peer_urls.empty() && !any_tls(options.listen_peer_urls);
-  const bool own_files = !(tls.peer_cert + tls.peer_key + tls.peer_ca).empty();
-  if (plain_peers && own_files) return failure("--tls-peer-cert: --listen-peer-urls are not https");
-  const bool shares = !own_files && !plain_peers;
-  const bool for_clients =
-      !(tls.cert + tls.key + tls.client_ca).empty() || tls.client_auth != ClientAuth::kNone ||
-      any_tls(options.listen_client_urls) || any_tls(options.listen_metrics_urls) ||
-      (shares && (!tls.ca.empty() || tls.transition || any_tls(options.listen_peer_urls)));
-  // Without a CA, the system's would decide which clients are trusted.
-  const bool needs_ca = shares || (tls.client_auth != ClientAuth::kNone && tls.client_ca.empty());
-  if (for_clients) {
-    auto complete = require_files(
-        {{"--tls-cert", &tls.cert},
-         {"--tls-key", &tls.key},
-         {"--tls-ca", needs_ca ? &tls.ca : &tls.key}},
-        "TLS needs --tls-cert, --tls-key and --tls-ca. To run without TLS, remove all its options "
-        "and the variables ANCHOR_TLS_*");
-    if (!complete) return complete;
-  }
-  if (shares) {
-    tls.peer_cert = tls.cert;
-    tls.peer_key = tls.key;
-  }
-  if (tls.peer_ca.empty() && !plain_peers) tls.peer_ca = tls.ca;
-  if (!own_files) return {};
-  return require_files({{"--tls-peer-cert", &tls.peer_cert},
-                        {"--tls-peer-key", &tls.peer_key},
-                        {"--tls-peer-ca", &tls.peer_ca}},
-                       "the peer port needs its certificate, its key and the CAs");
 }
 
 Result<void> complete_founders(Options& options) {
@@ -176,7 +131,7 @@ Result<void> complete_founders(Options& options) {
 }
 
 Result<void> complete(Options& options) {
-  if (auto completed = complete_from_urls(options); !completed) return completed;
+  complete_from_urls(options);
   if (options.id.empty()) {
     std::array<char, 256> name{};
     if (gethostname(name.data(), name.size() - 1) != 0)
@@ -186,14 +141,15 @@ Result<void> complete(Options& options) {
     }
     options.id = name.data();
   }
-  if (options.http_port == 0) {
+  if (options.http_port == 0 && options.listen_client_urls.empty()) {
     if (options.port > 65535 - 1000)
       return failure("--http-port: the default, port + 1000, is above 65535: give a port");
     options.http_port = static_cast<std::uint16_t>(options.port + 1000);
   }
   if (options.http_port == options.port && options.listen_client_urls.empty())
     return failure("--http-port and --port are the same");
-  if (options.etcd_port == options.port || options.etcd_port == options.http_port) {
+  if (options.etcd_port != 0 &&
+      (options.etcd_port == options.port || options.etcd_port == options.http_port)) {
     return failure("--etcd-port must differ from --port and --http-port");
   }
   if (auto completed = complete_addresses(options); !completed) return completed;
@@ -205,6 +161,9 @@ Result<void> complete(Options& options) {
         "--compression off needs feature level 6. Leave it out, and raise the level later with "
         "'anchorctl settings feature_level=6 compression=0'");
   }
+  if (options.asks_for_etcd_rules() &&
+      !kv::level_has(options.feature_level, kv::Capability::kEtcdRules))
+    return failure("--etcd-rules on needs feature level 6");
   if (options.dir.empty()) options.dir = "./data/" + options.id;
   if (options.heartbeat_interval * 3 >= options.election_timeout) {
     return failure("--heartbeat-interval: it must be below a third of --election-timeout");
@@ -358,7 +317,8 @@ Result<void> apply_all(const std::vector<ChosenOption>& chosen, Options& options
 }
 
 std::expected<Options, Exit> parse_as_etcd(std::span<const std::string> arguments,
-                                           const Environment& environment) {
+                                           const Environment& environment,
+                                           const StartCheck& check) {
   const auto fails = [](const Error& error) {
     return std::unexpected(Exit{2, "anchor: " + error.message + "\nTry 'anchor etcd --help'.\n"});
   };
@@ -373,22 +333,28 @@ std::expected<Options, Exit> parse_as_etcd(std::span<const std::string> argument
   if (!translated) return fails(translated.error());
   Options options;
   options.notes = std::move(translated->notes);
+  options.void_guards = std::move(translated->void_guards);
+  options.as_etcd = true;
+  options.force_new_cluster = translated->force_new_cluster;
+  options.first_start_error = std::move(translated->first_start_error);
   if (const auto applied = apply_all(translated->chosen, options); !applied)
     return fails(applied.error());
-  if (given->print_config)
-    return std::unexpected(Exit{0, options_text(translated->chosen, options)});
-  return options;
+  if (!given->print_config) return options;
+  const std::optional<Exit> failed = check ? check(options) : std::nullopt;
+  return std::unexpected(failed.value_or(Exit{0, options_text(translated->chosen, options)}));
 }
 
 }  // namespace
 
 std::expected<Options, Exit> parse_options(const std::vector<std::string>& arguments,
-                                           const Environment& all_variables) {
+                                           const Environment& all_variables,
+                                           const StartCheck& check) {
   const Environment environment = without_services(all_variables);
   const std::span words(arguments);
   if (!words.empty() && std::filesystem::path(words[0]).filename() == "etcd")
-    return parse_as_etcd(words.subspan(1), environment);
-  if (words.size() > 1 && words[1] == "etcd") return parse_as_etcd(words.subspan(2), environment);
+    return parse_as_etcd(words.subspan(1), environment, check);
+  if (words.size() > 1 && words[1] == "etcd")
+    return parse_as_etcd(words.subspan(2), environment, check);
   const auto line = read_command_line(arguments);
   if (!line) return std::unexpected(line.error());
   const auto chosen = choose(*line, environment);

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -14,36 +16,12 @@
 #include "core/repair/doubt.h"
 #include "io/net/url.h"
 #include "server/options/etcd_limits.h"
+#include "server/options/tls_options.h"
 
 namespace anchor::server {
 
 enum class LogLevel : std::uint8_t { kDebug, kInfo, kWarn, kError };
 enum class LogFormat : std::uint8_t { kAuto, kLogfmt, kJson };
-// Whether HTTP clients present a certificate. kVerify requires one, which never stands for a user.
-enum class ClientAuth : std::uint8_t { kNone, kRequest, kRequire, kVerify };
-// What identifies the members of a new cluster in their certificates. kAuto: their hosts, if this
-// server's own certificate lacks the URI with its id.
-enum class PeerIdentity : std::uint8_t { kAuto, kUri, kHost };
-
-// TLS is on if the paths are set (docs/operate/tls.md).
-struct TlsOptions {
-  std::string cert;
-  std::string key;
-  std::string ca;
-  std::string client_ca;  // default: ca
-  ClientAuth client_auth = ClientAuth::kNone;
-  // Whether plain connections are accepted too.
-  bool transition = false;
-  // For the peer port. Default: `cert`, `key` and `ca`, unless that port is plain.
-  std::string peer_cert;
-  std::string peer_key;
-  std::string peer_ca;
-  PeerIdentity peer_identity = PeerIdentity::kAuto;
-
-  bool for_clients() const { return !cert.empty(); }
-  bool for_peers() const { return !peer_cert.empty(); }
-  bool enabled() const { return for_clients() || for_peers(); }
-};
 
 // The options of `anchor`. Flags override environment variables, which override the configuration
 // file, which overrides the defaults. There is one field for each option.
@@ -63,6 +41,8 @@ struct Options {
   Duration http_idle_timeout = 120s;
   // Origins of web pages that may use this server from a browser (web_origins.h).
   std::vector<std::string> cors_origins;
+  // If not empty, the hosts that plain HTTP requests may name.
+  std::vector<std::string> host_whitelist;
   bool no_console = false;
   Duration slow_request = 500ms;  // zero: no request is logged as slow
   // Threads that serve clients beside the main loop. Default: default_io_threads().
@@ -75,7 +55,10 @@ struct Options {
   // A member with such URLs keeps the address that its cluster has recorded.
   std::vector<io::Url> advertise_peer_urls;
   std::vector<io::Url> advertise_client_urls;
+  // If not empty, each peer is dialled as its URL says: the recorded one, or else one of these.
+  std::vector<io::Url> peer_urls;
   EtcdLimits etcd_limits;
+  bool no_etcd_gateway = false;
 
   TlsOptions tls;
 
@@ -121,6 +104,10 @@ struct Options {
 
   LogLevel log_level = LogLevel::kInfo;
   LogFormat log_format = LogFormat::kAuto;
+  // Files that get the log too. Each is rotated at this size, unless that is zero.
+  std::vector<std::string> log_files;
+  std::uint64_t log_file_bytes = 0;
+  std::uint64_t old_log_files = 1000;
 
   // Shows the cluster in the terminal while the server runs (tui.h).
   bool tui = false;
@@ -128,10 +115,23 @@ struct Options {
   // Whether SIGHUP ends the server if the terminal of this process has closed.
   bool ends_with_terminal = false;
 
+  // The server was started with etcd's command line. The next two fields are only for that.
+  bool as_etcd = false;
+  bool force_new_cluster = false;
+  // If not empty, why these options cannot be those of a server without data. As in etcd, a later
+  // start does not need --initial-cluster.
+  std::string first_start_error;
+
   // Environment variables that begin with ANCHOR_ but match no option.
   std::vector<std::string> unknown_variables;
   // What to tell the operator about etcd's flags.
   std::vector<std::string> notes;
+  // Says which of those flags seem to guard something, but have no effect, as in etcd.
+  std::vector<std::string> void_guards;
+
+  bool asks_for_etcd_rules() const {
+    return std::ranges::count(first_settings, kv::SettingValue{"etcd_rules", 1}) > 0;
+  }
 };
 
 // Sizes of the replicated log that follow from --snapshot-bytes.
@@ -155,9 +155,14 @@ struct Exit {
 
 using Environment = std::map<std::string, std::string>;
 
+// Returns why a start with these options would end; nullopt if no cause is known.
+using StartCheck = std::function<std::optional<Exit>(const Options&)>;
+
 // Parses a command line, the environment, and the configuration file that either names. Requires:
-// arguments[0] is the program's name. If that is "etcd", or the next word is, all three are etcd's.
+// arguments[0] is the program's name. If that is "etcd", or the next word is, all three are etcd's,
+// and --print-config prints nothing unless `check` passes.
 std::expected<Options, Exit> parse_options(const std::vector<std::string>& arguments,
-                                           const Environment& environment);
+                                           const Environment& environment,
+                                           const StartCheck& check = {});
 
 }  // namespace anchor::server

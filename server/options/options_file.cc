@@ -109,6 +109,9 @@ std::string line_of(const ChosenOption& chosen, const Options& options) {
   std::string source = chosen.source;
   if (chosen.text) {
     line += toml_value(option, *chosen.text);
+  } else if (option.derived != nullptr && option.placeholder == "PORT" &&
+             option.derived(options) == "0") {
+    return comment(std::string(option.name) + " is not set");
   } else if (option.derived != nullptr) {
     line += toml_value(option, option.derived(options));
     source = "default: " + std::string(option.usual);
@@ -172,6 +175,7 @@ std::string options_text(const std::vector<ChosenOption>& chosen, const Options&
     text += comment(name + " in the environment is not an option") + "\n";
   }
   for (const std::string& note : options.notes) text += comment(note) + "\n";
+  for (const std::string& guard : options.void_guards) text += comment(guard) + "\n";
   return text;
 }
 

@@ -40,8 +40,11 @@ std::string_view write_all(int descriptor, std::string_view text) {
 }  // namespace
 
 LineWriter::LineWriter(int descriptor, std::size_t queue_bytes, DescribeLost describe_lost)
+    : LineWriter(std::bind_front(write_all, descriptor), queue_bytes, std::move(describe_lost)) {}
+
+LineWriter::LineWriter(Target target, std::size_t queue_bytes, DescribeLost describe_lost)
     : queue_bytes_(queue_bytes),
-      shared_(std::make_shared<Shared>(descriptor, std::move(describe_lost))) {
+      shared_(std::make_shared<Shared>(std::move(target), std::move(describe_lost))) {
   // Signals are for the event loop, and a lost reader must not end the process by SIGPIPE.
   sigset_t all{};
   sigset_t before{};
@@ -96,7 +99,7 @@ void LineWriter::run(Shared& shared) {
     if (cut) batch.insert(0, 1, '\n');
     const std::size_t told = batch.size();
     if (lost_count > 0) batch += shared.describe_lost(lost_count);
-    const std::string_view unwritten = write_all(shared.descriptor, batch);
+    const std::string_view unwritten = shared.target(batch);
     lock.lock();
     shared.writing = false;
     shared.changed.notify_all();

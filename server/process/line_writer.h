@@ -20,10 +20,13 @@ class LineWriter {
  public:
   // Returns the text, with its newline, that reports lost lines. Called on the writer's thread.
   using DescribeLost = std::function<std::string(std::uint64_t line_count)>;
+  // Writes whole lines, each with its newline, on the writer's thread. Returns the unwritten rest.
+  using Target = std::function<std::string_view(std::string_view lines)>;
 
   // The writer does not close `descriptor`. While `queue_bytes` wait to be written, new lines are
   // lost.
   LineWriter(int descriptor, std::size_t queue_bytes, DescribeLost describe_lost);
+  LineWriter(Target target, std::size_t queue_bytes, DescribeLost describe_lost);
   // Waits up to a second for lines that are not written yet.
   ~LineWriter();
   LineWriter(const LineWriter&) = delete;
@@ -36,7 +39,7 @@ class LineWriter {
 
  private:
   struct Shared {
-    const int descriptor;
+    const Target target;
     const DescribeLost describe_lost;
 
     std::mutex mutex{};

@@ -27,6 +27,12 @@ const Metrics::Samples& Metrics::Samples::add(std::uint64_t value, const Labels&
   return *this;
 }
 
+const Metrics::Samples& Metrics::Samples::add_seconds(Duration duration) const {
+  prometheus::ClientMetric& sample = family_.metric.emplace_back();
+  sample.gauge.value = sample.counter.value = seconds(duration);
+  return *this;
+}
+
 const Metrics::Samples& Metrics::Samples::add(const io::DurationHistogram& durations,
                                               const Labels& labels) const {
   prometheus::ClientMetric sample = labelled(labels);

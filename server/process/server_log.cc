@@ -10,6 +10,8 @@
 #include <ctime>
 #include <nlohmann/json.hpp>
 
+#include "server/process/log_files.h"
+
 namespace anchor::server {
 namespace {
 
@@ -141,17 +143,31 @@ Log::Log(LogLevel level, LogFormat format, std::string node)
       node_(std::move(node)),
       events_(
           static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1ms)),
-      writer_(STDERR_FILENO, kQueueBytes, [format = format_, name = node_](std::uint64_t count) {
-        return format_line(format, now_rfc3339(), level_name(LogLevel::kWarn), name,
-                           "log lines were lost because stderr was not read in time",
-                           Fields().add("count", count)) +
-               "\n";
-      }) {
+      writer_(STDERR_FILENO, kQueueBytes, describe_lost("stderr was not read in time")) {
   logger_ = std::make_unique<spdlog::logger>("anchor", std::make_shared<LineSink>(writer_));
   logger_->set_level(spdlog_level(level));
 }
 
 Log::~Log() = default;
+
+LineWriter::DescribeLost Log::describe_lost(std::string cause) const {
+  return [format = format_, name = node_, cause = std::move(cause)](std::uint64_t count) {
+    return format_line(format, now_rfc3339(), level_name(LogLevel::kWarn), name,
+                       "log lines were lost because " + cause, Fields().add("count", count)) +
+           "\n";
+  };
+}
+
+Result<void> Log::open_files(const Options& options) {
+  for (const std::string& path : options.log_files) {
+    auto file = open_log_file(path, options);
+    if (!file) return std::unexpected(file.error());
+    files_.push_back(std::make_unique<LineWriter>(
+        *std::move(file), kQueueBytes, describe_lost("this file could not be written in time")));
+    logger_->sinks().push_back(std::make_shared<LineSink>(*files_.back()));
+  }
+  return {};
+}
 
 void Log::debug(std::string_view message, const Fields& fields) {
   write(LogLevel::kDebug, message, fields);
@@ -168,6 +184,7 @@ void Log::error(std::string_view message, const Fields& fields) {
 
 void Log::flush() {
   writer_.flush(kFlushPatience);
+  for (const auto& file : files_) file->flush(kFlushPatience);
 }
 
 void Log::write(LogLevel level, std::string_view message, const Fields& fields) {

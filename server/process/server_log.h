@@ -75,6 +75,9 @@ class Log {
   Log(LogLevel level, LogFormat format, std::string node);
   ~Log();
 
+  // Writes all further lines to the files of the options too.
+  Result<void> open_files(const Options& options);
+
   void debug(std::string_view message, const Fields& fields = {});
   void info(std::string_view message, const Fields& fields = {});
   void warn(std::string_view message, const Fields& fields = {});
@@ -87,12 +90,14 @@ class Log {
   void flush();
 
  private:
+  LineWriter::DescribeLost describe_lost(std::string cause) const;
   void write(LogLevel level, std::string_view message, const Fields& fields);
 
   const LogFormat format_;
   const std::string node_;
   RecentEvents events_;  // the first id is the time in milliseconds since 1970
   LineWriter writer_;
+  std::vector<std::unique_ptr<LineWriter>> files_;
   std::unique_ptr<spdlog::logger> logger_;
 };
 

@@ -4,6 +4,7 @@
 #include <uv.h>
 
 #include <cstdint>
+#include <utility>
 
 namespace anchor::server {
 namespace {
@@ -21,11 +22,14 @@ ServiceManager::ServiceManager() {
 }
 
 void ServiceManager::ready() {
-  notify_systemd("READY=1");
+  if (!std::exchange(is_ready_, true)) notify_systemd("READY=1");
 }
 
-void ServiceManager::reloading() {
+void ServiceManager::report_reload(const std::function<void()>& reload) const {
+  if (!is_ready_) return reload();
   notify_systemd("RELOADING=1\nMONOTONIC_USEC=" + std::to_string(uv_hrtime() / 1000));
+  reload();
+  notify_systemd("READY=1");
 }
 
 void ServiceManager::stopping() {

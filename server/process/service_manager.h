@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "core/base/time.h"
@@ -11,10 +12,11 @@ class ServiceManager {
  public:
   ServiceManager();
 
-  // Call after recovery, without waiting for a leader: servers that are started one after another
-  // would wait for each other. Also call after a reload.
-  static void ready();
-  static void reloading();
+  // Reports that the start is complete. Only the first call counts.
+  void ready();
+  bool is_ready() const { return is_ready_; }
+  // Calls `reload`, and reports that unless the start is incomplete.
+  void report_reload(const std::function<void()>& reload) const;
   static void stopping();
 
   // Feeds the watchdog, and sets the line that `systemctl status` shows. Call on the main loop,
@@ -25,6 +27,7 @@ class ServiceManager {
   Duration watchdog_timeout_{};  // zero if there is no watchdog
   Instant next_feeding_{};
   std::string status_;
+  bool is_ready_ = false;
 };
 
 }  // namespace anchor::server

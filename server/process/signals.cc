@@ -82,9 +82,7 @@ void Signals::end_or_reload() {
     log_.info("shutting down: the terminal of this server has closed");
     return shut_down();
   }
-  ServiceManager::reloading();
   handlers_.reload();
-  ServiceManager::ready();
 }
 
 void Signals::shut_down() {

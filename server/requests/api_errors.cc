@@ -333,6 +333,14 @@ ApiError compression_needs_level() {
               "'compression=0' to that command to keep values plain"};
 }
 
+ApiError etcd_rules_need_level() {
+  return {.status = 409,
+          .code = "feature_level",
+          .message =
+              "etcd_rules needs feature level 6; nothing was changed. Upgrade all servers, then "
+              "run 'anchorctl settings feature_level=6', which cannot be undone"};
+}
+
 ApiError lease_not_found() {
   return not_found("lease not found or expired; nothing was applied");
 }
@@ -550,13 +558,15 @@ ApiError own_credentials_need_level() {
 }
 
 ApiError insecure_peers(const std::vector<raft::ServerId>& members) {
-  return {.status = 409,
-          .code = "insecure_peers",
-          .message =
-              "these members accept plain connections on their peer ports, or are not connected: " +
-              raft::names_of(members) +
-              ". Anyone who reaches such a port can read and change everything. Set up TLS, or "
-              "accept this with --insecure-peers (in JSON: insecure_peers)"};
+  return {
+      .status = 409,
+      .code = "insecure_peers",
+      .message =
+          "these members accept plain connections, or unverified ones, on their peer ports, or are "
+          "not connected: " +
+          raft::names_of(members) +
+          ". Anyone who reaches such a port can read and change everything. Set up TLS, or "
+          "accept this with --insecure-peers (in JSON: insecure_peers)"};
 }
 
 std::string_view right_name(kv::Right right) {

@@ -98,6 +98,7 @@ ApiError revision_in_future(kv::Revision current);
 ApiError state_unmet(kv::Unmet::Reason reason);
 ApiError extended_commands_needed();
 ApiError compression_needs_level();
+ApiError etcd_rules_need_level();
 ApiError lease_not_found();
 ApiError too_many_leases();
 ApiError lock_held();

@@ -305,7 +305,9 @@ Needs needs_of(const io::HttpRequest& request) {
   if (request.method == HttpMethod::kOther) return Needs::kNothing;
   if (const auto method = etcd_method_of(request)) return etcd::row_of(*method).needs;
   const Route* route = route_of(request);
-  return route == nullptr ? Needs::kUser : route->needs;
+  if (route == nullptr) return Needs::kUser;
+  const bool as_etcd = request.port == io::HttpPort::kAsEtcd && route->parse == parse_metrics;
+  return as_etcd ? Needs::kMonitorUnlessEtcd : route->needs;
 }
 
 Result<std::optional<std::string>> authorization_of(const io::HttpRequest& request) {

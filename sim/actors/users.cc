@@ -38,8 +38,10 @@ const Rights& Users::rights() const {
 // --- Callers ------------------------------------------------------------------------------------
 
 Caller Users::root() const {
-  // "admin" can be missing under access control only if "root" has that role.
-  const auto admin = rights().users.find(rights().users.contains("admin") ? "admin" : "root");
+  // "admin" can be missing or lack its role under access control only if "root" has that role.
+  auto admin = rights().users.find("admin");
+  if (admin == rights().users.end() || admin->second.roles.empty())
+    admin = rights().users.find("root");
   if (admin == rights().users.end()) return {};
   return {admin->second.id, admin->second.id.value()};
 }
@@ -136,8 +138,28 @@ void Users::act() {
   if (draw(8) == 0) submit(*node, raft::AdminRequest(raft::TransferLeadership{}), caller_for(0));
   const Caller caller = draw(10) == 0 ? caller_for(0) : root();
   submit(*node, kv::Command(any_change()), caller);
+  if (driver_.model().settings().has(kv::Capability::kEtcdRules)) use_etcd_rules(*node, caller);
   if (draw(4) == 0) submit(*node, Read{AccessState()}, caller);
   later(mix_.access_changes_every);
+}
+
+// Each change may be applied with or without the setting.
+void Users::use_etcd_rules(std::size_t node, const Caller& caller) {
+  if (!driver_.model().settings().follows_etcd() || draw(16) == 0)
+    submit(node, kv::Command(kv::ChangeSettings{{{"etcd_rules", draw(4) == 0 ? 0U : 1U}}}), root());
+  const std::vector<kv::ChangeAccess> changes{
+      {kv::AddRole{"root"}},
+      {kv::GrantKeys{"root", kv::KeyRange::of_key("k"), draw(2) == 0}},
+      {kv::AddUser{"root", {"root"}}},
+      {kv::EnableForRoot{}},
+      {kv::GrantRole{"root", "root", draw(2) == 0}},
+      {kv::RemoveUser{draw(2) == 0 ? "root" : "admin"}},
+      {kv::RemoveRole{"root"}}};
+  // The rules differ most while access control is off.
+  if (draw(4) == 0) submit(node, kv::Command(kv::ChangeAccess{kv::SwitchAccess{false}}), caller);
+  for (const kv::ChangeAccess& change : changes) {
+    if (draw(2) == 0) submit(node, kv::Command(kv::ChangeAccess{change.change, true}), caller);
+  }
 }
 
 void Users::use_own_credential(std::size_t node) {
@@ -184,7 +206,11 @@ std::vector<kv::ChangeAccess> Users::repairs() {
       changes.push_back({kv::ChangeUser{name, roles}});
     }
   }
-  if (!now.users.contains("admin")) changes.push_back({kv::AddUser{"admin", {"root"}}});
+  if (!now.users.contains("admin")) {
+    changes.push_back({kv::AddUser{"admin", {"root"}}});
+  } else if (now.users.at("admin").roles.empty()) {
+    changes.push_back({kv::GrantRole{"admin", "root"}});
+  }
   if (!now.enabled) changes.push_back({kv::SwitchAccess{true}});
   return changes;
 }

@@ -46,6 +46,8 @@ class Users {
   // Returns changes that lead to the usual users and roles, with access control on.
   std::vector<kv::ChangeAccess> repairs();
   kv::ChangeAccess any_change();
+  // Switches the setting etcd_rules, and changes root as etcd's API would.
+  void use_etcd_rules(std::size_t node, const Caller& caller);
   // Renews a login, or replaces the caller's password or token.
   void use_own_credential(std::size_t node);
   kv::Role narrowed(kv::Role role);

@@ -53,7 +53,8 @@ kv::CommandResult Model::change_access(const kv::ChangeAccess& change, const Cal
     return kv::ChangeRefused{kv::ChangeRefused::Reason::kInvalid};
   }
   Rights changed = rights(now());
-  kv::CommandResult result = changed.apply(change, caller);
+  kv::CommandResult result =
+      changed.apply({change.change, change.as_etcd && settings_.etcd_rules == 1}, caller);
   if (std::holds_alternative<kv::AccessChanged>(result)) {
     rights_[now()] = std::move(changed);
     states_.back().rights_changed = now();

@@ -44,17 +44,24 @@ struct RightsEditor {
 
   Rights rights;
   Caller caller;
+  bool as_etcd = false;
   kv::AccessChanged answer{};
 
   Refused operator()(const kv::SetRole& set) {
     answer.name = set.role.name;
     rights.roles[set.role.name] = set.role;
-    return set.role.name == "root" ? Reason::kInvalid : Refused();
+    if (set.role.name != "root") return {};
+    rights.root_role_added = true;
+    return as_etcd && set.role.rights == std::vector{Right::kRoot} ? Refused() : Reason::kInvalid;
   }
   Refused operator()(const kv::RemoveRole& remove) {
     answer.name = remove.name;
-    if (remove.name == "root") return Reason::kInvalid;
     for (auto& [name, user] : rights.users) user.roles.erase(remove.name);
+    if (remove.name == "root") {
+      if (!as_etcd || rights.enabled) return Reason::kInvalid;
+      rights.roles["root"] = Rights().roles["root"];
+      return std::exchange(rights.root_role_added, false) ? Refused() : Reason::kNotFound;
+    }
     return rights.roles.erase(remove.name) == 0 ? Reason::kNotFound : Refused();
   }
   Refused operator()(const kv::AddUser& add) {
@@ -76,6 +83,7 @@ struct RightsEditor {
   }
   Refused operator()(const kv::RemoveUser& remove) {
     answer.name = remove.name;
+    if (as_etcd && rights.enabled && remove.name == "root") return Reason::kInvalid;
     return rights.users.erase(remove.name) == 0 ? Reason::kNotFound : Refused();
   }
   Refused operator()(const kv::AddToken& add) {
@@ -123,10 +131,14 @@ struct RightsEditor {
   }
   Refused operator()(const kv::AddRole& add) {
     answer.name = add.name;
+    if (as_etcd && add.name == "root")
+      return std::exchange(rights.root_role_added, true) ? Reason::kExists : Refused();
     const bool added = rights.roles.emplace(add.name, kv::Role{add.name}).second;
     return added || add.name == "root" ? Refused() : Reason::kExists;
   }
   Refused operator()(const kv::GrantRole& grant) {
+    if (as_etcd && rights.enabled && grant == kv::GrantRole{"root", "root", false})
+      return Reason::kInvalid;
     Rights::User* user = find(grant.user);
     if (user == nullptr) return Reason::kNotFound;
     if (!grant.granted) return user->roles.erase(grant.name) > 0 ? Refused() : Reason::kNotGranted;
@@ -138,21 +150,26 @@ struct RightsEditor {
     if (!rights.roles.contains(grant.name)) return Reason::kNotFound;
     kv::Role& role = rights.roles.at(grant.name);
     bool effective = grant.reads || grant.writes;
+    const bool is_fixed = grant.name == "root" && !as_etcd;
+    if (is_fixed && effective) return {};
+    if (as_etcd && grant.name == "root" && !rights.root_role_added) return Reason::kNotFound;
     for (const auto& [ranges, granted] :
          {std::pair(&role.read, grant.reads), std::pair(&role.write, grant.writes)}) {
       effective |= std::erase(*ranges, grant.keys) > 0;
-      if (granted && grant.name != "root") ranges->push_back(grant.keys);
+      if (granted) ranges->push_back(grant.keys);
     }
-    return effective ? Refused() : Reason::kNotGranted;
+    if (!effective) return Reason::kNotGranted;
+    return is_fixed ? Reason::kInvalid : Refused();
   }
   Refused operator()(const kv::EnableForRoot& /*enable*/) {
+    if (as_etcd && rights.enabled) return {};
     if (!rights.users.contains("root")) return Reason::kNotFound;
     const Rights::User& root = rights.users.at("root");
     if (!has_right(rights, &root, Right::kRoot)) return Reason::kNotGranted;
     rights.enabled = true;
     const bool known =
         root.password != 0 || !root.tokens.empty() || authenticated(rights, caller) == &root;
-    return known ? Refused() : Reason::kInvalid;
+    return known || as_etcd ? Refused() : Reason::kInvalid;
   }
 
   // Names the user in the answer, and returns it; null if it does not exist.
@@ -201,9 +218,10 @@ bool same_elements(const std::vector<T>& a, const std::vector<T>& b) {
 }  // namespace
 
 kv::CommandResult Rights::apply(const kv::ChangeAccess& command, const Caller& caller) {
-  RightsEditor editor{*this, caller};
+  RightsEditor editor{*this, caller, command.as_etcd};
   if (const auto reason = std::visit(editor, command.change)) return kv::ChangeRefused{*reason};
-  if (oldest_root(editor.rights).empty() && !oldest_root(*this).empty()) {
+  const bool may_lose_root = command.as_etcd && !enabled;
+  if (!may_lose_root && oldest_root(editor.rights).empty() && !oldest_root(*this).empty()) {
     return kv::ChangeRefused{kv::ChangeRefused::Reason::kLastRoot};
   }
   *this = std::move(editor.rights);
@@ -259,7 +277,8 @@ bool Rights::allows(const kv::Command& command) const {
   const Caller& caller = command.caller;
   if (const auto* change = std::get_if<kv::ChangeAccess>(&command.body)) {
     if (change->is_of_own_credential()) return knows(caller);
-    if (*change != kv::ChangeAccess{kv::SwitchAccess{true}}) return allows(caller, Right::kRoot);
+    if (change->change != kv::ChangeAccess{kv::SwitchAccess{true}}.change)
+      return allows(caller, Right::kRoot);
     return has_right(*this, authenticated(*this, caller), Right::kRoot);
   }
   if (!enabled) return true;
@@ -287,8 +306,8 @@ bool Rights::same_as(const kv::Access& access) const {
            same_elements(a.second.read, b.second->read) &&
            same_elements(a.second.write, b.second->write);
   };
-  return enabled == access.enabled() && users == stored &&
-         std::ranges::equal(roles, access.roles(), same_role);
+  return enabled == access.enabled() && root_role_added == access.has_added_root_role() &&
+         users == stored && std::ranges::equal(roles, access.roles(), same_role);
 }
 
 }  // namespace anchor::sim

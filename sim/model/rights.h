@@ -21,7 +21,7 @@ struct Rights {
     friend bool operator==(const User&, const User&) = default;
   };
 
-  // Makes the change, or refuses it without a message. Does not check rights.
+  // Makes the change, or refuses it without a message. Checks neither rights nor settings.
   kv::CommandResult apply(const kv::ChangeAccess& command, const Caller& caller);
 
   // Returns whether the caller has a current credential, even if access control is off.
@@ -40,6 +40,7 @@ struct Rights {
   bool same_as(const kv::Access& access) const;
 
   bool enabled = false;
+  bool root_role_added = false;  // by etcd's rules
   std::uint64_t last_number = 0;
   std::map<std::string, User> users{};
   std::map<std::string, kv::Role> roles{{"root", {"root", {kv::Right::kRoot}}}};

@@ -249,6 +249,7 @@ void describe_part(Syntax& syntax, kv::SwitchAccess& change) {
 
 void describe_part(Syntax& syntax, kv::ChangeAccess& change) {
   std::visit([&](auto& part) { describe_part(syntax, part); }, change.change);
+  syntax.flag("as-etcd", change.as_etcd);
 }
 
 void describe_part(Syntax& syntax, kv::LogIn& login) {

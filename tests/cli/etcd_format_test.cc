@@ -6,12 +6,13 @@
 #include <string>
 #include <vector>
 
-#include "cli/formats/etcd_database.h"
 #include "core/base/random.h"
 #include "core/raft/types/configuration.h"
 #include "io/etcd/bolt_writer.h"
+#include "io/etcd/etcd_passwords.h"
 #include "io/etcd/etcd_rights.h"
 #include "io/etcd/etcd_snapshot.h"
+#include "io/import/etcd_database.h"
 #include "io/tls/secrets.h"
 #include "tests/core/kv/compressed_values.h"
 #include "tests/core/kv/sample_users.h"
@@ -36,7 +37,7 @@ std::string database_of(const Buckets& buckets) {
 
 Records records_in(const std::string& file, const std::string& bucket) {
   Records records;
-  EXPECT_TRUE(Bolt::open(file).value().for_each(bucket, [&](auto key, auto value) {
+  EXPECT_TRUE(io::Bolt::open(file).value().for_each(bucket, [&](auto key, auto value) {
     records.push_back({std::string(key), std::string(value)});
     return Result<void>();
   }));
@@ -67,9 +68,9 @@ std::string used_by_etcd(const std::string& file) {
   return database_of(buckets);
 }
 
-Result<kv::Store> imported(const std::string& file, KeySet::Renaming renaming = {}) {
-  KeySet keys(std::move(renaming));
-  EXPECT_TRUE(read_etcd(Bolt::open(file).value(), keys));
+Result<kv::Store> imported(const std::string& file, io::KeySet::Renaming renaming = {}) {
+  io::KeySet keys(std::move(renaming));
+  EXPECT_TRUE(io::read_etcd(io::Bolt::open(file).value(), keys));
   return keys.to_store(keys.origin() ? keys.origin()->settings : kv::Settings{.feature_level = 5});
 }
 
@@ -142,7 +143,7 @@ TEST_F(EtcdFormat, HasPlainValuesAndNoDictionaryButKeepsExcludedPrefixes) {
 
 TEST_F(EtcdFormat, LastRecordHasRevisionOfTheLastDelete) {
   const std::string last = records_in(snapshot_of(store_), "key").back().key;
-  EXPECT_EQ(big_endian_number(last), store_.revision().value());
+  EXPECT_EQ(io::big_endian_number(last), store_.revision().value());
   EXPECT_TRUE(last.ends_with('t'));
 }
 
@@ -167,9 +168,9 @@ TEST_F(EtcdFormat, WarningNamesUsersThatEtcdWouldRefuse) {
 
 TEST_F(EtcdFormat, LeasesLoseTheirOwnersWithTheUsers) {
   const std::string file = snapshot_of(store_);
-  KeySet keys({});
+  io::KeySet keys({});
   keys.leave_out_users();
-  ASSERT_TRUE(read_etcd(Bolt::open(file).value(), keys));
+  ASSERT_TRUE(io::read_etcd(io::Bolt::open(file).value(), keys));
   EXPECT_TRUE(keys.access()->users().empty());
   EXPECT_EQ(keys.leases().find(kv::LeaseId(1))->owner, kv::kUnknownHolder);
 }
@@ -182,7 +183,7 @@ TEST_F(EtcdFormat, RenamedKeysDoNotFitTheRoles) {
 TEST(EtcdUsers, WhatDoesNotFitIsAnError) {
   const auto error_for = [](const Buckets& buckets) {
     const std::string file = database_of(buckets);
-    return read_etcd_users(Bolt::open(file).value()).error().message;
+    return io::read_etcd_users(io::Bolt::open(file).value()).error().message;
   };
   EXPECT_TRUE(error_for({{"authUsers", {{"two words", ""}}}}).contains("user 'two words'"));
   EXPECT_TRUE(error_for({{"authRoles", {{"a/b", ""}}}}).contains("role 'a/b'"));
@@ -195,17 +196,41 @@ TEST(EtcdUsers, WhatDoesNotFitIsAnError) {
 TEST(EtcdUsers, PasswordThatEtcdRefusesIsDropped) {
   const std::string record = "\x12\x3c$2a$04$" + std::string(53, 'x') + "\x22\x02\x08\x01";
   const std::string file = database_of({{"authUsers", {{"a", record}}}});
-  EXPECT_FALSE(read_etcd_users(Bolt::open(file).value())->find_user("a")->password);
+  EXPECT_FALSE(io::read_etcd_users(io::Bolt::open(file).value())->find_user("a")->password);
 }
 
 TEST(EtcdUsers, PasswordsThatBcryptWouldCutShortGetAnotherHash) {
-  const std::string hash = io::hash_password_for_etcd("secret").value();
+  const std::string hash = io::etcd_password_hash("secret", 10).value();
   EXPECT_TRUE(hash.starts_with("$2a$10$") && io::is_bcrypt_hash(hash));
   EXPECT_EQ(io::verify_password("secret", hash), true);
   EXPECT_EQ(io::verify_password(std::string("secret\0x", 8), hash), false);
   const std::string longer(73, 'x');
-  EXPECT_EQ(io::verify_password(longer + "y", io::hash_password_for_etcd(longer).value()), false);
+  EXPECT_EQ(io::verify_password(longer + "y", io::etcd_password_hash(longer, 10).value()), false);
   EXPECT_FALSE(io::is_bcrypt_hash("$2a$15$" + hash.substr(7)));
+}
+
+TEST(EtcdUsers, HashesHaveTheGivenCost) {
+  EXPECT_TRUE(io::etcd_password_hash("secret", 5)->starts_with("$2a$05$"));
+  EXPECT_TRUE(io::etcd_password_hash("secret", 0)->starts_with("$2a$04$"));
+  EXPECT_EQ(io::verify_password("", io::kEmptyPasswordHash), true);
+}
+
+TEST(EtcdUsers, TakeoverAndSnapshotKeepNamesAndRoleRoot) {
+  const auto taken_over = [](const std::string& file) {
+    io::KeySet keys({});
+    EXPECT_TRUE(io::read_etcd(io::Bolt::open(file).value(), keys, io::EtcdOrigin::kDirectory));
+    return keys.to_store({.feature_level = 6, .etcd_rules = 1}).value();
+  };
+  const Records users{{"two words", "\x1a\x03" + std::string("a/b")}};
+  for (const Records& roles : {Records{{"a/b", ""}}, Records{{"a/b", ""}, {"root", ""}}}) {
+    const kv::Store store = taken_over(database_of({{"authUsers", users}, {"authRoles", roles}}));
+    EXPECT_EQ(store.access().find_user("two words")->roles, std::vector<std::string>{"a/b"});
+    EXPECT_EQ(store.access().has_added_root_role(), roles.size() == 2);
+    const std::string file = snapshot_of(store);
+    EXPECT_EQ(records_in(file, "authRoles").size(), roles.size());
+    EXPECT_EQ(imported(file)->access().digest(), store.access().digest());
+    EXPECT_EQ(taken_over(used_by_etcd(file)).access().digest(), store.access().digest());
+  }
 }
 
 }  // namespace

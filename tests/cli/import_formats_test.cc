@@ -36,7 +36,7 @@ class ImportFormats : public testing::Test {
  protected:
   // Returns the keys, or the error's message under the key "error".
   Keys read(const std::vector<std::string>& paths, const GoCluster& go = {}) {
-    set_ = KeySet(renaming_);
+    set_ = io::KeySet(renaming_);
     std::istringstream input;
     const auto done = read_sources({paths, "", go}, input, set_);
     if (!done) return {{"error", done.error().message}};
@@ -55,8 +55,8 @@ class ImportFormats : public testing::Test {
   }
 
   io::TemporaryDirectory temporary_;
-  KeySet::Renaming renaming_;
-  KeySet set_{renaming_};
+  io::KeySet::Renaming renaming_;
+  io::KeySet set_{renaming_};
 };
 
 std::string utf16(std::u16string_view text, bool big_endian) {
@@ -108,7 +108,7 @@ TEST_F(ImportFormats, CsvGuardsFormulasAndGivesThemBack) {
     EXPECT_EQ(row_of(cell, false), cell + "," + cell + "\n");
     EXPECT_EQ(read_bytes("key,value\n" + row_of(cell, false)), (Keys{{cell, cell}}));
   }
-  KeySet exact({});
+  io::KeySet exact({});
   std::istringstream text("key,value\na,'=1\n");
   ASSERT_TRUE(read_text_keys(text, {"csv", true}, exact));
   EXPECT_EQ(exact.keys().begin().item()->copy_of_value(), "'=1");

@@ -401,6 +401,90 @@ enable_without_tls() {
   etcdctl --endpoints "$REFERENCE_ENDPOINT" auth enable >/dev/null
 }
 
+# The next three groups need the setting etcd_rules.
+reset_of_root() {
+  run role grant-permission root readwrite / --prefix
+  run role revoke-permission root / --prefix
+  run role revoke-permission root / --prefix
+  run user revoke-role root root
+  run user grant-role root root
+  run role delete root
+  run role delete root
+  run role get root
+  run role grant-permission root read key
+  run role list
+  run user get root
+  run user delete root
+  run auth enable
+}
+
+unusual_names() {
+  local name
+  for name in team/app:read "$(printf 'ü %.0s' {1..40})"; do
+    run role add "$name"
+    run role grant-permission "$name" readwrite key
+    run user add "$name" --new-user-password secret
+    run user grant-role "$name" "$name"
+    run user get "$name" --detail
+  done
+  run role list
+  run user list
+}
+
+# etcdctl adds and grants the role root when it is missing.
+root_without_password() {
+  local as_admin=(--user admin:secret)
+  run user add root --no-password
+  run user add admin:secret
+  run user grant-role admin root
+  run put key 4 "${as_admin[@]}"
+  run auth enable
+  run put key 5
+  run put key 5 --user team/app:read --password secret
+  run auth enable "${as_admin[@]}"
+  run role add root "${as_admin[@]}"
+  run role delete root "${as_admin[@]}"
+  run user delete root "${as_admin[@]}"
+  run user revoke-role root root "${as_admin[@]}"
+}
+
+# anchor's own API can manage names that it would not create.
+unusual_names_in_own_api() {
+  local -x ANCHOR_USER=admin ANCHOR_PASSWORD=secret
+  expect '.*team/app:read +team/app:read.*' anchorctl user show team/app:read
+  expect '.*team/app:read +read +prefix .other.' anchorctl role set team/app:read --read other
+  expect 'changed anna' anchorctl user set anna --role team/app:read
+  expect 'anchor_.*' anchorctl -q user token team/app:read --add
+  expect 'removed team/app:read' anchorctl user remove team/app:read
+  expect '.*name.*invalid.*' bash -c 'anchorctl role set team/new --read other 2>&1'
+}
+
+# A cluster that is founded with etcd's command line has the setting from its first request on.
+warnings_of_etcd_rules() {
+  local endpoint=$network.9:$etcd_port part
+  anchor etcd --data-dir founded --listen-client-urls "http://$endpoint" \
+    --listen-peer-urls "http://$network.9:$peer_port" 2>founded.log &
+  await 'User root created' ctl user add root --no-password
+  expect '.*"header".*' curl -sS "http://$endpoint/v3/auth/user/add" -d '{"name":"a/b"}'
+  expect '.*"header".*' ctl user grant-role a/b root -w json
+  expect '.*not enabled.*' curl -sS "http://$endpoint/v3/auth/authenticate" -d '{"name":"a/b"}'
+  ctl auth enable &>/dev/null
+  expect '200 401 ' curl -sS -w '%{http_code} ' -o /dev/null "http://$endpoint/metrics" \
+    -o /dev/null "http://$endpoint/status"
+  curl -fsS -u a/b: "http://$endpoint/status" >status.json
+  for part in 'anyone who reaches' '/metrics on the client URLs' 'password is empty: a/b'; do
+    expect 1 grep -ci "$part" status.json
+    await '[1-9]' grep -ci "warn.*$part" founded.log
+  done
+  curl -fsS -u a/b: -X PUT -d '{"etcd_rules":0}' "http://$endpoint/settings" >/dev/null
+  expect 401 curl -sS -w '%{http_code}' -o /dev/null "http://$endpoint/metrics"
+  curl -fsS -u a/b: -X PUT -d '{"etcd_rules":1}' "http://$endpoint/settings" >/dev/null
+  curl -fsS -u a/b: -X POST "http://$endpoint/auth/disable" >/dev/null
+  ctl user delete a/b >/dev/null && ctl auth enable &>/dev/null
+  await 1 grep -c 'warn.*only a client certificate' founded.log
+  echo "etcd's rules apply to a new cluster, with warnings"
+}
+
 shared_data() {
   local endpoint=$network.1:$etcd_port web=http://$network.2:$http_port revision
   revision=$(ctl put shared/a 'from etcdctl' -w json | jq .header.revision)
@@ -458,3 +542,8 @@ start_both
 for group in roles users; do side_by_side "$group"; done
 enable_without_tls
 login=root:secret side_by_side authentication
+anchorctl -q settings etcd_rules=1 >/dev/null
+etcdctl --endpoints "$ANCHOR_ENDPOINTS" role add root >/dev/null
+for group in reset_of_root unusual_names root_without_password; do side_by_side "$group"; done
+unusual_names_in_own_api
+warnings_of_etcd_rules

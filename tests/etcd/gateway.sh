@@ -11,10 +11,14 @@ readonly python=/usr/bin/python3
 readonly python_tests=/usr/lib/python3/dist-packages/etcd3gw/tests/test_etcd3gw.py
 
 # Sorts the fields of each line of JSON. Ids must be numbers in strings, but may differ. Since
-# etcd 3.5, a failed precondition has the status 400.
+# etcd 3.5, a failed precondition has the status 400. Newer gateways have an error's text only in
+# "message", and anchor also in "error".
 normalize() {
   jq --raw-input --raw-output '. as $line | try (fromjson | walk(
-      if type != "object" then . else to_entries | sort_by(.key) | from_entries end
+      if type != "object" then . else
+        if .error == .message then del(.error) else . end |
+        to_entries | sort_by(.key) | from_entries
+      end
     ) | tojson) catch $line' |
     sed -E 's/"(cluster_id|member_id|raft_term)":"[1-9][0-9]*"/"\1":N/g
       s/"ID":"[0-9]{10,}"/"ID":N/g
@@ -112,9 +116,6 @@ errors() {
   post_for_code /v3/kv/put '[]'
   post_for_code /v3/kv/put '{"key":"not base64!"}'
   post_for_code /v3/kv/range '{"key":<a>,"limit":"many"}'
-  post_for_code /v3/kv/range '{"key":<a>,"sort_order":"SIDEWAYS"}'
-  post_for_code /v3/kv/txn '{"compare":[{"key":<a>,"result":"not_equal"}]}'
-  post /v3/kv/range '' -X GET -o /dev/null -w '%{http_code}\n'
 }
 
 # In base64, a value of 1.5 MiB makes a body of 2 MiB.
@@ -191,6 +192,10 @@ only_anchor() {
   expect '.*"kvs":\[\{"key":"YQ==".*200 application/json' post /v3alpha/kv/range '{"key":<a>}'
   expect '.*"code":12.*501 application/json' post /v3/maintenance/downgrade '{}'
   expect '.*"code":12.*501 application/json' post /v3/kv/unknown '{}'
+  # Newer gateways of etcd take the first value of the enumeration instead, and answer GET with 501.
+  expect '.*"code":3.*400 .*' post /v3/kv/range '{"key":<a>,"sort_order":"SIDEWAYS"}'
+  expect '.*"code":3.*400 .*' post /v3/kv/txn '{"compare":[{"key":<a>,"result":"not_equal"}]}'
+  expect '.*"code":12.*405 .*' post /v3/kv/range '' -X GET
   expect '.*"code":9.*400 application/json' post /v3/auth/authenticate '{}'
   for port in "$http_port" "$etcd_port"; do
     expect '\{"etcdserver":"3.5.24","etcdcluster":"3.5.0"\}' \

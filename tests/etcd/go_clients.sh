@@ -2,7 +2,7 @@
 # Tests the etcd API with Go: the tests in go/, the examples of etcd's client library, and
 # etcd-runner. All of them are compiled into one program, from Debian's packages.
 #
-#   tests/etcd/go_clients.sh BUILD_DIRECTORY [--long]
+#   tests/etcd/go_clients.sh BUILD_DIRECTORY [--long [--only-comparison]]
 #
 # SEED repeats a run of the differential test.
 set -euo pipefail
@@ -109,6 +109,10 @@ compile &
 compiler=$!
 start_both --io-threads 0
 wait "$compiler" || fail "the Go tests do not compile"
+if [[ ${3:-} == --only-comparison ]]; then
+  run_tests TestDifferential
+  exit
+fi
 # Waits for seconds, and writes nothing.
 run_tests TestQuietWatch &
 quiet=$!

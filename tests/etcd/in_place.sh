@@ -80,7 +80,9 @@ probes_and_metrics() {
   expect '.*not found.*' ctl 1 lease revoke 1
   for name in etcd_server_{has_leader,leader_changes_seen_total,quota_backend_bytes} \
     etcd_server_proposals_{committed,applied}_total etcd_mvcc_db_total_size_in_{,use_in_}bytes \
-    etcd_network_{peer,client_grpc}_{sent,received}_bytes_total process_resident_memory_bytes \
+    etcd_network_{peer,client_grpc}_{sent,received}_bytes_total etcd_mvcc_put_total \
+    process_{{resident,virtual}_memory_bytes,{open,max}_fds,start_time_seconds} \
+    etcd_cluster_version etcd_debugging_mvcc_current_revision etcd_server_client_requests_total \
     etcd_network_peer_round_trip_time_seconds_bucket etcd_disk_wal_fsync_duration_seconds_bucket \
     grpc_server_{started_total,handling_seconds_bucket} \
     'grpc_server_handled_total{grpc_code="NotFound"'; do
@@ -120,8 +122,8 @@ growth() {
   expect "[^,]*, $id, .*, true, false, .*" ctl 4 endpoint status
   await_log 3 'anchorctl settings quota_bytes=5000000'
   await 'Member .* removed.*' ctl 4 member remove "$id"
-  await '.*removed.* 503' probe 4 /readyz
-  kill_server 4
+  await_log 4 'was removed.*empty the whole directory m4'
+  wait "${server_pids[4]}" || fail "the removed member has ended with code $?"
 }
 unsent() { echo $(($(series 1 "$failures") + $(series 2 "$failures"))); }
 member() { ctl 1 member list | grep "m$1,"; }
@@ -156,10 +158,8 @@ strangers() {
   call_peer_port_as peer2
   await_log 1 'cannot mix etcd and anchor'
   rm -r m4
-  certify any -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE \
-    -addext "subjectAltName=IP:$network.4"
   expect '.*wrong key usage.*' \
-    refused_start 4 existing '1 4' --peer-cert-file any.crt --peer-key-file any.key
+    refused_start 4 existing '1 4' --peer-cert-file client.crt --peer-key-file client.key
   expect '.*names only this server.*' refused_start 4 existing 4
 }
 
@@ -196,7 +196,8 @@ fill_etcd() {
     as root:secret del gone && as root:secret snapshot save etcd.db
   } >>etcdctl.log
   stored >before
-  kill_server 1
+  kill -TERM "${server_pids[1]}"
+  wait "${server_pids[1]}" 2>/dev/null || true
 }
 
 expect_same_store() {
@@ -209,10 +210,10 @@ expect_same_store() {
 
 way_in() {
   program=(anchor etcd)
-  find m1 -printf '%p %m %T@\n' >listing
-  expect ".*anchorctl import etcd.db --into m1 --id m1 --advertise $network.1:$peer_port .*" \
-    refused_start 1 new 1
-  diff listing <(find m1 -printf '%p %m %T@\n') >&2 || fail "etcd's directory was changed"
+  start_member 1 new 1
+  expect_same_store first
+  await_log 1 'Compact needs the right operate, which these users lack: anna'
+  kill_server 1
   rm -r m1
   expect '.*need feature level 5.*' import etcd.db --feature-level 4
   expect '.*Compact needs the right operate, which these users lack: anna.*' import etcd.db
@@ -226,6 +227,11 @@ way_in() {
   kill_server 2
 }
 import() { anchorctl import "$@" --into m1 --id m1 --advertise "$network.1:$peer_port" 2>&1; }
+
+restore() {
+  etcdctl snapshot restore "$1" --data-dir m1 --name m1 --initial-cluster "m1=$(peer_url 1)" \
+    --initial-advertise-peer-urls "$(peer_url 1)" &>>etcdctl.log
+}
 
 way_back() {
   local -x ANCHOR_ENDPOINTS=http://$network.1:$http_port ANCHOR_USER=root ANCHOR_PASSWORD=secret
@@ -242,8 +248,7 @@ way_back() {
   kill_server 1
   rm -r m1
   expect "[0-9a-f]+, $(head -n 1 before), .*" etcdctl snapshot status exported.db
-  etcdctl snapshot restore anchor.db --data-dir m1 --name m1 --initial-cluster "m1=$(peer_url 1)" \
-    --initial-advertise-peer-urls "$(peer_url 1)" &>>etcdctl.log
+  restore anchor.db
   program=(etcd --unsafe-no-fsync)
   start_member 1 new 1
   expect_same_store second
@@ -255,17 +260,31 @@ way_back() {
   expect '.*only etcd.s users count.*' import again.db --dry-run
 }
 
-only_backup() {
+expect_own_backup() {
   local -x ANCHOR_ENDPOINTS=http://$network.1:$http_port
-  gzip anchor.db
-  anchorctl snapshot restore anchor.db.gz --dir m1 --id m1 --advertise "$network.1:$peer_port" \
-    &>>etcdctl.log
-  program=(anchor etcd)
   start_member 1 new 1
   await_ready 1
   ANCHOR_TOKEN=$token expect 1 anchorctl -q get app/new
   ANCHOR_USER=root ANCHOR_PASSWORD=secret expect '.*session_count +77.*' anchorctl settings
   expect "lease $lease revoked" as anna:second lease revoke "$lease"
+  kill_server 1
+  rm -r m1
+}
+
+# Either program restores anchor's own file with all that it has, unless an etcd has run on it.
+only_backup() {
+  program=(anchor etcd)
+  restore anchor.db
+  expect_own_backup
+  restore again.db
+  start_member 1 new 1
+  await_log 1 'only etcd.s users count'
+  kill_server 1
+  rm -r m1
+  gzip anchor.db
+  anchorctl snapshot restore anchor.db.gz --dir m1 --id m1 --advertise "$network.1:$peer_port" \
+    &>>etcdctl.log
+  expect_own_backup
 }
 
 # Without TLS no certificate stands in the way.

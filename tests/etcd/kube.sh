@@ -237,17 +237,39 @@ grow_fail_and_shrink() {
   echo "kubeadm has shrunk the cluster to one member, which has all $(wc -l <acknowledged) writes"
 }
 
-# --- There and back -----------------------------------------------------------------------------
+# --- There and back, with three members ---------------------------------------------------------
+
+all_members=$(for n in 1 2 3; do echo "cp$n=https://10.77.0.$n:2380"; done | paste -sd,)
 
 # Debian's etcd 3.4 knows two of kubeadm's flags under other names.
 start_real_etcd() {
-  start_pod 1 etcd \
-    's,^etcd$,/usr/bin/etcd,; /--feature-gates/d; s/--watch-prog/--experimental-watch-prog/'
-  await '.*is healthy.*' health
+  local n
+  for n in 1 2 3; do
+    start_pod "$n" etcd 's,^etcd$,/usr/bin/etcd,; /--feature-gates/d
+      s/--watch-prog/--experimental-watch-prog/; /^--initial-cluster-state/d
+      s|^--initial-cluster=.*|--initial-cluster='"$all_members"'|'
+  done
+  for n in 1 2 3; do endpoint=10.77.0.$n await '.*is healthy.*' health; done
 }
 health() { etcdctl endpoint health 2>&1; }
 
-stored() { etcdctl get '' --prefix -w json | jq -cS '.header.revision, .kvs[]'; }
+# The manifests are those of kubeadm, each with the members of its time.
+start_anchor() {
+  local n
+  for n in 1 2 3; do start_pod "$n" etcd; done
+  for n in 1 2 3; do await 200 probe "$n" readinessProbe; done
+}
+
+stop_members() {
+  local n
+  for n in 1 2 3; do kill "-$1" "${pod_pids[etcd$n]}" || true; done 2>/dev/null
+  for n in 1 2 3; do wait "${pod_pids[etcd$n]}" || true; done 2>/dev/null
+}
+
+stored() {
+  etcdctl get '' --prefix -w json | jq -cS '.header.revision, .kvs[]'
+  [[ $1 == *restore* ]] || etcdctl member list | sort
+}
 
 # Prints each object with its resourceVersion, except for those that change by themselves.
 objects() {
@@ -266,55 +288,93 @@ write_objects() {
   kubectl -n "$1" delete configmap brief
 } >/dev/null
 
-# move RESTORE_FUNCTION START_FUNCTION: the API server is the only writer, so it pauses meanwhile.
+# The step of the manual that makes etcd 3.4 store its consistent index.
+flush() { etcdctl put flush 1 && etcdctl del flush; } >/dev/null
+
+# move PREPARE_FUNCTION START_FUNCTION: the API server is the only writer, so it is stopped. A new
+# one has no cache.
 move() {
+  local began without_store without_api
   objects >objects.before
-  kill -STOP "${pod_pids[kube-apiserver1]}"
+  began=$EPOCHREALTIME
+  stop_pod 1 kube-apiserver KILL
+  flush
   etcdctl snapshot save /tmp/etcd.db &>>etcdctl.log
-  stored >stored.before
-  stop_pod 1 etcd KILL
+  stored "$1" >stored.before
+  without_store=$EPOCHREALTIME
+  stop_members TERM
   "$1" &>>etcdctl.log
   "$2"
-  diff stored.before <(stored) >&2 || fail "$1 has changed the keys"
-  kill -CONT "${pod_pids[kube-apiserver1]}"
-  await ok kubectl get --raw /readyz
-  diff objects.before <(objects) >&2 || fail "$1 has changed the objects"
+  without_store=$(seconds_since "$without_store")
+  diff stored.before <(stored "$1") >&2 || fail "$1 and $2 have changed the store"
+  start_apiserver
+  without_api=$(seconds_since "$began")
+  diff objects.before <(objects) >&2 || fail "$1 and $2 have changed the objects"
+  echo "$1, $2: $(wc -l <objects.before) objects kept their resourceVersions;" \
+    "$without_store s without the store, $without_api s without the API"
+}
+seconds_since() { awk "BEGIN { printf \"%.1f\", $EPOCHREALTIME - $1 }"; }
+
+keep_directories() { :; }
+restore_directories() {
+  local n
+  for n in 1 2 3; do
+    rm -r "cp$n/var/lib/etcd"
+    ((n == 1)) || cp cp1/tmp/etcd.db "cp$n/tmp"
+    on "$n" etcdctl snapshot restore /tmp/etcd.db --data-dir /var/lib/etcd --name "cp$n" \
+      --initial-cluster "$all_members" --initial-advertise-peer-urls "https://10.77.0.$n:2380"
+  done
 }
 
-import_into_anchor() {
-  expect '.*holds the data of an etcd.*' cat <(on 1 etcd --data-dir /var/lib/etcd 2>&1)
-  mv cp1/var/lib/etcd{,.of-etcd}
-  on 1 /opt/anchor/anchorctl import /tmp/etcd.db --into /var/lib/etcd --id cp1 \
-    --advertise 10.77.0.1:2380 --http-advertise 10.77.0.1:2379
+# Prints "serves" or "refuses" once anchor on machine 1 does one of them.
+verdict() {
+  if [[ $(probe 1 readinessProbe) == 200 ]]; then echo serves; fi
+  kill -0 "${pod_pids[etcd1]}" || echo refuses
 }
-start_anchor() {
-  start_pod 1 etcd
-  await_probes 1
-}
-restore_into_etcd() {
-  mv cp1/var/lib/etcd{,.of-anchor}
-  etcdctl snapshot restore /tmp/etcd.db --data-dir /var/lib/etcd --name cp1 \
-    --initial-cluster cp1=https://10.77.0.1:2380 \
-    --initial-advertise-peer-urls https://10.77.0.1:2380
+
+# The API server acknowledges a write, and etcd is killed a moment later.
+kill_under_load() {
+  local n writer
+  rm stop && : >acknowledged
+  write_until_stopped &
+  writer=$!
+  await_more_writes
+  kubectl create configmap last >/dev/null
+  stop_members KILL
+  echo configmap/last >>acknowledged
+  touch stop
+  stop_pod 1 kube-apiserver KILL
+  wait "$writer"
+  for n in 1 2 3; do start_pod "$n" etcd; done
+  await 'serves|refuses' verdict
+  echo "after etcd was killed under load, anchor $printed"
+  if [[ $printed == refuses ]]; then
+    expect '.*cannot take over from etcd.*Start etcd again.*' tail -n 1 etcd1.log
+    stop_members TERM
+    start_real_etcd
+    flush
+    stop_members TERM
+    start_anchor
+  fi
+  start_apiserver
+  expect '' comm -23 <(sort acknowledged) <(kubectl get configmaps -o name | sort)
+  echo "anchor has all $(wc -l <acknowledged) acknowledged writes"
 }
 
 there_and_back() {
   stop_pod 1 kube-apiserver KILL
   stop_pod 1 etcd KILL
-  rm -r cp1/var/lib/etcd
+  rm -rf cp?/var/lib/etcd
   start_real_etcd
   start_apiserver
   write_objects on-etcd
-  move import_into_anchor start_anchor
+  move keep_directories start_anchor
   write_objects on-anchor
-  move restore_into_etcd start_real_etcd
+  move restore_directories start_anchor
+  write_objects after-restore
+  move restore_directories start_real_etcd
   write_objects on-etcd-again
-  # A new API server has no cache.
-  objects >objects.before
-  stop_pod 1 kube-apiserver KILL
-  start_apiserver
-  diff objects.before <(objects) >&2 || fail "etcd has other objects than the API server's cache"
-  echo "$(wc -l <objects.before) objects kept their resourceVersions, there and back"
+  kill_under_load
 }
 
 require ip jq yq etcd etcdctl "$KUBE_BIN"/{kubeadm,kubectl,kube-apiserver}

@@ -76,6 +76,18 @@ TEST_F(PeerTls, TransitionDoesNotUsePlainAfterCertificateError) {
   EXPECT_TRUE(a.connections.empty() && b.connections.empty());
 }
 
+TEST_F(PeerTls, HttpsUrlIsNeverDialledWithoutTls) {
+  Node& a = start_secure("a", true);
+  Node& plain = start_member("plain");
+  a.transport.schemes().emplace(*parse_url_list("http://" + plain.address()), false);
+  a.transport.schemes()->record(plain.address(), {"https://" + plain.address()});
+  a.transport.set_peers({{plain.self.id, plain.address()}});
+  expect_report(a.connect_failures, "although the peer URL is https");
+  EXPECT_TRUE(plain.connections.empty());
+  a.transport.schemes()->record(plain.address(), {});
+  EXPECT_TRUE(run_until([&] { return a.transport.connected(plain.self.id); }));
+}
+
 TEST_F(PeerTls, RefusesCertificateOfAnotherServerInBothDirections) {
   Node& a = start_with("a", ca_.server("c"));
   Node& b = start_secure("b");

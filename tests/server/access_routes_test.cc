@@ -98,6 +98,18 @@ TEST(AccessRoutes, RoleIsShownAsItWasSet) {
   expect_error(answer(kGet, "/auth/roles/other", read), 404, "not_found");
 }
 
+TEST(AccessRoutes, NamesOfEtcdNeedItsRules) {
+  const auto request = std::get<AccessRequest>(parse(kDelete, "/auth/roles/a%2Fb"));
+  EXPECT_EQ(request.command, kv::ChangeAccess{kv::RemoveRole{"a/b"}});
+  kv::Store store;
+  EXPECT_EQ(check_names(request, store).value().status, 400);
+  expect_error(answer(kGet, "/auth/roles/a%2Fb", AccessRead()), 400, "bad_request");
+  store.apply(kv::ChangeSettings{{{"feature_level", 6}, {"etcd_rules", 1}}});
+  EXPECT_FALSE(check_names(request, store));
+  EXPECT_TRUE(refusal(kPost, "/auth/users/a%2Fb").starts_with("400 "));
+  EXPECT_TRUE(refusal(kDelete, "/auth/users/" + io::new_token()).starts_with("400 "));
+}
+
 TEST(AccessRoutes, IncompleteRangeNeverGrantsAllKeys) {
   for (const std::string keys :
        {"{}", "null", R"("a")", R"({"prefx":"a"})", R"({"to":"a"})", R"({"from":"a","to":""})",

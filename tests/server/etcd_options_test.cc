@@ -57,7 +57,9 @@ TEST(EtcdOptions, ExistingClusterIsOnlyJoined) {
   EXPECT_TRUE(!options.bootstrap_expect && options.founders.empty());
   EXPECT_EQ(options.peers, (Words{"a:1", "b:1"}));
   EXPECT_EQ(options.advertise, "b:1");
-  EXPECT_TRUE(refusal({"--initial-cluster=a=http://a:1"}).contains("lacks this member, 'default'"));
+  EXPECT_TRUE(parse({"--initial-cluster=a=http://a:1"})
+                  ->first_start_error.contains("lacks this member, 'default'"));
+  EXPECT_TRUE(parse({"--initial-cluster="})->first_start_error.contains("is empty"));
 }
 
 TEST(EtcdOptions, TuningGetsOneNote) {
@@ -71,21 +73,62 @@ TEST(EtcdOptions, TuningGetsOneNote) {
 
 TEST(EtcdOptions, WhatChangesSecurityOrMeaningIsRefused) {
   for (const char* flag :
-       {"--auto-tls", "--force-new-cluster", "--peer-cert-allowed-cn=a", "--client-crl-file=a",
-        "--wal-dir=a", "--auth-token=jwt", "--enable-v2", "--tls-min-version=TLS1.3",
-        "--feature-gates=New=true", "--max-request-bytes=10485760", "--max-txn-ops=5000",
-        "--quota-backend-bytes=-1", "--listen-client-urls=unix://a:1", "--misspelt",
-        "--initial-cluster=", "--initial-cluster-state="}) {
+       {"--wal-dir=a", "--auth-token=jwt", "--enable-v2", "--feature-gates=New=true",
+        "--max-request-bytes=10485760", "--max-txn-ops=5000", "--quota-backend-bytes=-1",
+        "--listen-peer-urls=unix://a:1", "--misspelt", "--initial-cluster-state="}) {
     const std::string_view word(flag);
     EXPECT_TRUE(refusal({flag}).contains(word.substr(0, word.find('=')))) << refusal({flag});
   }
+}
+
+TEST(EtcdOptions, TokensGetTheGivenLifetime) {
+  const auto limits = [](const Words& words) { return parse(words).value().etcd_limits; };
+  EXPECT_EQ(limits({}).token_lifetime, Duration());
+  const EtcdLimits simple = limits({"--auth-token-ttl=60"});
+  EXPECT_TRUE(simple.token_lifetime == 60s && simple.renews_tokens);
+  const EtcdLimits jwt = limits({"--auth-token=jwt,priv-key=k,ttl=10m", "--auth-token-ttl=60"});
+  EXPECT_TRUE(jwt.token_lifetime == 600s && !jwt.renews_tokens);
+  EXPECT_EQ(limits({"--auth-token=jwt,priv-key=k"}).token_lifetime, 300s);
+  EXPECT_TRUE(refusal({"--auth-token=jwt,pub-key=k"}).contains("without priv-key"));
+  EXPECT_EQ(limits({"--bcrypt-cost=12"}).bcrypt_cost, 12U);
+  EXPECT_EQ(limits({"--bcrypt-cost=20"}).bcrypt_cost, 14U);
+  EXPECT_EQ(limits({"--bcrypt-cost=0"}).bcrypt_cost, 10U);
+}
+
+TEST(EtcdOptions, InvalidNamesGetStableIds) {
+  const std::string stem(70, 'a');
+  const Options options =
+      parse({"--name=" + stem + "1",
+             "--initial-cluster=" + stem + "1=http://localhost:2380," + stem + "2=http://b:1"})
+          .value();
+  EXPECT_TRUE(options.id.size() == 63 && options.dir == stem + "1.etcd");
+  EXPECT_TRUE(options.first_start_error.empty() && options.bootstrap_expect == 2);
+  EXPECT_EQ(parse({"--name=/zone:a"})->id, "zone-a-6f9e4213747e0c90");
+}
+
+TEST(EtcdOptions, SocketsAndPortZeroAreAdvertisedOnlyAsLastResort) {
+  const Options options =
+      parse({"--listen-client-urls=unix://localhost:2379,http://a:0,http://127.0.0.1:5"}).value();
+  EXPECT_EQ(options.listen_client_urls.front().socket_path, "localhost:2379");
+  EXPECT_EQ(options.http_advertise, "127.0.0.1:5");
+  EXPECT_EQ(parse({"--listen-client-urls=unix:///run/a"})->http_advertise, "localhost:1");
+  EXPECT_TRUE(refusal({"--listen-client-urls=unixs://a"}).contains("--cert-file"));
+  EXPECT_TRUE(refusal({"--listen-client-urls=unix://" + std::string(108, 'a')}).contains("107"));
+}
+
+TEST(EtcdOptions, OnlyFilesAmongLogOutputsAreOpened) {
+  const Options options = parse({"--log-outputs=stderr,a.log,default", "--enable-log-rotation",
+                                 R"(--log-rotation-config-json={"maxsize":2,"maxbackups":3})"})
+                              .value();
+  EXPECT_EQ(options.log_files, Words{"a.log"});
+  EXPECT_TRUE(options.log_file_bytes == 2U << 20 && options.old_log_files == 3);
 }
 
 TEST(EtcdOptions, EachPortHasItsOwnCertificates) {
   Words flags{"--listen-client-urls=https://a:1,http://b:1", "--cert-file=c", "--key-file=k"};
   EXPECT_TRUE(parse(flags)->tls.for_clients() && !parse(flags)->tls.for_peers());
   EXPECT_EQ(parse(flags)->tls.client_auth, ClientAuth::kNone);
-  EXPECT_TRUE(refusal(flags, {{"ETCD_CLIENT_CERT_AUTH", "1"}}).contains("--trusted-ca-file"));
+  EXPECT_TRUE(parse(flags, {{"ETCD_CLIENT_CERT_AUTH", "1"}})->tls.system_ca);
   flags.emplace_back("--trusted-ca-file=ca");
   EXPECT_EQ(parse(flags)->tls.client_auth, ClientAuth::kVerify);
   EXPECT_EQ(parse(flags, {{"ETCD_CLIENT_CERT_AUTH", "true"}})->tls.client_auth,
@@ -93,9 +136,59 @@ TEST(EtcdOptions, EachPortHasItsOwnCertificates) {
   flags.insert(flags.end(),
                {"--listen-peer-urls=https://a:2", "--initial-advertise-peer-urls=https://a:2",
                 "--peer-cert-file=pc", "--peer-key-file=pk"});
-  EXPECT_TRUE(refusal(flags).contains("--peer-trusted-ca-file"));
+  EXPECT_TRUE(parse(flags)->tls.for_peers() && !parse(flags)->tls.authenticates_peers());
+  EXPECT_TRUE(parse(flags, {{"ETCD_PEER_CLIENT_CERT_AUTH", "1"}})->tls.authenticates_peers());
   EXPECT_EQ(parse(flags, {{"ETCD_PEER_TRUSTED_CA_FILE", "pca"}})->tls.peer_ca, "pca");
   EXPECT_TRUE(refusal({"--listen-client-urls=https://a:1"}).contains("--cert-file"));
+}
+
+TEST(EtcdOptions, PlainPeerPortKeepsCertificatesForDialling) {
+  const Options options = parse({"--peer-cert-file=c", "--peer-key-file=k",
+                                 "--initial-cluster=default=http://localhost:2380,b=https://b:1"})
+                              .value();
+  EXPECT_TRUE(options.tls.can_dial() && !options.tls.for_peers());
+  EXPECT_EQ(options.peer_urls.back().text, "https://b:1");
+}
+
+TEST(EtcdOptions, AutomaticCertificatesYieldToFilesAndReplaceChecks) {
+  Words flags{"--listen-peer-urls=https://a:1", "--peer-auto-tls", "--peer-crl-file=crl"};
+  const Options automatic = parse(flags).value();
+  EXPECT_TRUE(automatic.tls.for_peers() && !automatic.tls.authenticates_peers());
+  EXPECT_TRUE(automatic.void_guards.at(0).ends_with("--peer-crl-file"));
+  flags.insert(flags.end(),
+               {"--peer-cert-file=c", "--peer-key-file=k", "--peer-trusted-ca-file=a"});
+  EXPECT_TRUE(parse(flags)->tls.authenticates_peers() && parse(flags)->tls.peer_crl == "crl");
+}
+
+TEST(EtcdOptions, ContradictoryRulesForTlsAreRefused) {
+  const Environment tls{{"ETCD_LISTEN_PEER_URLS", "https://a:1"},
+                        {"ETCD_PEER_CERT_FILE", "c"},
+                        {"ETCD_PEER_KEY_FILE", "k"}};
+  const std::string tls13_suite = "--cipher-suites=TLS_AES_128_GCM_SHA256";
+  EXPECT_EQ(refusal({tls13_suite + ",TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305"}, tls), "accepted");
+  EXPECT_FALSE(parse({tls13_suite}, tls)->tls.protocol.allows_tls12());
+  for (const auto& [flags, text] : std::vector<std::pair<Words, std::string>>{
+           {{"--cipher-suites=AES128-SHA"}, "--cipher-suites: 'AES128-SHA' is not"},
+           {{"--tls-min-version=TLS1.1"}, "--tls-min-version: 'TLS1.1' is not"},
+           {{"--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"}, "is above"},
+           {{tls13_suite, "--tls-min-version=TLS1.3"}, "only to TLS 1.2"},
+           {{tls13_suite, "--tls-max-version=TLS1.2"}, "none of the cipher suites"},
+           {{"--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=a"}, "only one"},
+           {{"--peer-cert-allowed-hostname=.example.com"}, "neither a DNS name"},
+           {{"--peer-client-cert-file=c"}, "both or neither"}}) {
+    EXPECT_TRUE(refusal(flags, tls).contains(text)) << refusal(flags, tls);
+  }
+}
+
+TEST(EtcdOptions, OwnCommandLineRefusesRulesWithoutEffect) {
+  for (const std::string flag :
+       {"--tls-client-crl=a", "--tls-client-allowed-cn=a", "--tls-client-allowed-host=a",
+        "--tls-peer-crl=a", "--tls-peer-allowed-cn=a", "--tls-peer-allowed-host=a",
+        "--tls-min-version=TLS1.3", "--tls-cipher-suites=TLS_RSA_WITH_AES_128_CBC_SHA",
+        "--listen-peer-urls=http://a:1,https://a:2"}) {
+    const auto options = parse_options({"anchor", flag}, {});
+    EXPECT_TRUE(!options && options.error().text.contains(flag.substr(0, flag.find('=')))) << flag;
+  }
 }
 
 TEST(EtcdOptions, CompactionIsInHoursOrRevisions) {
@@ -122,11 +215,12 @@ client-transport-security:
 )",
                                      {"--data-dir=other"})
                               .value();
-  EXPECT_TRUE(options.dir == "m1.etcd" && options.tls.key == "k" && options.first_settings.empty());
+  EXPECT_TRUE(options.dir == "m1.etcd" && options.tls.key == "k");
+  EXPECT_EQ(options.first_settings, (std::vector<kv::SettingValue>{{"etcd_rules", 1}}));
   EXPECT_EQ(options.etcd_limits.progress_interval, 2s);
   EXPECT_EQ(options.http_advertise, "127.0.0.1:2379");
   EXPECT_TRUE(options.notes.front().contains("replaces --data-dir"));
-  EXPECT_TRUE(parse_file("\npeer-transport-security: {allowed-cn: [a]}")
+  EXPECT_TRUE(parse_file("\npeer-transport-security: {allowed-cn: [[a]]}")
                   .error()
                   .text.contains("line 2: allowed-cn"));
   EXPECT_TRUE(parse_file("nmae: a").error().text.contains("'nmae' is not a key"));

@@ -38,6 +38,18 @@ TEST(SettingsRoutes, CompressionNeedsFeatureLevel6) {
   EXPECT_TRUE(body_of(put(R"({"compression":0,"feature_level":6})")).contains("\"compression\":0"));
 }
 
+TEST(SettingsRoutes, EtcdRulesNeedFeatureLevel6AndAreShownIfSet) {
+  kv::Store store;
+  const auto put = [&](std::string_view body) {
+    const ReplicaRequest request = parse_kv(kPut, "/settings", {}, body);
+    return body_of(render(WriteApplied{store.apply(std::get<kv::Command>(request.body))},
+                          request.answer, std::nullopt));
+  };
+  EXPECT_TRUE(put(R"({"etcd_rules":1})").contains("etcd_rules needs feature level 6"));
+  EXPECT_TRUE(put(R"({"etcd_rules":1,"feature_level":6})").contains(R"("etcd_rules":1})"));
+  EXPECT_TRUE(put(R"({"etcd_rules":0})").contains(R"("compression":1})"));
+}
+
 TEST(CompactRoute, NeedsRevisionAndFeatureLevel4) {
   for (const char* target : {"/compact", "/compact?revision=0", "/compact?revision=x"}) {
     EXPECT_TRUE(refusal(kPost, target).starts_with("400 ")) << target;

@@ -79,6 +79,7 @@ const std::vector<Part> kLayers{
     {"io/storage", {"io/loop", "io/monitor", "io/system"}},
     {"io/tls", {"io/net", "io/storage"}},
     {"io/etcd", {"io/tls"}},
+    {"io/import", {"io/etcd", "io/net", "io/storage", "io/text", "io/tls"}},
     {"io/peer", {"io/loop", "io/monitor", "io/net", "io/tls"}},
     {"io/http", {"io/loop", "io/text"}},
     {"io/grpc", {"io/http", "io/loop"}},

@@ -97,7 +97,7 @@ struct ResultWriter {
   void operator()(const SessionClosed&) { builder.setSessionClosed(); }
   void operator()(const SessionsExpired& expired) { builder.setSessionsExpired(expired.count); }
   void operator()(const SettingsChanged& changed) {
-    const auto count = static_cast<unsigned>(settings_at(changed.settings.feature_level).size());
+    const auto count = static_cast<unsigned>(required_settings(changed.settings).size());
     write_settings(builder.initSettingsChanged(count), changed.settings);
   }
   void operator()(const DigestNoted& noted) {

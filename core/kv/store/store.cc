@@ -215,7 +215,8 @@ CommandResult Store::change_access(const ChangeAccess& command, const Caller& ca
                          "a name with ':' needs feature level 5: upgrade all servers, then run "
                          "'anchorctl settings feature_level=5', which cannot be undone"};
   }
-  auto changed = access_.apply(command, caller);
+  auto changed =
+      access_.apply({command.change, command.as_etcd && settings_.follows_etcd()}, caller);
   if (!changed) return std::move(changed.error());
   return *std::move(changed);
 }
@@ -301,6 +302,15 @@ Store Store::without_compression() const {
   Store store = *this;
   store.settings_.feature_level =
       std::min(settings_.feature_level, level_of(Capability::kCompression) - 1);
+  if (!access_.has_added_root_role()) return store;
+  // Below that level the role always exists, and has no record.
+  std::vector<ItemRef> records;
+  for (auto at = access_.records().begin(); at.valid(); at.next()) {
+    if (at.item()->key() != "role/" + std::string(kRootRole)) records.push_back(at.item());
+  }
+  Result<Access> access = Access::restore(records);
+  ANCHOR_ASSERT(access.has_value(), "the records are those of a valid state");
+  store.access_ = *std::move(access);
   return store;
 }
 

@@ -119,6 +119,8 @@ Result<Store> Store::Restorer::finish() {
   }
   Result<Access> access = Access::restore(access_records_);
   if (!access) return std::unexpected(access.error());
+  if (access->has_used_etcd_rules() && !store_.settings_.has(Capability::kEtcdRules))
+    return failure("a user or a role needs feature level 6");
   store_.access_ = *std::move(access);
   left_.clear();
   return std::move(store_);

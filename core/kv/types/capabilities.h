@@ -44,6 +44,8 @@ enum class Capability : std::uint8_t {
   kLoggedTime,
   // Values may be compressed, and snapshots store them so.
   kCompression,
+  // The setting etcd_rules, and the names and changes of users and roles that it allows.
+  kEtcdRules,
 };
 
 // Returns the first level with the capability. The result is frozen once a release has that level.
@@ -70,6 +72,7 @@ constexpr std::uint64_t level_of(Capability capability) {
     case Capability::kLoggedTime:
       return 5;
     case Capability::kCompression:
+    case Capability::kEtcdRules:
       break;
   }
   return 6;

@@ -1,5 +1,7 @@
 #include "core/kv/types/item_codec.h"
 
+#include <algorithm>
+
 #include "core/wire/flat_message.h"
 
 namespace anchor::kv {
@@ -52,7 +54,10 @@ void write_settings(capnp::List<proto::SettingValue>::Builder to, const Settings
 Result<Settings> read_settings(capnp::List<proto::SettingValue>::Reader from) {
   Settings settings;
   const std::vector<SettingValue> values = read_setting_values(from);
-  if (!change(settings, values) || values.size() != settings_at(settings.feature_level).size()) {
+  const auto given = [&](const Setting& setting) {
+    return std::ranges::count(values, setting.name, &SettingValue::name) > 0;
+  };
+  if (!change(settings, values) || !std::ranges::all_of(required_settings(settings), given)) {
     return failure("this version does not support its settings");
   }
   return settings;

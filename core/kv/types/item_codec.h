@@ -29,7 +29,7 @@ void write_items(capnp::List<proto::KeyValue>::Builder to, const std::vector<Ite
 std::vector<ItemRef> read_items(capnp::List<proto::KeyValue>::Reader from);
 
 std::vector<SettingValue> read_setting_values(capnp::List<proto::SettingValue>::Reader from);
-// Writes all settings of their level. Requires: the list has room for settings_at() that level.
+// Requires: the list has room for required_settings().
 void write_settings(capnp::List<proto::SettingValue>::Builder to, const Settings& settings);
 // Returns an error if the settings are not exactly those that this version knows.
 Result<Settings> read_settings(capnp::List<proto::SettingValue>::Reader from);

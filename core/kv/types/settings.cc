@@ -12,6 +12,12 @@ std::span<const Setting> settings_at(std::uint64_t feature_level) {
           std::ranges::upper_bound(kSettings, feature_level, {}, &Setting::level)};
 }
 
+std::span<const Setting> required_settings(const Settings& settings) {
+  const std::span<const Setting> all = settings_at(settings.feature_level);
+  const bool omits = all.back().value == &Settings::etcd_rules && settings.etcd_rules == 0;
+  return omits ? all.first(all.size() - 1) : all;
+}
+
 bool change(Settings& settings, const std::vector<SettingValue>& values) {
   Settings changed = settings;
   std::set<std::string_view> seen;
@@ -37,7 +43,7 @@ std::uint64_t feature_level_in(const std::vector<SettingValue>& values) {
 
 std::uint64_t hash_settings(const Settings& settings) {
   std::uint64_t hash = 0;
-  for (const Setting& setting : settings_at(settings.feature_level))
+  for (const Setting& setting : required_settings(settings))
     hash = mix64(hash ^ settings.*setting.value);
   return hash;
 }

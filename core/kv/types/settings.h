@@ -29,9 +29,12 @@ struct Settings {
   std::uint64_t feature_level = 1;
   // With Capability::kCompression: 1 if values are compressed, and 0 if not.
   std::uint64_t compression = 1;
+  // With Capability::kEtcdRules: 1 if etcd's rules for users and roles apply where anchor's differ.
+  std::uint64_t etcd_rules = 0;
 
   bool has(Capability capability) const { return level_has(feature_level, capability); }
   bool compresses() const { return has(Capability::kCompression) && compression != 0; }
+  bool follows_etcd() const { return has(Capability::kEtcdRules) && etcd_rules != 0; }
 
   friend bool operator==(const Settings&, const Settings&) = default;
 };
@@ -55,10 +58,14 @@ inline constexpr auto kSettings = std::to_array<Setting>({
     {"lease_count", &Settings::lease_count, 1, 10'000'000},
     {"feature_level", &Settings::feature_level, 1, kFeatureLevel},
     {"compression", &Settings::compression, 0, 1, level_of(Capability::kCompression)},
+    {"etcd_rules", &Settings::etcd_rules, 0, 1, level_of(Capability::kEtcdRules)},
 });
 
 // Returns the settings that exist at this feature level.
 std::span<const Setting> settings_at(std::uint64_t feature_level);
+// Returns those that the digest covers, that answers show, and that a snapshot must have. At
+// level 6, etcd_rules is among them only if it is set.
+std::span<const Setting> required_settings(const Settings& settings);
 
 struct SettingValue {
   std::string name;

@@ -55,8 +55,10 @@ struct User {
   friend bool operator==(const User&, const User&) = default;
 };
 
-// The role that always exists. It has the right kRoot, and cannot be changed.
+// The role that always exists. It has the right kRoot, and only etcd's rules allow changes of it.
 inline constexpr std::string_view kRootRole = "root";
+// The user for whom etcd's API switches access control on.
+inline constexpr std::string_view kRootUser = "root";
 
 // Owns the leases that were imported from etcd, which does not record their holders. Any user
 // may use such a lease, and may end it if it may write all of its keys.
@@ -71,11 +73,14 @@ inline constexpr std::size_t kMaxRangesPerRole = 256;
 inline constexpr std::size_t kMaxRoleBytes = 16 << 10;
 inline constexpr std::size_t kTokenHashBytes = 32;
 inline constexpr std::size_t kMaxPasswordHashBytes = 256;
+inline constexpr std::size_t kMaxEtcdNameBytes = 256;
 
 // Returns whether the text may be the name of a role.
 bool valid_name(std::string_view name);
 // Returns whether it may be the name of a user. A ':' needs Capability::kColonInNames.
 bool valid_user_name(std::string_view name);
+// Returns whether etcd's rules allow it for a user or role: any UTF-8 without control characters.
+bool valid_etcd_name(std::string_view name);
 
 // Compares two hashes, in the same time wherever they differ. Requires: they have the same size.
 bool same_hash(std::string_view a, std::string_view b);
@@ -204,6 +209,13 @@ struct ChangeAccess {
                RecoverRoot, SwitchAccess, ChangeOwnPassword, ReplaceOwnToken, AddRole, GrantRole,
                GrantKeys, EnableForRoot>
       change;
+  // The change comes from etcd. If Settings::follows_etcd(), it then follows etcd's rules:
+  // - New users and roles may have any valid_etcd_name().
+  // - The role root is added, granted keys and removed like others, but always has its right.
+  // - While access control is off, the last user with that right may go. While it is on, the user
+  //   root and its role root must stay.
+  // - The user root needs no credential for EnableForRoot.
+  bool as_etcd = false;
   friend bool operator==(const ChangeAccess&, const ChangeAccess&) = default;
 };
 
@@ -258,6 +270,13 @@ class Access {
   const ByName<User>& users() const { return tables_->users; }
   const ByName<Role>& roles() const { return tables_->roles; }
 
+  // Returns whether the role root exists for etcd's rules, under which it must be added first.
+  bool has_added_root_role() const;
+  // Returns whether a user or role has a name that only etcd's rules allow.
+  bool has_etcd_names() const;
+  // Returns whether this state needs Capability::kEtcdRules.
+  bool has_used_etcd_rules() const { return has_added_root_role() || has_etcd_names(); }
+
   // Returns null if there is no such user. The pointer is valid until the next change.
   const User* find_user(std::string_view name) const;
   const User* find_user(UserId id) const;
@@ -280,8 +299,8 @@ class Access {
   std::optional<Denied> check_end(const Caller& caller, UserId owner) const;
   std::optional<Denied> check(const Caller& caller, const ChangeAccess& command) const;
 
-  // Makes the change completely or not at all. Does not check rights. Only changes of its own
-  // credential depend on the caller.
+  // Makes the change completely or not at all. Checks neither rights nor the setting for
+  // `as_etcd`. Only changes of its own credential depend on the caller.
   std::expected<AccessChanged, ChangeRefused> apply(const ChangeAccess& command,
                                                     const Caller& caller = {});
 

@@ -16,6 +16,8 @@ namespace {
 constexpr std::string_view kAccessRecord = "access";
 constexpr std::string_view kRoleRecords = "role/";
 constexpr std::string_view kUserRecords = "user/";
+// Exists only if that role was added under etcd's rules.
+constexpr std::string_view kRootRoleRecord = "role/root";
 
 using Reason = ChangeRefused::Reason;
 using Edited = std::expected<AccessChanged, ChangeRefused>;
@@ -68,18 +70,40 @@ bool valid_user_name(std::string_view name) {
   return valid_name(plain);
 }
 
+bool valid_etcd_name(std::string_view name) {
+  const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
+  return !name.empty() && name.size() <= kMaxEtcdNameBytes && valid_utf8(name) &&
+         std::ranges::none_of(name, is_control);
+}
+
+bool Access::has_added_root_role() const {
+  return records().find(kRootRoleRecord) != nullptr;
+}
+
+bool Access::has_etcd_names() const {
+  return !std::ranges::all_of(users(), valid_user_name, &ByName<User>::value_type::first) ||
+         !std::ranges::all_of(roles(), valid_name, &ByName<Role>::value_type::first);
+}
+
 // After a refusal the copy may be inconsistent, and must be discarded.
 class Access::Editor {
  public:
-  explicit Editor(const Access& from, const Caller& caller = {})
-      : tables_(*from.tables_), caller_(from.user_of(caller)), presented_(caller.credential) {}
+  // `from` must outlive this object.
+  Editor(const Access& from, bool as_etcd, const Caller& caller = {})
+      : original_(from),
+        tables_(*from.tables_),
+        as_etcd_(as_etcd),
+        caller_(from.user_of(caller)),
+        presented_(caller.credential) {}
 
   Edited operator()(const SetRole& set) { return put(set.role); }
 
   Edited operator()(const RemoveRole& remove) {
-    if (remove.name == kRootRole)
+    if (remove.name == kRootRole && (!as_etcd_ || tables_.enabled))
       return declined(Reason::kInvalid, "the role root cannot be removed");
-    if (tables_.roles.erase(remove.name) == 0) return no_such("role", remove.name);
+    if (!has_role(remove.name)) return no_such("role", remove.name);
+    tables_.roles.erase(remove.name);
+    if (remove.name == kRootRole) tables_.roles.insert(*Access().roles().begin());
     erase_record(std::string(kRoleRecords) + remove.name);
     for (const auto& [name, user] : ByName<User>(tables_.users)) {
       if (!std::ranges::binary_search(user->roles, remove.name)) continue;
@@ -106,6 +130,7 @@ class Access::Editor {
   }
 
   Edited operator()(const RemoveUser& remove) {
+    if (must_keep_root(remove.name)) return root_must_stay();
     if (!take(remove.name)) return no_such("user", remove.name);
     return AccessChanged{remove.name};
   }
@@ -161,12 +186,15 @@ class Access::Editor {
   }
 
   Edited operator()(const AddRole& add) {
-    if (add.name == kRootRole) return AccessChanged{add.name};
-    if (!tables_.roles.contains(add.name)) return put(Role{add.name});
-    return declined(Reason::kExists, "the role " + in_quotes(add.name) + " already exists");
+    if (add.name == kRootRole && !as_etcd_) return AccessChanged{add.name};
+    if (has_role(add.name))
+      return declined(Reason::kExists, "the role " + in_quotes(add.name) + " already exists");
+    return put(add.name == kRootRole ? *tables_.roles.at(add.name) : Role{add.name});
   }
 
   Edited operator()(const GrantRole& grant) {
+    if (!grant.granted && grant.name == kRootRole && must_keep_root(grant.user))
+      return root_must_stay();
     std::optional<User> user = take(grant.user);
     if (!user) return no_such("user", grant.user);
     if (grant.granted) {
@@ -178,11 +206,10 @@ class Access::Editor {
   }
 
   Edited operator()(const GrantKeys& grant) {
-    const auto found = tables_.roles.find(grant.name);
-    if (found == tables_.roles.end()) return no_such("role", grant.name);
+    if (!has_role(grant.name)) return no_such("role", grant.name);
     const bool grants = grant.reads || grant.writes;
-    if (grants && grant.name == kRootRole) return AccessChanged{grant.name};
-    Role role = *found->second;
+    if (grants && grant.name == kRootRole && !as_etcd_) return AccessChanged{grant.name};
+    Role role = *tables_.roles.at(grant.name);
     if (std::erase(role.read, grant.keys) + std::erase(role.write, grant.keys) == 0 && !grants)
       return declined(Reason::kNotGranted, "the role has no right on exactly these keys");
     if (grant.reads) role.read.push_back(grant.keys);
@@ -191,12 +218,13 @@ class Access::Editor {
   }
 
   Edited operator()(const EnableForRoot& /*enable*/) {
-    const auto found = tables_.users.find(kRootRole);
-    if (found == tables_.users.end()) return no_such("user", kRootRole);
+    if (as_etcd_ && tables_.enabled) return AccessChanged();
+    const auto found = tables_.users.find(kRootUser);
+    if (found == tables_.users.end()) return no_such("user", kRootUser);
     const User& root = *found->second;
     if (!tables_.grants(root, Right::kRoot))
       return declined(Reason::kNotGranted, "the user root lacks the right root");
-    if (!root.password && root.tokens.empty() && caller_ != &root) {
+    if (!as_etcd_ && !root.password && root.tokens.empty() && caller_ != &root) {
       return declined(Reason::kInvalid,
                       "the user root has no credential: give it a password, or send this request "
                       "with its client certificate");
@@ -234,13 +262,31 @@ class Access::Editor {
   }
 
  private:
+  bool has_role(const std::string& name) const {
+    if (as_etcd_ && name == kRootRole) return original_.has_added_root_role();
+    return tables_.roles.contains(name);
+  }
+  bool must_keep_root(std::string_view user) const {
+    return as_etcd_ && tables_.enabled && user == kRootUser;
+  }
+  static Edited root_must_stay() {
+    return declined(Reason::kInvalid,
+                    "the user root must keep the role root while access control is on");
+  }
+  // A name that only etcd's rules allow stays valid for changes under anchor's rules.
+  template <typename T>
+  bool allows_etcd_name(const std::string& name, const ByName<T>& existing) const {
+    return as_etcd_ ? valid_etcd_name(name) : existing.contains(name);
+  }
+
   Edited put(Role role) {
-    if (role.name == kRootRole)
+    if (role.name == kRootRole && (!as_etcd_ || role.rights != std::vector{Right::kRoot}))
       return declined(Reason::kInvalid, "the role root cannot be changed");
     const auto for_roles = [](Right right) {
       return right >= Right::kMonitor && right <= Right::kRoot;
     };
-    if (!valid_name(role.name) || !std::ranges::all_of(role.rights, for_roles)) {
+    const bool named = valid_name(role.name) || allows_etcd_name(role.name, original_.roles());
+    if (!named || !std::ranges::all_of(role.rights, for_roles)) {
       return declined(Reason::kInvalid, "the role's name or one of its rights is invalid");
     }
     if (role.read.size() + role.write.size() > kMaxRangesPerRole) {
@@ -265,7 +311,8 @@ class Access::Editor {
     const auto malformed = [](const Credential& token) {
       return token.hash.size() != kTokenHashBytes;
     };
-    if (!valid_user_name(user.name) || std::ranges::any_of(user.tokens, malformed) ||
+    const bool named = valid_user_name(user.name) || allows_etcd_name(user.name, original_.users());
+    if (!named || std::ranges::any_of(user.tokens, malformed) ||
         (user.password && user.password->hash.size() > kMaxPasswordHashBytes)) {
       return declined(Reason::kInvalid, "the user's name or one of its credentials is invalid");
     }
@@ -325,7 +372,9 @@ class Access::Editor {
     if (const ItemRef erased = tables_.records.erase(key)) tables_.digest -= hash_item(*erased);
   }
 
+  const Access& original_;
   Tables tables_;
+  bool as_etcd_;
   const User* caller_;  // in the original; null if unknown
   std::uint64_t presented_;
 };
@@ -337,11 +386,12 @@ bool ChangeRefused::is_of_missing_user() const {
 
 std::expected<AccessChanged, ChangeRefused> Access::apply(const ChangeAccess& command,
                                                           const Caller& caller) {
-  Editor editor(*this, caller);
+  Editor editor(*this, command.as_etcd, caller);
   Edited done = std::visit(editor, command.change);
   if (!done) return done;
   auto changed = std::move(editor).finish(1);
-  if (changed->oldest_root() == nullptr && tables_->oldest_root() != nullptr) {
+  const bool needs_root = !command.as_etcd || enabled();
+  if (needs_root && changed->oldest_root() == nullptr && tables_->oldest_root() != nullptr) {
     return declined(
         Reason::kLastRoot,
         "no user with the right root would remain: give that right to another user first");
@@ -354,7 +404,7 @@ std::expected<AccessChanged, ChangeRefused> Access::apply(const ChangeAccess& co
 Result<Access> Access::restore(const std::vector<ItemRef>& records) {
   Access access;
   if (records.empty()) return access;
-  Editor editor(access);
+  Editor editor(access, /*as_etcd=*/true);
   for (const ItemRef& record : records) {
     if (!editor.restore(*record)) return failure("a user or a role is invalid");
   }

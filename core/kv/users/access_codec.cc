@@ -123,28 +123,7 @@ Credential read_credential(proto::Credential::Reader from) {
   return {from.getNumber(), as_string(from.getHash())};
 }
 
-// The builder grows if a record is larger.
-constexpr std::size_t kUsualRecordBytes = 1024;
-
-}  // namespace
-
-void write_caller(proto::Caller::Builder to, const Caller& caller) {
-  to.setUser(caller.user.value());
-  to.setCredential(caller.credential);
-  to.setKind(std::to_underlying(caller.kind));
-}
-
-Caller read_caller(proto::Caller::Reader from) {
-  const Caller::Kind kind{from.getKind()};
-  if (kind > Caller::Kind::kServer) return {};
-  return {UserId(from.getUser()), from.getCredential(), kind};
-}
-
-void write_access_change(proto::ChangeAccess::Builder to, const ChangeAccess& command) {
-  std::visit(AccessChangeWriter{to}, command.change);
-}
-
-Result<ChangeAccess> read_access_change(proto::ChangeAccess::Reader from) {
+Result<ChangeAccess> read_kind_of_change(proto::ChangeAccess::Reader from) {
   const std::string name = as_string(from.getName());
   const std::vector<std::string> roles = read_role_names(from.getRoles());
   const std::string token = as_string(from.getTokenHash());
@@ -194,6 +173,34 @@ Result<ChangeAccess> read_access_change(proto::ChangeAccess::Reader from) {
       return ChangeAccess{EnableForRoot{}};
   }
   return failure("this version does not support this kind of change of users or roles");
+}
+
+// The builder grows if a record is larger.
+constexpr std::size_t kUsualRecordBytes = 1024;
+
+}  // namespace
+
+void write_caller(proto::Caller::Builder to, const Caller& caller) {
+  to.setUser(caller.user.value());
+  to.setCredential(caller.credential);
+  to.setKind(std::to_underlying(caller.kind));
+}
+
+Caller read_caller(proto::Caller::Reader from) {
+  const Caller::Kind kind{from.getKind()};
+  if (kind > Caller::Kind::kServer) return {};
+  return {UserId(from.getUser()), from.getCredential(), kind};
+}
+
+void write_access_change(proto::ChangeAccess::Builder to, const ChangeAccess& command) {
+  std::visit(AccessChangeWriter{to}, command.change);
+  to.setAsEtcd(command.as_etcd);
+}
+
+Result<ChangeAccess> read_access_change(proto::ChangeAccess::Reader from) {
+  Result<ChangeAccess> command = read_kind_of_change(from);
+  if (command) command->as_etcd = from.getAsEtcd();
+  return command;
 }
 
 Bytes encode_role(const Role& role) {

@@ -3,6 +3,7 @@
 
 #include "io/tls/secrets.h"
 #include "server/access/credentials.h"
+#include "server/access/login_times.h"
 #include "server/etcd/handlers/etcd_handlers.h"
 #include "server/etcd/handlers/etcd_probes.h"
 #include "server/options/version.h"
@@ -96,14 +97,16 @@ void alarm(Calls& calls, const Call& call, const Request& request) {
 void authenticate(Calls& calls, const Call& call,
                   const std::function<void(const std::string&)>& limit_reached) {
   // Go's client 3.4 never sends a token unless its first login succeeds. So a correct password gets
-  // one even before access control is switched on.
+  // one even before access control is switched on. But for etcd's scripts, a successful login
+  // means that it is on.
   const kv::Store& store = calls.store();
   const bool early = store.settings().has(kv::Capability::kRenewedLogins) &&
+                     !store.settings().follows_etcd() &&
                      store.access().user_of(call.caller) != nullptr;
   if (!store.access().enabled() && !early) return refuse_login(calls, call);
   const std::string secret = io::new_token();
   const std::uint64_t now = server::unix_seconds();
-  const kv::LogIn login{io::sha256(secret), now, now + server::LoginToken::kLifetimeSeconds};
+  const kv::LogIn login{io::sha256(secret), now, server::LoginTimes(calls.limits()).end(now)};
   calls.backend().call(
       kv::Command(login), call.caller,
       [&calls, &limit_reached, call, secret](const Outcome& outcome) {

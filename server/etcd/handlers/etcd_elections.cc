@@ -57,7 +57,7 @@ void act_as_leader(Calls& calls, const Call& call, const Request& request) {
   pb::ProclaimRequest asked;
   if (!calls.take_message(call, request, asked)) return;
   const pb::LeaderKey& leader = asked.leader();
-  if (!kv::valid_key(leader.key()) || leader.rev() <= 0)
+  if (!kv::valid_key(leader.key()))
     return calls.fail(call, {Code::kUnknown, R"("leader" field must be provided)"});
   if (asked.value().size() > kv::kValueBytes) return calls.fail(call, request_too_large());
   const bool resigns = request.method == Method::kResign;

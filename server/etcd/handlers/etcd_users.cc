@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "io/etcd/etcd_passwords.h"
 #include "io/etcd/etcd_rights.h"
 #include "io/tls/secrets.h"
 #include "server/etcd/handlers/etcd_handlers.h"
@@ -45,9 +46,14 @@ void answer_role(Calls& calls, const Call& call, kv::Role role) {
 
 void answer_read(Calls& calls, const Call& call, Method method, const std::string& name,
                  const kv::Access& access) {
+  const bool hides_root = calls.store().settings().follows_etcd() && !access.has_added_root_role();
+  const auto is_shown = [&](const std::string& role) {
+    return !hides_root || role != kv::kRootRole;
+  };
   if (method == Method::kRoleGet) {
     const auto role = access.roles().find(name);
-    if (role == access.roles().end()) return calls.fail(call, precondition(kNoSuchRole));
+    if (role == access.roles().end() || !is_shown(name))
+      return calls.fail(call, precondition(kNoSuchRole));
     return answer_role(calls, call, *role->second);
   }
   if (method == Method::kUserList) {
@@ -59,7 +65,9 @@ void answer_read(Calls& calls, const Call& call, Method method, const std::strin
   pb::RoleListResponse response;
   *response.mutable_header() = calls.header();
   if (method == Method::kRoleList) {
-    for (const auto& each : access.roles()) response.add_roles(each.first);
+    for (const auto& each : access.roles()) {
+      if (is_shown(each.first)) response.add_roles(each.first);
+    }
   } else if (const kv::User* user = access.find_user(name)) {
     response.mutable_roles()->Add(user->roles.begin(), user->roles.end());
   } else {
@@ -82,22 +90,54 @@ const Asked& asked_in(const Request& request) {
   return dynamic_cast<const Asked&>(*request.body.message);
 }
 
-std::unexpected<Status> bad_name(const std::string& kind, const std::string& name) {
+std::unexpected<Status> bad_name(const std::string& kind, const std::string& name, bool as_etcd) {
   if (name.empty()) return std::unexpected(invalid(kind + " name is empty"));
+  if (as_etcd) {
+    return std::unexpected(Status{Code::kInvalidArgument,
+                                  "in anchor, the name of a user or role has at most 256 bytes of "
+                                  "UTF-8, and no control characters"});
+  }
   return std::unexpected(Status{
       Code::kInvalidArgument,
       "in anchor, the name of a user or role has 1 to 64 letters, digits and ._@- and begins with "
       "a letter or digit; that of a user may also contain ':'"});
 }
 
-ParsedChange parse_new_password(const pb::NameRequest& asked) {
-  if (asked.hashedpassword().empty())
-    return AccessChange{{kv::ChangeUser{asked.name(), std::nullopt, ""}}, asked.password()};
-  const auto hash = base64_decoded(asked.hashedpassword());
-  if (hash && io::is_bcrypt_hash(*hash))
-    return AccessChange{{kv::ChangeUser{asked.name(), std::nullopt, hash}}};
+std::expected<std::string, Status> parse_hash(const std::string& encoded) {
+  const auto hash = base64_decoded(encoded);
+  if (hash && io::is_bcrypt_hash(*hash)) return *hash;
   return std::unexpected(
       Status{Code::kInvalidArgument, "hashedPassword must be bcrypt with a cost of at most 14"});
+}
+
+ParsedChange parse_new_user(const pb::UserAddRequest& asked, bool as_etcd) {
+  const std::string& name = asked.name();
+  if (!(as_etcd ? kv::valid_etcd_name(name) : kv::valid_user_name(name)))
+    return bad_name("user", name, as_etcd);
+  kv::AddUser add{name};
+  if (asked.options().no_password()) return AccessChange{{add}};
+  if (!as_etcd || !asked.password().empty()) return AccessChange{{add}, asked.password()};
+  // etcd would ignore the hash, and so leave the user open to anyone.
+  const auto hash = asked.hashedpassword().empty() ? std::string(io::kEmptyPasswordHash)
+                                                   : parse_hash(asked.hashedpassword());
+  if (!hash) return std::unexpected(hash.error());
+  add.password_hash = *hash;
+  return AccessChange{{add}};
+}
+
+ParsedChange parse_new_role(const std::string& name, bool as_etcd) {
+  if (as_etcd ? kv::valid_etcd_name(name) : kv::valid_name(name))
+    return AccessChange{{kv::AddRole{name}}};
+  return bad_name("role", name, as_etcd);
+}
+
+ParsedChange parse_new_password(const pb::NameRequest& asked, bool as_etcd) {
+  // In etcd, a password takes precedence over a hash.
+  if (asked.hashedpassword().empty() || (as_etcd && !asked.password().empty()))
+    return AccessChange{{kv::ChangeUser{asked.name(), std::nullopt, ""}}, asked.password()};
+  const auto hash = parse_hash(asked.hashedpassword());
+  if (!hash) return std::unexpected(hash.error());
+  return AccessChange{{kv::ChangeUser{asked.name(), std::nullopt, *hash}}};
 }
 
 ParsedChange parse_permission(const pb::RoleGrantPermissionRequest& asked) {
@@ -112,20 +152,16 @@ ParsedChange parse_permission(const pb::RoleGrantPermissionRequest& asked) {
   return AccessChange{{grant}};
 }
 
-ParsedChange parse_change(const Request& request) {
+ParsedChange parse_change(const Request& request, bool as_etcd) {
   switch (request.method) {
     case Method::kAuthEnable:
       return AccessChange{{kv::EnableForRoot{}}};
-    case Method::kUserAdd: {
-      const auto& asked = asked_in<pb::UserAddRequest>(request);
-      if (!kv::valid_user_name(asked.name())) return bad_name("user", asked.name());
-      return AccessChange{{kv::AddUser{asked.name()}},
-                          asked.options().no_password() ? "" : asked.password()};
-    }
+    case Method::kUserAdd:
+      return parse_new_user(asked_in<pb::UserAddRequest>(request), as_etcd);
     case Method::kUserDelete:
       return AccessChange{{kv::RemoveUser{asked_in<pb::NameRequest>(request).name()}}};
     case Method::kUserChangePassword:
-      return parse_new_password(asked_in<pb::NameRequest>(request));
+      return parse_new_password(asked_in<pb::NameRequest>(request), as_etcd);
     case Method::kUserGrantRole: {
       const auto& asked = asked_in<pb::UserGrantRoleRequest>(request);
       return AccessChange{{kv::GrantRole{asked.user(), asked.role()}}};
@@ -134,11 +170,8 @@ ParsedChange parse_change(const Request& request) {
       const auto& asked = asked_in<pb::UserRevokeRoleRequest>(request);
       return AccessChange{{kv::GrantRole{asked.name(), asked.role(), false}}};
     }
-    case Method::kRoleAdd: {
-      const std::string& name = asked_in<pb::NameRequest>(request).name();
-      return kv::valid_name(name) ? ParsedChange(AccessChange{{kv::AddRole{name}}})
-                                  : bad_name("role", name);
-    }
+    case Method::kRoleAdd:
+      return parse_new_role(asked_in<pb::NameRequest>(request).name(), as_etcd);
     case Method::kRoleDelete:
       return AccessChange{{kv::RemoveRole{asked_in<pb::RoleRequest>(request).role()}}};
     case Method::kRoleGrantPermission:
@@ -180,9 +213,10 @@ Status status_of_refusal(Method method, const kv::ChangeRefused& refused, bool e
   return {Code::kFailedPrecondition, refused.message};
 }
 
-void propose(Calls& calls, const Call& call, Method method, const kv::ChangeAccess& change) {
+void propose(Calls& calls, const Call& call, Method method, kv::ChangeAccess change) {
+  change.as_etcd = true;
   calls.node().submit(
-      kv::Command(change), call.caller, [&calls, call, method](const Outcome& outcome) {
+      kv::Command(std::move(change)), call.caller, [&calls, call, method](const Outcome& outcome) {
         const auto* applied = std::get_if<WriteApplied>(&outcome);
         const kv::CommandResult* result = applied != nullptr ? &applied->result : nullptr;
         if (const auto* refused = std::get_if<kv::ChangeRefused>(result))
@@ -199,7 +233,10 @@ void propose(Calls& calls, const Call& call, Method method, const kv::ChangeAcce
 std::optional<Status> obstacle_to(const Calls& calls, Method method) {
   if (!calls.store().settings().has(kv::Capability::kEtcdUsers))
     return needs_level("changing users and roles through etcd's API", kv::Capability::kEtcdUsers);
-  if (method != Method::kAuthEnable || calls.store().access().enabled()) return std::nullopt;
+  if (method != Method::kAuthEnable || calls.store().access().enabled() ||
+      calls.store().settings().follows_etcd()) {
+    return std::nullopt;
+  }
   const std::vector<raft::ServerId> insecure = calls.node().peers().insecure_members();
   if (insecure.empty()) return std::nullopt;
   return Status{Code::kFailedPrecondition,
@@ -208,6 +245,9 @@ std::optional<Status> obstacle_to(const Calls& calls, Method method) {
 
 void hash_and_propose(Calls& calls, server::Passwords& passwords, const Call& call, Method method,
                       const AccessChange& change) {
+  if (change.password.size() > server::kMaxSecretBytes)
+    return calls.fail(call,
+                      {Code::kInvalidArgument, "a password has at most 1024 bytes in anchor"});
   if (const auto obstacle = obstacle_to(calls, method)) return calls.fail(call, *obstacle);
   if (change.password.empty()) return propose(calls, call, method, change.command);
   const auto hashed = [&calls, call, method,
@@ -245,16 +285,12 @@ void change_access(Calls& calls, server::Passwords& passwords, const Call& call,
   if (request.body.fault) return calls.fail(call, *request.body.fault);
   if (request.body.message && request.body.message->ByteSizeLong() > kMostRequestBytes)
     return calls.fail(call, request_too_large());
-  const ParsedChange change = parse_change(request);
-  if (!change) return calls.fail(call, change.error());
-  if (change->password.size() > server::kMaxSecretBytes)
-    return calls.fail(call,
-                      {Code::kInvalidArgument, "a password has at most 1024 bytes in anchor"});
-  // A server that has just started may not know the level yet.
-  calls.backend().catch_up(call.caller.sender, [&calls, &passwords, call, method = request.method,
-                                                change](bool current) {
+  // A server that has just started may not know the level and the rules yet.
+  calls.backend().catch_up(call.caller.sender, [&calls, &passwords, call, request](bool current) {
     if (!current) return calls.fail(call, no_leader());
-    hash_and_propose(calls, passwords, call, method, *change);
+    const ParsedChange change = parse_change(request, calls.store().settings().follows_etcd());
+    if (!change) return calls.fail(call, change.error());
+    hash_and_propose(calls, passwords, call, request.method, *change);
   });
 }
 

@@ -18,12 +18,13 @@ CreateWatch create_watch_of(const pb::WatchRequest::Create& request) {
   const auto has = [&](int filter) { return std::ranges::count(request.filters(), filter) > 0; };
   return {.range = range_of(key.empty() ? std::string(1, '\0') : key, request.range_end()),
           .name = request.watch_id(),
-          .from = kv::Revision(start < 0 ? 1 : start),
+          .from = kv::Revision(std::max<std::int64_t>(start, 0)),
           .hides_puts = has(pb::WatchRequest::Create::NOPUT),
           .hides_deletes = has(pb::WatchRequest::Create::NODELETE),
           .previous = request.prev_kv(),
           .fragments = request.fragment(),
-          .notifies_progress = request.progress_notify()};
+          .notifies_progress = request.progress_notify(),
+          .from_is_negative = start < 0};
 }
 
 class WatchStream final : public Stream {
@@ -91,6 +92,8 @@ class WatchStream final : public Stream {
         return "mvcc: watcher range is empty";
       case WatchResponse::Invalid::kNameTaken:
         return "mvcc: duplicate watch ID provided on the WatchStream";
+      case WatchResponse::Invalid::kNegativeRevision:
+        return revision_compacted().message;
       case WatchResponse::Invalid::kTooManyWatches:
         break;
     }

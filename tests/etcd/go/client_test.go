@@ -6,6 +6,8 @@ import (
 	"math"
 	"testing"
 
+	"go.etcd.io/etcd/etcdserver/api/v3election/v3electionpb"
+	"go.etcd.io/etcd/etcdserver/api/v3lock/v3lockpb"
 	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
 	"go.etcd.io/etcd/mvcc/mvccpb"
 	"google.golang.org/grpc"
@@ -148,12 +150,30 @@ func route(request any) (string, response) {
 	panic(fmt.Sprintf("no method takes a %T", request))
 }
 
+// Does the same for locks and elections. For other requests, the response is nil.
+func queueRoute(request any) (string, response) {
+	switch request.(type) {
+	case *v3lockpb.LockRequest:
+		return "/v3lockpb.Lock/Lock", &v3lockpb.LockResponse{}
+	case *v3electionpb.CampaignRequest:
+		return "/v3electionpb.Election/Campaign", &v3electionpb.CampaignResponse{}
+	case *v3electionpb.ProclaimRequest:
+		return "/v3electionpb.Election/Proclaim", &v3electionpb.ProclaimResponse{}
+	case *v3electionpb.ResignRequest:
+		return "/v3electionpb.Election/Resign", &v3electionpb.ResignResponse{}
+	}
+	return "", nil
+}
+
 // Sends a request. A keep-alive gets a stream of its own.
 func (c client) call(request any) (response, error) {
 	if keepAlive, ok := request.(*pb.LeaseKeepAliveRequest); ok {
 		stream := c.keepAliveStream()
 		defer stream.CloseSend()
 		return renew(stream, keepAlive.ID)
+	}
+	if method, answer := queueRoute(request); answer != nil {
+		return answer, c.conn.Invoke(c.ctx, method, request, answer)
 	}
 	method, answer := route(request)
 	return answer, c.conn.Invoke(c.ctx, "/etcdserverpb."+method, request, answer)

@@ -11,6 +11,7 @@ import (
 
 	"go.etcd.io/etcd/etcdserver/api/v3rpc/rpctypes"
 	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
+	"google.golang.org/grpc/status"
 )
 
 // Sends the same random requests to etcd and to a random server of anchor, and compares answers,
@@ -30,6 +31,8 @@ func TestDifferential(t *testing.T) {
 	if !*oldLevel {
 		d.compareExtremeWatches()
 		d.compareExtremes()
+		d.compareExtremeQueues()
+		d.compareExtremeAdministration()
 	}
 	t.Logf("%d answers, %d errors and %d events agree", d.answers, d.errors, d.events)
 	if d.answers < d.errors || d.errors == 0 || d.events == 0 {
@@ -83,6 +86,10 @@ func (d *differential) compareAnswers(request any) {
 		}
 	}
 	want, wantError := d.etcd.call(reference)
+	// In locks and elections, etcd loses the code of this error.
+	if status.Convert(wantError).Message() == rpctypes.ErrLeaseNotFound.Error() {
+		wantError = rpctypes.ErrGRPCLeaseNotFound
+	}
 	ours, theirs := outcome(got, gotError), outcome(want, wantError)
 	// A request with several faults may get the error for any of them.
 	if ours != theirs && !(wantError != nil && d.hasFault(request, gotError)) {

@@ -7,10 +7,15 @@ import (
 	"strings"
 
 	"github.com/golang/protobuf/proto"
+	"go.etcd.io/etcd/auth/authpb"
+	"go.etcd.io/etcd/etcdserver/api/v3election/v3electionpb"
+	"go.etcd.io/etcd/etcdserver/api/v3lock/v3lockpb"
+	"go.etcd.io/etcd/etcdserver/api/v3rpc/rpctypes"
 	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
 )
 
-var extremes = []int64{0, -1, -2, math.MinInt64, math.MaxInt32 + 1, 1<<32 + 1, math.MaxInt64 - 1}
+var extremes = []int64{
+	0, -1, -2, math.MinInt64, math.MaxInt32 + 1, 1<<32 + 1, math.MaxInt64 - 1, math.MaxInt64}
 
 // Returns the message's numeric fields of this kind, also those of nested messages.
 func numbersIn(value reflect.Value, kind reflect.Kind) []reflect.Value {
@@ -42,7 +47,8 @@ func variations[T proto.Message](request T, kind reflect.Kind, values ...int64) 
 		for _, value := range values {
 			changed := reflect.New(reflect.TypeOf(request).Elem())
 			_ = proto.Unmarshal(encoded, changed.Interface().(T))
-			numbersIn(changed, kind)[i].SetInt(value)
+			field := numbersIn(changed, kind)[i]
+			field.Set(reflect.ValueOf(value).Convert(field.Type()))
 			all = append(all, changed.Interface().(T))
 		}
 	}
@@ -71,6 +77,7 @@ func (d *differential) compareExtremes() {
 	all := &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}}
 	requests := []proto.Message{
 		put("a", "1"), put("b", "2"), all, txn(all), txn(put("c", "3"), all),
+		txn(txn(put("c", "4"), all)),
 		&pb.LeaseKeepAliveRequest{}, &pb.LeaseTimeToLiveRequest{Keys: true}, &pb.LeaseRevokeRequest{},
 		&pb.LeaseGrantRequest{TTL: 3600}, &pb.LeaseKeepAliveRequest{},
 		&pb.LeaseTimeToLiveRequest{Keys: true}, put("a", "leased"),
@@ -102,6 +109,62 @@ func (d *differential) compareExtremes() {
 	}
 }
 
+// Does the same for locks and elections.
+func (d *differential) compareExtremeQueues() {
+	for i, lease := range extremes {
+		name := []byte(fmt.Sprint("queue", i))
+		// Without a lease, each server chooses one, and the key has its id.
+		if lease == 0 {
+			continue
+		}
+		lock := &v3lockpb.LockRequest{Name: append([]byte("locks/"), name...), Lease: lease}
+		d.compareAnswers(lock)
+		d.compareAnswers(&pb.LeaseGrantRequest{TTL: 3600, ID: lease})
+		d.compareAnswers(lock)
+		d.compareAnswers(&v3electionpb.CampaignRequest{Name: name, Lease: lease})
+		leader := &v3electionpb.LeaderKey{Name: name, Key: []byte(fmt.Sprintf("%s/%x", name, lease)),
+			Rev: d.revision, Lease: lease}
+		// The first lease is enough for the numbers that name a leader.
+		if i == 1 {
+			for _, changed := range variations(leader, reflect.Int64, extremes...) {
+				// Without a lease, etcd would attach the key to a new one.
+				if changed.Lease != 0 {
+					d.compareAnswers(&v3electionpb.ProclaimRequest{Leader: changed})
+				}
+			}
+			for _, changed := range variations(leader, reflect.Int64, extremes...) {
+				d.compareAnswers(&v3electionpb.ResignRequest{Leader: changed})
+			}
+		}
+		d.compareAnswers(&pb.LeaseRevokeRequest{ID: lease})
+	}
+}
+
+// Does the same for members and maintenance. Answers describe their server, so only errors count.
+func (d *differential) compareExtremeAdministration() {
+	for _, request := range []proto.Message{
+		&pb.HashKVRequest{}, &pb.MemberRemoveRequest{}, &pb.MemberPromoteRequest{},
+		&pb.MemberUpdateRequest{PeerURLs: []string{"http://127.0.0.1:1"}}, &pb.MoveLeaderRequest{},
+		&pb.AlarmRequest{}, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE},
+	} {
+		for _, kind := range []reflect.Kind{reflect.Int64, reflect.Uint64} {
+			for _, changed := range variations(request, kind, extremes...) {
+				_, want := d.etcd.call(changed)
+				d.anchor[1].expect(changed, want)
+			}
+		}
+	}
+	// Only anchor gets unknown values of enumerations, as above.
+	for _, changed := range variations(&pb.AlarmRequest{}, reflect.Int32, -1, 99, math.MaxInt32) {
+		d.anchor[1].expect(changed, nil)
+	}
+	grant := &pb.AuthRoleGrantPermissionRequest{Name: "root",
+		Perm: &authpb.Permission{Key: []byte("a")}}
+	for _, changed := range variations(grant, reflect.Int32, -1, 99, math.MaxInt32) {
+		d.anchor[1].expect(changed, rpctypes.ErrGRPCInvalidAuthMgmt)
+	}
+}
+
 // Does the same for watches, on a follower.
 func (d *differential) compareExtremeWatches() {
 	ours, theirs := record(d.anchor[1].watchStream()), record(d.etcd.watchStream())
@@ -111,9 +174,13 @@ func (d *differential) compareExtremeWatches() {
 	requests := append(variations(watch, reflect.Int64, extremes...),
 		variations(watch, reflect.Int32, 99, math.MaxInt32)...)
 	for _, request := range requests {
-		// The id -1 marks answers about the whole stream.
-		if request.WatchId != -1 {
-			ours.revision()
+		ours.revision()
+		if request.StartRevision < 0 {
+			// This is the answer of etcd 3.6. In older ones, such a watch makes others lose events.
+			refusal := &pb.WatchResponse{Header: &pb.ResponseHeader{Revision: d.revision}, WatchId: -1,
+				Created: true, Canceled: true, CancelReason: rpctypes.ErrCompacted.Error()}
+			equal(d.t, describe(request), ours.create(request), refusal)
+		} else if request.WatchId != -1 { // This id marks answers about the whole stream.
 			equal(d.t, describe(request), ours.create(request), theirs.create(request))
 		}
 	}

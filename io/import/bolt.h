@@ -10,7 +10,7 @@
 #include "core/base/result.h"
 #include "io/storage/file.h"
 
-namespace anchor::cli {
+namespace anchor::io {
 
 // Reads a database of bbolt, which etcd, hashicorp/raft and the Go implementation of anchor use.
 // The bytes may be hostile: every offset is checked, and the work is linear in their size.
@@ -46,7 +46,7 @@ std::uint64_t big_endian_number(std::string_view bytes);
 
 // Returns the SHA-256 hash, with which snapshots of such databases are verified.
 // Requires: `bytes` is the start of a MappedFile, whose pages are released while it is read.
-// Other memory would be erased: use io::sha256() for that.
+// Other memory would be erased: use sha256() for that.
 std::string sha256_releasing_pages(std::string_view bytes);
 
 // A regular file that is mapped into memory, with a shared lock that keeps bbolt's writers out.
@@ -60,11 +60,11 @@ class MappedFile {
     std::size_t size;
     void operator()(char* map) const;
   };
-  MappedFile(io::File file, void* map, std::size_t size)
+  MappedFile(File file, void* map, std::size_t size)
       : file_(std::move(file)), map_(static_cast<char*>(map), Unmap{size}) {}
 
-  io::File file_;
+  File file_;
   std::unique_ptr<char, Unmap> map_;
 };
 
-}  // namespace anchor::cli
+}  // namespace anchor::io

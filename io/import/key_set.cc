@@ -1,4 +1,4 @@
-#include "cli/formats/key_set.h"
+#include "io/import/key_set.h"
 
 #include <algorithm>
 #include <set>
@@ -7,7 +7,7 @@
 #include "core/kv/store/store_restorer.h"
 #include "io/text/json_bytes.h"
 
-namespace anchor::cli {
+namespace anchor::io {
 
 Result<void> KeySet::add(std::string_view key, std::string_view value,
                          const kv::Item::Fields& fields) {
@@ -54,6 +54,11 @@ bool KeySet::take_leases(kv::Leases leases) {
   return true;
 }
 
+void KeySet::skip_ids(std::uint64_t count) {
+  leases_.restore_next_id(kv::LeaseId(leases_.next_id().value() + count));
+  if (origin_) origin_->next_session = kv::SessionId(origin_->next_session.value() + count);
+}
+
 Duration KeySet::limited_ttl(std::uint64_t ttl_ms) {
   const auto limited =
       std::clamp<std::uint64_t>(ttl_ms, kv::kLeaseTtlLeast / 1ms, kv::kLeaseTtlMost / 1ms);
@@ -95,7 +100,7 @@ Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
     return failure(fits.error().message +
                    ". Correct that, or use --without-users for a cluster that is open to everyone");
   }
-  if (revision_.value() > io::kLastNumber / 2) return failure("the source's revision is too high");
+  if (revision_.value() > kLastNumber / 2) return failure("the source's revision is too high");
   kv::Store::Restorer restorer({.revision = revision_,
                                 .compacted = revision_,
                                 .next_lease = leases_.next_id(),
@@ -131,4 +136,4 @@ Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
   return restorer.finish();
 }
 
-}  // namespace anchor::cli
+}  // namespace anchor::io

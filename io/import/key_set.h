@@ -11,7 +11,7 @@
 #include "core/kv/store/store.h"
 #include "core/storage/snapshot_codec.h"
 
-namespace anchor::cli {
+namespace anchor::io {
 
 // The keys that an import has read. All sources are read completely before anything is written, so
 // that a damaged file changes nothing.
@@ -61,6 +61,8 @@ class KeySet {
   void begin_source() { source_leases_.clear(); }
   // Records that the source had reached this revision.
   void reach(kv::Revision revision) { revision_ = std::max(revision_, revision); }
+  // Skips this many ids of leases and sessions, which clients of the origin may have got since.
+  void skip_ids(std::uint64_t count);
   // Records an assumption or a loss that the user should know of. Repeated texts are counted.
   void note(const std::string& text);
 
@@ -85,7 +87,7 @@ class KeySet {
   kv::Tree keys_;
   kv::Leases leases_;
   std::map<std::uint64_t, kv::LeaseId> source_leases_;
-  kv::Revision revision_ = kNewKey.mod_revision;
+  kv::Revision revision_{1};
   std::vector<std::pair<std::string, std::uint64_t>> notes_;
 };
 
@@ -94,4 +96,4 @@ inline std::unexpected<Error> error_at(const std::string& place, const Error& er
   return failure(place + ": " + error.message);
 }
 
-}  // namespace anchor::cli
+}  // namespace anchor::io

@@ -1,4 +1,4 @@
-#include "cli/formats/etcd_database.h"
+#include "io/import/etcd_database.h"
 
 #include <algorithm>
 #include <functional>
@@ -6,13 +6,13 @@
 #include <string>
 #include <utility>
 
-#include "cli/formats/protobuf.h"
 #include "core/base/text.h"
 #include "io/etcd/etcd_rights.h"
 #include "io/etcd/etcd_snapshot.h"
+#include "io/import/protobuf.h"
 #include "io/tls/secrets.h"
 
-namespace anchor::cli {
+namespace anchor::io {
 namespace {
 
 // Collects the buckets of a database. The bucket "key" has one record for each change.
@@ -24,10 +24,10 @@ struct EtcdState {
   Result<void> add_lease(std::string_view /*id*/, std::string_view record) {
     const auto lease = read_protobuf(record);
     if (!lease) return std::unexpected(lease.error());
-    const std::uint64_t id = lease->numbers[io::kEtcdLeaseId];
+    const std::uint64_t id = lease->numbers[kEtcdLeaseId];
     leases[id] =
         keys.etcd_lease(static_cast<std::int64_t>(id),
-                        1000 * std::min(lease->numbers[io::kEtcdTtlSeconds], UINT64_MAX / 1000));
+                        1000 * std::min(lease->numbers[kEtcdTtlSeconds], UINT64_MAX / 1000));
     return {};
   }
 
@@ -39,10 +39,12 @@ struct EtcdState {
     const auto change = read_protobuf(record);
     if (!change) return std::unexpected(change.error());
     keys.reach(kv::Revision(big_endian_number(revision)));
+    // A restore with --bump-revision leaves a record that has only its revision.
+    if (record.empty()) return {};
     if (deletes) {
-      newest.erase(change->bytes[io::kEtcdKey]);
+      newest.erase(change->bytes[kEtcdKey]);
     } else {
-      newest[change->bytes[io::kEtcdKey]] = record;
+      newest[change->bytes[kEtcdKey]] = record;
     }
     return {};
   }
@@ -54,17 +56,17 @@ struct EtcdState {
   }
 
   Result<void> add_key(const ProtobufFields& item) const {
-    kv::Item::Fields fields{.create_revision = kv::Revision(item.numbers[io::kEtcdCreated]),
-                            .mod_revision = kv::Revision(item.numbers[io::kEtcdModified]),
-                            .version = item.numbers[io::kEtcdKeyVersion]};
-    if (const std::uint64_t lease = item.numbers[io::kEtcdLease]; lease != 0) {
+    kv::Item::Fields fields{.create_revision = kv::Revision(item.numbers[kEtcdCreated]),
+                            .mod_revision = kv::Revision(item.numbers[kEtcdModified]),
+                            .version = item.numbers[kEtcdKeyVersion]};
+    if (const std::uint64_t lease = item.numbers[kEtcdLease]; lease != 0) {
       if (leases.contains(lease)) {
         fields.lease = leases.at(lease);
       } else {
         keys.note("the lease of a key is missing in the database; the key will not expire");
       }
     }
-    return keys.add(item.bytes[io::kEtcdKey], item.bytes[io::kEtcdValue], fields);
+    return keys.add(item.bytes[kEtcdKey], item.bytes[kEtcdValue], fields);
   }
 };
 
@@ -96,40 +98,49 @@ Result<void> read_anchor_leases(const Bolt& database, kv::LeaseId next, EtcdStat
     ids[static_cast<std::uint64_t>(kv::etcd_id_of(id))] = id;
     return {};
   };
-  Result<void> read = database.for_each(io::kAnchorLeasesBucket, restore);
+  Result<void> read = database.for_each(kAnchorLeasesBucket, restore);
   if (read && state.keys.take_leases(std::move(leases))) state.leases = std::move(ids);
   return read;
 }
 
+// Returns whether an etcd has run on a database in which anchor has stored this state. A restore
+// sets the members and the index too, but only a running etcd stores the cluster's version.
+Result<bool> has_etcd_run(const Bolt& database, const storage::Snapshot& state, EtcdOrigin origin) {
+  const bool restored = origin == EtcdOrigin::kRestoredDirectory;
+  const auto added = records_of(database, restored ? "cluster" : "members");
+  auto facts = records_of(database, restored ? "auth" : "meta");
+  if (!added || !facts) return std::unexpected((added ? facts : added).error());
+  if (!added->empty()) return true;
+  return restored
+             ? big_endian_number((*facts)["authRevision"]) > state.store.access().version() + 1
+             : big_endian_number((*facts)["consistent_index"]) != state.meta.position.index.value();
+}
+
 // Reads what anchor has added to a file of its own. etcd keeps these buckets but does not update
-// them, so they count only until etcd has restored the file. That adds members.
-Result<void> read_anchor_part(const Bolt& database, EtcdState& state) {
-  auto own = records_of(database, io::kAnchorBucket);
-  const auto members = records_of(database, "members");
-  auto meta = records_of(database, "meta");
-  if (!own || !members || !meta)
-    return std::unexpected((!own ? own : !meta ? meta : members).error());
+// them, so they count only until an etcd has run.
+Result<void> read_anchor_part(const Bolt& database, EtcdOrigin origin, EtcdState& state) {
+  auto own = records_of(database, kAnchorBucket);
+  if (!own) return std::unexpected(own.error());
   if (own->empty()) return {};
-  const auto outdated = [&state]() -> Result<void> {
+  storage::SnapshotReader reader;
+  const std::string_view key =
+      own->contains(kAnchorNewestStateKey) ? kAnchorNewestStateKey : kAnchorStateKey;
+  const Result<void> taken = reader.take(as_bytes((*own)[key]));
+  const auto snapshot = taken ? reader.finish() : std::unexpected(taken.error());
+  if (!snapshot) return failure("anchor's part cannot be read: " + snapshot.error().message);
+  const Result<bool> outdated = has_etcd_run(database, *snapshot, origin);
+  if (!outdated) return std::unexpected(outdated.error());
+  if (*outdated) {
     state.keys.note(
         "etcd has used this database since anchor wrote it, so only etcd's users count: anchor's "
         "tokens, other rights and settings are not restored");
     return {};
-  };
-  if (!members->empty()) return outdated();
-  storage::SnapshotReader reader;
-  const std::string_view key =
-      own->contains(io::kAnchorNewestStateKey) ? io::kAnchorNewestStateKey : io::kAnchorStateKey;
-  const Result<void> taken = reader.take(as_bytes((*own)[key]));
-  const auto snapshot = taken ? reader.finish() : std::unexpected(taken.error());
-  if (!snapshot) return failure("anchor's part cannot be read: " + snapshot.error().message);
-  if (snapshot->meta.position.index.value() != big_endian_number((*meta)["consistent_index"]))
-    return outdated();
+  }
   state.keys.set_origin({snapshot->meta, snapshot->store.settings(),
                          snapshot->store.sessions().next_id(),
                          snapshot->store.compression().rules().excluded});
   state.keys.set_access(snapshot->store.access());
-  const kv::LeaseId next(big_endian_number((*own)[io::kAnchorNextLeaseKey]));
+  const kv::LeaseId next(big_endian_number((*own)[kAnchorNextLeaseKey]));
   if (next == kv::LeaseId()) return failure("anchor's part lacks the id of the next lease");
   return read_anchor_leases(database, next, state);
 }
@@ -139,84 +150,56 @@ Result<void> change_access(kv::Access& access, const kv::ChangeAccess& change) {
   return changed ? Result<void>() : failure(changed.error().message);
 }
 
-Result<void> add_etcd_role(kv::Access& access, std::string_view name, std::string_view record) {
-  // That role has all rights, whatever its record says.
-  if (name == kv::kRootRole) return {};
+Result<void> add_etcd_role(kv::Access& access, std::string_view name, std::string_view record,
+                           bool as_etcd) {
   kv::Role role{std::string(name)};
+  // That role has all rights, whatever its record says.
+  if (name == kv::kRootRole) {
+    if (!as_etcd) return {};
+    role.rights = {kv::Right::kRoot};
+  }
   const auto add_permission = [&role](std::string_view message) -> Result<void> {
     const auto fields = read_protobuf(message);
     if (!fields) return std::unexpected(fields.error());
-    const std::uint64_t type = fields->numbers[io::kEtcdType];
-    if (type > io::EtcdPermission::kReadWrite) return failure("a permission has an unknown type");
-    const kv::GrantKeys grant = io::EtcdPermission{static_cast<io::EtcdPermission::Type>(type),
-                                                   std::string(fields->bytes[io::kEtcdFirstKey]),
-                                                   std::string(fields->bytes[io::kEtcdRangeEnd])}
+    const std::uint64_t type = fields->numbers[kEtcdType];
+    if (type > EtcdPermission::kReadWrite) return failure("a permission has an unknown type");
+    const kv::GrantKeys grant = EtcdPermission{static_cast<EtcdPermission::Type>(type),
+                                               std::string(fields->bytes[kEtcdFirstKey]),
+                                               std::string(fields->bytes[kEtcdRangeEnd])}
                                     .granted_to({});
     if (grant.reads && !grant.keys.empty()) role.read.push_back(grant.keys);
     if (grant.writes && !grant.keys.empty()) role.write.push_back(grant.keys);
     return {};
   };
-  const auto read = read_protobuf(record, add_permission, io::kEtcdPermissions);
-  return read ? change_access(access, {kv::SetRole{std::move(role)}})
+  const auto read = read_protobuf(record, add_permission, kEtcdPermissions);
+  return read ? change_access(access, {kv::SetRole{std::move(role)}, as_etcd})
               : std::unexpected(read.error());
 }
 
-Result<void> add_etcd_user(kv::Access& access, std::string_view name, std::string_view record) {
+Result<void> add_etcd_user(kv::Access& access, std::string_view name, std::string_view record,
+                           bool as_etcd) {
   kv::AddUser user{std::string(name)};
   const auto add_role = [&user](std::string_view role) -> Result<void> {
     user.roles.emplace_back(role);
     return {};
   };
-  const auto fields = read_protobuf(record, add_role, io::kEtcdRoles);
+  const auto fields = read_protobuf(record, add_role, kEtcdRoles);
   if (!fields) return std::unexpected(fields.error());
-  const auto options = read_protobuf(fields->bytes[io::kEtcdOptions]);
+  const auto options = read_protobuf(fields->bytes[kEtcdOptions]);
   if (!options) return std::unexpected(options.error());
   // With the option no_password, etcd stores a password but refuses it.
-  if (options->numbers[1] == 0) user.password_hash = fields->bytes[io::kEtcdPassword];
-  if (!user.password_hash.empty() && !io::is_bcrypt_hash(user.password_hash))
+  if (options->numbers[1] == 0) user.password_hash = fields->bytes[kEtcdPassword];
+  if (!user.password_hash.empty() && !is_bcrypt_hash(user.password_hash))
     return failure("its password is not a bcrypt hash with a cost of at most 14");
-  return change_access(access, {std::move(user)});
+  return change_access(access, {std::move(user), as_etcd});
 }
 
-}  // namespace
-
-Result<void> verify_etcd_file(std::string_view bytes, KeySet& keys) {
-  constexpr std::size_t kHashBytes = 32;
-  const std::size_t beyond_pages = bytes.size() % 512;
-  if (beyond_pages == 0) {
-    keys.note(
-        "this is a member's database, which has no checksum, and lacks the newest writes if that "
-        "member had crashed or was behind");
-    return {};
-  }
-  if (beyond_pages != kHashBytes) return failure("the snapshot is truncated");
-  if (bytes.ends_with(sha256_releasing_pages(bytes.substr(0, bytes.size() - kHashBytes))))
-    return {};
-  return failure("the snapshot is damaged: its SHA-256 hash does not match");
-}
-
-Result<void> read_etcd(const Bolt& database, KeySet& keys) {
-  EtcdState state{keys};
-  keys.set_has_database();
-  Result<void> read = read_anchor_part(database, state);
-  if (read && state.leases.empty())
-    read = database.for_each("lease", std::bind_front(&EtcdState::add_lease, &state));
-  if (read) read = database.for_each("key", std::bind_front(&EtcdState::add_change, &state));
-  if (read) read = database.for_each("meta", std::bind_front(&EtcdState::add_meta, &state));
-  for (const auto& [key, record] : state.newest) {
-    if (read) read = state.add_key(*read_protobuf(record));
-  }
-  if (!read || keys.origin()) return read;
-  keys.set_access(read_etcd_users(database));
-  keys.note("not imported from etcd: the history of the keys, the members, alarms");
-  return {};
-}
-
-Result<kv::Access> read_etcd_users(const Bolt& database) {
+// A takeover keeps what only etcd's rules allow (kv::ChangeAccess::as_etcd).
+Result<kv::Access> users_in(const Bolt& database, bool as_etcd) {
   kv::Access access;
   const auto add_all = [&](const char* bucket, const std::string& kind, auto add) {
     return database.for_each(bucket, [&](std::string_view name, std::string_view record) {
-      Result<void> added = add(access, name, record);
+      Result<void> added = add(access, name, record, as_etcd);
       if (!added) {
         added = failure("etcd's " + kind + " " + in_quotes(name) +
                         " does not fit (docs/reference/limits.md): " + added.error().message);
@@ -240,4 +223,44 @@ Result<kv::Access> read_etcd_users(const Bolt& database) {
   return access;
 }
 
-}  // namespace anchor::cli
+}  // namespace
+
+Result<void> verify_etcd_file(std::string_view bytes, KeySet& keys) {
+  constexpr std::size_t kHashBytes = 32;
+  const std::size_t beyond_pages = bytes.size() % 512;
+  if (beyond_pages == 0) {
+    keys.note(
+        "this is a member's database, which has no checksum, and lacks the newest writes if that "
+        "member had crashed or was behind");
+    return {};
+  }
+  if (beyond_pages != kHashBytes) return failure("the snapshot is truncated");
+  if (bytes.ends_with(sha256_releasing_pages(bytes.substr(0, bytes.size() - kHashBytes))))
+    return {};
+  return failure("the snapshot is damaged: its SHA-256 hash does not match");
+}
+
+Result<void> read_etcd(const Bolt& database, KeySet& keys, EtcdOrigin origin) {
+  EtcdState state{keys};
+  keys.set_has_database();
+  Result<void> read = read_anchor_part(database, origin, state);
+  if (read && state.leases.empty())
+    read = database.for_each("lease", std::bind_front(&EtcdState::add_lease, &state));
+  if (read) read = database.for_each("key", std::bind_front(&EtcdState::add_change, &state));
+  if (read) read = database.for_each("meta", std::bind_front(&EtcdState::add_meta, &state));
+  for (const auto& [key, record] : state.newest) {
+    if (read) read = state.add_key(*read_protobuf(record));
+  }
+  if (!read || keys.origin()) return read;
+  keys.set_access(origin == EtcdOrigin::kFile ? read_etcd_users(database)
+                                              : users_in(database, /*as_etcd=*/true));
+  if (origin == EtcdOrigin::kFile)
+    keys.note("not imported from etcd: the history of the keys, the members, alarms");
+  return {};
+}
+
+Result<kv::Access> read_etcd_users(const Bolt& database) {
+  return users_in(database, /*as_etcd=*/false);
+}
+
+}  // namespace anchor::io

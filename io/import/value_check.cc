@@ -1,10 +1,10 @@
-#include "cli/formats/value_check.h"
+#include "io/import/value_check.h"
 
 #include <utility>
 
 #include "core/base/text.h"
 
-namespace anchor::cli {
+namespace anchor::io {
 namespace {
 
 // Keeps the first error.
@@ -44,4 +44,4 @@ Result<void> check_values(const kv::CommandBody& command, const kv::Store& store
   return check.result;
 }
 
-}  // namespace anchor::cli
+}  // namespace anchor::io

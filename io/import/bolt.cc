@@ -1,4 +1,4 @@
-#include "cli/formats/bolt.h"
+#include "io/import/bolt.h"
 
 #include <openssl/evp.h>
 #include <sys/mman.h>
@@ -10,7 +10,7 @@
 #include "core/base/assert.h"
 #include "io/etcd/bolt_writer.h"
 
-namespace anchor::cli {
+namespace anchor::io {
 namespace {
 
 // io/etcd/bolt_writer.h describes the format.
@@ -35,14 +35,13 @@ struct BoltMeta {
 
 // Returns nullopt if there is no valid meta page at the offset.
 std::optional<BoltMeta> meta_page_at(std::string_view bytes, std::size_t offset) {
-  if (bytes.size() < offset + io::kBoltHeaderBytes + kBoltMetaBytes) return std::nullopt;
-  const std::string_view meta = bytes.substr(offset + io::kBoltHeaderBytes, kBoltMetaBytes);
-  const std::uint64_t checksum = io::bolt_checksum(meta.substr(0, 56));
+  if (bytes.size() < offset + kBoltHeaderBytes + kBoltMetaBytes) return std::nullopt;
+  const std::string_view meta = bytes.substr(offset + kBoltHeaderBytes, kBoltMetaBytes);
+  const std::uint64_t checksum = bolt_checksum(meta.substr(0, 56));
   const std::uint64_t page_bytes = little_endian(meta, 8, 4);
-  const bool valid = little_endian(meta, 0, 4) == io::kBoltMagic &&
-                     little_endian(meta, 4, 4) == 2 && little_endian(meta, 56, 8) == checksum &&
-                     std::has_single_bit(page_bytes) && page_bytes >= kSmallestBoltPage &&
-                     (offset == 0 || offset == page_bytes);
+  const bool valid = little_endian(meta, 0, 4) == kBoltMagic && little_endian(meta, 4, 4) == 2 &&
+                     little_endian(meta, 56, 8) == checksum && std::has_single_bit(page_bytes) &&
+                     page_bytes >= kSmallestBoltPage && (offset == 0 || offset == page_bytes);
   if (!valid) return std::nullopt;
   return BoltMeta{page_bytes, little_endian(meta, 16, 8), little_endian(meta, 40, 8),
                   little_endian(meta, 48, 8)};
@@ -88,17 +87,16 @@ class Bolt::Walk {
   }
 
   Result<void> elements(std::string_view bytes, int depth) {
-    if (bytes.size() < io::kBoltHeaderBytes) return bolt_damage("a bucket is truncated");
+    if (bytes.size() < kBoltHeaderBytes) return bolt_damage("a bucket is truncated");
     const std::uint64_t kind = little_endian(bytes, 8, 2);
-    if (kind != io::kBoltBranch && kind != io::kBoltLeaf)
+    if (kind != kBoltBranch && kind != kBoltLeaf)
       return bolt_damage("a page of a tree is neither a branch nor a leaf");
-    const std::size_t end =
-        io::kBoltHeaderBytes + little_endian(bytes, 10, 2) * io::kBoltElementBytes;
+    const std::size_t end = kBoltHeaderBytes + little_endian(bytes, 10, 2) * kBoltElementBytes;
     if (end > bytes.size()) return bolt_damage("a page has more elements than fit into it");
     std::uint64_t used = end;
-    for (std::size_t at = io::kBoltHeaderBytes; at < end; at += io::kBoltElementBytes) {
-      Result<void> done = kind == io::kBoltBranch ? page(little_endian(bytes, at + 8, 8), depth + 1)
-                                                  : leaf_element(bytes, at, used);
+    for (std::size_t at = kBoltHeaderBytes; at < end; at += kBoltElementBytes) {
+      Result<void> done = kind == kBoltBranch ? page(little_endian(bytes, at + 8, 8), depth + 1)
+                                              : leaf_element(bytes, at, used);
       if (!done) return done;
     }
     return {};
@@ -130,8 +128,8 @@ class Bolt::Walk {
 };
 
 bool Bolt::recognises(std::string_view bytes) {
-  const bool magic = bytes.size() >= io::kBoltHeaderBytes + 4 &&
-                     little_endian(bytes, io::kBoltHeaderBytes, 4) == io::kBoltMagic;
+  const bool magic = bytes.size() >= kBoltHeaderBytes + 4 &&
+                     little_endian(bytes, kBoltHeaderBytes, 4) == kBoltMagic;
   return magic || second_meta_page(bytes);
 }
 
@@ -201,7 +199,7 @@ std::string sha256_releasing_pages(std::string_view bytes) {
 
 Result<MappedFile> MappedFile::open(const std::string& path) {
   // O_NONBLOCK keeps a named pipe from blocking the call.
-  auto file = io::File::open(path, O_RDONLY | O_NONBLOCK);
+  auto file = File::open(path, O_RDONLY | O_NONBLOCK);
   if (!file) return std::unexpected(file.error());
   struct stat status{};
   if (::fstat(file->descriptor(), &status) != 0 || !S_ISREG(status.st_mode))
@@ -210,7 +208,7 @@ Result<MappedFile> MappedFile::open(const std::string& path) {
   const auto size = static_cast<std::size_t>(status.st_size);
   void* map =
       size == 0 ? nullptr : ::mmap(nullptr, size, PROT_READ, MAP_SHARED, file->descriptor(), 0);
-  if (map == MAP_FAILED) return std::unexpected(io::system_error("cannot map " + path, errno));
+  if (map == MAP_FAILED) return std::unexpected(system_error("cannot map " + path, errno));
   return MappedFile(*std::move(file), map, size);
 }
 
@@ -218,4 +216,4 @@ void MappedFile::Unmap::operator()(char* map) const {
   ::munmap(map, size);
 }
 
-}  // namespace anchor::cli
+}  // namespace anchor::io

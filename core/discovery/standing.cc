@@ -1,0 +1,31 @@
+#include "core/discovery/standing.h"
+
+#include <algorithm>
+
+#include "core/raft/types/successor.h"
+
+namespace anchor {
+
+const raft::Member* TakeoverPlan::find(std::uint64_t member) const {
+  const auto found = std::ranges::find(members.members, member, &raft::Member::number);
+  return found == members.members.end() ? nullptr : &*found;
+}
+
+std::optional<std::string> objection_to_force(raft::ClusterId cluster_id,
+                                              const raft::ServerId& self, const Standing& other) {
+  if (other == Standing(OtherStanding::kForcing))
+    return "was started with that flag too. Give it to only one member";
+  const auto* member = std::get_if<MemberStanding>(&other);
+  if (member == nullptr) return std::nullopt;
+  if (is_successor(member->cluster_id, cluster_id)) {
+    return "already runs a cluster that was recovered or restored from this one. To join it, run "
+           "'etcdctl member add' there, and start this server with an empty directory";
+  }
+  // A member may not have noticed yet that its leader has stopped.
+  if (member->cluster_id != cluster_id || !member->leader || member->leader == self)
+    return std::nullopt;
+  return "knows the leader " + member->leader->name() +
+         ", so the cluster still works. Remove the flag, or stop the other members";
+}
+
+}  // namespace anchor

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+
+#include "core/base/result.h"
+
+namespace anchor::io {
+
+// Returns why no socket can be created at this path, and changes nothing. A socket that is there
+// already is no failure.
+Result<void> check_socket_path(const std::string& path);
+
+// Returns a socket that listens at this path. Replaces a socket on which nothing listens, but no
+// other file.
+Result<int> listen_at_path(const std::string& path, int backlog);
+
+}  // namespace anchor::io

@@ -1,0 +1,31 @@
+#pragma once
+
+// Parses those values of etcd's flags that have a syntax of their own.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/base/result.h"
+
+namespace anchor::server {
+
+struct EtcdTokens {
+  bool are_jwt = false;
+  std::string jwt_ttl = "5m";
+};
+// Parses --auth-token: a type, and options such as ",ttl=10m".
+Result<EtcdTokens> parse_etcd_tokens(std::string_view text);
+
+// Returns the files among --log-outputs, with commas.
+std::string files_in_log_outputs(std::string_view outputs);
+
+struct EtcdLogRotation {
+  std::uint64_t megabytes = 100;
+  std::uint64_t backups = 0;  // zero: no limit
+  bool limits_age_or_compresses = false;
+};
+// Parses --log-rotation-config-json.
+Result<EtcdLogRotation> parse_etcd_log_rotation(const std::string& json);
+
+}  // namespace anchor::server

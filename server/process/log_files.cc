@@ -1,0 +1,76 @@
+#include "server/process/log_files.h"
+
+#include <spdlog/sinks/basic_file_sink.h>
+#include <spdlog/sinks/rotating_file_sink.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <memory>
+#include <system_error>
+
+namespace anchor::server {
+namespace {
+
+std::unexpected<Error> unwritable_log(const std::string& path, const std::string& cause) {
+  return failure("cannot write the log to " + path + ": " + cause + "; give another file");
+}
+
+Result<void> check_log_file(const std::string& path) {
+  std::error_code unknown;
+  const std::filesystem::path file = std::filesystem::absolute(path, unknown);
+  if (is_directory(file, unknown)) return unwritable_log(path, "it is a directory");
+  std::filesystem::path existing = file;
+  while (!exists(existing, unknown) && existing.has_relative_path())
+    existing = existing.parent_path();
+  const int denied = existing == file ? ::access(file.c_str(), W_OK)
+                                      : ::access((existing / ".").c_str(), W_OK | X_OK);
+  if (denied != 0) return unwritable_log(path, std::generic_category().message(errno));
+  return {};
+}
+
+// Returns the lines that were not written.
+std::string_view append_to_sink(spdlog::sinks::sink& sink, std::string_view lines) {
+  try {
+    while (!lines.empty()) {
+      const std::size_t end = lines.find('\n');
+      sink.log({"", spdlog::level::info, spdlog::string_view_t(lines.data(), end)});
+      sink.flush();
+      lines.remove_prefix(end + 1);
+    }
+    return {};
+  } catch (const spdlog::spdlog_ex&) {
+    return lines;
+  }
+}
+
+}  // namespace
+
+Result<void> check_log_files(const Options& options) {
+  for (const std::string& path : options.log_files) {
+    if (auto writable = check_log_file(path); !writable) return writable;
+  }
+  return {};
+}
+
+Result<LineWriter::Target> open_log_file(const std::string& path, const Options& options) {
+  // A rotation would rename a symbolic link, or a device such as /dev/null.
+  std::error_code unknown;
+  const bool rotates = options.log_file_bytes > 0 && !std::filesystem::is_other(path, unknown) &&
+                       !std::filesystem::is_symlink(path, unknown);
+  std::shared_ptr<spdlog::sinks::sink> sink;
+  try {
+    if (rotates) {
+      sink = std::make_shared<spdlog::sinks::rotating_file_sink_st>(path, options.log_file_bytes,
+                                                                    options.old_log_files);
+    } else {
+      sink = std::make_shared<spdlog::sinks::basic_file_sink_st>(path);
+    }
+  } catch (const spdlog::spdlog_ex& error) {
+    return unwritable_log(path, error.what());
+  }
+  sink->set_pattern("%v");
+  return [sink](std::string_view lines) { return append_to_sink(*sink, lines); };
+}
+
+}  // namespace anchor::server

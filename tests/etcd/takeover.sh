@@ -1,0 +1,245 @@
+#!/usr/bin/env bash
+# Starts anchor on directories that etcd and its restore have written, and uses --force-new-cluster.
+#
+#   tests/etcd/takeover.sh BUILD_DIRECTORY
+#
+# Member N is "mN" at $network.N, with the directory mN. $network.8 is a second peer URL of m2.
+set -euo pipefail
+
+# shellcheck source=servers.sh
+source "$(dirname "$0")/servers.sh"
+unset ANCHOR_ENDPOINTS
+export ETCDCTL_COMMAND_TIMEOUT=20s ETCDCTL_DIAL_TIMEOUT=20s
+readonly mark=member/wal/ffffffffffffffff-0000000000000000.wal.used-by-anchor.wal
+listed='1 2 3'
+
+peer_url() { echo "http://$network.$1:$peer_port"; }
+initial_cluster() {
+  local n pairs=
+  for n in $listed; do pairs+=${pairs:+,}m$((n == 8 ? 2 : n))=$(peer_url "$n"); done
+  echo "$pairs"
+}
+
+# run PROGRAM N [FLAG...]: replaces this shell by member N of etcd or anchor.
+run() {
+  local words=(anchor etcd)
+  # The small count makes etcd write snapshot files.
+  [[ $1 == anchor ]] || words=(etcd --snapshot-count 10 --pre-vote --strict-reconfig-check=false)
+  exec "${words[@]}" --name "m$2" --data-dir "m$2" --initial-cluster "$(initial_cluster)" \
+    --{listen,initial-advertise}-peer-urls="$(peer_url "$2")" \
+    --{listen,advertise}-client-urls="http://$network.$2:$etcd_port" \
+    --election-timeout 300 --heartbeat-interval 30 "${@:3}"
+}
+start() {
+  run "$@" 2>"m$2.log" &
+  server_pids[$2]=$!
+}
+start_all() { for n in "${@:2}"; do start "$1" "$n"; done; }
+# stop SIGNAL N...
+stop() {
+  local n
+  for n in "${@:2}"; do kill "-$1" "${server_pids[n]}" 2>/dev/null || true; done
+  for n in "${@:2}"; do wait "${server_pids[n]}" 2>/dev/null || true; done
+}
+# Runs a server that must end by itself, and prints its output and exit code.
+ended() {
+  local code=0
+  (run "$@") 2>&1 || code=$?
+  echo "exit $code"
+}
+
+ctl() { etcdctl --endpoints "$network.$1:$etcd_port" "${@:2}" 2>&1; }
+await_log() { await '[1-9][0-9]*' grep -c "$2" "m$1.log"; }
+await_serving() { for n; do await '' ctl "$n" get absent; done; }
+stored() {
+  ctl "$1" get '' --prefix -w json | jq -c '.header.revision, .kvs[]'
+  ctl "$1" lease list | sort
+}
+expect_stored() {
+  await_serving "${@:2}"
+  for n in "${@:2}"; do diff "$1" <(stored "$n") >&2 || fail "m$n has other data than $1"; done
+}
+files() { find "$@" -type f -printf '%p %s %T@\n' | sort; }
+expect_unchanged() { diff listing <(files "$@") >&2 || fail "a file was changed"; }
+
+# expect_refusal PATTERN N...: each of these members must end with code 10, and change nothing.
+expect_refusal() {
+  local n code
+  files m? >listing
+  start_all anchor "${@:2}"
+  for n in "${@:2}"; do
+    code=0
+    wait "${server_pids[n]}" || code=$?
+    expect "10 .*$1.*" echo "$code $(cat "m$n.log")"
+  done
+  expect_unchanged m?
+}
+
+restore() {
+  rm -rf "m$1"
+  etcdctl snapshot restore "$2" --data-dir "m$1" --name "m$1" \
+    --initial-cluster "$(initial_cluster)" --initial-advertise-peer-urls "$(peer_url "$1")" \
+    &>>etcdctl.log
+}
+
+id_of() { ctl 1 member list | awk -F', ' -v name="m$1" '$3 == name { print $1 }'; }
+# add_learner N MEMBERS
+add_learner() {
+  await '.*added.*' ctl 1 member add "m$1" --learner --peer-urls "$(peer_url "$1")"
+  listed=$2 start etcd "$1" --initial-cluster-state existing
+  await '.+' id_of "$1"
+}
+
+# The cluster grows as under kubeadm, which leaves outdated members in the database of etcd 3.5. The
+# last entries are of leases without keys, for which etcd 3.4 stores no consistent index.
+fill_etcd() {
+  local n lease
+  listed=1 start etcd 1
+  add_learner 2 '1 2'
+  await '.*promoted.*' ctl 1 member promote "$(id_of 2)"
+  await '.*updated.*' ctl 1 member update "$(id_of 2)" --peer-urls "$(peer_url 2),$(peer_url 8)"
+  for n in $(seq 12); do ctl 1 put "key$((n % 5))" "$n" >/dev/null; done
+  add_learner 3 '1 2 8 3'
+  await '.*promoted.*' ctl 1 member promote "$(id_of 3)"
+  add_learner 4 '1 2 8 3 4'
+  lease=$(ctl 1 lease grant 600 | cut -d' ' -f2)
+  expect OK ctl 1 put leased 1 --lease "$lease"
+  ctl 1 lease revoke "$(ctl 1 lease grant 600 | cut -d' ' -f2)" >/dev/null
+  ctl 1 lease grant 600 >/dev/null
+  await_serving 1 2 3
+  stored 1 >before
+  ctl 1 member list >members
+  stop TERM 1 2 3 4
+  cp -a m3 old3
+}
+
+one_member_waits() {
+  files m1 >listing
+  start anchor 1
+  await_log 1 "nothing changes until all voters run anchor: [^ ]* at .* does not run anchor yet"
+  stop TERM 1
+  expect_unchanged m1
+  expect '.*holds the data of an etcd.*' cat <(anchor --dir m1 2>&1)
+}
+
+# A byte in the log's first record.
+damaged_log() {
+  local log
+  log=$(find m3/member/wal -name '*.wal' | sort | tail -n 1)
+  cp -a "$log" saved.wal
+  printf X | dd of="$log" bs=1 seek=40 conv=notrunc status=none
+  expect_refusal "$log: byte [0-9]+: .*Nothing was changed" 3
+  expect '.*Nothing was changed.*exit 10' ended anchor 3 --print-config
+  mv saved.wal "$log"
+}
+
+switch() {
+  files m{1,2,3}/member >listing
+  start_all anchor 1 2 3
+  expect_stored before 1 2 3
+  listed='1 2 3 4' start anchor 4 --initial-cluster-state existing
+  await "$(sort members)" sorted_members
+  diff listing <(files m{1,2,3}/member | grep -v "$mark") >&2 || fail "etcd's files were changed"
+  expect OK ctl 2 put after switch
+  ctl 1 snapshot save backup.db >/dev/null
+  stored 1 >backed_up
+  stop KILL 1 2 3 4
+  for n in 1 2 3 4; do [[ -f m$n/$mark ]] || fail "m$n has no mark"; done
+  expect '.*exit [1-9]' ended etcd 2
+  expect '.*exit [1-9]' ended etcd 2 --force-new-cluster
+  start_all anchor 2 3
+  expect_stored backed_up 2 3
+  expect OK ctl 2 put after mistake
+  stop KILL 2 3
+  rm -r m4
+}
+sorted_members() { ctl 1 member list | sort; }
+
+restore_beside_data() {
+  mv m1 kept1
+  restore 1 backup.db
+  cp -a kept1/{raft.db,hardstate} m1
+  expect_refusal "move everything except 'member' out.*move 'member' away" 1
+  rm -r m1 kept1/{raft.*,hardstate}
+  mv kept1 m1
+  expect_refusal "that member's files are gone" 1
+}
+
+# The member that was not restored has a higher index.
+restores() {
+  restore 1 backup.db
+  restore 2 backup.db
+  rm -r m3 && mv old3 m3
+  expect_refusal 'm[12] was restored, but m3 was not' 1 2 3
+  restore 3 backup.db
+  start_all anchor 1 2 3
+  expect_stored backed_up 1 2 3
+  expect OK ctl 1 put after restore
+  ctl 1 snapshot save newer.db >/dev/null
+}
+
+force() {
+  local id
+  id=$(ctl 1 member list | grep m1,)
+  stop KILL 1
+  expect '.*knows the leader m[23].*exit 11' ended anchor 1 --force-new-cluster
+  stop KILL 2 3
+  start anchor 1 --force-new-cluster
+  await after.restore ctl 1 get after
+  expect "$id" ctl 1 member list
+  expect '.*recovered or restored from this one.*exit 11' ended anchor 2 --force-new-cluster
+  rm -r m2 m3
+  for n in 2 3; do
+    await '.*added.*' ctl 1 member add "m$n" --peer-urls "$(peer_url "$n")"
+    start anchor "$n" --initial-cluster-state existing --force-new-cluster
+    await_serving "$n"
+  done
+  stop KILL 1 2 3
+  for n in 1 2 3; do start anchor "$n" --force-new-cluster; done
+  await_serving 1 2 3
+  expect 3 grep -c started <(ctl 1 member list)
+  # After a start without the flag, it acts again. The name is only a label.
+  stop KILL 1
+  start anchor 1 --name renamed --initial-cluster ''
+  await_serving 1
+  await_log 1 'this member keeps the name m1'
+  stop KILL 1 2 3
+  start anchor 1 --force-new-cluster
+  await "$id" ctl 1 member list
+  stop KILL 1
+}
+
+different_restores() {
+  restore 1 backup.db
+  restore 2 newer.db
+  rm -r m3
+  expect_refusal 'were restored from different data' 1 2
+}
+
+# etcd runs on a restore, whose database lists other members. Its database then lags behind its log.
+killed_etcd() {
+  local n
+  listed='1 2'
+  for n in 1 2; do restore "$n" backup.db; done
+  for n in 1 2; do start etcd "$n" --backend-batch-interval 1h --snapshot-count 1000; done
+  await OK ctl 1 put after kill
+  stop KILL 1 2
+  expect_refusal 'an acknowledged write may be lost.*Start etcd again' 1 2
+  start_all etcd 1 2
+  await OK ctl 1 put flush 1
+  expect 1 ctl 1 del flush
+  await_serving 1 2
+  stored 1 >before
+  stop TERM 1 2
+  start_all anchor 1 2
+  expect_stored before 1 2
+  expect after.kill ctl 2 get after
+  expect 2 grep -c started <(ctl 1 member list)
+}
+
+require etcd etcdctl jq
+for part in fill_etcd one_member_waits damaged_log switch restore_beside_data restores force \
+  different_restores killed_etcd; do
+  subject=$part "$part"
+  echo "$part passed after $SECONDS s"
+done
