@@ -178,8 +178,8 @@ void Takeover::decide(Output& output) {
   bool complete = true;
   for (const EtcdMember& member : newest().members) {
     std::optional<EtcdStanding> voter = member.is_learner ? std::nullopt : standing_of(member);
-    if (voter) voters.push_back(*std::move(voter));
     complete = complete && (member.is_learner || voter);
+    if (voter) voters.push_back(*std::move(voter));
   }
   const auto source = std::ranges::max_element(
       voters, {}, [](const EtcdStanding& voter) { return age_rank(voter.holdings); });
@@ -188,7 +188,7 @@ void Takeover::decide(Output& output) {
   if (!refusal && complete && source->holdings.member == options_.holdings.member)
     return lead(voters, output);
   plan_.reset();
-  if (refusal) output.outcome = *std::move(refusal);
+  if (refusal) output.outcome = *refusal;
   if (refusal || !complete || !source->plan || source->plan->source != source->holdings.member ||
       std::ranges::count(source->plan->fingerprints, fingerprint_of(standing())) == 0 ||
       source->plan->find(options_.holdings.member) == nullptr) {

@@ -41,7 +41,7 @@ Result<void> move_old_files(const DataDirectory& directory, const std::filesyste
 Result<std::string> replace_state(const DataDirectory& directory,
                                   const std::function<Result<void>(const std::string&)>& fill) {
   const std::filesystem::path unfinished = directory.path_of(kUnfinishedReplacement);
-  const std::string kept = unused_path(directory.path_of(kKeptPrefix), 1);
+  std::string kept = unused_path(directory.path_of(kKeptPrefix), 1);
   Result<void> done = fill(unfinished);
   std::error_code error;
   // The directory's own lock file stays.

@@ -107,15 +107,14 @@ std::string line_of(const ChosenOption& chosen, const Options& options) {
   const Option& option = *chosen.option;
   std::string line = std::string(option.name) + " = ";
   std::string source = chosen.source;
+  const bool lacks_port =
+      option.derived != nullptr && option.placeholder == "PORT" && option.derived(options) == "0";
   if (chosen.text) {
     line += toml_value(option, *chosen.text);
-  } else if (option.derived != nullptr && option.placeholder == "PORT" &&
-             option.derived(options) == "0") {
-    return comment(std::string(option.name) + " is not set");
-  } else if (option.derived != nullptr) {
+  } else if (option.derived != nullptr && !lacks_port) {
     line += toml_value(option, option.derived(options));
     source = "default: " + std::string(option.usual);
-  } else if (!option.usual.empty()) {
+  } else if (!option.usual.empty() && !lacks_port) {
     line += toml_value(option, std::string(option.usual));
     source = "default";
   } else {

@@ -70,7 +70,7 @@ class EtcdServers {
       call->reply = calls_fail && random_.next() % 8 == 0 ? failure("lost") : reply_of(call->to);
       return;
     }
-    const Call done = *call;
+    const Call done = std::move(*call);
     calls_.erase(call);
     if (decides(done.from) && servers[done.from].starts == done.start)
       carry_out(done.from,
