@@ -78,6 +78,12 @@ std::expected<Beginning, Exit> resume_founding(const Options& options, const std
 std::expected<JoinCluster, Exit> join_with(const Options& options, const JoinToken& token) {
   std::vector<std::string> peers = options.peers;
   std::erase(peers, options.advertise);
+  if (peers.empty() && options.as_etcd) {
+    return std::unexpected(
+        refused(kExitUsage,
+                "--initial-cluster names only this server, or cannot be read; to join a "
+                "cluster, it must name the other members"));
+  }
   if (peers.empty()) {
     return std::unexpected(refused(
         kExitUsage, options.peers.empty()
@@ -279,7 +285,8 @@ bool has_entry(const Options& options, const char* name) {
 // Released versions have ignored etcd's --log-outputs, so a member only gets a warning.
 std::optional<Exit> refuse_log_files(const Options& options) {
   const auto writable = check_log_files(options);
-  if (writable || (options.as_etcd && has_entry(options, "raft.db"))) return std::nullopt;
+  const bool is_member = has_entry(options, "raft.db") || has_entry(options, "hardstate");
+  if (writable || (options.as_etcd && is_member)) return std::nullopt;
   return refused(kExitUsage, writable.error().message);
 }
 

@@ -159,14 +159,18 @@ LineWriter::DescribeLost Log::describe_lost(std::string cause) const {
 }
 
 Result<void> Log::open_files(const Options& options) {
+  Result<void> opened;
   for (const std::string& path : options.log_files) {
     auto file = open_log_file(path, options);
-    if (!file) return std::unexpected(file.error());
+    if (!file) {
+      opened = std::unexpected(file.error());
+      continue;
+    }
     files_.push_back(std::make_unique<LineWriter>(
         *std::move(file), kQueueBytes, describe_lost("this file could not be written in time")));
     logger_->sinks().push_back(std::make_shared<LineSink>(*files_.back()));
   }
-  return {};
+  return opened;
 }
 
 void Log::debug(std::string_view message, const Fields& fields) {
