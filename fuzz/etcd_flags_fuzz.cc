@@ -32,7 +32,6 @@ void check_command_line(const std::string& text) {
                 options->tls.for_peers());
   ANCHOR_ASSERT(is("enable-grpc-gateway", "false") == options->no_etcd_gateway);
   ANCHOR_ASSERT(io::check_server_id(options->id).has_value());
-  for (const io::Url& url : options->listen_peer_urls) ANCHOR_ASSERT(url.socket_path.empty());
   ANCHOR_ASSERT(!is("initial-cluster-state", "existing") ||
                 (!options->bootstrap_expect && !options->peers.empty()));
 }

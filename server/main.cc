@@ -94,6 +94,7 @@ int run(anchor::server::Options options, const anchor::server::RunHooks& hooks) 
     log.warn(name + " in the environment is not an option: see anchor --help");
   }
   for (const std::string& note : options.notes) log.info(note);
+  for (const std::string& limit : options.lowered_limits) log.warn(limit);
   if (options.as_etcd && options.id != begun->id) {
     log.warn("--name is " + options.id + ", but this member keeps the name " + begun->id);
     options.id = begun->id;

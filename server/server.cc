@@ -10,6 +10,7 @@
 #include "io/net/host_port.h"
 #include "server/access/root_token.h"
 #include "server/access/tls_warnings.h"
+#include "server/discovery/first_peer_urls.h"
 #include "server/discovery/lone_server.h"
 #include "server/discovery/ports.h"
 #include "server/node/replica_sizes.h"
@@ -39,17 +40,17 @@ Server::Server(const Options& options, StartUp start_up, MemoryWatch& memory, Lo
       io_threads_(std::min(options.io_threads.value_or(default_io_threads()),
                            most_io_threads(descriptor_limit_))),
       directory_(std::move(start_up.directory)),
-      certificates_(std::move(start_up.certificates)),
       admission_(loop_.get(), options, id_, log, connection_log_,
                  {.answer_founder = std::bind_front(&Server::answer_founder, this),
                   .standing = [this] { return standing(); },
                   .shuts_down = [this] { return shutdown_.begun(); },
-                  .accepts_hosts = [this] { return certificates_.accepts_hosts(); }}),
+                  .accepts_hosts = [this] { return tls_.certificates().accepts_hosts(); }}),
       transport_(port_, {.seed = fresh_seed()}, admission_),
       clients_(loop_.get(), client_port_options(), options, id_, log, client_handlers()),
+      tls_(loop_.get(), std::move(start_up.certificates), options, transport_, clients_.http(),
+           log),
       phase_(std::move(start_up.beginning)),
       turns_(loop_.get(), [this] { return turn(); }),
-      certificate_timer_(loop_.get(), [this] { reload_certificates(false); }),
       tick_timer_(loop_.get(), [this] { tick(); }),
       // A transfer takes at most one election timeout, unless the disk or the loop is stuck.
       shutdown_(loop_.get(), {.hand_over = 2 * options.election_timeout}, shutdown_steps()) {}
@@ -83,7 +84,7 @@ HttpService::Handlers Server::client_handlers() {
         .histogram("loop_lag_seconds",
                    "time for which the event loop was busy before it checked for new input")
         .add(turns_.lag());
-    certificates_.collect(metrics);
+    tls_.certificates().collect(metrics);
     const NodeStatus::Repairs known = repairs();
     metrics
         .gauge("repairing", "1 while this server's damaged data keeps it from voting and serving")
@@ -93,9 +94,10 @@ HttpService::Handlers Server::client_handlers() {
   };
   return {.health = [this] { return health(); },
           .collect = collect,
-          .tls = [this] { return tls_status(); },
+          .tls = [this] { return tls_.status(); },
           .warnings = [this] { return warnings(); },
-          .repairs = [this] { return repairs(); }};
+          .repairs = [this] { return repairs(); },
+          .takeover = [this] { return takeover_progress(); }};
 }
 
 // --- Running ------------------------------------------------------------------------------------
@@ -119,10 +121,14 @@ bool Server::run(const std::function<void()>& listening) {
 Result<void> Server::open_ports() {
   ClientPort& http = clients_.http();
   for (const auto& [flag, address, entrance, plain_for_peers, path] : ports_of(options_)) {
-    const Result<void> listens =
-        !entrance      ? transport_.listen(address.host, address.port, plain_for_peers)
-        : path.empty() ? http.listen(address.host, address.port, *entrance)
-                       : http.listen_at(path, *entrance);
+    Result<void> listens;
+    if (entrance) {
+      listens = path.empty() ? http.listen(address.host, address.port, *entrance)
+                             : http.listen_at(path, *entrance);
+    } else {
+      listens = path.empty() ? transport_.listen(address.host, address.port, plain_for_peers)
+                             : transport_.listen_at(path, plain_for_peers);
+    }
     if (!listens) return failure(flag + (": " + listens.error().message));
     if (entrance && path.empty() && address.port == 0)
       log_.info(flag + (": listening on " + io::to_text({address.host, http.last_port()})));
@@ -157,9 +163,9 @@ void Server::begin() {
                             [this] {
                               if (!shutdown_.begun()) shutdown_.begin();
                             }});
-  watch_certificates();
+  tls_.start();
   Beginning beginning = std::get<Beginning>(std::move(phase_));
-  learn_schemes(beginning);
+  transport_.schemes() = first_peer_schemes(options_, beginning);
   if (auto* resume = std::get_if<ResumeMember>(&beginning)) {
     become_member(std::move(resume->opened)).addresses->register_address();
   } else if (auto* join = std::get_if<JoinCluster>(&beginning)) {
@@ -190,7 +196,7 @@ bool Server::turn() {
     admission_.turn();
     member->addresses->turn();
   }
-  follow_etcd_rules();
+  tls_.follow_rules(node(), is_new());
   // Messages leave first, so that the other servers work while this one answers its clients.
   port_.drain();
   clients_.turn(io::loop_time(loop_.get()));
@@ -202,10 +208,8 @@ bool Server::turn() {
 
 void Server::tick() {
   clients_.tick();
-  // Ends revoked connections whose handshakes were in progress when the list changed.
-  if (!options_.tls.peer_crl.empty()) transport_.set_tls(certificates_.for_peers());
+  tls_.tick();
   if (options_.as_etcd && !shutdown_.begun()) follow_etcd_lifecycle();
-  log_tls_warnings();
   if (history_.mending() && node() != nullptr && !node()->mends() && directory_.is_at_its_path())
     history_.set_mending(false);
   const Instant now = io::loop_time(loop_.get());
@@ -217,6 +221,13 @@ void Server::tick() {
   }
   service_manager_.alive(
       now, node() != nullptr ? "removed from the cluster" : *health().front().failure);
+}
+
+void Server::reload() {
+  const bool has_token = node() != nullptr && install_root_token(options_.dir, *node(), log_);
+  if (options_.tls.has_certificates()) return tls_.reload(true);
+  if (has_token) return;
+  log_.warn("received SIGHUP: nothing was reloaded; restart this server to apply new options");
 }
 
 // An alarm does not delay the readiness: systemd would end the server that must clear it.
@@ -241,9 +252,8 @@ std::vector<HealthCheck> Server::health() const {
     admission_.amend(*std::ranges::find(checks, "member", &HealthCheck::name));
   } else if (const auto ongoing = repairs().ongoing) {
     checks.push_back({.name = "member", .failure = "being repaired: " + *ongoing});
-  } else if (const auto* takeover = std::get_if<InTakeover>(&phase_)) {
-    checks.push_back(
-        {.name = "member", .failure = "taking over from etcd: " + (*takeover)->progress()});
+  } else if (const auto progress = takeover_progress()) {
+    checks.push_back({.name = "member", .failure = "taking over from etcd: " + *progress});
   } else if (std::holds_alternative<InRecovery>(phase_)) {
     checks.push_back({.name = "member", .failure = "recovering for --force-new-cluster"});
   } else {
@@ -258,7 +268,7 @@ std::vector<HealthCheck> Server::health() const {
 }
 
 std::vector<monitor::Warning> Server::warnings() const {
-  std::vector<monitor::Warning> all = certificates_.warnings();
+  std::vector<monitor::Warning> all = tls_.certificates().warnings();
   if (auto shortage = connection_log_.lasting_shortage()) all.push_back({*std::move(shortage)});
   std::ranges::move(tls_warnings(options_), std::back_inserter(all));
   std::ranges::move(tls_warnings(transport_), std::back_inserter(all));
@@ -298,6 +308,11 @@ NodeStatus::Repairs Server::repairs() const {
   return known;
 }
 
+std::optional<std::string> Server::takeover_progress() const {
+  const auto* takeover = std::get_if<InTakeover>(&phase_);
+  return takeover != nullptr ? std::optional((*takeover)->progress()) : std::nullopt;
+}
+
 // --- Phases -------------------------------------------------------------------------------------
 
 void Server::become_founder(FoundCluster beginning) {
@@ -314,7 +329,7 @@ void Server::become_founder(FoundCluster beginning) {
 // A certificate for a host does not prove an id. And an etcd never adds itself, so its users do
 // not expect that of a wrong --initial-cluster.
 bool Server::is_placed_by_operator() const {
-  return certificates_.names_only_host() || !options_.advertise_peer_urls.empty();
+  return tls_.certificates().names_only_host() || !options_.advertise_peer_urls.empty();
 }
 
 void Server::become_joiner(JoinCluster beginning) {
@@ -363,12 +378,8 @@ Node::Handlers Server::node_handlers() {
 }
 
 Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
-  const bool by_host = accepts_hosts(opened.recovered);
-  if (by_host != certificates_.accepts_hosts()) {
-    if (const auto fits = certificates_.set_accepts_hosts(by_host); !fits)
-      exit_with(log_, kExitUsage, "TLS: " + fits.error().message);
-    use_certificates();
-  }
+  if (const auto fits = tls_.set_accepts_hosts(accepts_hosts(opened.recovered)); !fits)
+    exit_with(log_, kExitUsage, "TLS: " + fits.error().message);
   // Never zero, which stands for an older version without start numbers.
   opened.recovered.start_number = fresh_seed() | 1;
   if (const auto stored = forget_other_histories(options_, opened, log_); !stored) {
@@ -473,87 +484,9 @@ Bytes Server::answer_founder(const Bytes& message) {
   return codec::encode_founding_reply(FoundingRefused{id_ + state});
 }
 
-// --- Certificates -------------------------------------------------------------------------------
-
-// Requires: the loop has not run yet, so no connection has been accepted.
-void Server::watch_certificates() {
-  for (const monitor::Warning& each : tls_warnings(options_))
-    log_.warn(each.text + ": " + each.next);
-  if (!options_.tls.has_certificates()) return;
-  use_certificates();
-  follow_etcd_rules();
-  log_tls_warnings();
-  certificate_timer_.start(0ms, CertificateFiles::kCheckInterval);
-}
-
-void Server::reload() {
-  const bool has_token = node() != nullptr && install_root_token(options_.dir, *node(), log_);
-  if (options_.tls.has_certificates()) return reload_certificates(true);
-  if (has_token) return;
-  log_.warn("received SIGHUP: nothing was reloaded; restart this server to apply new options");
-}
-
-void Server::reload_certificates(bool requested) {
-  if (certificates_.reload(log_, requested)) use_certificates();
-  certificates_.warn_of_expiry(log_, io::loop_time(loop_.get()));
-}
-
-void Server::use_certificates() {
-  transport_.set_tls(certificates_.for_peers());
-  clients_.http().set_tls(certificates_.for_clients());
-}
-
-void Server::follow_etcd_rules() {
-  if (!options_.tls.has_certificates()) return;
-  const bool is_new =
-      std::holds_alternative<AsFounder>(phase_) || std::holds_alternative<AsJoiner>(phase_) ||
-      std::holds_alternative<AsRepairer>(phase_) || std::holds_alternative<InTakeover>(phase_);
-  const EtcdTlsRules rules = etcd_tls_rules(
-      options_, {.node = node(),
-                 .is_new = is_new,
-                 .own_certificate_lacks_usages = certificates_.lacks_usages(),
-                 .has_dialled_without_usages = transport_.has_dialled_without_usages()});
-  if (!certificates_.follow(rules)) return;
-  transport_.set_tls(certificates_.for_peers());
-  clients_.http().set_metrics_guard(rules.metrics);
-}
-
-// A node keeps the schemes current by itself.
-void Server::learn_schemes(const Beginning& beginning) {
-  if (options_.peer_urls.empty()) return;
-  io::PeerSchemes& schemes = transport_.schemes().emplace(
-      options_.peer_urls, (options_.tls.for_peers() && !options_.tls.has_plain_peer_url) ||
-                              std::ranges::any_of(options_.advertise_peer_urls, &io::Url::tls));
-  if (!options_.tls.can_dial()) schemes.set_uncertified(options_.advertise);
-  if (options_.tls.for_peers() && !options_.tls.has_plain_peer_url)
-    schemes.set_certified(options_.advertise);
-  if (const auto* takeover = std::get_if<TakeOver>(&beginning)) {
-    for (const EtcdMember& member : takeover->options.holdings.members)
-      schemes.record(member.address, member.urls.peer);
-  } else if (const auto* forced = std::get_if<ForceCluster>(&beginning)) {
-    schemes.record(*forced->data->log.configuration());
-  } else if (const auto* damaged = std::get_if<RepairMember>(&beginning)) {
-    if (const auto& members = damaged->directory->repair().damage().holdings.members)
-      schemes.record(*members);
-  }
-}
-
-void Server::log_tls_warnings() {
-  std::vector<monitor::Warning> all;
-  if (options_.tls.has_certificates()) all = certificates_.misfits();
-  std::ranges::move(tls_warnings(transport_), std::back_inserter(all));
-  for (const monitor::Warning& each : all) {
-    if (std::ranges::count(logged_tls_warnings_, each) == 0)
-      log_.warn(each.text + ": " + each.next);
-  }
-  logged_tls_warnings_ = std::move(all);
-}
-
-std::optional<NodeStatus::Tls> Server::tls_status() {
-  constexpr std::size_t kListedClients = 100;
-  if (!options_.tls.enabled()) return std::nullopt;
-  return NodeStatus::Tls{options_.tls.transition, transport_.plain_peers(),
-                         clients_.http().plain_hosts(kListedClients)};
+bool Server::is_new() const {
+  return std::holds_alternative<AsFounder>(phase_) || std::holds_alternative<AsJoiner>(phase_) ||
+         std::holds_alternative<AsRepairer>(phase_) || std::holds_alternative<InTakeover>(phase_);
 }
 
 // --- Shutdown -----------------------------------------------------------------------------------
@@ -584,7 +517,7 @@ bool Server::hand_over(Shutdown::Done done) {
 
 void Server::close() {
   signals_.reset();
-  certificate_timer_.stop();
+  tls_.stop();
   tick_timer_.stop();
   const auto close_ports = [this] {
     clients_.close([this] {

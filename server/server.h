@@ -11,7 +11,7 @@
 #include "io/peer/kj_event_port.h"
 #include "io/peer/peer_transport.h"
 #include "io/storage/data_directory.h"
-#include "server/access/certificate_files.h"
+#include "server/access/server_tls.h"
 #include "server/clients/http_service.h"
 #include "server/discovery/address_change.h"
 #include "server/discovery/founder.h"
@@ -79,10 +79,12 @@ class Server {
   void begin();
   bool turn();
   void tick();
+  void reload();
   void follow_etcd_lifecycle();
   std::vector<HealthCheck> health() const;
   std::vector<monitor::Warning> warnings() const;
   NodeStatus::Repairs repairs() const;
+  std::optional<std::string> takeover_progress() const;
 
   // --- Phases ---
   void become_founder(FoundCluster beginning);
@@ -96,16 +98,8 @@ class Server {
   void join_instead();
   Standing standing() const;
   Bytes answer_founder(const Bytes& message);
-
-  // --- Certificates ---
-  void watch_certificates();
-  void reload();
-  void reload_certificates(bool requested);
-  void use_certificates();
-  void follow_etcd_rules();
-  void learn_schemes(const Beginning& beginning);
-  void log_tls_warnings();
-  std::optional<NodeStatus::Tls> tls_status();
+  // Returns whether the server is on its way to a cluster whose settings it does not know.
+  bool is_new() const;
 
   // --- Shutdown ---
   bool hand_over(Shutdown::Done done);
@@ -118,8 +112,6 @@ class Server {
   const std::size_t descriptor_limit_;
   const std::size_t io_threads_;
   io::DataDirectory directory_;
-  CertificateFiles certificates_;
-  std::vector<monitor::Warning> logged_tls_warnings_;
   ServiceManager service_manager_;
   QuotaCheck quota_{options_};
   RepairHistory history_{directory_.path()};
@@ -131,9 +123,9 @@ class Server {
   io::KjEventPort port_{loop_.get()};
   io::PeerTransport transport_;
   HttpService clients_;
+  ServerTls tls_;
   Phase phase_;
   Turns turns_;
-  io::Timer certificate_timer_;
   io::Timer tick_timer_;
   Shutdown shutdown_;
   std::optional<Signals> signals_;  // from listening until closing

@@ -88,7 +88,7 @@ std::vector<Cell> node_row(const NodeView& view) {
   } else if (view.foreign) {
     role = {"other cluster", Color::kYellow};
   } else if (monitor::is_no_cluster(text_in(*view.status, "cluster_id"))) {
-    role = {"no data", Color::kYellow};
+    role = {view.status->contains("takeover") ? "takeover" : "no data", Color::kYellow};
   } else if (role.text == "Leader") {
     role.color = Color::kGreen;
   }

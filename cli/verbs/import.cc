@@ -10,7 +10,6 @@
 #include "cli/verbs/upload.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
-#include "io/etcd/etcd_rights.h"
 #include "io/storage/history_budget.h"
 
 namespace anchor::cli {
@@ -49,15 +48,8 @@ void note_users_kept(const io::KeySet& keys, const Context& context) {
         "keys",
         context, "see docs/operate/access-control.md before clients can reach it");
   }
-  std::vector<std::string> names;
-  for (const auto& [name, user] : access->users()) {
-    if (!keys.origin() && !access->grants(*user, kv::Right::kOperate)) names.push_back(name);
-  }
-  if (names.empty()) return;
-  print_note("in anchor, Compact needs the right operate, which these users lack: " +
-                 io::some_names(names),
-             context,
-             "give it to those that compact, such as Kubernetes: see 'anchorctl role set --help'");
+  if (const auto lacking = keys.note_on_compact())
+    print_note(*lacking, context, io::KeySet::kCompactAdvice);
 }
 
 class ImportVerb final : public Verb {

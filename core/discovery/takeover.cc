@@ -151,13 +151,19 @@ std::string Takeover::trouble_with(const EtcdMember& voter) const {
   return named(voter) + " has no directory of etcd: restore the same file there too";
 }
 
+bool Takeover::lacks_answers() const {
+  return std::ranges::any_of(newest().members, [this](const EtcdMember& member) {
+    return !member.is_learner && !standing_of(member);
+  });
+}
+
 std::string Takeover::progress() const {
+  if (!lacks_answers()) return "all voters have answered";
   std::string troubles;
   for (const EtcdMember& member : newest().members) {
     if (!member.is_learner && !standing_of(member))
       troubles += (troubles.empty() ? "" : "; ") + trouble_with(member);
   }
-  if (troubles.empty()) return "all voters have answered";
   if (plan_ && !is_source()) {
     return "the directory is marked, and only " + plan_->find(plan_->source)->id.name() +
            " can complete or abort the takeover: " + troubles;

@@ -71,6 +71,7 @@ class Takeover {
   EtcdStanding standing() const { return {options_.self, options_.holdings, plan_}; }
   // Returns what this server waits for, and what the operator can do.
   std::string progress() const;
+  bool lacks_answers() const;
 
  private:
   const EtcdHoldings& newest() const;

@@ -3882,6 +3882,9 @@ components:
             progress:
               description: About how far the current pass is, from 0 to 1. Null between passes.
               type: [number, 'null']
+        takeover:
+          description: What the takeover of etcd's directory waits for. Present only during one.
+          type: string
         repairs:
           description: Present only if the server's disk has had damaged data.
           type: object

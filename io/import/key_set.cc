@@ -5,6 +5,7 @@
 
 #include "core/base/text.h"
 #include "core/kv/store/store_restorer.h"
+#include "io/etcd/etcd_rights.h"
 #include "io/text/json_bytes.h"
 
 namespace anchor::io {
@@ -75,6 +76,15 @@ void KeySet::note(const std::string& text) {
   } else if (notes_.size() < kMostNotes) {
     notes_.emplace_back(text, 1);
   }
+}
+
+std::optional<std::string> KeySet::note_on_compact() const {
+  std::vector<std::string> names;
+  for (const auto& [name, user] : access_->users()) {
+    if (!origin_ && !access_->grants(*user, kv::Right::kOperate)) names.push_back(name);
+  }
+  if (names.empty()) return std::nullopt;
+  return "in anchor, Compact needs the right operate, which these users lack: " + some_names(names);
 }
 
 std::vector<std::string> KeySet::notes() const {

@@ -71,6 +71,10 @@ class KeySet {
   const Result<kv::Access>& access() const { return access_; }
   const std::optional<Origin>& origin() const { return origin_; }
   std::vector<std::string> notes() const;
+  // Names the users who could compact in etcd, but cannot in anchor. Requires: access() is valid.
+  std::optional<std::string> note_on_compact() const;
+  static constexpr const char* kCompactAdvice =
+      "give it to those that compact, such as Kubernetes: see 'anchorctl role set --help'";
   // Returns the state of a new cluster with these keys, leases and users.
   Result<kv::Store> to_store(const kv::Settings& settings = {}) const;
 

@@ -128,6 +128,7 @@ std::optional<Status> parse_status(std::string_view text) {
                 .history_contradicts = json.value("history_contradicts", Json()) == Json(true),
                 .slow_disk = json.value("slow_disk", Json()) == Json(true)};
   status.overloaded_by = text_in(json, "overloaded_by");
+  status.takeover = text_in(json, "takeover");
   status.has_cluster = !is_no_cluster(status.cluster_id);
   if (!status.has_cluster) status.cluster_id.clear();
   each_in(json, "warnings", [&](const Json& warning) {

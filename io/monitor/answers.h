@@ -84,6 +84,8 @@ struct Status {
   std::string repair{};
   // The repair is for an incomplete last commit, and ends by itself.
   bool only_doubts = false;
+  // What the takeover of etcd's directory waits for; empty if there is none.
+  std::string takeover{};
   // False if the node waits to create or join a cluster, or for the first step of a repair.
   bool has_cluster = true;
   // False for a peer of an older version, of which a server knows only the role and the term.

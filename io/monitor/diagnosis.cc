@@ -166,7 +166,10 @@ class Examination {
     Names with_data;
     int lost_voters = 0;
     for (const Node& node : by_name_) {
-      if (node.is_empty() && node.status->repair.empty()) {
+      if (node.is_empty() && !node.status->takeover.empty()) {
+        add(Tone::kBad, node.id + " takes over from etcd: " + node.status->takeover,
+            "see 'What a takeover checks' in docs/operate/in-place-of-etcd.md");
+      } else if (node.is_empty() && node.status->repair.empty()) {
         empty.push_back(node.id);
         lost_voters += votes(cluster_, node) ? 1 : 0;
       } else if (node.answers()) {

@@ -21,6 +21,13 @@ int new_unix_socket() {
   return ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 }
 
+sockaddr_un address_at(const std::string& path) {
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  path.copy(&address.sun_path[0], sizeof(address.sun_path) - 1);
+  return address;
+}
+
 bool is_stale_socket(const sockaddr* address) {
   const int probe = new_unix_socket();
   if (probe < 0) return false;
@@ -43,9 +50,7 @@ Result<void> check_socket_path(const std::string& path) {
 
 Result<int> listen_at_path(const std::string& path, int backlog) {
   if (const auto usable = check_socket_path(path); !usable) return std::unexpected(usable.error());
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  path.copy(&address.sun_path[0], path.size());
+  const sockaddr_un address = address_at(path);
   const auto* plain = reinterpret_cast<const sockaddr*>(&address);
   if (is_stale_socket(plain)) ::unlink(path.c_str());
   const int socket = new_unix_socket();
@@ -54,6 +59,17 @@ Result<int> listen_at_path(const std::string& path, int backlog) {
   const int error = errno;
   ::close(socket);
   return cannot_listen_at(path, error);
+}
+
+Result<int> connect_to_path(const std::string& path) {
+  const sockaddr_un address = address_at(path);
+  const int socket = new_unix_socket();
+  if (socket >= 0 &&
+      ::connect(socket, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0)
+    return socket;
+  const int error = errno;
+  if (socket >= 0) ::close(socket);
+  return failure(describe_uv_error("cannot connect to the socket " + path, -error));
 }
 
 }  // namespace anchor::io

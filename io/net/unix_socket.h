@@ -14,4 +14,7 @@ Result<void> check_socket_path(const std::string& path);
 // other file.
 Result<int> listen_at_path(const std::string& path, int backlog);
 
+// Returns a connected socket that does not block. Fails at once if the listener's queue is full.
+Result<int> connect_to_path(const std::string& path);
+
 }  // namespace anchor::io

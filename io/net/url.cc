@@ -15,15 +15,16 @@ namespace {
 
 // As in etcd, all after the scheme is the path, even if it has the form HOST:PORT.
 Result<Url> parse_socket_url(std::string_view text, UrlsFor use) {
-  if (use == UrlsFor::kPeers)
-    return failure(in_quotes(text) + ": peers cannot use Unix sockets; give an http or https URL");
   const std::string path(text.substr(text.find("//") + 2));
   const auto printable = [](unsigned char c) { return c >= ' ' && c != 0x7f && c != ','; };
   if (path.empty() || path.size() >= sizeof(sockaddr_un::sun_path) || !valid_utf8(path) ||
       !std::ranges::all_of(path, printable)) {
     return failure(in_quotes(text) + ": the path of a socket needs 1 to 107 printable bytes");
   }
-  return Url{std::string(text), text.starts_with("unixs"), {"localhost", 0}, path};
+  HostPort address{"localhost", 0};
+  if (const auto named = use == UrlsFor::kPeers ? parse_url("http://" + path) : failure(""))
+    address = named->address;
+  return Url{std::string(text), text.starts_with("unixs"), std::move(address), path};
 }
 
 }  // namespace
@@ -77,12 +78,14 @@ std::vector<std::string> texts_of(const std::vector<Url>& urls) {
   return texts;
 }
 
+bool is_local(const Url& url) {
+  const std::string& host = url.address.host;
+  return is_wildcard(host) || host == "localhost" || host == "::1" || host.starts_with("127.");
+}
+
 std::string dialled_address_of(const std::vector<Url>& urls) {
   const auto rank = [](const Url& url) {
-    const std::string& host = url.address.host;
-    const bool local =
-        is_wildcard(host) || host == "localhost" || host == "::1" || host.starts_with("127.");
-    return std::tuple(url.address.port == 0, local, to_text(url.address));
+    return std::tuple(url.address.port == 0, is_local(url), to_text(url.address));
   };
   HostPort address = std::ranges::min(urls, {}, rank).address;
   if (is_wildcard(address.host)) address.host = address.host.contains(':') ? "::1" : "127.0.0.1";

@@ -11,7 +11,8 @@
 namespace anchor::io {
 
 // An address as etcd writes it: "http://host:port" or "https://host:port", or a Unix socket,
-// "unix://path" or "unixs://path". The port may be zero, and is zero for a socket.
+// "unix://path" or "unixs://path". The port may be zero. It is zero for a socket, unless that
+// is a peer's and its path has the form HOST:PORT: as in etcd, only those are dialled.
 struct Url {
   std::string text;  // as it was given
   bool tls = false;
@@ -19,7 +20,6 @@ struct Url {
   std::string socket_path{};  // empty unless this is a Unix socket
 };
 
-// Only the URLs for clients may be Unix sockets.
 enum class UrlsFor : std::uint8_t { kPeers, kClients };
 
 Result<Url> parse_url(std::string_view text, UrlsFor use = UrlsFor::kPeers);
@@ -30,7 +30,9 @@ Result<std::vector<Url>> parse_urls(const std::vector<std::string>& texts,
 Result<std::vector<Url>> parse_url_list(std::string_view list, UrlsFor use = UrlsFor::kPeers);
 
 std::vector<std::string> texts_of(const std::vector<Url>& urls);
-// Returns the one address to connect to for a server with these URLs. It does not depend on their
+// Returns whether the URL's host is a loopback address or a wildcard.
+bool is_local(const Url& url);
+// Returns the address by which a server with these URLs is known. It does not depend on their
 // order. A wildcard stands for the loopback address. If no URL has a port, the address has port 1,
 // since the cluster records one for each member. Requires: there is a URL.
 std::string dialled_address_of(const std::vector<Url>& urls);

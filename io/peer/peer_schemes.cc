@@ -6,8 +6,13 @@
 
 namespace anchor::io {
 
-PeerSchemes::PeerSchemes(const std::vector<Url>& given, bool usually_tls)
-    : given_(schemes_of(given)), usually_tls_(usually_tls) {}
+PeerSchemes::PeerSchemes(const std::vector<std::vector<Url>>& given, bool usually_tls)
+    : usually_tls_(usually_tls) {
+  for (const std::vector<Url>& urls : given) {
+    for (const auto& [address, tls] : schemes_of(urls)) given_[address] |= tls;
+    urls_[dialled_address_of(urls)] = urls;
+  }
+}
 
 PeerSchemes::Schemes PeerSchemes::schemes_of(const std::vector<Url>& urls) {
   Schemes schemes;
@@ -19,6 +24,7 @@ void PeerSchemes::record(const std::string& address, const std::vector<std::stri
   const auto parsed = parse_urls(urls);
   recorded_.erase(address);
   if (!parsed) return;
+  urls_[address] = *parsed;
   const Schemes schemes = schemes_of(*parsed);
   const auto found = schemes.find(address);
   recorded_[address] =
@@ -37,6 +43,23 @@ bool PeerSchemes::requires_tls(const std::string& address) const {
     if (const auto found = schemes->find(named); found != schemes->end()) return found->second;
   }
   return usually_tls_;
+}
+
+std::vector<Url> PeerSchemes::urls_of(const std::string& address) const {
+  const auto known = urls_.find(address);
+  if (known == urls_.end()) return {};
+  const auto has_address = [&address](const Url& url) {
+    return url.address.port != 0 && dialled_address_of({url}) == address;
+  };
+  const auto first = std::ranges::find_if(known->second, has_address);
+  if (first == known->second.end()) return {};
+  std::vector<Url> urls{*first};
+  for (const Url& url : known->second) {
+    // The loopback address of a server on another machine would lead to this one.
+    const bool leads_there = url.address.port != 0 && (is_local(*first) || !is_local(url));
+    if (leads_there && !has_address(url) && url.tls == first->tls) urls.push_back(url);
+  }
+  return urls;
 }
 
 bool PeerSchemes::ignores_https() const {

@@ -11,18 +11,21 @@
 
 namespace anchor::io {
 
-// Decides from the URLs of peers at which addresses they are dialled with TLS. The URLs that the
+// Decides from the URLs of peers where they are dialled, and whether with TLS. The URLs that the
 // cluster has recorded precede the given ones, which may be outdated.
 class PeerSchemes {
  public:
-  // `usually_tls` is for addresses without a URL.
-  PeerSchemes(const std::vector<Url>& given, bool usually_tls);
+  // `given` has a list for each server. `usually_tls` is for addresses without a URL.
+  PeerSchemes(const std::vector<std::vector<Url>>& given, bool usually_tls);
 
   // Takes the URLs of the server at `address`. If none has that address, one https URL suffices.
   void record(const std::string& address, const std::vector<std::string>& urls);
   void record(const raft::Configuration& members);
   // Returns whether only TLS may be used at this address.
   bool requires_tls(const std::string& address) const;
+  // Returns the URL with this address, followed by the others that lead to the same server with the
+  // same protection. Returns none if no URL has the address.
+  std::vector<Url> urls_of(const std::string& address) const;
 
   // Call if this server has no certificate for peers. While the URL that is recorded for its own
   // address is https too, the cluster has only ever named TLS, and peers are dialled without it.
@@ -44,6 +47,7 @@ class PeerSchemes {
 
   Schemes given_;
   Schemes recorded_;
+  std::map<std::string, std::vector<Url>> urls_;  // by address
   bool usually_tls_;
   std::string uncertified_;
   std::string certified_;  // empty once the URL that is recorded for it was https

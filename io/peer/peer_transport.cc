@@ -65,11 +65,24 @@ PeerTransport::~PeerTransport() noexcept {
 }
 
 Result<void> PeerTransport::listen(const std::string& host, std::uint16_t port, bool never_tls) {
+  return keep(TcpListener::listen(context_.port.loop(), context_.open_handles, host, port,
+                                  listener_handlers(never_tls)),
+              never_tls);
+}
+
+Result<void> PeerTransport::listen_at(const std::string& path, bool never_tls) {
+  return keep(TcpListener::listen_at(context_.port.loop(), context_.open_handles, path,
+                                     listener_handlers(never_tls)),
+              never_tls);
+}
+
+TcpListener::Handlers PeerTransport::listener_handlers(bool never_tls) {
+  return {.waiting = [this, never_tls](const TcpAccept& into) { accept(into, never_tls); },
+          .failed = [this](const Error& error) { context_.handler.on_accept_failed(error); }};
+}
+
+Result<void> PeerTransport::keep(Result<std::unique_ptr<TcpListener>> listener, bool never_tls) {
   ANCHOR_ASSERT(!context_.closing);
-  auto listener = TcpListener::listen(
-      context_.port.loop(), context_.open_handles, host, port,
-      {.waiting = [this, never_tls](const TcpAccept& into) { accept(into, never_tls); },
-       .failed = [this](const Error& error) { context_.handler.on_accept_failed(error); }});
   if (!listener) return std::unexpected(listener.error());
   listeners_.push_back(std::move(*listener));
   has_plain_listener_ |= never_tls;

@@ -44,6 +44,8 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   // served, and every handshake is refused. May be called for several addresses. With
   // `never_tls`, this address takes only plain connections, whatever set_tls() says.
   Result<void> listen(const std::string& host, std::uint16_t port, bool never_tls = false);
+  // Does the same on a Unix socket.
+  Result<void> listen_at(const std::string& path, bool never_tls);
   // Returns the first port that the transport listens on. Requires: listening.
   std::uint16_t port() const { return listeners_.front()->port(); }
 
@@ -123,6 +125,8 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   template <typename Ask>
   void call(const std::string& address, Bytes message, Duration timeout,
             std::function<void(Result<Bytes>)> answered, Ask ask);
+  TcpListener::Handlers listener_handlers(bool never_tls);
+  Result<void> keep(Result<std::unique_ptr<TcpListener>> listener, bool never_tls);
   bool admits_only_certified() const;
   void accept(const TcpAccept& into, bool never_tls);
   bool make_room();

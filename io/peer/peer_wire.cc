@@ -18,14 +18,17 @@ constexpr int kNestingLimit = 16;
 
 kj::Promise<kj::Own<KjStream>> dial_named(PeerContext& context, const std::string& address,
                                           const std::function<void()>& tls_answered) {
-  return resolve_later(context.port, context.names, address)
-      .then([&context, address](const std::vector<sockaddr_storage>& resolved) {
-        return dial_tcp(context.port, context.open_handles, address, resolved);
-      })
-      .then([tls_answered](kj::Own<KjStream>&& stream) {
-        stream->on_tls_answer(tls_answered);
-        return kj::mv(stream);
-      });
+  const auto to_resolved = [&context, address](const std::vector<sockaddr_storage>& resolved) {
+    return dial_tcp(context.port, context.open_handles, address, resolved);
+  };
+  const auto urls = context.schemes ? context.schemes->urls_of(address) : std::vector<Url>();
+  auto connected = urls.empty()
+                       ? resolve_later(context.port, context.names, address).then(to_resolved)
+                       : dial_urls(context.port, context.names, context.open_handles, urls);
+  return connected.then([tls_answered](kj::Own<KjStream>&& stream) {
+    stream->on_tls_answer(tls_answered);
+    return kj::mv(stream);
+  });
 }
 
 kj::Promise<kj::Own<KjStream>> dial_plain(PeerContext& context, const std::string& address,

@@ -45,7 +45,7 @@ kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string
 bool names_no_server(const KjStream& stream);
 
 // Returns why the certificate of the other side does not belong to the server with this id and
-// address. Returns an empty text if it does, or if the connection verifies nobody. An empty address
+// address. Returns an empty text if it does, or if the connection is unverified. An empty address
 // is not checked. If names_no_server(), the id is not checked, so the address must be a recorded
 // one.
 std::string certificate_mismatch(const KjStream& stream, const raft::ServerId& id,

@@ -1,12 +1,17 @@
 #include "io/peer/tcp_dialer.h"
 
+#include <unistd.h>
+
 #include <map>
+#include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "io/net/host_port.h"
 #include "io/net/pinned_address.h"
 #include "io/net/socket_address.h"
+#include "io/net/unix_socket.h"
 
 namespace anchor::io {
 namespace {
@@ -96,6 +101,25 @@ class Dialer {
   kj::Promise<void> later_attempts_ = nullptr;
 };
 
+kj::Promise<kj::Own<KjStream>> dial_url(KjEventPort& port, NameCache& names,
+                                        HandleCount& open_handles, const Url& url) {
+  if (url.socket_path.empty()) {
+    const std::string address = dialled_address_of({url});
+    return resolve_later(port, names, address)
+        .then([&port, &open_handles, address](const std::vector<sockaddr_storage>& resolved) {
+          return dial_tcp(port, open_handles, address, resolved);
+        });
+  }
+  const Result<int> connected = connect_to_path(url.socket_path);
+  if (!connected) return failed(connected.error().message);
+  UvSocketPointer socket(new UvSocket(port.loop(), open_handles));
+  if (const int error = uv_tcp_open(&socket->tcp, *connected); error != 0) {
+    ::close(*connected);
+    return failed(describe_uv_error("cannot use the socket " + url.socket_path, error));
+  }
+  return kj::heap<KjStream>(port, std::move(socket));
+}
+
 }  // namespace
 
 kj::Promise<std::vector<sockaddr_storage>> resolve_later(KjEventPort& port, NameCache& names,
@@ -121,6 +145,32 @@ kj::Promise<kj::Own<KjStream>> dial_tcp(KjEventPort& port, HandleCount& open_han
                                         const std::string& address,
                                         const std::vector<sockaddr_storage>& resolved) {
   return kj::newAdaptedPromise<kj::Own<KjStream>, Dialer>(port, open_handles, address, resolved);
+}
+
+kj::Promise<kj::Own<KjStream>> dial_urls(KjEventPort& port, NameCache& names,
+                                         HandleCount& open_handles, const std::vector<Url>& urls) {
+  using Dialled = kj::Promise<kj::Own<KjStream>>;
+  struct Race {
+    std::size_t open;
+    std::optional<kj::Exception> first_error{};
+  };
+  const auto race = std::make_shared<Race>(urls.size());
+  const auto lost = [race](bool is_first) {
+    return [race, is_first](kj::Exception&& error) -> Dialled {
+      if (is_first) race->first_error.emplace(kj::mv(error));
+      if (--race->open > 0) return kj::NEVER_DONE;
+      return kj::mv(*race->first_error);
+    };
+  };
+  Dialled winner = dial_url(port, names, open_handles, urls.front()).catch_(lost(true));
+  for (std::size_t i = 1; i < urls.size(); ++i) {
+    const auto dial = [&port, &names, &open_handles, url = urls[i]] {
+      return dial_url(port, names, open_handles, url);
+    };
+    const kj::Duration delay = to_kj(kAttemptDelay) * static_cast<std::int64_t>(i);
+    winner = winner.exclusiveJoin(port.timer().afterDelay(delay).then(dial).catch_(lost(false)));
+  }
+  return winner;
 }
 
 }  // namespace anchor::io

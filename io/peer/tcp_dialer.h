@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "io/net/name_cache.h"
+#include "io/net/url.h"
 #include "io/peer/kj_event_port.h"
 #include "io/peer/kj_stream.h"
 
@@ -23,5 +24,10 @@ kj::Promise<std::vector<sockaddr_storage>> resolve_later(KjEventPort& port, Name
 kj::Promise<kj::Own<KjStream>> dial_tcp(KjEventPort& port, HandleCount& open_handles,
                                         const std::string& address,
                                         const std::vector<sockaddr_storage>& resolved);
+
+// Connects to the first of a server's URLs that answers. If none does, the promise is rejected with
+// the error of the first. Requires: there is a URL, and all but `urls` outlive the promise.
+kj::Promise<kj::Own<KjStream>> dial_urls(KjEventPort& port, NameCache& names,
+                                         HandleCount& open_handles, const std::vector<Url>& urls);
 
 }  // namespace anchor::io

@@ -98,6 +98,11 @@ std::unexpected<Error> plain_error(const DataDirectoryFailure& why) {
 
 }  // namespace
 
+bool has_entry(const std::string& directory, std::string_view name) {
+  std::error_code unknown;
+  return exists(std::filesystem::path(directory) / name, unknown);
+}
+
 DataDirectory::DataDirectory(std::string path, File directory, File file)
     : path_(std::move(path)),
       mount_point_(mount_point_of(path_)),

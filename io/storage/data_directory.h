@@ -25,6 +25,10 @@ struct UnusablePath {
 // The first two are mistakes of the operator; an Error is a failure of the disk.
 using DataDirectoryFailure = std::variant<DirectoryInUse, UnusablePath, Error>;
 
+// Returns whether the directory has a file or folder with this name; false if it cannot be
+// searched.
+bool has_entry(const std::string& directory, std::string_view name);
+
 // A server's data directory, locked for this process as long as the object lives.
 class DataDirectory {
  public:

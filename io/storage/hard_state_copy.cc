@@ -36,14 +36,20 @@ Result<HardStateCopy> HardStateCopy::create(const std::string& directory,
   return HardStateCopy(*std::move(file), storage::kSecondHardStateSlot);
 }
 
-std::string HardStateCopy::check(const std::string& directory, const codec::StableState& state) {
+Result<storage::HardStateFile> HardStateCopy::read(const std::string& directory) {
   constexpr std::size_t kMoreThanItsBytes = 16 << 10;
-  const Result<File> file = File::open(hard_state_path(directory), O_RDONLY);
-  if (!file) return file.error().message;
+  const Result<File> file = File::open(hard_state_path(directory), O_RDONLY | O_NONBLOCK);
+  if (!file) return std::unexpected(file.error());
   const Result<Bytes> bytes = read_uncached(*file, 0, kMoreThanItsBytes);
-  if (!bytes) return bytes.error().message;
-  const auto read = storage::read_hard_state_file(*bytes);
-  if (!read) return "hardstate: " + read.error().message;
+  if (!bytes) return std::unexpected(bytes.error());
+  auto read = storage::read_hard_state_file(*bytes);
+  if (!read) return failure("hardstate: " + read.error().message);
+  return read;
+}
+
+std::string HardStateCopy::check(const std::string& directory, const codec::StableState& state) {
+  const auto read = HardStateCopy::read(directory);
+  if (!read) return read.error().message;
   if (read->other_damaged) return "hardstate: one of two copies is damaged";
   const bool same = codec::encode_stable_state(read->state) == codec::encode_stable_state(state);
   return same ? "" : "hardstate is older, or another server's";

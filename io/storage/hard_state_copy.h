@@ -19,6 +19,8 @@ class HardStateCopy {
   // Replaces the file atomically by one with `state`.
   static Result<HardStateCopy> create(const std::string& directory,
                                       const codec::StableState& state);
+  // Reads the file, also while a server writes it.
+  static Result<storage::HardStateFile> read(const std::string& directory);
   // Returns why the file on the disk is not intact with `state`; empty if it is.
   static std::string check(const std::string& directory, const codec::StableState& state);
 

@@ -25,7 +25,7 @@ class TlsContext {
  public:
   // The certificate that the other side must present. A server always presents one.
   enum class Expects : std::uint8_t {
-    kUnverified,  // even that of a server is not verified, and it identifies nobody
+    kUnverified,  // even that of a server is not verified, so it identifies no peer
     kNothing,
     kOptionalCertificate,
     kServerCertificate,  // one with a server's id (Certificate::server_id)

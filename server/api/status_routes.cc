@@ -95,6 +95,7 @@ void add_disk_care(const NodeStatus& status, OrderedJson& json) {
                      {"findings", scrub->findings},
                      {"progress", or_null(scrub->progress)}};
   }
+  if (status.takeover) json["takeover"] = *status.takeover;
   const NodeStatus::Repairs& repairs = status.repairs;
   if (!repairs.ongoing && !repairs.last) return;
   json["repairs"] = {{"ongoing", or_null(repairs.ongoing)},

@@ -291,6 +291,7 @@ NodeStatus HttpService::status() {
   status.warnings = handlers_.warnings();
   std::ranges::copy(rule_warnings_.lasting(), std::back_inserter(status.warnings));
   status.repairs = handlers_.repairs();
+  status.takeover = handlers_.takeover();
   status.uptime_ms = io::ceil_ms(boottime_now() - started_);
   return status;
 }

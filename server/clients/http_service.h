@@ -38,6 +38,7 @@ class HttpService final : public ClientHandler {
     // Returns what needs attention for longer than a moment, and is not in other fields of /status.
     std::function<std::vector<monitor::Warning>()> warnings;
     std::function<NodeStatus::Repairs()> repairs;
+    std::function<std::optional<std::string>()> takeover;
   };
   // `loop` and `log` must outlive this object.
   HttpService(uv_loop_t* loop, const ClientPort::Options& port_options, const Options& options,

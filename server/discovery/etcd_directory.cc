@@ -19,12 +19,6 @@ std::filesystem::path etcd_folder_in(const std::string& directory) {
   return std::filesystem::path(directory) / "member";
 }
 
-// A directory that cannot be searched fails later, with the cause.
-bool has_file(const Options& options, const char* name) {
-  std::error_code unknown;
-  return exists(std::filesystem::path(options.dir) / name, unknown);
-}
-
 // Returns nullopt if there is no readable database. An operator may delete it to free space.
 std::optional<std::uint64_t> stored_consistent_index(const std::filesystem::path& folder) {
   const auto file = io::MappedFile::open(folder / "snap" / "db");
@@ -97,22 +91,22 @@ bool has_etcd_files(const Options& options) {
     const bool is_unfinished = at->path().extension() == ".tmp";
     if (!is_unfinished && !is_directory(at->symlink_status(error))) return true;
   }
-  return error && has_file(options, "member");
+  return error && io::has_entry(options.dir, "member");
 }
 
 Result<std::optional<TakeOver>> inspect_etcd_directory(const Options& options) {
   const std::filesystem::path folder = etcd_folder_in(options.dir);
   if (!has_etcd_files(options)) return std::nullopt;
   // A server that was about to join is not a member yet, and a learner's folder has no mark then.
-  if (has_file(options, "raft.db") ||
-      (has_file(options, "joining") && io::has_takeover_mark(folder))) {
+  if (io::has_entry(options.dir, "raft.db") ||
+      (io::has_entry(options.dir, "joining") && io::has_takeover_mark(folder))) {
     if (options.as_etcd && is_foreign_folder(folder)) return failure(two_ways_out(options));
     return std::nullopt;
   }
   const auto mark = io::read_takeover_mark(folder);
   if (!mark || (*mark && !(*mark)->plan)) {
     // A repair judges the rest of anchor's files.
-    if (has_file(options, "hardstate")) return std::nullopt;
+    if (io::has_entry(options.dir, "hardstate")) return std::nullopt;
     return failure(options.dir +
                    " was the directory of a member of anchor, but that member's files are gone. "
                    "etcd's data in it is older. Put the files back, or remove the member from its "
@@ -126,7 +120,7 @@ Result<std::optional<TakeOver>> inspect_etcd_directory(const Options& options) {
                    "'anchorctl import'" +
                    kSeeEtcdPage);
   }
-  if (!*mark && has_file(options, "hardstate")) return failure(two_ways_out(options));
+  if (!*mark && io::has_entry(options.dir, "hardstate")) return failure(two_ways_out(options));
   auto data = io::read_etcd_member(folder);
   if (!data) {
     return failure("cannot take over from etcd: " + data.error().message +
@@ -183,7 +177,9 @@ Result<void> mark_etcd_data(const Options& options, const io::DataDirectory& dir
 }
 
 std::optional<std::string> ignored_etcd_folder(const Options& options) {
-  if (!has_etcd_files(options) || !is_foreign_folder(etcd_folder_in(options.dir)))
+  // With etcd's command line, such a folder has ended the start.
+  if (options.as_etcd || !has_etcd_files(options) ||
+      !is_foreign_folder(etcd_folder_in(options.dir)))
     return std::nullopt;
   return options.dir + " has a folder 'member' of etcd, which this server ignores" + kSeeEtcdPage;
 }

@@ -21,15 +21,11 @@ constexpr std::string_view kForcedFile = "forced";
 constexpr Duration kForceCallTimeout = 3s;
 constexpr Duration kForceRoundInterval = 250ms;
 
-bool is_in_directory(const Options& options, std::string_view name) {
-  std::error_code unknown;
-  return exists(std::filesystem::path(options.dir) / name, unknown);
-}
-
-// Returns the opened member, and the folder with the old files.
-Result<std::pair<io::OpenedLogStore, std::string>> recover_in_place(
-    const Options& options, const io::DataDirectory& directory,
-    std::unique_ptr<storage::Salvaged> data) {
+// Sets `old_files` to the folder to which they have moved.
+Result<io::OpenedLogStore> recover_in_place(const Options& options,
+                                            const io::DataDirectory& directory,
+                                            std::unique_ptr<storage::Salvaged> data,
+                                            std::string& old_files) {
   const raft::Configuration& old = *data->log.configuration();
   raft::Member self{.address = options.advertise, .http_address = options.http_advertise};
   // The member keeps its id and its URLs in etcd's API.
@@ -48,14 +44,15 @@ Result<std::pair<io::OpenedLogStore, std::string>> recover_in_place(
   auto opened = io::LogStore::open(directory, {.expected_id = self.id});
   if (!opened) return std::unexpected(opened.error());
   if (!*opened) return failure("the recovered files have vanished from " + directory.path());
-  return std::pair(**std::move(opened), *kept);
+  old_files = *kept;
+  return **std::move(opened);
 }
 
 }  // namespace
 
 Result<std::optional<ForceCluster>> inspect_for_force(const Options& options) {
-  if (!options.force_new_cluster || is_in_directory(options, kForcedFile) ||
-      !is_in_directory(options, "raft.db")) {
+  if (!options.force_new_cluster || io::has_entry(options.dir, kForcedFile) ||
+      !io::has_entry(options.dir, "raft.db")) {
     return std::nullopt;
   }
   const auto unusable = [&](const std::string& cause) {
@@ -77,7 +74,7 @@ Result<std::optional<ForceCluster>> inspect_for_force(const Options& options) {
 
 Result<void> remember_force(const Options& options, const io::DataDirectory& directory) {
   if (!options.force_new_cluster) return directory.remove_file(kForcedFile);
-  if (is_in_directory(options, kForcedFile)) return {};
+  if (io::has_entry(options.dir, kForcedFile)) return {};
   return directory.write_file_durably(kForcedFile, {});
 }
 
@@ -90,7 +87,7 @@ ForcedRecovery::ForcedRecovery(uv_loop_t* loop, ForceCluster beginning, const Op
       transport_(transport),
       log_(log),
       patience_ends_(boottime_now() + 4 * options.election_timeout),
-      lane_(loop),
+      opener_(loop, log),
       timer_(loop, [this] { ask_all(); }) {}
 
 void ForcedRecovery::ask_all() {
@@ -169,29 +166,22 @@ void ForcedRecovery::refuse(const std::string& address, const std::string& objec
 void ForcedRecovery::recover() {
   for (const std::string& damage : data_->damage)
     log_.warn("--force-new-cluster: the directory is damaged, and writes may be lost: " + damage);
-  using Recovered = Result<std::pair<io::OpenedLogStore, std::string>>;
-  auto recovered = std::make_shared<Recovered>(failure(""));
-  lane_.run(
-      [this, recovered] { *recovered = recover_in_place(options_, directory_, std::move(data_)); },
-      [this, recovered] {
-        if (!*recovered) exit_with(log_, kExitStorage, with_advice(recovered->error()));
+  auto kept = std::make_shared<std::string>();
+  opener_.open(
+      [this, kept] { return recover_in_place(options_, directory_, std::move(data_), *kept); },
+      [this, kept](const io::OpenedLogStore&) {
         log_.warn(
             "--force-new-cluster: this server is now the only member of a new cluster. Writes that "
             "only other members held are lost. Add members with 'etcdctl member add' and empty "
             "directories. The old files are in " +
-            (*recovered)->second + "; delete them when they are no longer needed");
-        opened_ = std::move((*recovered)->first);
+            *kept + "; delete them when they are no longer needed");
       });
-}
-
-std::optional<io::OpenedLogStore> ForcedRecovery::take_opened() {
-  return std::exchange(opened_, std::nullopt);
 }
 
 void ForcedRecovery::close(std::function<void()> closed) {
   closed_ = true;
   timer_.stop();
-  lane_.stop(std::move(closed));
+  opener_.lane().stop(std::move(closed));
 }
 
 }  // namespace anchor::server

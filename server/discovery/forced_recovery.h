@@ -9,9 +9,9 @@
 
 #include "core/storage/salvage.h"
 #include "io/loop/loop_handles.h"
-#include "io/loop/work_lane.h"
 #include "io/peer/peer_transport.h"
 #include "io/storage/log_store.h"
+#include "server/discovery/member_opener.h"
 #include "server/options/options.h"
 #include "server/process/server_log.h"
 
@@ -41,7 +41,7 @@ class ForcedRecovery {
 
   void start() { ask_all(); }
   // Returns the new member once it is open. This object may be destroyed then.
-  std::optional<io::OpenedLogStore> take_opened();
+  std::optional<io::OpenedLogStore> take_opened() { return opener_.take(); }
   // Calls `closed` when no thread works for this object.
   void close(std::function<void()> closed);
 
@@ -64,8 +64,7 @@ class ForcedRecovery {
   std::size_t open_calls_ = 0;
   std::string running_;  // the addresses of the members that have answered in this round
   bool closed_ = false;
-  std::optional<io::OpenedLogStore> opened_;
-  io::WorkLane lane_;
+  MemberOpener opener_;
   io::Timer timer_;
 };
 

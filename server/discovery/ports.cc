@@ -14,7 +14,7 @@ namespace anchor::server {
 namespace {
 
 bool ports_collide(const ListenPort& a, const ListenPort& b) {
-  if (!a.socket_path.empty()) return a.socket_path == b.socket_path;
+  if (!a.socket_path.empty() || !b.socket_path.empty()) return a.socket_path == b.socket_path;
   // 0.0.0.0 covers no IPv6 address.
   const auto covers = [](const std::string& host, const std::string& other) {
     return host == other || (io::is_wildcard(host) && (host.contains(':') || !other.contains(':')));
@@ -50,7 +50,7 @@ std::vector<ListenPort> ports_of(const Options& options) {
     if (std::ranges::none_of(ports, repeats)) ports.push_back(std::move(port));
   };
   for (const io::Url& url : options.listen_peer_urls)
-    add({"--listen-peer-urls", url.address, std::nullopt, !url.tls});
+    add({"--listen-peer-urls", url.address, std::nullopt, !url.tls, url.socket_path});
   if (ports.empty()) add({"--port", {options.listen, options.port}});
   for (const io::Url& url : options.listen_client_urls)
     add({"--listen-client-urls", url.address, {{kAsEtcd, !url.tls}}, false, url.socket_path});

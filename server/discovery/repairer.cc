@@ -28,7 +28,7 @@ Repairer::Repairer(uv_loop_t* loop, RepairMember beginning, const Options& optio
       log_(log),
       names_(options.peers, log),
       next_report_(boottime_now() + kFirstReport),
-      lane_(loop),
+      opener_(loop, log),
       timer_(loop, [this] { step(); }) {}
 
 void Repairer::start() {
@@ -71,7 +71,7 @@ void Repairer::step() {
 
 void Repairer::take_answer(Result<repair::Answer> answer) {
   if (over_) return;
-  lane_.run(
+  opener_.lane().run(
       [this, answer = std::move(answer)] { damaged_->repair().answered(boottime_now(), answer); },
       [this] { step(); });
 }
@@ -100,36 +100,30 @@ void Repairer::finish(const repair::Outcome& outcome) {
              (mends.discarded > raft::Index() ? " and a snapshot" : "");
     }
   }
-  auto opened = std::make_shared<Result<io::OpenedLogStore>>(failure(""));
-  lane_.run([this, opened] { *opened = damaged_->finish(directory_); },
-            [this, opened, done] {
-              if (!*opened) exit_with(log_, kExitStorage, with_advice(opened->error()));
-              opened_ = std::move(**opened);
-              if (done.empty()) return;
-              log_.warn(done + "; check the disk", Fields().add("event", log_event::kDiskDamaged));
-              history_.add(unix_seconds(), cause_);
-              // They are part of the same case.
-              opened_->damaged_snapshots.clear();
-              opened_->mended.clear();
-            });
+  opener_.open([this] { return damaged_->finish(directory_); },
+               [this, done](io::OpenedLogStore& opened) {
+                 if (done.empty()) return;
+                 log_.warn(done + "; check the disk",
+                           Fields().add("event", log_event::kDiskDamaged));
+                 history_.add(unix_seconds(), cause_);
+                 // They are part of the same case.
+                 opened.damaged_snapshots.clear();
+                 opened.mended.clear();
+               });
 }
 
 void Repairer::answer(const repair::Question& question,
                       std::function<void(const repair::Answer&)> reply) {
   if (over_) return reply({.refusal = "it is opening its data directory"});
   auto answered = std::make_shared<repair::Answer>();
-  lane_.run([this, question, answered] { *answered = damaged_->answer(question); },
-            [answered, reply = std::move(reply)] { reply(*answered); });
-}
-
-std::optional<io::OpenedLogStore> Repairer::take_opened() {
-  return std::exchange(opened_, std::nullopt);
+  opener_.lane().run([this, question, answered] { *answered = damaged_->answer(question); },
+                     [answered, reply = std::move(reply)] { reply(*answered); });
 }
 
 void Repairer::close(std::function<void()> closed) {
   over_ = true;
   timer_.stop();
-  lane_.stop(std::move(closed));
+  opener_.lane().stop(std::move(closed));
 }
 
 }  // namespace anchor::server

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "io/loop/loop_handles.h"
-#include "io/loop/work_lane.h"
 #include "io/peer/peer_transport.h"
+#include "server/discovery/member_opener.h"
 #include "server/discovery/peer_names.h"
 #include "server/discovery/start_up.h"
 
@@ -37,7 +37,7 @@ class Repairer {
   // As in repair::Repair.
   bool only_doubts() const { return only_doubts_; }
   // Returns the repaired member once it is open. This object may be destroyed then.
-  std::optional<io::OpenedLogStore> take_opened();
+  std::optional<io::OpenedLogStore> take_opened() { return opener_.take(); }
   // Calls `closed` when no thread works for this object.
   void close(std::function<void()> closed);
 
@@ -62,8 +62,7 @@ class Repairer {
   bool is_damaged_ = false;  // known at the start
   bool only_doubts_ = false;
   bool over_ = false;
-  std::optional<io::OpenedLogStore> opened_;
-  io::WorkLane lane_;
+  MemberOpener opener_;
   io::Timer timer_;
 };
 

@@ -9,6 +9,7 @@
 #include "core/codec/joining_codec.h"
 #include "core/kv/commands/command.h"
 #include "core/raft/types/configuration.h"
+#include "io/storage/hard_state_copy.h"
 #include "io/storage/offline_directory.h"
 #include "io/storage/state_replacement.h"
 #include "io/storage/stopped_member.h"
@@ -277,15 +278,11 @@ std::expected<StartUp, Exit> open_member(const Options& options, io::DataDirecto
   return with_certificates(options, std::move(directory), std::move(*beginning), id);
 }
 
-bool has_entry(const Options& options, const char* name) {
-  std::error_code unknown;
-  return exists(std::filesystem::path(options.dir) / name, unknown);
-}
-
 // Released versions have ignored etcd's --log-outputs, so a member only gets a warning.
 std::optional<Exit> refuse_log_files(const Options& options) {
   const auto writable = check_log_files(options);
-  const bool is_member = has_entry(options, "raft.db") || has_entry(options, "hardstate");
+  const bool is_member =
+      io::has_entry(options.dir, "raft.db") || io::has_entry(options.dir, "hardstate");
   if (writable || (options.as_etcd && is_member)) return std::nullopt;
   return refused(kExitUsage, writable.error().message);
 }
@@ -298,6 +295,42 @@ std::optional<Exit> refuse_join(const Options& options) {
 bool does_etcd_run(const Options& options) {
   const auto database = io::File::open(options.dir + "/member/snap/db", O_RDONLY | O_NONBLOCK);
   return database && !database->lock_for_reading();
+}
+
+std::optional<Exit> refuse_certificates(const Options& options, const std::string& id,
+                                        std::optional<bool> accepts_hosts) {
+  const auto certificates = CertificateFiles::load(options, id, accepts_hosts);
+  if (certificates) return std::nullopt;
+  return refused(kExitUsage, "TLS: " + certificates.error().message);
+}
+
+// Checks the id and the certificates against the member that the directory holds, if any.
+std::optional<Exit> refuse_identity(const Options& options) {
+  const auto stored = io::HardStateCopy::read(options.dir);
+  if (!stored) return refuse_certificates(options, options.id, std::nullopt);
+  const std::string id = stored->state.self.id.name();
+  if (auto wrong = refuse_other_id(options, id)) return wrong;
+  auto by_host = refuse_certificates(options, id, true);
+  auto by_id = refuse_certificates(options, id, false);
+  if (by_host.has_value() == by_id.has_value()) return by_host;
+  // Only the log says what identifies this cluster's members, and a running server locks it.
+  auto member = io::StoppedMember::open(options.dir);
+  const auto recovered = member ? storage::recover(member->stored, member->snapshots)
+                                : std::unexpected(member.error());
+  if (!recovered || io::is_unused_copy(recovered->raft)) return std::nullopt;
+  return accepts_hosts(recovered->raft) ? by_host : by_id;
+}
+
+std::optional<Exit> refuse_takeover(const Options& options, const TakeOver& takeover) {
+  if (auto wrong = refuse_certificates(options, takeover.options.self.id.name(), true))
+    return wrong;
+  const EtcdHoldings& held = takeover.options.holdings;
+  const auto self = std::ranges::find(held.members, held.member, &EtcdMember::id);
+  if (self != held.members.end() && self->is_learner) return refuse_join(options);
+  const auto outcome = Takeover(takeover.options, takeover.marked).step({}).outcome;
+  const auto* refusal = outcome ? std::get_if<Takeover::Refuse>(&*outcome) : nullptr;
+  if (refusal == nullptr) return std::nullopt;
+  return refused(kExitStorage, "cannot take over from etcd: " + refusal->why);
 }
 
 }  // namespace
@@ -379,29 +412,20 @@ std::optional<Exit> check_start(const Options& options) {
     return refused(kExitFailed, usable.error().message);
   if (const auto usable = io::DataDirectory::check_usable(options.dir); !usable)
     return exit_for(usable.error());
-  const auto has = std::bind_front(has_entry, std::cref(options));
+  const auto has = std::bind_front(io::has_entry, options.dir);
   const bool is_empty =
       !has_etcd_files(options) &&
       std::ranges::none_of(std::array{"raft.db", "hardstate", "founding", "joining"}, has);
   if (auto wrong = is_empty ? refuse_first_start(options) : std::nullopt) return wrong;
   const bool joins = is_empty ? !options.bootstrap_expect : has("joining") && !has("raft.db");
   if (auto wrong = joins ? refuse_join(options) : std::nullopt) return wrong;
-  if (const auto certificates = CertificateFiles::load(options, options.id); !certificates)
-    return refused(kExitUsage, "TLS: " + certificates.error().message);
-  if (!io::lock_directory(options.dir) || does_etcd_run(options)) return std::nullopt;
-  auto found = inspect_etcd_directory(options);
+  if (!io::lock_directory(options.dir) || does_etcd_run(options)) return refuse_identity(options);
+  const auto found = inspect_etcd_directory(options);
   if (!found) return refused(kExitStorage, found.error().message);
-  if (!*found) {
-    const auto forced = inspect_for_force(options);
-    return forced ? std::nullopt : std::optional(refused(kExitStorage, forced.error().message));
-  }
-  const EtcdHoldings& held = (*found)->options.holdings;
-  const auto self = std::ranges::find(held.members, held.member, &EtcdMember::id);
-  if (self != held.members.end() && self->is_learner) return refuse_join(options);
-  const auto outcome = Takeover((*found)->options, (*found)->marked).step({}).outcome;
-  const auto* refusal = outcome ? std::get_if<Takeover::Refuse>(&*outcome) : nullptr;
-  if (refusal == nullptr) return std::nullopt;
-  return refused(kExitStorage, "cannot take over from etcd: " + refusal->why);
+  if (*found) return refuse_takeover(options, **found);
+  if (const auto forced = inspect_for_force(options); !forced)
+    return refused(kExitStorage, forced.error().message);
+  return refuse_identity(options);
 }
 
 Result<void> store_proposal(const io::DataDirectory& directory,

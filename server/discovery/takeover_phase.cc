@@ -1,10 +1,8 @@
 #include "server/discovery/takeover_phase.h"
 
 #include <utility>
-#include <vector>
 
 #include "core/base/text.h"
-#include "io/etcd/etcd_rights.h"
 #include "io/storage/offline_directory.h"
 #include "server/discovery/start_up.h"
 #include "server/process/system.h"
@@ -30,7 +28,7 @@ TakeoverPhase::TakeoverPhase(uv_loop_t* loop, TakeOver beginning, const Options&
       transport_(transport),
       log_(log),
       next_report_(boottime_now() + kProgressInterval),
-      lane_(loop),
+      opener_(loop, log),
       timer_(loop, [this] { step(); }) {}
 
 void TakeoverPhase::start() {
@@ -58,7 +56,8 @@ void TakeoverPhase::step() {
   const Instant now = boottime_now();
   carry_out(takeover_.step(now));
   if (over_) return;
-  if (now >= next_report_ && std::exchange(logged_progress_, progress()) != progress()) {
+  if (now >= next_report_ && takeover_.lacks_answers() &&
+      std::exchange(logged_progress_, progress()) != progress()) {
     log_.warn("waiting to take over from etcd: " + logged_progress_);
     next_report_ = now + kProgressInterval;
   }
@@ -98,45 +97,36 @@ void TakeoverPhase::lock_directory() {
 void TakeoverPhase::log_notes() const {
   const io::KeySet& keys = data_->keys;
   for (const std::string& note : keys.notes()) log_.warn(note);
-  if (!keys.access()->enabled() || keys.origin()) return;
-  std::vector<std::string> names;
-  for (const auto& [name, user] : keys.access()->users()) {
-    if (!keys.access()->grants(*user, kv::Right::kOperate)) names.push_back(name);
-  }
-  if (names.empty()) return;
-  log_.warn("Compact needs the right operate, which these users lack: " + io::some_names(names) +
-            "; give it to those that compact: see 'anchorctl role set --help'");
+  if (!keys.access()->enabled()) return;
+  if (const auto lacking = keys.note_on_compact())
+    log_.warn(*lacking + "; " + io::KeySet::kCompactAdvice);
 }
 
 void TakeoverPhase::finish(const Takeover::Create& outcome) {
   lock_directory();
   log_.info("all voters have answered, and this member has the newest database");
   log_notes();
-  auto opened = std::make_shared<Result<io::OpenedLogStore>>(failure(""));
-  lane_.run(
-      [this, opened, plan = outcome.plan] {
-        *opened = store_source(options_, directory_, std::move(data_), plan);
+  opener_.open(
+      [this, plan = outcome.plan] {
+        return store_source(options_, directory_, std::move(data_), plan);
       },
-      [this, opened] {
-        if (!*opened) exit_with(log_, kExitStorage, with_advice(opened->error()));
-        log_.info("took over from etcd",
-                  Fields().add("revision", (*opened)->state.revision().value()));
-        opened_ = std::move(**opened);
+      [this](const io::OpenedLogStore& opened) {
+        log_.info("took over from etcd", Fields().add("revision", opened.state.revision().value()));
       });
 }
 
 void TakeoverPhase::finish(const Takeover::Follow& outcome) {
   const TakeoverPlan& plan = outcome.plan;
   lock_directory();
-  auto opened = store_joiner(
-      directory_,
-      {.cluster_id = plan.cluster_id,
-       .self = plan.find(holdings_.member)->peer(),
-       .configuration = std::make_shared<const raft::Configuration>(members_before_snapshot(plan)),
-       .access_index = plan.has_access_control ? io::kCopyStart.index : raft::Index()});
-  if (!opened) exit_with(log_, kExitStorage, with_advice(opened.error()));
-  log_.info("took over from etcd; the data comes from " + plan.find(plan.source)->id.name());
-  opened_ = *std::move(opened);
+  const Joined joined{
+      .cluster_id = plan.cluster_id,
+      .self = plan.find(holdings_.member)->peer(),
+      .configuration = std::make_shared<const raft::Configuration>(members_before_snapshot(plan)),
+      .access_index = plan.has_access_control ? io::kCopyStart.index : raft::Index()};
+  opener_.open([this, joined] { return store_joiner(directory_, joined); },
+               [this, source = plan.find(plan.source)->id.name()](const io::OpenedLogStore&) {
+                 log_.info("took over from etcd; the data comes from " + source);
+               });
 }
 
 void TakeoverPhase::finish(const Takeover::Join& /*outcome*/) {
@@ -149,14 +139,10 @@ void TakeoverPhase::finish(const Takeover::Refuse& outcome) {
   timer_.start(holdings_.members.size() > 1 ? kRefusalDelay : Duration());
 }
 
-std::optional<io::OpenedLogStore> TakeoverPhase::take_opened() {
-  return std::exchange(opened_, std::nullopt);
-}
-
 void TakeoverPhase::close(std::function<void()> closed) {
   over_ = true;
   timer_.stop();
-  lane_.stop(std::move(closed));
+  opener_.lane().stop(std::move(closed));
 }
 
 }  // namespace anchor::server

@@ -9,9 +9,9 @@
 
 #include "core/discovery/takeover.h"
 #include "io/loop/loop_handles.h"
-#include "io/loop/work_lane.h"
 #include "io/peer/peer_transport.h"
 #include "server/discovery/etcd_directory.h"
+#include "server/discovery/member_opener.h"
 #include "server/process/server_log.h"
 
 namespace anchor::server {
@@ -31,7 +31,7 @@ class TakeoverPhase {
   // Returns what the server waits for.
   std::string progress() const;
   // After one of these two has a result, this object may be destroyed.
-  std::optional<io::OpenedLogStore> take_opened();
+  std::optional<io::OpenedLogStore> take_opened() { return opener_.take(); }
   bool must_join() const { return must_join_; }
   // Calls `closed` when no thread works for this object.
   void close(std::function<void()> closed);
@@ -57,10 +57,9 @@ class TakeoverPhase {
   bool over_ = false;
   bool must_join_ = false;
   std::optional<std::string> refusal_;
-  std::optional<io::OpenedLogStore> opened_;
   std::string logged_progress_;
   Instant next_report_;
-  io::WorkLane lane_;
+  MemberOpener opener_;
   io::Timer timer_;
   // Answers may arrive after this object is destroyed. Their callbacks check this pointer.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();

@@ -128,6 +128,8 @@ struct NodeStatus {
   std::uint64_t cluster_id = 0;
   std::uint64_t boot = 0;
   std::optional<Scrub> scrub{};  // nullopt unless the server is a member
+  // What the takeover of etcd's directory waits for, while there is one.
+  std::optional<std::string> takeover{};
   Repairs repairs{};
   std::vector<monitor::Warning> warnings{};
   std::optional<Tls> tls{};                       // nullopt without TLS

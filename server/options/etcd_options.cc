@@ -183,8 +183,12 @@ class FlagTranslator {
     std::string urls = own_urls_.text;
     for (const auto part : std::views::split(cluster.text, ',')) {
       const std::string_view pair = trimmed(std::string_view(part));
-      if (const auto url = io::parse_url(pair.substr(pair.find('=') + 1)))
-        append_item(urls, url->text);
+      const std::size_t equals = pair.find('=');
+      const auto url = io::parse_url(pair.substr(equals + 1));
+      if (!url) continue;
+      const bool has_name = equals != 0 && equals != std::string_view::npos;
+      append_item(urls,
+                  (has_name ? io::server_id_for(pair.substr(0, equals)) + "=" : "") + url->text);
     }
     set("peer-urls", cluster, urls);
     return {};
@@ -328,11 +332,24 @@ class FlagTranslator {
 
   Result<void> limits() {
     const EtcdValue quota = get("quota-backend-bytes");
-    if (quota.text.starts_with('-'))
-      return wrong(quota, "anchor always has a quota, since its data is in memory");
-    if (quota.text != "0") set("quota-bytes", quota);
-    for (const char* flag : {"max-request-bytes", "max-txn-ops"}) set(flag, get(flag));
+    const auto negated =
+        quota.text.starts_with('-') ? parse_number(quota.text.substr(1)) : std::nullopt;
+    if (negated > 0) {
+      result_.lowered_limits.push_back(
+          quota.name + " is negative, but anchor's data is in memory: its default quota applies");
+    }
+    if (!negated && quota.text != "0") set("quota-bytes", quota);
+    set_at_most("max-request-bytes", kv::kLargeValueBytes);
+    set_at_most("max-txn-ops", kv::kExtendedElements);
     return {};
+  }
+
+  void set_at_most(const char* flag, std::uint64_t most) {
+    const EtcdValue given = get(flag);
+    if (parse_number(given.text) <= most) return set(flag, given);
+    set(flag, given, std::to_string(most));
+    result_.lowered_limits.push_back(given.name + " exceeds anchor's limit: requests above " +
+                                     std::to_string(most) + " are refused");
   }
 
   Result<void> tokens() {

@@ -15,6 +15,7 @@ struct TranslatedFlags {
   // As in Options.
   bool force_new_cluster = false;
   std::string first_start_error{};
+  std::vector<std::string> lowered_limits{};
   std::vector<std::string> void_guards{};
 };
 

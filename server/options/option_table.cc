@@ -357,15 +357,20 @@ Result<void> set_urls(Options& options, std::string_view text) {
   return {};
 }
 
-// A cluster may have more URLs than one member.
+// URLs with the same name are those of one server.
 Result<void> set_peer_urls(Options& options, std::string_view text) {
-  std::vector<std::string> texts;
-  if (auto set = set_names(texts, text); !set) return set;
-  for (const std::string& each : texts) {
-    auto url = io::parse_url(each);
+  std::vector<std::string> items;
+  if (auto set = set_names(items, text); !set) return set;
+  std::map<std::string, std::vector<io::Url>> named;
+  for (const std::string& item : items) {
+    const std::size_t equals = item.substr(0, item.rfind("://")).find('=');
+    const bool has_name = equals != std::string::npos;
+    auto url = io::parse_url(has_name ? item.substr(equals + 1) : item);
     if (!url) return std::unexpected(url.error());
-    options.peer_urls.push_back(*std::move(url));
+    (has_name ? named[item.substr(0, equals)] : options.peer_urls.emplace_back())
+        .push_back(*std::move(url));
   }
+  for (auto& [name, urls] : named) options.peer_urls.push_back(std::move(urls));
   return {};
 }
 
@@ -446,7 +451,7 @@ constexpr auto kOptions = std::to_array<Option>({
      "listen and port", [](const Options& o) { return o.advertise; }},
     {"http-port", "PORT", "the port for HTTP clients",
      [](Options& o, std::string_view text) { return set_port(o.http_port, text); }, "port + 1000",
-     [](const Options& o) { return std::to_string(o.http_port); }},
+     [](const Options& o) { return o.http_port == 0 ? "" : std::to_string(o.http_port); }},
     {"etcd-port", "PORT",
      "a second port for clients, for programs that expect etcd at 2379; the HTTP port serves "
      "etcd's "
@@ -575,9 +580,8 @@ constexpr auto kOptions = std::to_array<Option>({
      [](Options& o, std::string_view text) { return set_switch(o.tls.peer_automatic, text); },
      "no"},
     {"tls-auto-years", "N", "the lifetime of automatic certificates", set_automatic_years, "1"},
-    {"peer-urls", "URL,...",
-     "connect to each server with or without TLS as its peer URL says: the recorded one, or else "
-     "one of these",
+    {"peer-urls", "[ID=]URL,...",
+     "connect to each server as its peer URLs say: the recorded ones, or else these",
      set_peer_urls},
     {"peer-identity", "MODE",
      "only before a server is a member: what identifies a member in its certificate: uri; host, "

@@ -16,7 +16,7 @@ struct Option {
   std::string_view help;
   Result<void> (*apply)(Options&, std::string_view text);
   // The default value; empty if there is none. With `derived`, this is a description: the default
-  // follows from other options, and that function returns it.
+  // follows from other options, and that function returns it, or an empty text for none.
   std::string_view usual{};
   std::string (*derived)(const Options&) = nullptr;
 };

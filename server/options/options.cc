@@ -333,6 +333,7 @@ std::expected<Options, Exit> parse_as_etcd(std::span<const std::string> argument
   if (!translated) return fails(translated.error());
   Options options;
   options.notes = std::move(translated->notes);
+  options.lowered_limits = std::move(translated->lowered_limits);
   options.void_guards = std::move(translated->void_guards);
   options.as_etcd = true;
   options.force_new_cluster = translated->force_new_cluster;

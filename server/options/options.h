@@ -55,8 +55,8 @@ struct Options {
   // A member with such URLs keeps the address that its cluster has recorded.
   std::vector<io::Url> advertise_peer_urls;
   std::vector<io::Url> advertise_client_urls;
-  // If not empty, each peer is dialled as its URL says: the recorded one, or else one of these.
-  std::vector<io::Url> peer_urls;
+  // If not empty, each peer is dialled as its URLs say: the recorded ones, or else one such list.
+  std::vector<std::vector<io::Url>> peer_urls;
   EtcdLimits etcd_limits;
   bool no_etcd_gateway = false;
 
@@ -126,7 +126,9 @@ struct Options {
   std::vector<std::string> unknown_variables;
   // What to tell the operator about etcd's flags.
   std::vector<std::string> notes;
-  // Says which of those flags seem to guard something, but have no effect, as in etcd.
+  // Says which of those flags ask for more than anchor's limits allow.
+  std::vector<std::string> lowered_limits;
+  // Says which of them seem to guard something, but have no effect, as in etcd.
   std::vector<std::string> void_guards;
 
   bool asks_for_etcd_rules() const {

@@ -107,16 +107,13 @@ std::string line_of(const ChosenOption& chosen, const Options& options) {
   const Option& option = *chosen.option;
   std::string line = std::string(option.name) + " = ";
   std::string source = chosen.source;
-  const bool lacks_port =
-      option.derived != nullptr && option.placeholder == "PORT" && option.derived(options) == "0";
+  const std::string usual =
+      option.derived != nullptr ? option.derived(options) : std::string(option.usual);
   if (chosen.text) {
     line += toml_value(option, *chosen.text);
-  } else if (option.derived != nullptr && !lacks_port) {
-    line += toml_value(option, option.derived(options));
-    source = "default: " + std::string(option.usual);
-  } else if (!option.usual.empty() && !lacks_port) {
-    line += toml_value(option, std::string(option.usual));
-    source = "default";
+  } else if (!usual.empty()) {
+    line += toml_value(option, usual);
+    source = option.derived != nullptr ? "default: " + std::string(option.usual) : "default";
   } else {
     return comment(std::string(option.name) + " is not set");
   }
@@ -173,8 +170,9 @@ std::string options_text(const std::vector<ChosenOption>& chosen, const Options&
   for (const std::string& name : options.unknown_variables) {
     text += comment(name + " in the environment is not an option") + "\n";
   }
-  for (const std::string& note : options.notes) text += comment(note) + "\n";
-  for (const std::string& guard : options.void_guards) text += comment(guard) + "\n";
+  for (const auto* remarks : {&options.notes, &options.lowered_limits, &options.void_guards}) {
+    for (const std::string& remark : *remarks) text += comment(remark) + "\n";
+  }
   return text;
 }
 

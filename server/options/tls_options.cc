@@ -36,11 +36,12 @@ Result<void> refuse_given(std::initializer_list<std::pair<const char*, bool>> op
 Result<void> check_client_files(const Options& options, bool shares) {
   const TlsOptions& tls = options.tls;
   if (tls.automatic) {
-    return refuse_given({{"--tls-cert", !tls.cert.empty()},
-                         {"--tls-key", !tls.key.empty()},
-                         {"--tls-client-ca", !tls.client_ca.empty()},
-                         {"--tls-client-auth", tls.client_auth != ClientAuth::kNone}},
-                        "--tls-auto uses no files and verifies nobody; remove one of the two");
+    return refuse_given(
+        {{"--tls-cert", !tls.cert.empty()},
+         {"--tls-key", !tls.key.empty()},
+         {"--tls-client-ca", !tls.client_ca.empty()},
+         {"--tls-client-auth", tls.client_auth != ClientAuth::kNone}},
+        "--tls-auto uses no files and verifies no certificate; remove one of the two");
   }
   const bool wanted =
       !(tls.cert + tls.key + tls.client_ca).empty() || tls.client_auth != ClientAuth::kNone ||

@@ -46,7 +46,7 @@ struct TlsOptions {
   io::TlsProtocol protocol;
   // The system's CAs stand in for a missing file of CAs.
   bool system_ca = false;
-  // The server creates its own certificate, which nobody can verify.
+  // The server creates its own certificate, which others cannot verify.
   bool automatic = false;
   bool peer_automatic = false;
   std::uint64_t automatic_years = 1;

@@ -66,6 +66,14 @@ TEST(Diagnosis, ReportsNodeThatFollowsAnotherLeader) {
   EXPECT_EQ(findings(cluster.model(2)), Texts{"n3 follows n2 in term 42, but n1 leads in term 42"});
 }
 
+TEST(Diagnosis, SaysWhatATakeoverWaitsFor) {
+  FakeCluster cluster(1);
+  cluster[0].more = {{"cluster_id", "0000000000000000"}, {"takeover", "n2 has not answered"}};
+  const Texts found = findings(cluster.model(2));
+  EXPECT_EQ(std::ranges::count(found, "n1 takes over from etcd: n2 has not answered"), 1);
+  for (const std::string& text : found) EXPECT_FALSE(text.contains("no data")) << text;
+}
+
 TEST(Diagnosis, ReportsSecondLeader) {
   FakeCluster cluster(3);
   cluster[2].more = {{"role", "Leader"}, {"leader_id", "n3"}, {"term", 41}};

@@ -13,7 +13,7 @@ if (($# == 1)); then
   pids=($!)
   "$0" "$1" test_frameworks sockets_with_tls checks_before_start https_only_in_name &
   pids+=($!)
-  "$0" "$1" service_managers force_with_refused_certificate &
+  "$0" "$1" service_managers peer_sockets several_peer_urls force_with_refused_certificate &
   for pid in "${pids[@]}" $!; do wait "$pid"; done
   exit
 fi
@@ -161,6 +161,35 @@ sockets_with_tls() {
   expect '.*no certificate.*' curl -sS --unix-socket tls.sock --cacert ca.crt https://localhost/kv/a
 }
 
+# etcd's own tests: the path of a peer's socket has the form of an address.
+peer_sockets() {
+  local n cluster=m1=unix://localhost:21001,m2=unix://localhost:21002
+  for n in 1 2; do
+    start_member "$n" http --{listen,initial-advertise}-peer-urls="unix://localhost:2100$n" \
+      --initial-cluster "$cluster"
+  done
+  await OK ctl 1 put key value
+  kill_server 2
+  start_member 2 http --{listen,initial-advertise}-peer-urls=unix://localhost:21002
+  await value ctl 2 get key --print-value-only
+  [[ -S localhost:21002 ]] || fail "m2 has no socket"
+}
+
+# Nothing listens at the first URL of each member.
+several_peer_urls() {
+  local n cluster
+  cluster=m1=$(peer_url 1),m1=$(peer_url 3),m2=$(peer_url 2),m2=$(peer_url 4)
+  for n in 1 2; do
+    start_member "$n" http --listen-peer-urls "$(peer_url $((n + 2)))" --initial-cluster "$cluster" \
+      --initial-advertise-peer-urls "$(peer_url "$n"),$(peer_url $((n + 2)))"
+  done
+  await OK ctl 1 put key value
+  await ".*m1, $(peer_url 1),$(peer_url 3).*" ctl 2 member list
+  kill_server 2
+  start_member 2 http --listen-peer-urls "$(peer_url 4)"
+  await value ctl 2 get key --print-value-only
+}
+
 print_config() {
   anchor etcd --print-config --data-dir m1 --listen-peer-urls "$(peer_url 1)" \
     --listen-client-urls "$(client_url 1)" "$@" 2>&1
@@ -178,6 +207,8 @@ checks_before_start() {
   start_member 1 http
   await_health "$(client_url 1)"
   expect 'id = "default".*' print_config
+  expect '.*is the directory of m1, not of other.*' \
+    bash -c 'anchor --print-config --dir m1 --id other 2>&1'
 }
 
 # Both members' recorded URLs become https, but they have no certificates.

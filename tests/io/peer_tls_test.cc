@@ -79,7 +79,8 @@ TEST_F(PeerTls, TransitionDoesNotUsePlainAfterCertificateError) {
 TEST_F(PeerTls, HttpsUrlIsNeverDialledWithoutTls) {
   Node& a = start_secure("a", true);
   Node& plain = start_member("plain");
-  a.transport.schemes().emplace(*parse_url_list("http://" + plain.address()), false);
+  a.transport.schemes().emplace(std::vector(1, *parse_url_list("http://" + plain.address())),
+                                false);
   a.transport.schemes()->record(plain.address(), {"https://" + plain.address()});
   a.transport.set_peers({{plain.self.id, plain.address()}});
   expect_report(a.connect_failures, "although the peer URL is https");

@@ -74,11 +74,21 @@ TEST(EtcdOptions, TuningGetsOneNote) {
 TEST(EtcdOptions, WhatChangesSecurityOrMeaningIsRefused) {
   for (const char* flag :
        {"--wal-dir=a", "--auth-token=jwt", "--enable-v2", "--feature-gates=New=true",
-        "--max-request-bytes=10485760", "--max-txn-ops=5000", "--quota-backend-bytes=-1",
-        "--listen-peer-urls=unix://a:1", "--misspelt", "--initial-cluster-state="}) {
+        "--max-txn-ops=-1", "--quota-backend-bytes=-x", "--misspelt", "--initial-cluster-state="}) {
     const std::string_view word(flag);
     EXPECT_TRUE(refusal({flag}).contains(word.substr(0, word.find('=')))) << refusal({flag});
   }
+}
+
+TEST(EtcdOptions, LimitsAboveAnchorsAreLoweredWithWarnings) {
+  const Options options =
+      parse({"--max-request-bytes=10485760", "--max-txn-ops=5000", "--quota-backend-bytes=-1"})
+          .value();
+  EXPECT_EQ(options.etcd_limits.request_bytes, 1572864U);
+  EXPECT_EQ(options.etcd_limits.transaction_operations, 4096U);
+  EXPECT_EQ(options.first_settings, parse({})->first_settings);
+  EXPECT_EQ(options.lowered_limits.size(), 3U);
+  EXPECT_TRUE(parse({"--max-request-bytes=1572864"})->lowered_limits.empty());
 }
 
 TEST(EtcdOptions, TokensGetTheGivenLifetime) {
@@ -147,7 +157,7 @@ TEST(EtcdOptions, PlainPeerPortKeepsCertificatesForDialling) {
                                  "--initial-cluster=default=http://localhost:2380,b=https://b:1"})
                               .value();
   EXPECT_TRUE(options.tls.can_dial() && !options.tls.for_peers());
-  EXPECT_EQ(options.peer_urls.back().text, "https://b:1");
+  EXPECT_EQ(options.peer_urls.at(1).front().text, "https://b:1");
 }
 
 TEST(EtcdOptions, AutomaticCertificatesYieldToFilesAndReplaceChecks) {
