@@ -18,13 +18,13 @@ constexpr int kNestingLimit = 16;
 
 kj::Promise<kj::Own<KjStream>> dial_named(PeerContext& context, const std::string& address,
                                           const std::function<void()>& tls_answered) {
-  const auto to_resolved = [&context, address](const std::vector<sockaddr_storage>& resolved) {
+  auto to_resolved = [&context, address](const std::vector<sockaddr_storage>& resolved) {
     return dial_tcp(context.port, context.open_handles, address, resolved);
   };
   const auto urls = context.schemes ? context.schemes->urls_of(address) : std::vector<Url>();
-  auto connected = urls.empty()
-                       ? resolve_later(context.port, context.names, address).then(to_resolved)
-                       : dial_urls(context.port, context.names, context.open_handles, urls);
+  auto connected =
+      urls.empty() ? resolve_later(context.port, context.names, address).then(kj::mv(to_resolved))
+                   : dial_urls(context.port, context.names, context.open_handles, urls);
   return connected.then([tls_answered](kj::Own<KjStream>&& stream) {
     stream->on_tls_answer(tls_answered);
     return kj::mv(stream);

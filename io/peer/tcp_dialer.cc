@@ -3,8 +3,6 @@
 #include <unistd.h>
 
 #include <map>
-#include <memory>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -17,6 +15,8 @@ namespace anchor::io {
 namespace {
 
 constexpr Duration kAttemptDelay = 250ms;
+// A URL that drops packets must not delay the next attempt at the first for long.
+constexpr Duration kOtherUrlsTimeout = 800ms;
 
 kj::Exception failed(const std::string& what) {
   return kj::Exception(kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__,
@@ -150,27 +150,27 @@ kj::Promise<kj::Own<KjStream>> dial_tcp(KjEventPort& port, HandleCount& open_han
 kj::Promise<kj::Own<KjStream>> dial_urls(KjEventPort& port, NameCache& names,
                                          HandleCount& open_handles, const std::vector<Url>& urls) {
   using Dialled = kj::Promise<kj::Own<KjStream>>;
-  struct Race {
-    std::size_t open;
-    std::optional<kj::Exception> first_error{};
+  if (urls.size() == 1) return dial_url(port, names, open_handles, urls.front());
+  // The others begin when the first has failed, or is slow.
+  auto failure = kj::newPromiseAndFulfiller<void>();
+  auto first_error = failure.promise.fork();
+  Dialled first = dial_url(port, names, open_handles, urls.front())
+                      .catch_([failed = kj::mv(failure.fulfiller)](kj::Exception&& error) mutable {
+                        failed->reject(kj::mv(error));
+                        return Dialled(kj::NEVER_DONE);
+                      });
+  auto dial_others = [&port, &names, &open_handles,
+                      others = std::vector(urls.begin() + 1, urls.end())] {
+    return port.timer().timeoutAfter(to_kj(kOtherUrlsTimeout),
+                                     dial_urls(port, names, open_handles, others));
   };
-  const auto race = std::make_shared<Race>(urls.size());
-  const auto lost = [race](bool is_first) {
-    return [race, is_first](kj::Exception&& error) -> Dialled {
-      if (is_first) race->first_error.emplace(kj::mv(error));
-      if (--race->open > 0) return kj::NEVER_DONE;
-      return kj::mv(*race->first_error);
-    };
+  auto begun = first_error.addBranch()
+                   .catch_([](kj::Exception&&) {})
+                   .exclusiveJoin(port.timer().afterDelay(to_kj(kAttemptDelay)));
+  auto fail = [error = first_error.addBranch()](kj::Exception&&) mutable {
+    return error.then([] { return Dialled(kj::NEVER_DONE); });
   };
-  Dialled winner = dial_url(port, names, open_handles, urls.front()).catch_(lost(true));
-  for (std::size_t i = 1; i < urls.size(); ++i) {
-    const auto dial = [&port, &names, &open_handles, url = urls[i]] {
-      return dial_url(port, names, open_handles, url);
-    };
-    const kj::Duration delay = to_kj(kAttemptDelay) * static_cast<std::int64_t>(i);
-    winner = winner.exclusiveJoin(port.timer().afterDelay(delay).then(dial).catch_(lost(false)));
-  }
-  return winner;
+  return first.exclusiveJoin(begun.then(kj::mv(dial_others)).catch_(kj::mv(fail)));
 }
 
 }  // namespace anchor::io

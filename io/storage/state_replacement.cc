@@ -56,6 +56,10 @@ Result<std::string> replace_state(const DataDirectory& directory,
   return kept;
 }
 
+bool has_replacement(const std::string& directory) {
+  return has_entry(directory, kReplacement);
+}
+
 Result<void> finish_replacement(const DataDirectory& directory) {
   const std::filesystem::path folder = directory.path_of(kReplacement);
   std::error_code error;

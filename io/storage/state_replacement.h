@@ -15,6 +15,8 @@ namespace anchor::io {
 Result<std::string> replace_state(const DataDirectory& directory,
                                   const std::function<Result<void>(const std::string&)>& fill);
 
+// Returns whether finish_replacement() would change the files of the directory.
+bool has_replacement(const std::string& directory);
 // Call before the directory is read.
 Result<void> finish_replacement(const DataDirectory& directory);
 

@@ -58,7 +58,10 @@ void Founder::follow_names() {
                              ", so they could create two clusters: use --founders instead");
   }
   const auto tried = [&](const std::string& address) { return tried_.contains(address); };
-  founding_.set_held(too_many || !names_.resolved() || !std::ranges::all_of(addresses, tried));
+  // A founder with an expected address may be dialled at another of its URLs.
+  const bool are_known =
+      names_.resolved() || (named_founders_ && expected_addresses_.size() >= expect_);
+  founding_.set_held(too_many || !are_known || !std::ranges::all_of(addresses, tried));
 }
 
 Bytes Founder::answer(const Bytes& request) {

@@ -304,21 +304,26 @@ std::optional<Exit> refuse_certificates(const Options& options, const std::strin
   return refused(kExitUsage, "TLS: " + certificates.error().message);
 }
 
-// Checks the id and the certificates against the member that the directory holds, if any.
+// A member keeps its id. Its cluster is taken to accept certificates for hosts, since only the
+// whole log could say otherwise.
 std::optional<Exit> refuse_identity(const Options& options) {
   const auto stored = io::HardStateCopy::read(options.dir);
   if (!stored) return refuse_certificates(options, options.id, std::nullopt);
-  const std::string id = stored->state.self.id.name();
-  if (auto wrong = refuse_other_id(options, id)) return wrong;
-  auto by_host = refuse_certificates(options, id, true);
-  auto by_id = refuse_certificates(options, id, false);
-  if (by_host.has_value() == by_id.has_value()) return by_host;
-  // Only the log says what identifies this cluster's members, and a running server locks it.
-  auto member = io::StoppedMember::open(options.dir);
-  const auto recovered = member ? storage::recover(member->stored, member->snapshots)
-                                : std::unexpected(member.error());
-  if (!recovered || io::is_unused_copy(recovered->raft)) return std::nullopt;
-  return accepts_hosts(recovered->raft) ? by_host : by_id;
+  return refuse_certificates(options, stored->state.self.id.name(), true);
+}
+
+std::optional<Exit> refuse_resumption(const Options& options) {
+  constexpr std::size_t kMostBytes = 1 << 20;
+  for (const auto& [file, resume] :
+       {std::pair(kFoundingFile, &resume_founding), std::pair(kJoiningFile, &resume_joining)}) {
+    if (!io::has_entry(options.dir, file)) continue;
+    const std::string path = std::filesystem::path(options.dir) / file;
+    const auto stored = io::read_small_file(path, kMostBytes);
+    if (!stored) return refused(kExitStorage, stored.error().message);
+    const auto resumed = resume(options, path, Bytes::copy_of(*stored));
+    return resumed ? std::nullopt : std::optional(resumed.error());
+  }
+  return std::nullopt;
 }
 
 std::optional<Exit> refuse_takeover(const Options& options, const TakeOver& takeover) {
@@ -412,13 +417,16 @@ std::optional<Exit> check_start(const Options& options) {
     return refused(kExitFailed, usable.error().message);
   if (const auto usable = io::DataDirectory::check_usable(options.dir); !usable)
     return exit_for(usable.error());
+  // The start completes an interrupted recovery first.
+  if (io::has_replacement(options.dir)) return std::nullopt;
   const auto has = std::bind_front(io::has_entry, options.dir);
   const bool is_empty =
       !has_etcd_files(options) &&
       std::ranges::none_of(std::array{"raft.db", "hardstate", "founding", "joining"}, has);
   if (auto wrong = is_empty ? refuse_first_start(options) : std::nullopt) return wrong;
-  const bool joins = is_empty ? !options.bootstrap_expect : has("joining") && !has("raft.db");
-  if (auto wrong = joins ? refuse_join(options) : std::nullopt) return wrong;
+  if (auto wrong = is_empty && !options.bootstrap_expect ? refuse_join(options) : std::nullopt)
+    return wrong;
+  if (auto wrong = has("raft.db") ? std::nullopt : refuse_resumption(options)) return wrong;
   if (!io::lock_directory(options.dir) || does_etcd_run(options)) return refuse_identity(options);
   const auto found = inspect_etcd_directory(options);
   if (!found) return refused(kExitStorage, found.error().message);

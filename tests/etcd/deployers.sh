@@ -128,6 +128,7 @@ END
   expect OK ctl 1 put key value
   expect '.*switched off.* 404' curl -sS -w ' %{http_code}' "$url/v3/kv/range" -d '{"key":"a2V5"}'
   expect '.* 404' curl -sS -w ' %{http_code}' "$url/v3beta/kv/range" -d '{"key":"a2V5"}'
+  expect 7 grep -c '^process_' <(curl -sS "$url/metrics")
   expect 'etcd_mvcc_put_total 1' grep '^etcd_mvcc_put' <(curl -sS "$url/metrics")
 }
 
@@ -163,16 +164,16 @@ sockets_with_tls() {
 
 # etcd's own tests: the path of a peer's socket has the form of an address.
 peer_sockets() {
-  local n cluster=m1=unix://localhost:21001,m2=unix://localhost:21002
+  local n cluster=m1=unix://member.invalid:21001,m2=unix://member.invalid:21002
   for n in 1 2; do
-    start_member "$n" http --{listen,initial-advertise}-peer-urls="unix://localhost:2100$n" \
+    start_member "$n" http --{listen,initial-advertise}-peer-urls="unix://member.invalid:2100$n" \
       --initial-cluster "$cluster"
   done
   await OK ctl 1 put key value
   kill_server 2
-  start_member 2 http --{listen,initial-advertise}-peer-urls=unix://localhost:21002
+  start_member 2 http --{listen,initial-advertise}-peer-urls=unix://member.invalid:21002
   await value ctl 2 get key --print-value-only
-  [[ -S localhost:21002 ]] || fail "m2 has no socket"
+  [[ -S member.invalid:21002 ]] || fail "m2 has no socket"
 }
 
 # Nothing listens at the first URL of each member.
@@ -207,8 +208,8 @@ checks_before_start() {
   start_member 1 http
   await_health "$(client_url 1)"
   expect 'id = "default".*' print_config
-  expect '.*is the directory of m1, not of other.*' \
-    bash -c 'anchor --print-config --dir m1 --id other 2>&1'
+  mkdir m2 && echo damaged >m2/founding
+  expect '.*m2/founding.*empty the directory.*' print_config --data-dir m2
 }
 
 # Both members' recorded URLs become https, but they have no certificates.

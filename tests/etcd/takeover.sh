@@ -206,6 +206,14 @@ force() {
   stop KILL 1 2 3
   start anchor 1 --force-new-cluster
   await "$id" ctl 1 member list
+  # A sole member is told how to add the others, and the flag changes nothing there.
+  stop KILL 1
+  start anchor 1
+  await_log 1 "alone in its cluster.*'etcdctl member add"
+  stop KILL 1
+  start anchor 1 --force-new-cluster
+  await_serving 1
+  expect m1/before-recovery-1.m1/before-recovery-2 ls -d m1/before-recovery-*
   stop KILL 1
 }
 

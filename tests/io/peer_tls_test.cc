@@ -32,6 +32,19 @@ class PeerTls : public PeerTransportTest {
   TestAuthority ca_;
 };
 
+TEST(PeerSchemes, OtherUrlsKeepTheProtectionAndTheMachine) {
+  const auto tried = [](const char* list) {
+    const std::vector<Url> urls = parse_url_list(list).value();
+    return texts_of(PeerSchemes({urls}, false).urls_of(dialled_address_of(urls)));
+  };
+  using Texts = std::vector<std::string>;
+  EXPECT_EQ(tried("https://c:1,http://b:1,https://localhost:1,https://a:1,https://d:0"),
+            (Texts{"https://a:1", "https://c:1"}));
+  EXPECT_EQ(tried("unix://localhost:1,http://127.0.0.1:1"),
+            (Texts{"http://127.0.0.1:1", "unix://localhost:1"}));
+  EXPECT_EQ(tried("unix:///run/peer"), Texts());
+}
+
 TEST_F(PeerTls, CarriesLargeAndSmallMessagesInOrder) {
   Node& a = start_secure("a");
   Node& b = start_secure("b");

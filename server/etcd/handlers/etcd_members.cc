@@ -140,6 +140,12 @@ std::expected<std::string, Status> address_for(const Calls& calls,
   if (!urls) return std::unexpected(invalid("given member URLs are invalid"));
   if (!calls.store().settings().has(kv::Capability::kEtcdMembers))
     return std::unexpected(needs_level("this change of the members", kv::Capability::kEtcdMembers));
+  for (const io::Url& url : *urls) {
+    if (url.socket_path.empty()) continue;
+    // Released servers would dial a socket's name with TCP.
+    if (url.address.port == 0 || !calls.store().settings().has(kv::Capability::kEtcdRules))
+      return std::unexpected(invalid("given member URLs are invalid"));
+  }
   for (const raft::Member& other : calls.node().raft().configuration().members) {
     const auto taken = [&other](const io::Url& url) {
       return io::to_text(url.address) == other.address ||
