@@ -69,7 +69,9 @@ interface Peer {
   deliver @0 (frames :List(Data), mayWait :Bool) -> (replies :List(Data), waitedUs :UInt64);
 
   # Returns the bodies of the receiver's /status, /members, /readyz and /events, and its own part
-  # of /clients. The passwords are those of server/access/known_passwords.h.
+  # of /clients. The passwords are those of server/access/known_passwords.h, and the backups those
+  # of server/node/known_backups.h.
   report @1 (fromEvent :UInt64, passwordsDigest :UInt64)
-    -> (status :Text, members :Text, readiness :Text, events :Text, passwords :Data, clients :Text);
+    -> (status :Text, members :Text, readiness :Text, events :Text, passwords :Data, clients :Text,
+        backups :Text);
 }

@@ -410,7 +410,7 @@ Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
                                       transport_, memory_, log_, node_handlers());
   Node& member = *phase.node;
   admission_.set_node(member);
-  clients_.set_node(member, transport_);
+  clients_.set_node(member, transport_, directory_);
   if (const auto warning = lone_server_warning(options_, member.raft().configuration())) {
     log_.warn(*warning);
   }

@@ -174,9 +174,11 @@ void describe_cluster(Lines& lines, const Model& model) {
   const Diagnosis diagnosis = diagnose(model.cluster);
   const Quorum& quorum = diagnosis.quorum;
   lines.add(std::string(name_of(diagnosis.health)), {tone_of(diagnosis.health), true});
-  for (const Finding& finding : diagnosis.findings) {
-    lines.add(finding.text, {finding.tone});
-    if (!finding.next.empty()) lines.add("  " + next_step_on_screen(finding), kFaint);
+  for (const auto* findings : {&diagnosis.findings, &diagnosis.backups}) {
+    for (const Finding& finding : *findings) {
+      lines.add(finding.text, {finding.tone});
+      if (!finding.next.empty()) lines.add("  " + next_step_on_screen(finding), kFaint);
+    }
   }
   lines.add("");
   lines.fact("leader", diagnosis.leader_id);

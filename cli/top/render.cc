@@ -172,11 +172,15 @@ void draw_findings(const Area& area, const Model& model, const Diagnosis& diagno
   std::string right = view.paused ? "PAUSED" : "refresh " + span_of_time(view.interval);
   right += "  via " + command_endpoint(model.cluster) + (view.read_only ? "  RO" : "  RW");
   int column = 1;
-  if (!diagnosis.findings.empty()) {
-    const Finding& worst = diagnosis.findings.front();
+  std::vector<Finding> findings = diagnosis.findings;
+  for (const Finding& backup : diagnosis.backups) {
+    if (backup.tone == Tone::kWarning) findings.push_back(backup);
+  }
+  if (!findings.empty()) {
+    const Finding& worst = findings.front();
     column = area.write(0, column, worst.tone == Tone::kAccent ? "" : "! ", {worst.tone, true});
     column = area.write(0, column, worst.text, {worst.tone});
-    const std::size_t more = diagnosis.findings.size() - 1;
+    const std::size_t more = findings.size() - 1;
     if (more > 0) column = area.write(0, column, "  +" + std::to_string(more) + " more", kFaint);
     const std::string next = "  next: " + next_step_on_screen(worst);
     if (!worst.next.empty() && !view.paused && column + width_of(next) < area.columns()) {

@@ -6,6 +6,7 @@
 #include "cli/top/panels.h"
 #include "cli/top/poller.h"
 #include "cli/top/render.h"
+#include "io/monitor/backup_age.h"
 #include "io/monitor/diagnosis.h"
 #include "io/monitor/format.h"
 
@@ -113,6 +114,7 @@ Json to_json(const Model& model) {
             {"findings", Json::array()},
             {"nodes", Json::array()}};
   for (const Finding& finding : diagnosis.findings) json["findings"].push_back(finding.text);
+  if (!diagnosis.backups.empty()) json["backups"] = backups_json(backups_of(model.cluster));
   for (const Node* node : shown_nodes(model)) json["nodes"].push_back(node_json(model, *node));
   return json;
 }

@@ -11,6 +11,7 @@
 #include "cli/http/verdict.h"
 #include "cli/verbs/cluster_view.h"
 #include "cli/verbs/verbs.h"
+#include "io/monitor/backup_age.h"
 #include "io/monitor/diagnosis.h"
 #include "io/monitor/quota_advice.h"
 
@@ -197,8 +198,11 @@ ExitCode StatusVerb::run(const Context& context) const {
   if (const auto failed = access_failure(views)) return report(*failed, context);
   if (context.options.format == OutputFormat::kTable) {
     print_nodes(views, context);
-    if (const auto quota = monitor::quota_finding(judged_cluster(views)))
+    const monitor::Cluster cluster = judged_cluster(views);
+    if (const auto quota = monitor::quota_finding(cluster))
       print_note(printable(quota->text), context, printable(quota->next));
+    for (const monitor::Finding& backup : monitor::diagnose(cluster).backups)
+      print_note(backup.text, context, backup.next);
   } else if (context.options.format == OutputFormat::kJson) {
     Json list = Json::array();
     for (const NodeView& view : views) list.push_back(node_json(view));
@@ -235,6 +239,14 @@ void print_diagnosis(const monitor::Diagnosis& diagnosis, const Context& context
     if (!finding.next.empty()) lines.push_back({{"next: " + printable(finding.next)}});
   }
   print_table(lines, context);
+}
+
+void print_backup_ages(const monitor::Diagnosis& diagnosis, const Context& context) {
+  for (const auto& [tone, text, next, catches_up] : diagnosis.backups) {
+    const char* mark = tone == monitor::Tone::kWarning ? "warning: " : "";
+    print_table({{{mark + printable(text), color_of(tone)}}}, context);
+    if (!next.empty()) print_table({{{"next: " + next}}}, context);
+  }
 }
 
 // Prints the members that --endpoints does not name. If all named ones fail, the others cannot be
@@ -290,7 +302,8 @@ class HealthVerb final : public Verb {
   }
   ExitCode run(const Context& context) const override {
     const std::vector<NodeView> views = view_cluster(context);
-    const monitor::Diagnosis diagnosis = monitor::diagnose(judged_cluster(views));
+    const monitor::Cluster cluster = judged_cluster(views);
+    const monitor::Diagnosis diagnosis = monitor::diagnose(cluster);
     const bool lacks_quorum = diagnosis.health == monitor::Health::kNoQuorum;
     if (const auto failed = access_failure(views, lacks_quorum)) return report(*failed, context);
     if (context.options.format == OutputFormat::kJson) {
@@ -303,6 +316,8 @@ class HealthVerb final : public Verb {
                         {"verdict", diagnosis.verdict()},
                         {"next", diagnosis.next_step()}});
         if (has_tls(view)) list.back()["tls"] = view.status->at("tls");
+        if (!diagnosis.backups.empty())
+          list.back()["backups"] = monitor::backups_json(monitor::backups_of(cluster));
       }
       print_json(list, context);
     } else {
@@ -313,6 +328,7 @@ class HealthVerb final : public Verb {
       }
       print_table(rows, context);
       print_plain_connections(views, context);
+      print_backup_ages(diagnosis, context);
     }
     if (!context.options.default_endpoints) note_unnamed(views, context);
     // If no node answers, the cluster is unhealthy too, which is the answer to the question.

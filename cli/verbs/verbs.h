@@ -41,6 +41,7 @@ Verbs top_verbs();
 Verbs load_verbs();
 Verbs snapshot_verbs();
 Verbs backup_verbs();
+Verbs backup_retire_verbs();
 Verbs history_verbs();
 Verbs revert_verbs();
 Verbs recover_verbs();

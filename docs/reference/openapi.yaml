@@ -1337,6 +1337,49 @@ paths:
         '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /backup/report:
+    post:
+      operationId: reportBackup
+      tags: [cluster]
+      summary: Tells the cluster how old a continuous backup is
+      description: Needs no quorum, and writes nothing to the log.
+      requestBody: {$ref: '#/components/requestBodies/BackupReport'}
+      responses:
+        '200': {$ref: '#/components/responses/Ok'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/ReportRefused'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      operationId: retireBackup
+      tags: [cluster]
+      summary: Makes the cluster forget a backup until its next report
+      parameters:
+        - name: target
+          in: query
+          description: May be left out if the cluster knows only one backup.
+          schema: {type: string}
+      responses:
+        '200': {$ref: '#/components/responses/BackupRetired'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/UnknownBackup'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /metrics:
     get:
       operationId: getMetrics
@@ -2012,6 +2055,23 @@ components:
             required: [excluded]
             properties:
               excluded: {$ref: '#/components/schemas/ExcludedPrefixes'}
+    BackupReport:
+      description: The state of a backup.
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            additionalProperties: false
+            required: [target, interval_ms]
+            properties:
+              target: {type: string, description: 1 to 512 bytes.}
+              age_ms:
+                description: Of the oldest write that it may lack. Null if nothing can be restored.
+                type: [integer, 'null']
+                minimum: 0
+              interval_ms: {type: integer, minimum: 0, description: How often the log is stored.}
+              cluster_id: {type: string, description: 16 hexadecimal digits.}
     Settings:
       description: The settings to change.
       required: true
@@ -2620,6 +2680,20 @@ components:
     AgentTooOld:
       description: The request does not announce the cluster's feature level (`agent_too_old`).
       content: *error
+    ReportRefused:
+      description: >-
+        The report is for another cluster (`other_cluster`), or the cluster knows too many backups
+        (`limit_reached`).
+      content: *error
+    BackupRetired:
+      description: The backup is retired.
+      content:
+        application/json:
+          schema: {type: object, required: [target], properties: {target: {type: string}}}
+    UnknownBackup:
+      description: No backup has this target (`unknown_backup`). The message lists the targets.
+      headers: *uncached
+      content: *error
     EntryCompacted:
       description: This server's log no longer has the entry.
       headers:
@@ -2847,6 +2921,7 @@ components:
         - not_found
         - not_ready
         - origin_not_allowed
+        - other_cluster
         - overloaded
         - quorum_at_risk
         - session_expired
@@ -2856,6 +2931,7 @@ components:
         - too_large
         - too_many_attempts
         - unauthenticated
+        - unknown_backup
         - unknown_outcome
     ErrorKind:
       description: The cause of `forbidden`, either `lacks_right` or `not_owner`.
@@ -3676,6 +3752,7 @@ components:
               tone: &tone {$ref: '#/components/schemas/Tone'}
               text: *text
               next: *text
+        backups: *findings
     Clients:
       type: object
       required: [clients, missing]
@@ -3731,6 +3808,7 @@ components:
         missing: *texts
         next: *text
         findings: *findings
+        backups: *findings
         time: *text
         via: {type: string, description: The id of the server that answers.}
         boot: &count {$ref: '#/components/schemas/Number'}
@@ -3895,6 +3973,20 @@ components:
             recent: {type: integer, minimum: 0, description: The number of cases in 30 days.}
             last: {type: [string, 'null'], description: The last case.}
             only_doubts: {type: boolean, description: The repair is for an incomplete last commit and ends by itself.}
+        backups:
+          description: The continuous backups that agents have reported. Absent if there are none.
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [target, age_ms, age_limit_ms, behind, restorable, report_age_ms]
+            properties:
+              target: {type: string}
+              age_ms: {type: integer, minimum: 0, description: Of the oldest write that it may lack.}
+              age_limit_ms: {type: integer, minimum: 0}
+              behind: {type: boolean, description: The age is above its limit.}
+              restorable: {type: boolean}
+              report_age_ms: {type: integer, minimum: 0, description: The time since the last report.}
         warnings:
           description: The lasting problems of which the server's log warns. Absent if there are none.
           type: array

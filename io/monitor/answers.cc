@@ -5,6 +5,7 @@
 
 #include "core/base/released_texts.h"
 #include "core/base/text.h"
+#include "io/text/json_bytes.h"
 #include "io/text/json_fields.h"
 
 namespace anchor::monitor {
@@ -58,6 +59,18 @@ Peer peer_of(const Json& json) {
                                    .total_bytes = number_if_any(*found, "total_bytes").value_or(0)};
   }
   return peer;
+}
+
+Backup backup_of(const Json& json) {
+  // Larger numbers would overflow a Duration.
+  const auto ms = [&](const char* name) {
+    return std::min(io::number_in(json, name), io::kLastNumber);
+  };
+  return {.target = text_in(json, "target"),
+          .age_ms = ms("age_ms"),
+          .age_limit_ms = ms("age_limit_ms"),
+          .report_age_ms = ms("report_age_ms"),
+          .restorable = json.value("restorable", Json()) == Json(true)};
 }
 
 std::vector<std::string> texts_in(const Json& object, const char* name) {
@@ -142,6 +155,7 @@ std::optional<Status> parse_status(std::string_view text) {
   if (const auto why = json.find("no_leader"); why != json.end()) {
     status.missing_votes = texts_in(*why, "missing_votes");
   }
+  each_in(json, "backups", [&](const Json& each) { status.backups.push_back(backup_of(each)); });
   each_in(json, "peers", [&](const Json& peer) { status.peers.push_back(peer_of(peer)); });
   return status;
 }

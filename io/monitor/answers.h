@@ -43,6 +43,17 @@ struct Warning {
   friend bool operator==(const Warning&, const Warning&) = default;
 };
 
+// A continuous backup, as its agent has last reported it to the cluster.
+struct Backup {
+  std::string target{};
+  std::uint64_t age_ms = 0;  // of the oldest write that the backup may lack
+  std::uint64_t age_limit_ms = 0;
+  std::uint64_t report_age_ms = 0;
+  bool restorable = false;
+
+  bool is_behind() const { return age_ms > age_limit_ms; }
+};
+
 // The answer to GET /status. It has many fields because it is a plain record of that answer.
 struct Status {
   std::string id{};
@@ -92,6 +103,7 @@ struct Status {
   bool has_figures = true;
   // Set while requests wait long for their turn or are refused: the heaviest client.
   std::string overloaded_by{};
+  std::vector<Backup> backups{};
 
   bool leads() const { return role == "Leader"; }
   // Returns whether both sizes are known, and differ.

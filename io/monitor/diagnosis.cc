@@ -9,6 +9,7 @@
 #include "core/base/released_texts.h"
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"
+#include "io/monitor/backup_age.h"
 #include "io/monitor/format.h"
 #include "io/monitor/quota_advice.h"
 
@@ -580,7 +581,10 @@ Tone tone_of(Health health) {
 }
 
 Diagnosis diagnose(const Cluster& cluster) {
-  return Examination(cluster).finish();
+  Diagnosis diagnosis = Examination(cluster).finish();
+  for (const Backup& backup : backups_of(cluster))
+    diagnosis.backups.push_back(backup_finding(backup));
+  return diagnosis;
 }
 
 }  // namespace anchor::monitor

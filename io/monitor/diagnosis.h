@@ -39,6 +39,8 @@ struct Diagnosis {
   std::uint64_t commit_index = 0;
   Quorum quorum{};
   std::vector<Finding> findings{};  // the most severe first
+  // One for each continuous backup. They affect neither the health nor the verdict.
+  std::vector<Finding> backups{};
 
   // Returns the health and its reason in one sentence: "DEGRADED: n3 does not answer; one more
   // failure stops writes".

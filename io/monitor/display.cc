@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "core/base/text.h"
+#include "io/monitor/backup_age.h"
 
 namespace anchor::monitor {
 namespace {
@@ -173,6 +174,10 @@ std::vector<Fact> facts_of(const Cluster& cluster) {
   if (status.is_compressed()) facts.push_back({"stored as", amount(*status.stored_bytes)});
   facts.push_back(
       {"leader is up", led ? span_of_time(std::chrono::milliseconds(*status.uptime_ms)) : "-"});
+  if (const std::vector<Backup> backups = backups_of(cluster); !backups.empty()) {
+    const std::uint64_t oldest_ms = std::ranges::max(backups, {}, &Backup::age_ms).age_ms;
+    facts.push_back({"backup age", span_of_time(std::chrono::milliseconds(oldest_ms))});
+  }
   return facts;
 }
 

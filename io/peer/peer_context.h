@@ -148,8 +148,8 @@ struct PeerQuestion {
   std::uint64_t passwords_digest = 0;  // zero: it wants no passwords
 };
 
-// What a server tells its peers: for their diagnosis, the bodies of some HTTP answers; and how to
-// recognise the passwords that it has verified.
+// What a server tells its peers: for their diagnosis, the bodies of some HTTP answers; how to
+// recognise the passwords that it has verified; and what it knows about backups.
 struct PeerReport {
   std::string status{};
   std::string members{};
@@ -157,6 +157,7 @@ struct PeerReport {
   std::string events{};
   std::string passwords{};
   std::string clients{};  // empty from older versions
+  std::string backups{};  // empty from older versions
 };
 
 class PeerReporter {

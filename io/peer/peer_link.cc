@@ -112,7 +112,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
       reported(PeerReport{
           results.getStatus(), results.getMembers(), results.getReadiness(), results.getEvents(),
           std::string(results.getPasswords().asChars().begin(), results.getPasswords().size()),
-          results.getClients()});
+          results.getClients(), results.getBackups()});
     }));
   }
 

@@ -58,6 +58,7 @@ class PeerReception::Peer final : public proto::Peer::Server {
     results.setMembers(own.members);
     results.setReadiness(own.readiness);
     results.setClients(own.clients);
+    results.setBackups(own.backups);
     results.setEvents(own.events);
     results.setPasswords(wire::as_data(own.passwords));
     return kj::READY_NOW;

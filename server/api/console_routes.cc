@@ -23,6 +23,14 @@ const char* tone_name(monitor::Tone tone) {
   return kNames.at(static_cast<std::size_t>(tone));
 }
 
+io::Json findings_json(const std::vector<monitor::Finding>& findings) {
+  io::Json list = io::Json::array();
+  for (const auto& [tone, text, next, catches_up] : findings) {
+    list.push_back({{"tone", tone_name(tone)}, {"text", text}, {"next", next}});
+  }
+  return list;
+}
+
 io::Json null_if_empty(const std::string& text) {
   return text.empty() ? io::Json() : io::Json(text);
 }
@@ -141,15 +149,13 @@ std::expected<ClusterRequest, ApiError> parse_cluster_request(const io::HttpRequ
 }
 
 io::Json diagnosis_json(const monitor::Diagnosis& diagnosis) {
-  io::Json findings = io::Json::array();
-  for (const auto& [tone, text, next, catches_up] : diagnosis.findings) {
-    findings.push_back({{"tone", tone_name(tone)}, {"text", text}, {"next", next}});
-  }
-  return {{"health", monitor::name_of(diagnosis.health)},
-          {"verdict", diagnosis.verdict()},
-          {"missing", diagnosis.quorum.missing},
-          {"next", diagnosis.next_step()},
-          {"findings", std::move(findings)}};
+  io::Json json{{"health", monitor::name_of(diagnosis.health)},
+                {"verdict", diagnosis.verdict()},
+                {"missing", diagnosis.quorum.missing},
+                {"next", diagnosis.next_step()},
+                {"findings", findings_json(diagnosis.findings)}};
+  if (!diagnosis.backups.empty()) json["backups"] = findings_json(diagnosis.backups);
+  return json;
 }
 
 io::HttpResponse render_cluster(const ClusterRequest& request, const monitor::Cluster& cluster,

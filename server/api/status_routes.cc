@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "io/monitor/backup_age.h"
 #include "server/api/answer_parts.h"
 #include "server/api/console_routes.h"
 #include "server/options/written_text.h"
@@ -142,6 +143,7 @@ io::HttpResponse render_status(const NodeStatus& status) {
   json["cluster_id"] = hex16(status.cluster_id);
   json["boot"] = status.boot;
   add_disk_care(status, json);
+  if (!status.backups.empty()) json["backups"] = monitor::backups_json(status.backups);
   for (const monitor::Warning& warning : status.warnings) {
     json["warnings"].push_back(
         {{"text", warning.text}, {"next", warning.next}, {"chosen", warning.chosen}});

@@ -12,10 +12,12 @@ constexpr std::size_t kChartSamples = 120;
 }  // namespace
 
 ClusterMonitor::ClusterMonitor(const Node& node, io::PeerTransport& transport,
-                               KnownPasswords& passwords, MakeReport make_report)
+                               KnownPasswords& passwords, KnownBackups& backups,
+                               MakeReport make_report)
     : node_(node),
       transport_(transport),
       passwords_(passwords),
+      backups_(backups),
       make_report_(std::move(make_report)),
       cluster_({node.raft().state().self.id.name()}, "", node.raft().state().self.id.name()) {
   transport_.set_reporter(*this);
@@ -27,6 +29,7 @@ io::PeerReport ClusterMonitor::own_report(const io::PeerQuestion& question) {
   if (question.passwords_digest != 0 && question.passwords_digest != passwords_.digest()) {
     report.passwords = passwords_.encode();
   }
+  report.backups = backups_.encode();
   return report;
 }
 
@@ -74,6 +77,7 @@ void ClusterMonitor::on_report(const raft::ServerId& peer,
   clients_[id] = report ? report->clients : "";
   if (!report) return;
   passwords_.merge(report->passwords);
+  backups_.merge(report->backups);
   if (auto events = monitor::parse_events(report->events)) cluster_.take(id, *std::move(events));
   auto members = monitor::parse_members(report->members);
   if (!members) return;

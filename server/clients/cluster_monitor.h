@@ -12,13 +12,14 @@
 #include "server/access/known_passwords.h"
 #include "server/api/console_routes.h"
 #include "server/api/load_routes.h"
+#include "server/node/known_backups.h"
 #include "server/node/node.h"
 
 namespace anchor::server {
 
 // Asks all members for their reports each second, as `anchorctl top` does, but over the connections
 // between servers. The replica decides nothing by the result. The reports also spread the known
-// passwords.
+// passwords and backups.
 class ClusterMonitor final : public io::PeerReporter {
  public:
   static constexpr Duration kTickInterval = 250ms;
@@ -26,7 +27,7 @@ class ClusterMonitor final : public io::PeerReporter {
 
   // All references must outlive all calls.
   ClusterMonitor(const Node& node, io::PeerTransport& transport, KnownPasswords& passwords,
-                 MakeReport make_report);
+                 KnownBackups& backups, MakeReport make_report);
 
   // Call once in each kTickInterval.
   void tick();
@@ -50,6 +51,7 @@ class ClusterMonitor final : public io::PeerReporter {
   const Node& node_;
   io::PeerTransport& transport_;
   KnownPasswords& passwords_;
+  KnownBackups& backups_;
   const MakeReport make_report_;
   monitor::Cluster cluster_;  // its endpoints are the servers' ids
   std::deque<ChartSample> history_;

@@ -44,12 +44,14 @@ HttpService::MemberParts::MemberParts(HttpService& service, Node& node,
       entries(service.loop_, node),
       calls(service.loop_, node, service.http_, watches, snapshots, entries,
             std::bind_front(&HttpService::deny, &service)),
-      monitor(node, transport, service.passwords_.known(),
+      monitor(node, transport, service.passwords_.known(), *service.backups_,
               std::bind_front(&HttpService::report, &service)) {}
 
-void HttpService::set_node(Node& node, io::PeerTransport& transport) {
+void HttpService::set_node(Node& node, io::PeerTransport& transport,
+                           const io::DataDirectory& directory) {
   node_ = &node;
   authenticator_.set_node(node);
+  backups_.emplace(loop_, directory, node.raft().state().cluster_id.value(), log_);
   member_.emplace(*this, node, transport);
   etcd_->set_node(node, member_->pump);
 }
@@ -66,6 +68,7 @@ void HttpService::tick() {
     accounts.end_period(now - std::exchange(accounted_at_, now));
   }
   member_->monitor.tick();
+  backups_->save_if_due();
 }
 
 std::string HttpService::name_of(UserId user) const {
@@ -162,6 +165,7 @@ void HttpService::close(std::function<void()> closed) {
   member_->calls.stop();
   io::close_parts({[this](auto done) { member_->snapshots.close(std::move(done)); },
                    [this](auto done) { member_->entries.close(std::move(done)); },
+                   [this](auto done) { backups_->close(std::move(done)); },
                    [this](auto done) { http_.close(std::move(done)); }},
                   std::move(closed));
 }
@@ -291,6 +295,7 @@ NodeStatus HttpService::status() {
   status.warnings = handlers_.warnings();
   std::ranges::copy(rule_warnings_.lasting(), std::back_inserter(status.warnings));
   status.repairs = handlers_.repairs();
+  if (is_member()) status.backups = backups_->backups();
   status.takeover = handlers_.takeover();
   status.uptime_ms = io::ceil_ms(boottime_now() - started_);
   return status;
@@ -341,6 +346,7 @@ void HttpService::answer(MetricsRequest request, io::HttpTicket ticket) {
     collect_metrics_without_node(metrics);
   }
   http_.read_times([&](const RequestTimes& times) { times.collect(metrics); });
+  if (is_member()) backups_->collect(metrics);
   handlers_.collect(metrics);
   if (request.with_etcd_series) {
     collect_etcd_series(node_, puts_, metrics);
@@ -363,6 +369,18 @@ void HttpService::answer(const LogRequest& request, io::HttpTicket ticket) {
   if (!error && http_.crowded(caller_)) error = clients_too_slow();
   if (!error) return member_->calls.take(request, ticket, caller_);
   http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
+}
+
+void HttpService::answer(const BackupReportRequest& request, io::HttpTicket ticket) {
+  const auto error = takes_no_requests();
+  http_.respond(ticket, error ? render_error(*error, ErrorStyle::kJson)
+                              : take_backup_report(request, *backups_));
+}
+
+void HttpService::answer(const RetireBackupRequest& request, io::HttpTicket ticket) {
+  const auto error = takes_no_requests();
+  http_.respond(
+      ticket, error ? render_error(*error, ErrorStyle::kJson) : retire_backup(request, *backups_));
 }
 
 void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {

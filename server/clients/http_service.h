@@ -45,8 +45,9 @@ class HttpService final : public ClientHandler {
               std::string id, Log& log, Handlers handlers);
 
   ClientPort& http() { return http_; }
-  // Sets the node once this server is a member of a cluster. It must outlive all requests.
-  void set_node(Node& node, io::PeerTransport& transport);
+  // Sets the node once this server is a member of a cluster. The arguments must outlive all
+  // requests.
+  void set_node(Node& node, io::PeerTransport& transport, const io::DataDirectory& directory);
   // Call if access control is on, and there is no node yet that knows the users.
   void withhold_rights() { authenticator_.withhold_rights(); }
   // Call once in each ClusterMonitor::kTickInterval.
@@ -114,6 +115,8 @@ class HttpService final : public ClientHandler {
   void answer(MetricsRequest request, io::HttpTicket ticket);
   void answer(const SnapshotRequest& request, io::HttpTicket ticket);
   void answer(const LogRequest& request, io::HttpTicket ticket);
+  void answer(const BackupReportRequest& request, io::HttpTicket ticket);
+  void answer(const RetireBackupRequest& request, io::HttpTicket ticket);
   void answer(const AccessRequest& request, io::HttpTicket ticket);
   void answer(ClusterRequest request, io::HttpTicket ticket);
   void answer(ClientsRequest request, io::HttpTicket ticket);
@@ -143,6 +146,7 @@ class HttpService final : public ClientHandler {
   Node* node_ = nullptr;
   bool draining_ = false;
   Instant accounted_at_ = started_;
+  std::optional<KnownBackups> backups_;  // set before member_, whose first report shows them
   // These three outlive the answers that http_ holds.
   std::optional<MemberParts> member_;
   EventFeed events_{log_.events()};

@@ -18,9 +18,10 @@ import { showNoVerdict, showVerdict } from './verdict.js';
  *   match_lag: Record<string, number | null>}} Sample
  * @typedef {{serial: number, time: string, level: string, node: string, message: string,
  *   fields: string}} LogEvent
+ * @typedef {{tone: string, text: string, next: string}} Finding
  * @typedef {{time: string, via: string, boot: number, cluster_id: string, health: string,
  *   verdict: string, next: string, leader: string | null, term: number, commit_index: number,
- *   voters: number, voters_up: number, findings: {tone: string, text: string, next: string}[],
+ *   voters: number, voters_up: number, findings: Finding[], backups?: Finding[],
  *   columns: string[], nodes: Server[], facts: {name: string, text: string}[],
  *   traffic: {name: string, rate: string, p50: string, p99: string}[], history: Sample[],
  *   events: LogEvent[], warnings?: LogEvent[]}} Report

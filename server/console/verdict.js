@@ -2,7 +2,7 @@
 import { announce, byId, element, pair, setChildren, setText } from './dom.js';
 import { grouped } from './format.js';
 
-/** @import {Report} from './cluster.js' */
+/** @import {Finding, Report} from './cluster.js' */
 
 /** @type {Record<string, string>} */
 const TONES = {
@@ -26,14 +26,26 @@ function showSentence(health, sentence, next) {
   announced = gist;
 }
 
+/** @param {Finding[]} findings @param {string} shown the next step that is already shown */
+function itemsOf(findings, shown) {
+  return findings.map(({ tone, text, next }) => element('li', {},
+    element('span', { 'data-tone': tone }, text),
+    element('span', {}, next && next !== shown ? ` next: ${next}` : '')));
+}
+
+/** @param {Finding[]} backups */
+function showBackups(backups) {
+  setChildren(byId('backups'), itemsOf(backups, ''));
+  byId('backups').hidden = backups.length === 0;
+}
+
 /** @param {Report} report */
 export function showVerdict(report) {
   const sentence = report.verdict.slice(`${report.health}: `.length);
   showSentence(report.health, sentence, report.next);
   const others = report.findings.filter(({ text }) => text !== sentence);
-  setChildren(byId('findings'), others.map(({ tone, text, next }) => element('li', {},
-    element('span', { 'data-tone': tone }, text),
-    element('span', {}, next && next !== report.next ? ` next: ${next}` : ''))));
+  setChildren(byId('findings'), itemsOf(others, report.next));
+  showBackups(report.backups ?? []);
   setChildren(byId('summary'), [
     pair('leader', report.leader ?? 'none'),
     pair('term', grouped(report.term)),
@@ -49,5 +61,6 @@ export function showVerdict(report) {
 export function showNoVerdict(label, cause, next) {
   showSentence(label, cause, next);
   setChildren(byId('findings'), []);
+  showBackups([]);
   setChildren(byId('summary'), []);
 }

@@ -131,6 +131,7 @@ struct NodeStatus {
   // What the takeover of etcd's directory waits for, while there is one.
   std::optional<std::string> takeover{};
   Repairs repairs{};
+  std::vector<monitor::Backup> backups{};
   std::vector<monitor::Warning> warnings{};
   std::optional<Tls> tls{};                       // nullopt without TLS
   std::optional<monitor::Diagnosis> diagnosis{};  // nullopt unless the server is a member
@@ -174,7 +175,7 @@ struct HealthCheck {
   bool bearable = false;
 };
 
-// Leaves out what only the whole server knows: requests, repairs, TLS, the uptime and the
+// Leaves out what only the whole server knows: requests, repairs, backups, TLS, the uptime and the
 // diagnosis.
 NodeStatus status_of(const Node& node);
 // Returns the quota that suits this server's memory if values compress as they do now.

@@ -445,6 +445,20 @@ ApiError snapshot_not_saved() {
                      "a snapshot could not be saved, and will be retried; see this server's log "
                      "for the cause");
 }
+ApiError backup_of_other_cluster(const std::string& own_id) {
+  return {.status = 409,
+          .code = "other_cluster",
+          .message = "the report is for another cluster; this server belongs to " + own_id};
+}
+ApiError too_many_backups(std::size_t limit) {
+  return {.status = 409,
+          .code = "limit_reached",
+          .message = "the cluster already knows " + std::to_string(limit) +
+                     " backups; remove one with 'anchorctl backup retire'"};
+}
+ApiError unknown_backup(std::string message) {
+  return {.status = 404, .code = "unknown_backup", .message = std::move(message)};
+}
 ApiError agent_too_old(std::uint64_t level) {
   return {.status = 409,
           .code = "agent_too_old",

@@ -122,6 +122,10 @@ ApiError snapshot_not_saved();
 ApiError snapshot_unreadable();
 // The client of GET /backup/log has not announced the cluster's feature level.
 ApiError agent_too_old(std::uint64_t level);
+// `own_id` is the id of this server's cluster.
+ApiError backup_of_other_cluster(const std::string& own_id);
+ApiError too_many_backups(std::size_t limit);
+ApiError unknown_backup(std::string message);
 
 // --- Credentials, rights, users and roles -------------------------------------------------------
 

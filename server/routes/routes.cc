@@ -79,6 +79,13 @@ Parsed parse_settings(const io::HttpRequest& request, const HttpTarget& target) 
   return by<parse_change_settings>(request, target);
 }
 
+Parsed parse_report(const io::HttpRequest& request, const HttpTarget& target) {
+  if (request.method == HttpMethod::kDelete) return by<parse_retire_backup>(request, target);
+  if (!target.parameters.empty())
+    return std::unexpected(unknown_parameter(target.parameters[0], "a report"));
+  return by<parse_backup_report>(request, target);
+}
+
 Parsed parse_metrics(const io::HttpRequest& request, const HttpTarget& /*target*/) {
   return MetricsRequest{.with_etcd_series = request.port == io::HttpPort::kAsEtcd};
 }
@@ -93,6 +100,7 @@ constexpr Rules kAdminRules{.with_body = kPost, .administers = true};
 constexpr Rules kHealthRules{.parameter = "exclude", .answered_when_full = true};
 constexpr Rules kJsonRules{.with_body = kPut | kPost};
 constexpr Rules kKeyRules{.with_body = kAll, .with_session = kAll, .parameter = kAnyParameter};
+constexpr Rules kReportRules{.with_body = kPost, .parameter = "target"};
 // The credentials of this route are in its body.
 constexpr std::string_view kOwnPassword = "/auth/password";
 using enum Needs;
@@ -122,6 +130,7 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"/snapshot", kPost, kOperate, always<SnapshotRequest{}>},
     {"/backup", kGet, kBackup, by<parse_backup_request>},
     {"/backup/log", kGet, kBackup, by<parse_log_request>, {.parameter = "from"}},
+    {"/backup/report", kPost | kDelete, kBackup, parse_report, kReportRules},
     {"/auth", kReads, kUser, by<parse_access_read>},
     {"/auth/enable", kPost, kRootEvenIfOff, by<parse_access_switch>, kJsonRules},
     {"/auth/disable", kPost, kRoot, by<parse_access_switch>, kJsonRules},

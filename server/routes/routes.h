@@ -10,6 +10,7 @@
 #include "io/http/http_message.h"
 #include "server/access/admission.h"
 #include "server/api/access_routes.h"
+#include "server/api/backup_routes.h"
 #include "server/api/compression_routes.h"
 #include "server/api/console_routes.h"
 #include "server/api/event_routes.h"
@@ -31,7 +32,8 @@ using ParsedRequest =
     std::variant<ReplicaRequest, WatchRequest, EventsRequest, raft::AdminRequest, MembersRequest,
                  StatusRequest, SettingsRequest, HealthRequest, MetricsRequest, SnapshotRequest,
                  LogRequest, AccessRequest, ClusterRequest, ClientsRequest, kv::UsageQuery,
-                 CompressionRequest, ConsoleRequest, etcd::Request, io::HttpResponse>;
+                 CompressionRequest, BackupReportRequest, RetireBackupRequest, ConsoleRequest,
+                 etcd::Request, io::HttpResponse>;
 
 Needs needs_of(const io::HttpRequest& request);
 // Returns the request's Authorization header, or its equivalent in etcd's API; nullopt if it has

@@ -187,7 +187,7 @@ TEST_F(MetricsOfACluster, CountSnapshotsAndDigestChecks) {
 
 // docs/reference/metrics.md has a row for each metric: `name`, kind, labels, meaning.
 TEST_F(MetricsOfACluster, MatchTheirDocumentation) {
-  // Only a leader with TLS has samples of all metrics.
+  // Only a leader with TLS and a backup has samples of all metrics.
   Node& node = cluster_.follower();
   node.kill();
   TestAuthority("test CA").certify(node);
@@ -197,6 +197,7 @@ TEST_F(MetricsOfACluster, MatchTheirDocumentation) {
     return answer && answer->status == 200;
   }));
   put(node, "/kv/a");
+  ASSERT_EQ(node.post("/backup/report", {{"target", "a"}, {"interval_ms", 1}})->status, 200);
   const std::string text = "\n" + Scrape(node).text();
   std::set<std::string> rows;
   const std::regex described("\n# HELP (\\S+) (.*)\n# TYPE \\S+ (\\S+)\n");

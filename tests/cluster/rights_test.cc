@@ -109,6 +109,8 @@ const std::vector<Row> kRows{
     {{"POST"}, "/snapshot", kOperate},
     {{"GET"}, "/backup", kBackup},
     {{"GET"}, "/backup/log?from=1", kBackup, "", 409},  // without the header for level 6
+    {{"POST"}, "/backup/report", kBackup, R"({"target": "a", "interval_ms": 1})"},
+    {{"DELETE"}, "/backup/report?target=<backup>", kBackup},
     {{"GET", "HEAD"}, "/members", kAnyUser},
     {{"POST"}, "/join", kOperate, "<join request>"},
     {{"POST"}, "/remove", kOperate, R"({"id": "<learner>"})"},
@@ -186,6 +188,10 @@ class Rights : public testing::Test {
     if (word == "learner") {
       expect_ok(node.client(), "POST /join", create(node, "join request", owner));
       return "n4";
+    }
+    if (word == "backup") {
+      expect_ok(node.client(), "POST /backup/report", R"({"target": "b", "interval_ms": 1})");
+      return "b";
     }
     if (word == "user and token") return name + "/tokens/" + add_user(node, name).token_id;
     if (word == "user" || word == "role") add_user(node, name);

@@ -29,7 +29,7 @@ tests:
         series: anchor_peer_match_lag_entries{cluster="a", instance="a1", peer="node2"}
         values: 20000x19 9000x79
     promql_expr_test:
-      - expr: &firing count by (alertname, cluster, instance, peer, name) (ALERTS{alertstate="firing"})
+      - expr: &firing count by (alertname, cluster, instance, peer, name, target) (ALERTS{alertstate="firing"})
         eval_time: 19m
         exp_samples:
           - {labels: '{alertname="AnchorServerLagging", cluster="a", peer="node2"}', value: 1}
@@ -344,7 +344,31 @@ tests:
           - {labels: '{alertname="AnchorDiskDamaged", cluster="a", instance="a1"}', value: 1}
       - *cleared
 
-  - name: the backup agent stops, and another one starts later
+  - name: a backup stays behind until it is retired, and another is old only on a cut-off server
+    interval: 1m
+    input_series:
+      - *a1_up
+      - *a1_has_leader
+      - series: anchor_backup_last_success_timestamp_seconds{cluster="a", instance="b1"}
+        values: 0+60x5
+      - series: anchor_backup_age_seconds{cluster="a", instance="a1", target="dead"}
+        values: 0x5 60+60x44 stale
+      - series: anchor_backup_age_limit_seconds{cluster="a", instance="a1", target="dead"}
+        values: 300x50 stale
+      - series: anchor_backup_age_seconds{cluster="a", instance="a1", target="sound"}
+        values: 2x40 stale
+      - series: anchor_backup_age_seconds{cluster="a", instance="a2", target="sound"}
+        values: 0+60x40 stale
+      - series: anchor_backup_age_limit_seconds{cluster="a", instance="a1", target="sound"}
+        values: 300x40 stale
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 39m
+        exp_samples:
+          - {labels: '{alertname="AnchorBackupBehind", cluster="a", target="dead"}', value: 1}
+      - *cleared
+
+  - name: a backup agent that reports to no server stops, and another one starts later
     interval: 1m
     input_series:
       - *a1_up
