@@ -91,16 +91,21 @@ find_kubernetes() {
     kubernetes-server kubernetes-client
 }
 
-# Sets MINIO to the path of that S3 server, unless it is set.
-find_minio() {
-  local prefix=$PWD/build/minio-server
-  if [[ -n ${MINIO:-} ]]; then
-    [[ -x $MINIO ]] || fail "MINIO is '$MINIO', which is no program"
+# find_conda_program VARIABLE PACKAGE PROGRAM: sets the variable to the path of the program from
+# conda-forge, unless it is set.
+find_conda_program() {
+  local variable=$1 package=$2 program=$3 prefix=$PWD/build/$2
+  if [[ -n ${!variable:-} ]]; then
+    [[ -x ${!variable} ]] || fail "$variable is '${!variable}', which is no program"
     return
   fi
-  export MINIO=$prefix/bin/minio
-  [[ ! -x $MINIO ]] || return 0
+  export "$variable=$prefix/bin/$program"
+  [[ ! -x ${!variable} ]] || return 0
   command -v micromamba >/dev/null ||
-    skip "the S3 server MinIO is missing: set MINIO to its path, or install micromamba"
-  micromamba create -y -p "$prefix" --override-channels -c conda-forge minio-server
+    skip "$program of $package is missing: set $variable to its path, or install micromamba"
+  micromamba create -y -p "$prefix" --override-channels -c conda-forge "$package"
+}
+
+find_minio() {
+  find_conda_program MINIO minio-server minio
 }

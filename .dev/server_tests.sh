@@ -21,7 +21,8 @@ cmd_disks() {
 }
 
 cmd_compat() {
-  build release compat
+  install_missing python3
+  build release compat anchorctl launcher
   exec tests/compat/run.sh "$@"
 }
 
@@ -93,9 +94,12 @@ cmd_kube() {
 cmd_s3() {
   no_arguments s3 "$@"
   find_minio
+  find_conda_program MINIO_CLIENT minio-client mc
+  find_conda_program SEAWEEDFS seaweedfs weed
+  find_conda_program RCLONE rclone rclone
   install_missing python3
   build release anchorctl launcher
-  exec tests/backup/run.sh build faults_test.Faults.test_real_s3
+  exec tests/backup/run.sh build real_s3_test faults_test.Faults.test_real_s3
 }
 
 cmd_openapi() {

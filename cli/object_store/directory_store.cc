@@ -8,10 +8,10 @@
 #include <cstdio>
 #include <filesystem>
 #include <random>
+#include <system_error>
 #include <utility>
 
-#include "core/base/text.h"
-#include "io/storage/file.h"
+#include "core/base/bytes.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -21,18 +21,83 @@ namespace fs = std::filesystem;
 // An unfinished file has the name of its object, this mark and a random number.
 constexpr std::string_view kPartMark = ".part-";
 
+Error::Kind store_kind_of(int error_number) {
+  switch (error_number) {
+    case EACCES:
+    case EPERM:
+    case EROFS:
+      return kDenied;
+    case ENOSPC:
+    case EDQUOT:
+    case EFBIG:
+    case EISDIR:
+    case EINVAL:
+    case ENAMETOOLONG:
+      return Error::Kind::kOther;
+    default:
+      return kUnreachable;
+  }
+}
+
+std::unexpected<Error> file_failure(const char* action, const fs::path& path,
+                                    int error_number = errno) {
+  return failure(std::string("cannot ") + action + " " + path.string() + ": " +
+                     std::generic_category().message(error_number),
+                 store_kind_of(error_number));
+}
+
+// Returns whether a call has failed because the file system does not have it.
+bool file_system_lacks_call() {
+  return errno == EINVAL || errno == ENOSYS || errno == EOPNOTSUPP;
+}
+
+// An open file, or -1 with errno set. io::File's errors do not tell a full disk from a lost one.
+class StoreFile {
+ public:
+  StoreFile(const fs::path& path, int flags)
+      : descriptor_(open(path.c_str(), flags | O_CLOEXEC, S_IRUSR | S_IWUSR)) {}
+  StoreFile(StoreFile&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
+  ~StoreFile() {
+    if (is_open()) close(descriptor_);
+  }
+
+  bool is_open() const { return descriptor_ >= 0; }
+  int descriptor() const { return descriptor_; }
+  // Some file systems store the data only now. Returns false with errno set.
+  bool close_now() { return close(std::exchange(descriptor_, -1)) == 0; }
+
+ private:
+  int descriptor_;
+};
+
+Result<void> sync_folder(const fs::path& folder) {
+  const StoreFile file(folder, O_RDONLY | O_DIRECTORY);
+  if (file.is_open() && (fsync(file.descriptor()) == 0 || file_system_lacks_call())) return {};
+  return file_failure("sync", folder);
+}
+
 Result<void> create_folder(const fs::path& folder) {
   if (std::error_code missing; fs::is_directory(folder, missing)) return {};
   if (auto created = create_folder(folder.parent_path()); !created) return created;
-  if (mkdir(folder.c_str(), S_IRWXU) != 0 && errno != EEXIST)
-    return std::unexpected(io::system_error("cannot create " + folder.string(), errno));
-  return io::sync_directory(folder.parent_path());
+  if (mkdir(folder.c_str(), S_IRWXU) != 0 && errno != EEXIST) return file_failure("create", folder);
+  return sync_folder(folder.parent_path());
+}
+
+// Gives a file its name, unless another file has it. Returns false with errno set.
+bool name_if_absent(const char* part, const char* name) {
+  // NFS has only the second way, SMB the first, and some FUSE mounts only the third.
+  if (renameat2(AT_FDCWD, part, AT_FDCWD, name, RENAME_NOREPLACE) == 0) return true;
+  if (!file_system_lacks_call()) return errno == EEXIST;
+  if (link(part, name) == 0) return true;
+  if (!file_system_lacks_call() && errno != EPERM) return errno == EEXIST;
+  return access(name, F_OK) == 0 || (errno == ENOENT && std::rename(part, name) == 0);
 }
 
 class FileUpload final : public ObjectStore::Upload {
  public:
-  FileUpload(fs::path path, io::File part) : path_(std::move(path)), part_(std::move(part)) {}
-  ~FileUpload() override { unlink(part_.path().c_str()); }
+  FileUpload(fs::path path, fs::path part_path, StoreFile part)
+      : path_(std::move(path)), part_path_(std::move(part_path)), part_(std::move(part)) {}
+  ~FileUpload() override { unlink(part_path_.c_str()); }
   FileUpload(const FileUpload&) = delete;
   FileUpload& operator=(const FileUpload&) = delete;
 
@@ -40,28 +105,34 @@ class FileUpload final : public ObjectStore::Upload {
     // A server on the same disk would wait for gigabytes that are synced together.
     constexpr std::uint64_t kUnsyncedBytes = 16 << 20;
     const std::uint64_t offset = std::exchange(size_bytes_, size_bytes_ + bytes.size());
-    const Result<void> written = part_.write_at(offset, as_bytes(bytes));
+    while (!bytes.empty()) {
+      const ssize_t size = ::write(part_.descriptor(), bytes.data(), bytes.size());
+      if (size < 0 && errno != EINTR) return file_failure("write", part_path_);
+      if (size > 0) bytes.remove_prefix(size);
+    }
     const auto passes = [&](std::uint64_t step) { return offset / step != size_bytes_ / step; };
     // The disk works while the next bytes are encoded. The sync reports any error.
     constexpr std::uint64_t kUnwrittenBytes = 1 << 20;
     if (passes(kUnwrittenBytes)) sync_file_range(part_.descriptor(), 0, 0, SYNC_FILE_RANGE_WRITE);
-    return written && passes(kUnsyncedBytes) ? part_.sync() : written;
+    return passes(kUnsyncedBytes) ? sync() : Result<void>();
   }
 
   Result<void> finish() override {
-    if (auto synced = part_.sync(); !synced) return synced;
-    const char* part = part_.path().c_str();
-    // NFS has only the second way to name a file without replacing another, and SMB the first.
-    const bool named = renameat2(AT_FDCWD, part, AT_FDCWD, path_.c_str(), RENAME_NOREPLACE) == 0 ||
-                       (errno == EINVAL && link(part, path_.c_str()) == 0);
-    if (!named && errno != EEXIST)
-      return std::unexpected(io::system_error("cannot create " + path_.string(), errno));
-    return io::sync_directory(path_.parent_path());
+    if (auto synced = sync(); !synced) return synced;
+    if (!part_.close_now()) return file_failure("write", part_path_);
+    if (!name_if_absent(part_path_.c_str(), path_.c_str())) return file_failure("create", path_);
+    return sync_folder(path_.parent_path());
   }
 
  private:
+  Result<void> sync() const {
+    if (fdatasync(part_.descriptor()) == 0) return {};
+    return file_failure("sync", part_path_);
+  }
+
   const fs::path path_;
-  const io::File part_;
+  const fs::path part_path_;
+  StoreFile part_;
   std::uint64_t size_bytes_ = 0;
 };
 
@@ -76,34 +147,39 @@ class DirectoryStore final : public ObjectStore {
   }
 
   Result<void> read(const std::string& name, const TakeBytes& take) override {
-    const auto file = io::File::open(location(name), O_RDONLY | O_NONBLOCK);
-    if (!file) return std::unexpected(file.error());
+    const fs::path path = location(name);
+    const StoreFile file(path, O_RDONLY | O_NONBLOCK);
+    if (!file.is_open()) {
+      if (errno != ENOENT) return file_failure("open", path);
+      return failure(file_failure("open", path).error().message, Error::Kind::kMissing);
+    }
     Buffer buffer(256 << 10);
-    for (std::uint64_t offset = 0;;) {
-      const auto size = file->read_at(offset, buffer.span());
-      if (!size) return std::unexpected(size.error());
-      if (*size == 0) return {};
-      if (auto taken = take(as_text(buffer.span().first(*size))); !taken) return taken;
-      offset += *size;
+    while (true) {
+      const ssize_t size = ::read(file.descriptor(), buffer.span().data(), buffer.span().size());
+      if (size == 0) return {};
+      if (size < 0 && errno == EINTR) continue;
+      if (size < 0) return file_failure("read", path);
+      if (auto taken = take(as_text(buffer.span().first(size))); !taken) return taken;
     }
   }
 
   Result<std::unique_ptr<Upload>> create(const std::string& name) override {
     std::error_code error;
     const fs::path path = fs::absolute(location(name), error);
-    if (error) return std::unexpected(io::system_error(location(name), error.value()));
+    if (error) return file_failure("create", location(name), error.value());
     if (auto created = create_folder(path.parent_path()); !created)
       return std::unexpected(created.error());
-    auto part = io::File::open(
-        path.string() + std::string(kPartMark) + std::to_string(std::random_device()()),
-        O_WRONLY | O_CREAT | O_EXCL);
-    if (!part) return std::unexpected(part.error());
-    return std::make_unique<FileUpload>(path, *std::move(part));
+    const fs::path part_path =
+        path.string() + std::string(kPartMark) + std::to_string(std::random_device()());
+    StoreFile part(part_path, O_WRONLY | O_CREAT | O_EXCL);
+    if (!part.is_open()) return file_failure("open", part_path);
+    return std::make_unique<FileUpload>(path, part_path, std::move(part));
   }
 
   Result<void> remove(const std::string& name) override {
-    if (unlink(location(name).c_str()) == 0 || errno == ENOENT) return {};
-    return std::unexpected(io::system_error("cannot remove " + location(name), errno));
+    const fs::path path = location(name);
+    if (unlink(path.c_str()) == 0 || errno == ENOENT) return {};
+    return file_failure("remove", path);
   }
 
   Result<void> remove_unfinished(const std::string& folder,
@@ -138,12 +214,11 @@ class DirectoryStore final : public ObjectStore {
         all.push_back({name, size_bytes});
       } else if (gone != std::errc::no_such_file_or_directory) {
         // An object that is left out could be taken for expired.
-        return std::unexpected(
-            io::system_error("cannot list " + at->path().string(), gone.value()));
+        return file_failure("list", at->path(), gone.value());
       }
     }
     if (!error || error == std::errc::no_such_file_or_directory) return all;
-    return std::unexpected(io::system_error("cannot list " + location(folder), error.value()));
+    return file_failure("list", location(folder), error.value());
   }
 
   const fs::path root_;

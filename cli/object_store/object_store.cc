@@ -22,14 +22,15 @@ Result<void> upload_whole(const Result<std::unique_ptr<ObjectStore::Upload>>& up
 }
 
 Result<std::unique_ptr<ObjectStore>> open_object_store(const std::string& url,
-                                                       const Environment& environment) {
+                                                       const Environment& environment,
+                                                       Duration patience) {
   const std::string text(unquoted(url));
   const std::size_t colon = text.find("://");
   const std::string scheme = colon == std::string::npos ? "" : lower_case(text.substr(0, colon));
   if (scheme == "s3") {
     auto settings = parse_s3_url(text.substr(colon + 3), environment);
     if (!settings) return std::unexpected(settings.error());
-    return s3_store(*std::move(settings));
+    return s3_store(*std::move(settings), patience);
   }
   std::string path = text;
   if (scheme == "file") {

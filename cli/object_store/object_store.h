@@ -9,10 +9,20 @@
 
 #include "cli/command/context.h"
 #include "core/base/result.h"
+#include "core/base/time.h"
 
 namespace anchor::cli::backup {
 
-// Takes the next bytes of an object. An error ends the transfer, and is returned from it.
+// The kinds of a store's errors. read() returns Error::Kind::kMissing for an object that does not
+// exist. All other errors are kOther, also a full target and wrong credentials.
+// The cause may pass: the network, a busy server or a lost mount.
+inline constexpr Error::Kind kUnreachable = Error::Kind::kSystem;
+// The store refuses this kind of request, for lack of a right or because of a lock.
+inline constexpr Error::Kind kDenied = Error::Kind::kLimit;
+
+inline constexpr Duration kReaderPatience = 30s;
+
+// Takes the next bytes of an object. An error ends the transfer, and is returned unchanged.
 using TakeBytes = std::function<Result<void>(std::string_view)>;
 
 struct Listed {
@@ -73,8 +83,11 @@ inline bool has_s3_scheme(std::string_view url) {
   return url.starts_with("s3:");
 }
 
-// Opens a path, file://PATH or s3://BUCKET/PREFIX. Does not access it yet.
+// Opens a path, file://PATH or s3://BUCKET/PREFIX. Does not access it yet. A request to S3 whose
+// failure may pass is repeated until it has made no progress for `patience`; for less time if the
+// server has never answered.
 Result<std::unique_ptr<ObjectStore>> open_object_store(const std::string& url,
-                                                       const Environment& environment);
+                                                       const Environment& environment,
+                                                       Duration patience = kReaderPatience);
 
 }  // namespace anchor::cli::backup

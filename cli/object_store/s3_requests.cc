@@ -1,13 +1,13 @@
 #include "cli/object_store/s3_requests.h"
 
 #include <curl/curl.h>
-#include <openssl/sha.h>
+#include <openssl/evp.h>
 
+#include <algorithm>
 #include <array>
 #include <optional>
-#include <pugixml.hpp>
+#include <random>
 #include <thread>
-#include <utility>
 
 #include "core/base/text.h"
 #include "io/http/percent_encoding.h"
@@ -15,8 +15,8 @@
 namespace anchor::cli::backup {
 namespace {
 
-constexpr int kS3Attempts = 4;
-constexpr Duration kFirstS3Pause = 100ms;
+// A server that has never answered is more likely mistyped than busy.
+constexpr Duration kPatienceWithUnknownServer = 1200ms;
 // A page of a listing has about a third of this.
 constexpr std::size_t kLongestS3Reply = 8 << 20;
 
@@ -30,78 +30,98 @@ std::string canonical_url(const S3Settings& settings, const S3Request& request) 
   return url;
 }
 
-std::string sha256_text(std::string_view bytes) {
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
-  SHA256(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(), hash.data());
-  return hexadecimal(std::as_bytes(std::span(hash)));
+// Returns an empty text if OpenSSL lacks the algorithm, as it lacks MD5 in FIPS mode.
+std::string body_digest(const EVP_MD* algorithm, std::string_view bytes) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
+  unsigned size = 0;
+  if (EVP_Digest(bytes.data(), bytes.size(), hash.data(), &size, algorithm, nullptr) != 1)
+    return {};
+  return {hash.begin(), hash.begin() + size};
 }
 
-std::string advice_for(const std::string& error_code) {
-  if (error_code == "InvalidAccessKeyId" || error_code == "SignatureDoesNotMatch")
-    return "; check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
-  if (error_code == "PermanentRedirect" || error_code == "AuthorizationHeaderMalformed")
-    return "; give the bucket's region with ?region=NAME";
-  if (error_code == "RequestTimeTooSkewed") return "; set this machine's clock";
-  if (error_code == "NoSuchBucket") return "; create the bucket first";
-  return {};
-}
+// The pauses between the failed attempts of a request.
+class S3Backoff {
+ public:
+  // Waits before the next attempt, for at least `asked`. Returns false if there shall be none.
+  bool wait(Duration patience, Duration asked) {
+    // One slow attempt may take longer than all patience.
+    constexpr int kFewestAttempts = 3;
+    constexpr Duration kLongestPause = 3s;
+    const auto now = std::chrono::steady_clock::now();
+    if (++failures_ == 1) first_failure_ = now;
+    const Duration left = patience - std::chrono::floor<Duration>(now - first_failure_);
+    if (asked > patience || (left <= asked && failures_ >= kFewestAttempts)) return false;
+    std::random_device random;
+    const Duration pause(std::uniform_int_distribution(pause_.count() / 2, pause_.count())(random));
+    std::this_thread::sleep_for(std::max(asked, std::min(pause, left)));
+    pause_ = std::min(2 * pause_, kLongestPause);
+    return true;
+  }
 
-// One request with its attempts.
+ private:
+  int failures_ = 0;
+  std::chrono::steady_clock::time_point first_failure_;
+  Duration pause_ = 100ms;
+};
+
+// The attempts of one request.
 class S3Transfer {
  public:
   S3Transfer(CURL* curl, const S3Settings& settings, const S3Request& request)
-      : curl_(curl), settings_(settings), request_(request), hash_(sha256_text(request.body)) {}
+      : curl_(curl),
+        settings_(settings),
+        request_(request),
+        sha256_(body_digest(EVP_sha256(), request.body)),
+        md5_(request.method == "PUT" ? body_digest(EVP_md5(), request.body) : "") {}
 
-  Result<S3Reply> run() {
-    Duration pause = kFirstS3Pause;
-    for (int failures = 1;; ++failures, pause *= 3) {
-      const std::uint64_t before = taken_bytes_;
-      const bool may_pass = attempt();
-      if (refusal_) return std::unexpected(*refusal_);
-      if (taken_bytes_ > before) {
-        failures = 1;
-        pause = kFirstS3Pause;
-      }
-      if (reply_.problem.empty() || !may_pass || failures == kS3Attempts) return reply_;
-      std::this_thread::sleep_for(pause);
-    }
+  // Returns an error only if S3Request::take has.
+  Result<S3Reply> attempt(const S3Credentials& credentials) {
+    reply_ = {};
+    const Headers headers = headers_for(credentials);
+    std::array<char, CURL_ERROR_SIZE> error{};
+    prepare(credentials);
+    curl_easy_setopt(curl_, CURLOPT_HTTPHEADER, headers.get());
+    curl_easy_setopt(curl_, CURLOPT_ERRORBUFFER, error.data());
+    const CURLcode code = curl_easy_perform(curl_);
+    curl_easy_getinfo(curl_, CURLINFO_RESPONSE_CODE, &status_);
+    curl_easy_getinfo(curl_, CURLINFO_RETRY_AFTER, &retry_after_s_);
+    reply_.entity_tag = header("ETag");
+    if (reply_.entity_tag.empty()) reply_.entity_tag = '"' + hexadecimal(as_bytes(md5_)) + '"';
+    const std::string bucket_region = header("x-amz-bucket-region");
+    curl_easy_reset(curl_);
+    if (refusal_) return std::unexpected(*refusal_);
+    reply_.verdict = code == CURLE_OK
+                         ? judge_s3_answer(request_.method, status_, reply_.body, bucket_region)
+                         : verdict_for(transport_error(code, error.data()));
+    for (const std::string* secret : {&credentials.secret, &credentials.session_token})
+      reply_.verdict.problem = without_secret(std::move(reply_.verdict.problem), *secret);
+    return std::move(reply_);
+  }
+
+  static S3Verdict verdict_for(const Error& error) {
+    return {error.kind == kUnreachable ? S3Outcome::kMayPass : S3Outcome::kFailed, error.message};
+  }
+
+  std::uint64_t taken_bytes() const { return taken_bytes_; }
+  // These two describe the last attempt.
+  bool was_answered() const { return status_ != 0; }
+  Duration retry_after() const {
+    return std::chrono::seconds(std::clamp<curl_off_t>(retry_after_s_, 0, 86'400));
   }
 
  private:
   using Headers = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
 
-  // Returns whether the cause of a failure may pass.
-  bool attempt() {
-    reply_ = {};
-    // A file may have been replaced with renewed credentials.
-    const auto credentials = find_s3_credentials(settings_.environment);
-    if (!credentials) {
-      reply_.problem = credentials.error().message;
-      return false;
-    }
-    const Headers headers = headers_for(*credentials);
-    std::array<char, CURL_ERROR_SIZE> error{};
-    prepare(*credentials);
-    curl_easy_setopt(curl_, CURLOPT_HTTPHEADER, headers.get());
-    curl_easy_setopt(curl_, CURLOPT_ERRORBUFFER, error.data());
-    const CURLcode code = curl_easy_perform(curl_);
-    curl_easy_getinfo(curl_, CURLINFO_RESPONSE_CODE, &reply_.status);
-    curl_header* tag = nullptr;
-    if (curl_easy_header(curl_, "ETag", 0, CURLH_HEADER, -1, &tag) == CURLHE_OK)
-      reply_.entity_tag = tag->value;
-    curl_easy_reset(curl_);
-    if (code == CURLE_OK) return judge_reply();
-    reply_.status = 0;
-    reply_.problem = error[0] != '\0' ? error.data() : curl_easy_strerror(code);
-    if (code == CURLE_SSL_CONNECT_ERROR)
-      reply_.problem += "; an endpoint without TLS begins with http://";
-    if (code != CURLE_PEER_FAILED_VERIFICATION) return true;
-    reply_.problem += "; AWS_CA_BUNDLE names the CA to trust";
-    return false;
+  std::string header(const char* name) const {
+    curl_header* found = nullptr;
+    if (curl_easy_header(curl_, name, 0, CURLH_HEADER, -1, &found) != CURLHE_OK) return {};
+    return std::string(trimmed(found->value));
   }
 
   Headers headers_for(const S3Credentials& credentials) const {
-    std::vector<std::string> lines{"x-amz-content-sha256: " + hash_};
+    std::vector<std::string> lines{"x-amz-content-sha256: " + hexadecimal(as_bytes(sha256_))};
+    // A bucket with Object Lock requires this checksum.
+    if (!md5_.empty()) lines.push_back("Content-MD5: " + base64(as_bytes(md5_)));
     if (has_body()) lines.emplace_back("Content-Type: application/octet-stream");
     if (request_.only_if_absent) lines.emplace_back("If-None-Match: *");
     if (taken_bytes_ > 0) lines.push_back("Range: bytes=" + std::to_string(taken_bytes_) + "-");
@@ -159,29 +179,14 @@ class S3Transfer {
     return taken.has_value();
   }
 
-  // The completion of an upload can fail after S3 has sent the status 200.
-  bool judge_reply() {
-    if (reply_.status / 100 == 2 && request_.method != "POST") return false;
-    pugi::xml_document document;
-    document.load_buffer(reply_.body.data(), reply_.body.size());
-    const pugi::xml_node error = document.child("Error");
-    if (reply_.status / 100 == 2 && !error) return false;
-    reply_.error_code = error.child_value("Code");
-    reply_.problem = "status " + std::to_string(reply_.status);
-    if (!reply_.error_code.empty()) {
-      reply_.problem += ", " + reply_.error_code + ": " + error.child_value("Message");
-      reply_.problem += advice_for(reply_.error_code);
-    }
-    // 409: another request for the same object is in progress.
-    return (reply_.status >= 500 && reply_.status != 501) || reply_.status == 200 ||
-           reply_.status == 409 || reply_.status == 429 || reply_.error_code == "RequestTimeout";
-  }
-
   CURL* const curl_;
   const S3Settings& settings_;
   const S3Request& request_;
-  const std::string hash_;
+  const std::string sha256_;
+  const std::string md5_;  // empty unless the request is a PUT
   S3Reply reply_;
+  long status_ = 0;
+  curl_off_t retry_after_s_ = 0;
   std::uint64_t taken_bytes_ = 0;     // by S3Request::take, in all attempts
   std::uint64_t received_bytes_ = 0;  // the offset in the object that this attempt has reached
   std::optional<Error> refusal_;
@@ -199,11 +204,68 @@ S3Requests::Handle S3Requests::take_handle() {
 
 Result<S3Reply> S3Requests::send(const S3Request& request) {
   Handle handle = take_handle();
-  if (!handle) return failure("libcurl cannot start");
-  Result<S3Reply> reply = S3Transfer(handle.get(), settings_, request).run();
+  if (!handle) return S3Reply{{S3Outcome::kFailed, "libcurl cannot start"}};
+  Result<S3Reply> reply = send_with(handle.get(), request);
   const std::lock_guard lock(mutex_);
   idle_.push_back(std::move(handle));
   return reply;
+}
+
+Result<S3Reply> S3Requests::send_with(CURL* curl, const S3Request& request) {
+  // S3 may refuse each of the credentials that a source hands out.
+  constexpr int kMostRenewals = 2;
+  S3Transfer transfer(curl, settings_, request);
+  S3Backoff backoff;
+  for (int renewals = 0;;) {
+    const auto credentials = credentials_.get();
+    if (!credentials) {
+      if (credentials.error().kind == kUnreachable && backoff.wait(patience_, {})) continue;
+      return S3Reply{S3Transfer::verdict_for(credentials.error())};
+    }
+    const std::uint64_t taken_before = transfer.taken_bytes();
+    Result<S3Reply> reply = transfer.attempt(*credentials);
+    if (transfer.was_answered()) has_answered_ = true;
+    if (!reply) return reply;
+    if (reply->is(S3Outcome::kStaleCredentials) && ++renewals <= kMostRenewals) {
+      credentials_.discard(*credentials);
+      if (credentials_.get() != *credentials) continue;
+    }
+    if (!reply->is(S3Outcome::kMayPass)) return reply;
+    if (transfer.taken_bytes() > taken_before) backoff = {};
+    const Duration patience =
+        has_answered_ ? patience_ : std::min(patience_, kPatienceWithUnknownServer);
+    if (!backoff.wait(patience, transfer.retry_after())) return reply;
+  }
+}
+
+std::string S3Requests::location(const std::string& key) const {
+  return "s3://" + settings_.bucket + "/" + key;
+}
+
+Result<void> S3Requests::check(const char* action, const S3Request& request,
+                               const Result<S3Reply>& reply) const {
+  if (!reply) return std::unexpected(reply.error());
+  if (reply->is(S3Outcome::kDone)) return {};
+  Error::Kind kind = Error::Kind::kOther;
+  if (reply->is(S3Outcome::kMayPass)) kind = kUnreachable;
+  if (reply->is(S3Outcome::kForbidden)) kind = kDenied;
+  if (reply->is(S3Outcome::kAbsent) && request.take) kind = Error::Kind::kMissing;
+  const auto prefix = request.parameters.find("prefix");
+  const std::string& key = prefix != request.parameters.end() ? prefix->second : request.key;
+  return failure(
+      std::string("cannot ") + action + " " + location(key) + ": " + reply->verdict.problem, kind);
+}
+
+Result<pugi::xml_node> S3Requests::check_xml(const char* action, const S3Request& request,
+                                             const Result<S3Reply>& reply, const char* root,
+                                             pugi::xml_document& document) const {
+  if (auto checked = check(action, request, reply); !checked)
+    return std::unexpected(checked.error());
+  if (document.load_buffer(reply->body.data(), reply->body.size()) &&
+      std::string_view(document.document_element().name()).starts_with(root)) {
+    return document.document_element();
+  }
+  return failure(settings_.bucket_url + " does not answer like S3; check the endpoint");
 }
 
 }  // namespace anchor::cli::backup

@@ -14,20 +14,12 @@ struct S3Settings {
   std::string bucket_url{};  // the name of an object follows it after a '/'
   std::string region{};
   std::string ca_file{};  // empty: the system's CAs
+  bool asks_for_instance_role = false;
   Environment environment{};
 };
 
-// Parses what follows "s3://": BUCKET[/PREFIX][?endpoint=URL&region=NAME&path-style=BOOL]. AWS's
-// variables and its configuration file give the defaults.
+// Parses what follows "s3://": BUCKET[/PREFIX][?NAME=VALUE&...]. AWS's variables and its
+// configuration file give the defaults.
 Result<S3Settings> parse_s3_url(std::string_view text, const Environment& environment);
-
-struct S3Credentials {
-  std::string key_id{};
-  std::string secret{};
-  std::string session_token{};  // may be empty
-};
-
-// Returns the credentials in AWS's variables, or else in its files as they are now.
-Result<S3Credentials> find_s3_credentials(const Environment& environment);
 
 }  // namespace anchor::cli::backup

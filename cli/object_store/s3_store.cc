@@ -1,55 +1,67 @@
 #include "cli/object_store/s3_store.h"
 
-#include <algorithm>
+#include <atomic>
 #include <pugixml.hpp>
 #include <sstream>
 #include <utility>
 
+#include "cli/object_store/credential_sources.h"
+#include "cli/object_store/s3_listing.h"
 #include "cli/object_store/s3_requests.h"
-#include "core/base/text.h"
 
 namespace anchor::cli::backup {
 namespace {
 
-std::string s3_location(const S3Settings& settings, const std::string& key) {
-  return "s3://" + settings.bucket + "/" + key;
-}
+// Sends one kind of request that creates an object, so that it does not replace one. Thread-safe.
+class S3Creation {
+ public:
+  explicit S3Creation(S3Requests& requests) : requests_(requests) {}
 
-// Sends a request. `action` names it in an error, which a reply with `accepted_status` is not.
-Result<S3Reply> ask_s3(S3Requests& requests, const char* action, const S3Request& request,
-                       long accepted_status = 200) {
-  Result<S3Reply> reply = requests.send(request);
-  if (!reply || reply->problem.empty()) return reply;
-  if (accepted_status != 200 && reply->status == accepted_status) return reply;
-  const auto prefix = request.parameters.find("prefix");
-  const std::string& key = prefix != request.parameters.end() ? prefix->second : request.key;
-  return failure(std::string("cannot ") + action + " " + s3_location(requests.settings(), key) +
-                 ": " + reply->problem);
-}
+  // Returns whether this request has created the object; false if it existed.
+  Result<bool> send(S3Request request) {
+    if (!lacks_condition_) {
+      request.only_if_absent = true;
+      const auto reply = requests_.send(request);
+      if (reply && reply->is(S3Outcome::kExists)) return false;
+      if (!reply || !reply->is(S3Outcome::kNotImplemented)) return created_by(request, reply);
+    }
+    // An empty object says everything with its name, so it can only replace its equal.
+    if (!request.body.empty()) {
+      const Result<bool> exists = exists_in_s3(requests_, request.key);
+      if (!exists) return exists;
+      if (*exists) return false;
+    }
+    request.only_if_absent = false;
+    Result<bool> created = created_by(request, requests_.send(request));
+    // Only a success shows that the condition was what the server does not implement.
+    if (created) lacks_condition_ = true;
+    return created;
+  }
 
-// Sends a request whose reply is XML with this root, and puts that into `document`.
-Result<pugi::xml_node> ask_xml(S3Requests& requests, const char* action, const S3Request& request,
-                               const char* root, pugi::xml_document& document) {
-  const auto reply = ask_s3(requests, action, request);
-  if (!reply) return std::unexpected(reply.error());
-  if (document.load_buffer(reply->body.data(), reply->body.size()) && !document.child(root).empty())
-    return document.child(root);
-  return failure(requests.settings().bucket_url + " does not answer like S3; check the endpoint");
-}
+ private:
+  Result<bool> created_by(const S3Request& request, const Result<S3Reply>& reply) const {
+    if (auto written = requests_.check("write", request, reply); !written)
+      return std::unexpected(written.error());
+    return true;
+  }
 
-Result<void> outcome_of(const Result<S3Reply>& reply) {
-  return reply ? Result<void>() : std::unexpected(reply.error());
-}
+  S3Requests& requests_;
+  std::atomic<bool> lacks_condition_ = false;  // If-None-Match
+};
 
-constexpr long kObjectExists = 412;
-constexpr long kObjectMissing = 404;
+struct S3Bucket {
+  S3Requests requests;
+  // Some servers have the condition for only one of these.
+  S3Creation put{requests};
+  S3Creation completion{requests};
+};
 
 class S3Upload final : public ObjectStore::Upload {
  public:
-  S3Upload(S3Requests& requests, std::string key) : requests_(requests), key_(std::move(key)) {}
+  S3Upload(S3Bucket& bucket, std::string key) : bucket_(bucket), key_(std::move(key)) {}
   ~S3Upload() override {
     // If this fails too, remove_unfinished() does it later.
-    if (!id_.empty()) std::ignore = requests_.send({"DELETE", key_, {{"uploadId", id_}}});
+    if (!id_.empty()) std::ignore = bucket_.requests.send({"DELETE", key_, {{"uploadId", id_}}});
   }
   S3Upload(const S3Upload&) = delete;
   S3Upload& operator=(const S3Upload&) = delete;
@@ -68,8 +80,8 @@ class S3Upload final : public ObjectStore::Upload {
 
   Result<void> finish() override {
     if (id_.empty()) {
-      const S3Request put{.method = "PUT", .key = key_, .body = part_, .only_if_absent = true};
-      return outcome_of(ask_s3(requests_, "write", put, kObjectExists));
+      const auto created = bucket_.put.send({"PUT", key_, {}, part_});
+      return created ? Result<void>() : std::unexpected(created.error());
     }
     if (auto sent = send_part(); !sent) return sent;
     pugi::xml_document document;
@@ -81,40 +93,35 @@ class S3Upload final : public ObjectStore::Upload {
     }
     std::ostringstream parts;
     document.save(parts, "", pugi::format_raw);
-    const auto reply = ask_s3(
-        requests_, "write", {"POST", key_, {{"uploadId", id_}}, parts.view(), true}, kObjectExists);
-    if (reply && reply->problem.empty()) id_.clear();
+    const auto created = bucket_.completion.send({"POST", key_, {{"uploadId", id_}}, parts.view()});
+    if (created.value_or(false)) id_.clear();
     // The reply to an earlier attempt may have been lost, and the upload is gone since then.
-    return reply || exists() ? Result<void>() : outcome_of(reply);
+    if (created || exists_in_s3(bucket_.requests, key_).value_or(false)) return {};
+    return std::unexpected(created.error());
   }
 
  private:
   Result<void> send_part() {
+    S3Requests& requests = bucket_.requests;
     if (id_.empty()) {
+      const S3Request begin{"POST", key_, {{"uploads", ""}}};
       pugi::xml_document document;
-      const auto begun = ask_xml(requests_, "write", {"POST", key_, {{"uploads", ""}}},
-                                 "InitiateMultipartUploadResult", document);
+      const auto begun = requests.check_xml("write", begin, requests.send(begin),
+                                            "InitiateMultipartUpload", document);
       if (!begun) return std::unexpected(begun.error());
       id_ = begun->child_value("UploadId");
       if (id_.empty()) return failure("S3 has not named the upload of " + key_);
     }
     const std::string number = std::to_string(tags_.size() + 1);
-    const auto reply = ask_s3(requests_, "write",
-                              {"PUT", key_, {{"partNumber", number}, {"uploadId", id_}}, part_});
-    if (reply) tags_.push_back(reply->entity_tag);
+    const S3Request put{"PUT", key_, {{"partNumber", number}, {"uploadId", id_}}, part_};
+    const auto reply = requests.send(put);
+    if (auto sent = requests.check("write", put, reply); !sent) return sent;
+    tags_.push_back(reply->entity_tag);
     part_.clear();
-    return outcome_of(reply);
+    return {};
   }
 
-  bool exists() {
-    pugi::xml_document document;
-    const auto page =
-        ask_xml(requests_, "list", {.parameters = {{"list-type", "2"}, {"prefix", key_}}},
-                "ListBucketResult", document);
-    return page && page->child("Contents").child_value("Key") == key_;
-  }
-
-  S3Requests& requests_;
+  S3Bucket& bucket_;
   const std::string key_;
   std::string part_;
   std::string id_;  // empty unless an upload in parts is in progress
@@ -123,84 +130,75 @@ class S3Upload final : public ObjectStore::Upload {
 
 class S3Store final : public ObjectStore {
  public:
-  explicit S3Store(S3Settings settings) : requests_(std::move(settings)) {}
+  S3Store(S3Settings settings, CredentialSource source, Duration patience)
+      : bucket_{{std::move(settings), std::move(source), patience}} {}
 
   Result<std::vector<Listed>> list(const std::string& folder, const NameRange& range) override {
-    const std::string prefix = key_of(folder);
-    S3Request request{.parameters = {{"delimiter", "/"}, {"list-type", "2"}, {"prefix", prefix}}};
-    if (!range.after.empty()) request.parameters["start-after"] = prefix + range.after;
-    std::vector<Listed> all;
-    // S3 lists in the order of the names.
-    bool has_all = false;
-    const auto add = [&](std::string_view key, std::uint64_t size_bytes) {
-      const std::string_view name = key.substr(std::min(prefix.size(), key.size()));
-      if (range.contains(name) && all.size() < range.most)
-        all.push_back({std::string(name), size_bytes});
-      has_all = has_all || range.ends_before(name) || all.size() == range.most;
-    };
-    while (true) {
-      pugi::xml_document document;
-      const auto page = ask_xml(requests_, "list", request, "ListBucketResult", document);
-      if (!page) return std::unexpected(page.error());
-      for (const pugi::xml_node& object : page->children("Contents"))
-        add(object.child_value("Key"), object.child("Size").text().as_ullong());
-      for (const pugi::xml_node& subfolder : page->children("CommonPrefixes"))
-        add(subfolder.child_value("Prefix"), 0);
-      if (has_all || !page->child("IsTruncated").text().as_bool()) return all;
-      const std::string next = page->child_value("NextContinuationToken");
-      if (next.empty() || std::exchange(request.parameters["continuation-token"], next) == next)
-        return failure("cannot list " + location(folder) + ": S3 does not continue the listing");
-    }
+    return list_s3(bucket_.requests, key_of(folder), range);
   }
 
   Result<void> read(const std::string& name, const TakeBytes& take) override {
-    return outcome_of(ask_s3(requests_, "read", {.key = key_of(name), .take = take}));
+    const S3Request get{.key = key_of(name), .take = take};
+    return bucket_.requests.check("read", get, bucket_.requests.send(get));
   }
 
   Result<std::unique_ptr<Upload>> create(const std::string& name) override {
-    return std::make_unique<S3Upload>(requests_, key_of(name));
+    return std::make_unique<S3Upload>(bucket_, key_of(name));
   }
 
   Result<void> remove(const std::string& name) override {
-    return outcome_of(ask_s3(requests_, "remove", {"DELETE", key_of(name)}, kObjectMissing));
+    return send_delete("remove", {"DELETE", key_of(name)});
   }
 
   // Looks at the first 1,000 uploads; the next call finds further ones.
   Result<void> remove_unfinished(const std::string& folder,
                                  const std::function<bool(std::string_view)>& obsolete) override {
     const std::string prefix = key_of(folder);
+    const S3Request request{.parameters = {{"prefix", prefix}, {"uploads", ""}}};
+    const auto reply = bucket_.requests.send(request);
+    if (reply && (reply->is(S3Outcome::kNotImplemented) || reply->is(S3Outcome::kAbsent)))
+      return {};
+    if (auto listed = bucket_.requests.check("list the uploads in", request, reply); !listed)
+      return listed;
+    // A server that ignores the parameter lists objects, and so no uploads.
     pugi::xml_document document;
-    const auto page = ask_xml(requests_, "list the uploads in",
-                              {.parameters = {{"prefix", prefix}, {"uploads", ""}}},
-                              "ListMultipartUploadsResult", document);
-    if (!page) return std::unexpected(page.error());
-    for (const pugi::xml_node& upload : page->children("Upload")) {
-      const std::string key = upload.child_value("Key");
-      if (!key.starts_with(prefix) || !obsolete(key.substr(prefix.size()))) continue;
-      const auto ended =
-          ask_s3(requests_, "end the upload of",
-                 {"DELETE", key, {{"uploadId", upload.child_value("UploadId")}}}, kObjectMissing);
-      if (!ended) return outcome_of(ended);
+    document.load_buffer(reply->body.data(), reply->body.size());
+    const pugi::xml_node page = document.document_element();
+    for (const pugi::xml_node& upload : page.children("Upload")) {
+      const auto key = listed_key(page, upload.child_value("Key"), prefix);
+      if (!key || !obsolete(key->substr(prefix.size()))) continue;
+      const S3Request end{"DELETE", *key, {{"uploadId", upload.child_value("UploadId")}}};
+      // Without an id, the request might delete the object.
+      if (end.parameters.at("uploadId").empty()) continue;
+      if (auto ended = send_delete("end the upload of", end); !ended) return ended;
     }
     return {};
   }
 
   std::string location(const std::string& name) const override {
-    return s3_location(requests_.settings(), key_of(name));
+    return bucket_.requests.location(key_of(name));
   }
 
  private:
-  std::string key_of(const std::string& name) const { return requests_.settings().prefix + name; }
+  std::string key_of(const std::string& name) const {
+    return bucket_.requests.settings().prefix + name;
+  }
 
-  S3Requests requests_;
+  Result<void> send_delete(const char* action, const S3Request& request) {
+    const auto reply = bucket_.requests.send(request);
+    if (reply && reply->is(S3Outcome::kAbsent)) return {};
+    return bucket_.requests.check(action, request, reply);
+  }
+
+  S3Bucket bucket_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<ObjectStore>> s3_store(S3Settings settings) {
-  if (const auto credentials = find_s3_credentials(settings.environment); !credentials)
-    return std::unexpected(credentials.error());
-  return std::make_unique<S3Store>(std::move(settings));
+Result<std::unique_ptr<ObjectStore>> s3_store(S3Settings settings, Duration patience) {
+  auto source = choose_credential_source(settings);
+  if (!source) return std::unexpected(source.error());
+  return std::make_unique<S3Store>(std::move(settings), *std::move(source), patience);
 }
 
 }  // namespace anchor::cli::backup

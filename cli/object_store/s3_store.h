@@ -11,7 +11,7 @@ namespace anchor::cli::backup {
 // Larger objects are uploaded in parts of this size. S3 allows 10,000 parts.
 inline constexpr std::size_t kS3PartBytes = 16 << 20;
 
-// Returns a store in a bucket. Fails if there are no credentials.
-Result<std::unique_ptr<ObjectStore>> s3_store(S3Settings settings);
+// Returns a store in a bucket. Fails if no source of credentials is configured.
+Result<std::unique_ptr<ObjectStore>> s3_store(S3Settings settings, Duration patience);
 
 }  // namespace anchor::cli::backup

@@ -1,5 +1,6 @@
 """A small S3 in memory, whose answers a test can spoil. It checks no signatures."""
 
+import base64
 import hashlib
 import re
 import threading
@@ -7,8 +8,6 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, unquote, urlsplit
 from xml.sax.saxutils import escape
-
-PAGE = 3
 
 
 def xml(name, *children):
@@ -24,6 +23,8 @@ class FailingS3(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.objects = {}
         self.uploads = {}
+        self.page = 3  # names in a page of a listing
+        self.has_conditions = True  # requires If-None-Match; otherwise replaces objects
         self.lock = threading.Lock()
         # Takes the request and a function that carries it out. Returns the status and the body.
         self.spoil = lambda request, carry_out: carry_out()
@@ -47,9 +48,11 @@ class Handler(BaseHTTPRequestHandler):
         self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.cut_at = None  # bytes of the body after which the connection is closed
         self.pause_after_head = 0
+        self.answer_headers = {"ETag": f'"{hashlib.md5(self.body).hexdigest()}"'}
         status, body = self.server.spoil(self, self.carry_out)
         self.send_response(status)
-        self.send_header("ETag", f'"{hashlib.md5(self.body).hexdigest()}"')
+        for name, value in self.answer_headers.items():
+            self.send_header(name, value)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         time.sleep(self.pause_after_head)
@@ -61,15 +64,20 @@ class Handler(BaseHTTPRequestHandler):
     def carry_out(self):
         if hashlib.sha256(self.body).hexdigest() != self.headers["x-amz-content-sha256"]:
             return error(400, "XAmzContentSHA256Mismatch")
+        # A bucket with Object Lock requires the header.
+        checksum = base64.b64encode(hashlib.md5(self.body).digest()).decode()
+        if self.command == "PUT" and self.headers["Content-MD5"] != checksum:
+            return error(400, "InvalidDigest")
         with self.server.lock:
             if "uploads" in self.query or "uploadId" in self.query:
                 return self.upload()
             return self.object() if self.key else self.listing()
 
     def store(self, content):
-        assert self.headers["If-None-Match"] == "*"
-        if self.key in self.server.objects:
-            return error(412, "PreconditionFailed")
+        if self.server.has_conditions:
+            assert self.headers["If-None-Match"] == "*"
+            if self.key in self.server.objects:
+                return error(412, "PreconditionFailed")
         self.server.objects[self.key] = content
         return 200, b""
 
@@ -97,9 +105,9 @@ class Handler(BaseHTTPRequestHandler):
                     if slash
                     else xml("Contents", xml("Key", escape(name)), xml("Size", len(content)))
                 )
-        page = sorted(found)[:PAGE]
+        page = sorted(found)[: self.server.page]
         parts = [found[name] for name in page]
-        if len(found) > PAGE:
+        if len(found) > len(page):
             parts += [xml("IsTruncated", "true"), xml("NextContinuationToken", escape(page[-1]))]
         return 200, xml("ListBucketResult", *parts).encode()
 
@@ -124,4 +132,7 @@ class Handler(BaseHTTPRequestHandler):
         parts = uploads.pop(name)[1]
         if self.command == "DELETE":
             return 204, b""
+        tags = re.findall(r"<ETag>\W*?(?:quot;)?([0-9a-f]{32})", self.body.decode())
+        if tags != [hashlib.md5(parts[number]).hexdigest() for number in sorted(parts)]:
+            return error(400, "InvalidPart")
         return self.store(b"".join(parts[number] for number in sorted(parts)))

@@ -5,8 +5,9 @@ import os
 import signal
 import threading
 import time
+from urllib.parse import quote_plus
 
-from failing_s3 import FailingS3, error
+from failing_s3 import FailingS3, error, xml
 from harness import BackupCase, eventually
 
 
@@ -52,6 +53,111 @@ class S3Errors(BackupCase):
         eventually(lambda: not self.s3.uploads)
         self.from_backup("backup", "verify")
         self.assertEqual(self.exported("a"), {"a": "1"})
+
+    def check_backup_and_restart(self, *options):
+        for value in "12":
+            agent = self.start_agent(*options)
+            for number in range(5):
+                self.put(f"k{number}", value)
+                agent.catch_up()
+            self.assertEqual(agent.metric("failures_total"), 0, agent.output())
+            self.assertEqual(agent.stop(), 0)
+        self.from_backup("backup", "verify")
+        self.assertEqual(self.exported("k4"), {"k4": "2"})
+
+    def test_server_without_conditions_tags_or_a_list_of_uploads(self):
+        self.fill(17)
+        self.s3.has_conditions = False
+        refused, replaced = collections.Counter(), []
+
+        def spoil(request, carry_out):
+            request.answer_headers = {}
+            if "If-None-Match" in request.headers:
+                refused[request.command] += 1
+                return error(501 if request.command == "PUT" else 400, "NotImplemented")
+            if request.command == "GET" and "uploads" in request.query:
+                return error(501, "NotImplemented")
+            if request.command == "PUT" and self.s3.objects.get(request.key):
+                replaced.append(request.key)
+            return carry_out()
+
+        self.s3.spoil = spoil
+        self.check_backup_and_restart("--keep", "1h")
+        self.assertEqual(replaced, [])
+        self.assertEqual(refused["POST"], 1)
+        # Each agent remembers the refusal, but its threads may learn of it at the same time.
+        self.assertIn(refused["PUT"], range(2, 7))
+
+    def test_existing_object_stays_on_a_server_without_conditions(self):
+        self.s3.has_conditions = False
+
+        def spoil(request, carry_out):
+            if "If-None-Match" not in request.headers or "/snapshots/" not in request.key:
+                return carry_out()
+            # Another agent has been faster.
+            self.s3.objects[request.key] = b"first"
+            first.append(request.key)
+            return error(501, "NotImplemented")
+
+        first = []
+        self.s3.spoil = spoil
+        self.start_agent().says("stored a snapshot")
+        self.assertEqual({self.s3.objects[key] for key in first}, {b"first"})
+
+    def odd_listing(self, request, says_encoding):
+        """Lists as version 1 does, but backwards, encoded, and with placeholders of folders."""
+        prefix = request.query["prefix"]
+        with self.s3.lock:
+            sizes = {key: len(content) for key, content in self.s3.objects.items()}
+        rows = {}
+        for key in filter(lambda key: key.startswith(prefix), sizes):
+            name, slash, _ = key.removeprefix(prefix).partition("/")
+            text = quote_plus(prefix + name + slash)
+            rows[prefix + name + slash] = (
+                xml("CommonPrefixes", xml("Prefix", text))
+                if slash
+                else xml("Contents", xml("Key", text), xml("Size", sizes[key]))
+            )
+        if not rows:
+            return error(404, "NoSuchKey")
+        marker = request.query.get("marker", "~")
+        rest = sorted((name for name in rows if name < marker), reverse=True)
+        parts = [xml("Contents", xml("Key", quote_plus(prefix)), xml("Size", 0))]
+        parts += [rows[name] for name in rest[:2]]
+        if len(rest) > 2:
+            parts += [xml("IsTruncated", "true"), xml("NextMarker", quote_plus(rest[1]))]
+        if says_encoding:
+            parts.append(xml("EncodingType", "url"))
+        return 200, xml("ListBucketResult", *parts).encode()
+
+    def test_listings_may_deviate_from_those_of_amazon(self):
+        def spoil(request, carry_out):
+            if "delimiter" not in request.query:
+                return carry_out()
+            return self.odd_listing(request, says_encoding="/log/" in request.query["prefix"])
+
+        self.s3.spoil = spoil
+        self.check_backup_and_restart()
+
+    def test_reader_outlasts_a_busy_server_unless_that_asks_for_a_long_pause(self):
+        agent = self.start_agent()
+        agent.catch_up()
+        agent.stop()
+        refusals = [(503, "SlowDown", "0"), (429, "TooManyRequests", "1"), (502, "", "0")]
+        refusals += [(500, "InternalError", "0")]
+
+        def spoil(request, carry_out):
+            if not refusals:
+                return carry_out()
+            status, code, request.answer_headers["Retry-After"] = refusals.pop()
+            return error(status, code)
+
+        self.s3.spoil = spoil
+        self.from_backup("backup", "verify")
+        refusals.append((503, "SlowDown", "3600"))
+        done = self.from_backup("backup", "list", code=None)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("SlowDown", done.error)
 
     def test_cluster_serves_while_the_target_hangs_and_the_agent_catches_up(self):
         agent = self.start_agent()
@@ -120,7 +226,10 @@ class S3Errors(BackupCase):
             (error(403, "SignatureDoesNotMatch"), "check AWS_ACCESS_KEY_ID"),
             (error(404, "NoSuchBucket"), "create the bucket"),
             (error(301, "PermanentRedirect"), "?region=NAME"),
-            (error(500, "\x1b[2J"), "status 500"),
+            (error(307, "TemporaryRedirect"), "redirects are not followed"),
+            (error(400, "\x1b[2J"), "status 400"),
+            (error(507, "XMinioStorageFull"), "the target is full"),
+            ((404, b"<html>a proxy without a route</html>"), "status 404"),
             ((200, b"<html>a web server</html>"), "does not answer like S3"),
         ):
             self.s3.spoil = lambda request, carry_out, answer=answer: answer
@@ -133,6 +242,7 @@ class S3Errors(BackupCase):
 
     def test_credentials_come_from_the_file_and_may_be_renewed(self):
         self.environment = {"ANCHOR_ENDPOINTS": self.environment["ANCHOR_ENDPOINTS"]}
+        self.environment["AWS_EC2_METADATA_DISABLED"] = "true"
         self.assertIn("no credentials", self.from_backup("backup", "list", code=10).error)
         file = self.path("credentials")
         self.environment |= {"AWS_SHARED_CREDENTIALS_FILE": str(file), "AWS_PROFILE": "backup"}
@@ -149,7 +259,7 @@ class S3Errors(BackupCase):
         file.write_text(text.format("first"))
         self.start_agent().catch_up()
         file.write_text(text.format("second"))
-        eventually(lambda: seen == {("first", "t="), ("second", "t=")})
+        eventually(lambda: self.put("a", "1") and seen == {("first", "t="), ("second", "t=")})
         said = self.ctl("backup", "list", "--from", "s3://id:hidden@bucket", code=10).error
         self.assertNotIn("hidden", said)
 
