@@ -11,7 +11,6 @@
 #include "io/peer/kj_event_port.h"
 #include "io/peer/peer_transport.h"
 #include "io/storage/data_directory.h"
-#include "server/access/server_tls.h"
 #include "server/clients/http_service.h"
 #include "server/discovery/address_change.h"
 #include "server/discovery/founder.h"
@@ -29,6 +28,7 @@
 #include "server/process/shutdown.h"
 #include "server/process/signals.h"
 #include "server/process/turns.h"
+#include "server/server_tls.h"
 
 namespace anchor::server {
 

@@ -181,7 +181,8 @@ several_peer_urls() {
   local n cluster
   cluster=m1=$(peer_url 1),m1=$(peer_url 3),m2=$(peer_url 2),m2=$(peer_url 4)
   for n in 1 2; do
-    start_member "$n" http --listen-peer-urls "$(peer_url $((n + 2)))" --initial-cluster "$cluster" \
+    start_member "$n" http --listen-peer-urls "$(peer_url $((n + 2)))" \
+      --initial-cluster "$cluster" \
       --initial-advertise-peer-urls "$(peer_url "$n"),$(peer_url $((n + 2)))"
   done
   await OK ctl 1 put key value

@@ -208,7 +208,7 @@ force() {
   await "$id" ctl 1 member list
   # A sole member is told how to add the others, and the flag changes nothing there.
   stop KILL 1
-  start anchor 1
+  start anchor 1 --initial-cluster "m1=$(peer_url 1),m2=http://$network.2:1"
   await_log 1 "alone in its cluster.*'etcdctl member add"
   stop KILL 1
   start anchor 1 --force-new-cluster

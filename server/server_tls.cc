@@ -1,4 +1,4 @@
-#include "server/access/server_tls.h"
+#include "server/server_tls.h"
 
 #include <algorithm>
 #include <iterator>
