@@ -14,6 +14,9 @@ bench_usage() {
   bench backup [--s3] [MEGABYTES [SECONDS]]
                            measure a continuous backup of such objects; default: 2000 MB, into a
                            directory. --s3: into MinIO, as for s3
+  bench bucket [MINUTES [RELEASED]]
+                           count idle agents' requests to S3 for this time (default: 80), and time a
+                           restore at 40 ms a request against a release (RELEASED as in compat)
   bench cpu [OPTIONS]      measure CPU time and system calls per operation, for each thread
   bench instructions [OPTIONS] [DIRECTORY...]
                            count the instructions of a put, also for other versions
@@ -51,6 +54,13 @@ cmd_bench() {
       build release bench_{failover,history,watch_load}
       [[ $1 == build ]] || build/bench_history "${@:2}"
       return
+      ;;
+    bucket)
+      install_missing python3
+      build release "${targets[@]}"
+      RELEASED_ANCHORCTL=$(tests/compat/released.sh "${@:3}")ctl
+      export RELEASED_ANCHORCTL
+      MINUTES=${2:-80} exec tests/backup/run.sh build bucket_bench.Bench
       ;;
     compare | etcd | objects | backup | neighbours)
       [[ $1 != compare ]] || targets+=(bench_watch_load)

@@ -198,7 +198,7 @@ anchor_script_test(docs.tutorial docs/tutorial.sh)
 anchor_script_test(docs.http_api docs/http_api.sh)
 anchor_script_test(docs.anchorctl docs/http_api.sh ARGUMENT docs/reference/anchorctl.md)
 anchor_script_test(docs.undo docs/http_api.sh ARGUMENT docs/operate/undo.md)
-foreach(name backup compression undo s3_errors faults)
+foreach(name backup trust bucket two_agents compression undo s3_errors credentials faults)
   anchor_script_test(backup.${name} backup/run.sh WAITS ARGUMENT ${name}_test)
 endforeach()
 

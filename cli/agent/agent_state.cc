@@ -36,4 +36,13 @@ void AgentLog::write(const char* level, const std::string& text) {
                          << std::flush;
 }
 
+Result<void> Removal::attempt(const std::function<Result<void>()>& remove) {
+  if (BootClock::now() < denied_until_.load()) return {};
+  Result<void> removed = remove();
+  if (removed || removed.error().kind != kDenied) return removed;
+  if (denied_until_.exchange(BootClock::now() + std::chrono::hours(6)) == BootClock::time_point())
+    log_.warn(removed.error().message + ". The backup goes on, but " + consequence_);
+  return {};
+}
+
 }  // namespace anchor::cli::backup

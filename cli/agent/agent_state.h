@@ -2,14 +2,18 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "cli/backup/object_codec.h"
 #include "cli/backup/retention.h"
 #include "cli/backup/typed_time.h"
 #include "cli/command/context.h"
+#include "cli/process/boot_clock.h"
 
 namespace anchor::cli::backup {
 
@@ -55,6 +59,38 @@ class AgentLog {
   std::map<std::string, std::uint64_t> failure_logged_ms_;
 };
 
+// The endpoints that may serve the cluster which is backed up. Thread-safe.
+class UsableEndpoints {
+ public:
+  std::vector<std::string> get() const {
+    const std::lock_guard lock(mutex_);
+    return endpoints_;
+  }
+  void set(std::vector<std::string> endpoints) {
+    const std::lock_guard lock(mutex_);
+    endpoints_ = std::move(endpoints);
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::vector<std::string> endpoints_;
+};
+
+// A kind of removal for which the agent may lack the right. It works without. Thread-safe.
+class Removal {
+ public:
+  // `consequence` is logged once, when the right turns out to be missing.
+  Removal(AgentLog& log, const char* consequence) : log_(log), consequence_(consequence) {}
+
+  // Calls `remove`, unless it was denied in the last hours. A denial is no error.
+  Result<void> attempt(const std::function<Result<void>()>& remove);
+
+ private:
+  AgentLog& log_;
+  const char* consequence_;
+  std::atomic<BootClock::time_point> denied_until_{};
+};
+
 // What all parts of the agent share for its whole life.
 struct AgentState {
   const Context& context;
@@ -62,9 +98,19 @@ struct AgentState {
   const Archive archive;
   AgentMeters meters{};
   AgentLog log{context, meters};
+  UsableEndpoints endpoints{};
+  Removal of_claims{log, "old claims stay, which are empty objects"};
+  Removal of_objects{log, "expired objects stay; run 'anchorctl backup prune' with that right"};
+  Removal of_uploads{log, "parts of interrupted uploads stay; let a lifecycle rule abort them"};
+  // Held while the log is stored, and while the reserve is given up.
+  std::mutex room{};
+  // The reserve was given up. Nothing is stored until the upkeep has run, and has put it back.
+  std::atomic<bool> needs_room = false;
   // By how much the server's clock is ahead; zero unless that exceeds kClocksDifferMs.
   std::atomic<std::uint64_t> server_ahead_ms = 0;
 
+  // Returns whether each request to the target costs money.
+  bool pays_for_requests() const { return has_s3_scheme(archive.store->location("")); }
   // Returns the Unix time by the clock that is ahead. What has this time never expires too soon.
   std::uint64_t later_clock_ms() const { return unix_now_ms() + server_ahead_ms; }
 };

@@ -26,26 +26,32 @@ std::uint64_t later_of(std::uint64_t known_ms, std::uint64_t new_ms) {
 
 }  // namespace
 
-Progress::Progress(AgentState& agent, const Catalog& catalog, Layout layout)
-    : agent_(agent), layout_(layout) {
+Result<std::optional<std::string>> last_mark_of(AgentState& agent, const Catalog& catalog) {
+  const auto last = std::ranges::max_element(catalog.segments, {}, &SegmentObject::last);
+  if (last == catalog.segments.end() || !agent.archive.opens(last->suffix)) return "";
+  const auto entries = read_segment(agent.archive, catalog.cluster_id, *last);
+  if (entries) return storage::mark_of(entries->back().entry);
+  if (entries.error().kind == kUnreachable) return std::unexpected(entries.error());
+  agent.log.warn(entries.error().message + "; storing a new snapshot");
+  return std::nullopt;
+}
+
+Progress::Progress(AgentState& agent, const Catalog& catalog,
+                   const std::optional<std::string>& last_mark, Layout layout)
+    : agent_(agent), last_mark_(last_mark.value_or("")), layout_(layout) {
   stored_index_ = catalog.expired_index;
   run_first_ = stored_index_ + 1;
   if (!catalog.snapshots.empty()) snapshot_ = catalog.snapshots.back();
+  needs_old_key_ = snapshot_ && snapshot_->suffix != agent.archive.suffix();
   for (const SegmentObject& segment : catalog.segments) {
     if (segment.first > stored_index_ + 1) run_first_ = segment.first;
     if (segment.last > stored_index_) read_ = segment.reached;
     stored_index_ = std::max(stored_index_, segment.last);
-    if (snapshot_ && segment.last > snapshot_->index) bytes_since_snapshot_ += segment.size_bytes;
+    if (!snapshot_ || segment.last <= snapshot_->index) continue;
+    bytes_since_snapshot_ += segment.size_bytes;
+    needs_old_key_ = needs_old_key_ || segment.suffix != agent.archive.suffix();
   }
-  const auto last = std::ranges::find(catalog.segments, stored_index_, &SegmentObject::last);
-  if (last != catalog.segments.end()) {
-    if (const auto entries = read_segment(agent.archive, catalog.cluster_id, *last)) {
-      last_mark_ = storage::mark_of(entries->back().entry);
-    } else {
-      agent.log.warn(entries.error().message + "; storing a new snapshot");
-      run_first_ = stored_index_ + 1;
-    }
-  }
+  if (!last_mark) run_first_ = stored_index_ + 1;
   gap_from_ = stored_index_ == 0 ? 1 : 0;
   if (stored_index_ > 0) {
     next_index_ = stored_index_ + 1;
@@ -161,7 +167,7 @@ bool Progress::snapshot_is_due() const {
   const std::lock_guard lock(mutex_);
   // The log is read first, so that it begins before the snapshot.
   if (!has_read_) return false;
-  if (!snapshot_ || lacks_snapshot() || snapshot_->layout < layout_) return true;
+  if (!snapshot_ || lacks_snapshot() || snapshot_->layout < layout_ || needs_old_key_) return true;
   const std::uint64_t now_ms = agent_.later_clock_ms();
   const auto oldest_ms = static_cast<std::uint64_t>(agent_.options.snapshot_every / 1ms);
   return next_index_ > snapshot_->index + 1 &&
@@ -186,19 +192,22 @@ void Progress::stored(const SnapshotObject& snapshot) {
   if (snapshot_ && snapshot.index < snapshot_->index) return;
   snapshot_ = snapshot;
   bytes_since_snapshot_ = 0;
+  needs_old_key_ = false;
   agent_.meters.snapshot_ms = snapshot.time_ms;
   publish();
 }
 
-void Progress::forget_snapshot() {
+void Progress::forget_snapshot(std::uint64_t complete_ms) {
   const std::lock_guard lock(mutex_);
+  agent_.meters.complete_ms = std::min(agent_.meters.complete_ms.load(), complete_ms);
   snapshot_.reset();
   // The log before here may have a hole.
   run_first_ = std::max(run_first_, stored_index_ + 1);
 }
 
 void Progress::publish() {
-  if (!open_ && closed_.empty()) stored_ms_ = later_of(stored_ms_, read_.time_ms);
+  if (!open_ && closed_.empty() && target_answers_)
+    stored_ms_ = later_of(stored_ms_, read_.time_ms);
   if (!lacks_snapshot())
     agent_.meters.complete_ms = later_of(agent_.meters.complete_ms, stored_ms_);
 }
@@ -206,8 +215,13 @@ void Progress::publish() {
 ClaimObject Progress::claim() const {
   const std::lock_guard lock(mutex_);
   return {.last = stored_index_,
-          .snapshot = snapshot_ ? snapshot_->index : 0,
+          .snapshot = lacks_snapshot() ? 0 : snapshot_->index,
           .time_ms = agent_.meters.complete_ms};
+}
+
+bool Progress::is_busy() const {
+  const std::lock_guard lock(mutex_);
+  return open_ || !closed_.empty() || lacks_snapshot();
 }
 
 }  // namespace anchor::cli::backup

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
@@ -9,25 +10,26 @@
 #include <string>
 
 #include "cli/agent/agent_state.h"
+#include "cli/agent/cluster_choice.h"
 #include "cli/backup/catalog.h"
 #include "cli/backup/segment.h"
 #include "cli/process/boot_clock.h"
 
 namespace anchor::cli::backup {
 
-// One answer to GET /backup/log.
-struct Excerpt {
-  raft::ClusterId cluster_id;
-  std::uint64_t applied_index = 0;
-  std::uint64_t revision = 0;
-  Layout layout = Layout::kFirst;  // for the server's level, and so for all entries that it sends
-  std::uint64_t asked_ms = 0;      // not much later than the server's clock says
+// One answer to GET /backup/log. Its time is not much later than the server's clock says.
+struct Excerpt : Position {
   std::uint64_t entry_count = 0;
   std::string records{};
   // storage::mark_of() the entry before the records, and of their last; empty if unknown.
   std::string previous_mark{};
   std::string last_mark{};
 };
+
+// Returns storage::mark_of() the last entry in the catalog's log. It is empty if there is none, or
+// if it has an old key, and nullopt if its segment is damaged. Fails if the store cannot be
+// reached.
+Result<std::optional<std::string>> last_mark_of(AgentState& agent, const Catalog& catalog);
 
 // How far one cluster's backup has come, and the entries that are not stored yet. One thread adds
 // entries, another stores them, and a third stores snapshots.
@@ -38,9 +40,9 @@ class Progress {
     std::string bytes{};
   };
 
-  // Continues the catalog's backup, and reads its last segment for that. `agent` must outlive this
-  // object.
-  Progress(AgentState& agent, const Catalog& catalog, Layout layout);
+  // Continues the catalog's backup. `agent` must outlive this object.
+  Progress(AgentState& agent, const Catalog& catalog, const std::optional<std::string>& last_mark,
+           Layout layout);
 
   // --- For the thread that reads the log ---
   // Returns the next entry to read; zero if the log must begin after a gap.
@@ -68,11 +70,16 @@ class Progress {
   // Returns how far the log was read.
   Reached reached() const;
   void stored(const SnapshotObject& snapshot);
-  // Call if the stored objects do not restore the present. A snapshot is then due.
-  void forget_snapshot();
+  // Call if the stored objects do not restore the present. A snapshot is then due. They have all
+  // writes before `complete_ms`.
+  void forget_snapshot(std::uint64_t complete_ms);
 
+  // While the target does not answer, it may have lost the backup, so the age grows.
+  void set_target_answers(bool answers) { target_answers_ = answers; }
   // Returns the progress for the next claim.
   ClaimObject claim() const;
+  // Returns whether something waits to be stored.
+  bool is_busy() const;
 
  private:
   void close_segment();
@@ -100,6 +107,8 @@ class Progress {
   std::uint64_t stored_ms_ = 0;  // all earlier writes are in stored segments, or before them
   std::optional<SnapshotObject> snapshot_;
   std::uint64_t bytes_since_snapshot_ = 0;
+  std::atomic<bool> target_answers_ = true;
+  bool needs_old_key_ = false;  // to restore the present
 };
 
 }  // namespace anchor::cli::backup

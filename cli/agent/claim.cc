@@ -1,56 +1,153 @@
 #include "cli/agent/claim.h"
 
+#include <algorithm>
 #include <random>
 
+#include "cli/agent/reserve.h"
+#include "cli/backup/catalog.h"
+#include "cli/process/pause.h"
+
 namespace anchor::cli::backup {
+namespace {
 
-Claim::Claim(ObjectStore& store, raft::ClusterId cluster_id, Duration lasts)
-    : store_(store),
-      folder_(cluster_folder(cluster_id)),
-      lasts_(lasts),
-      agent_(std::random_device()()) {}
+// A renewal is three requests, so these are 52,000 a month.
+constexpr Duration kIdleRenewal = 150s;
+constexpr std::size_t kOldClaimsMost = 500;
+// A takeover skips numbers, so that it wins against renewals that are written meanwhile.
+constexpr std::uint64_t kSkipped = 1000;
 
-Result<bool> Claim::is_vacant() {
-  const auto claims = list_objects<ClaimObject>(store_, folder_ + kClaimFolder);
-  if (!claims) return std::unexpected(claims.error());
-  if (claims->empty() || claims->back().agent == agent_) return true;
-  if (!seen_ || seen_->name() != claims->back().name()) {
-    seen_ = claims->back();
-    seen_since_ = BootClock::now();
-  }
-  return BootClock::now() - seen_since_ > lasts_;
+// A released agent that may not delete takes over from itself again and again, and stores nothing.
+bool shows_work(const ClaimObject& before, const ClaimObject& now) {
+  return now.agent != before.agent || now.last != before.last ||
+         now.number % kSkipped != before.number % kSkipped;
 }
 
-Result<bool> Claim::renew(ClaimObject claim, bool takes_over) {
+}  // namespace
+
+Claim::Claim(AgentState& agent, raft::ClusterId cluster_id)
+    : agent_(agent),
+      store_(*agent.archive.store),
+      cluster_id_(cluster_id),
+      folder_(cluster_folder(cluster_id)),
+      idle_period_(
+          std::max(agent.options.interval, agent.pays_for_requests() ? kIdleRenewal : Duration())),
+      own_id_(std::random_device()()) {}
+
+bool Claim::covers(std::uint64_t index) const {
+  return seen_ && seen_->snapshot > 0 && std::max(seen_->last, seen_->snapshot) >= index;
+}
+
+std::uint64_t Claim::complete_ms(std::uint64_t index, std::uint64_t applied_ms) const {
+  // A released agent names its old snapshot also after a gap. Only its time shows that.
+  const auto recent_ms = static_cast<std::uint64_t>(2 * idle_period_ / 1ms) + kClocksDifferMs;
+  return covers(index) && seen_->time_ms + recent_ms > applied_ms ? applied_ms : seen_->time_ms;
+}
+
+Result<void> Claim::look() {
+  const auto newest = newest_claim(store_, cluster_id_, seen_ ? seen_->number : 0);
+  if (!newest) return std::unexpected(newest.error());
+  looked_ = BootClock::now();
+  if (!seen_ || !*newest || shows_work(*seen_, **newest)) seen_since_ = looked_;
+  seen_ = *newest;
+  return {};
+}
+
+Result<bool> Claim::is_vacant(std::uint64_t applied_index) {
+  const Duration slack = idle_period_ - agent_.options.interval;
+  if (covers(applied_index) && BootClock::now() < looked_ + slack) return false;
+  if (const Result<void> looked = look(); !looked) return std::unexpected(looked.error());
+  if (!seen_ || seen_->agent == own_id_) return true;
+  const Duration lasts = agent_.options.claim_lasts();
+  if (covers(applied_index)) {
+    uncovered_since_.reset();
+    return looked_ - seen_since_ > lasts + slack + slack / 2;
+  }
+  if (!uncovered_since_) uncovered_since_ = looked_;
+  return looked_ - std::max(seen_since_, *uncovered_since_) > lasts;
+}
+
+Result<void> Claim::take(const ClaimObject& progress) {
   // The process may be paused at any point after this.
   const auto began = BootClock::now();
-  const auto claims = list_objects<ClaimObject>(store_, folder_ + kClaimFolder);
-  if (!claims) return std::unexpected(claims.error());
-  const bool is_own = !claims->empty() && claims->back().agent == agent_ &&
-                      claims->back().number >= written_ && claims->back().number <= attempted_;
-  if (!takes_over && !is_own) {
-    holds_until_ = BootClock::time_point();
-    return false;
+  const auto newest = newest_claim(store_, cluster_id_);
+  const auto old = newest ? list_objects<ClaimObject>(store_, folder_ + kClaimFolder,
+                                                      numbered(0, UINT64_MAX, kOldClaimsMost))
+                          : std::unexpected(newest.error());
+  if (!old) return std::unexpected(old.error());
+  const std::uint64_t number = *newest ? (*newest)->number + kSkipped : 1;
+  old_names_.clear();
+  for (const ClaimObject& each : *old) {
+    if (each.number < number) old_names_.push_back(each.name());
   }
-  // A takeover skips numbers, so that it wins against renewals that are written meanwhile.
-  constexpr std::uint64_t kSkipped = 1000;
-  claim.number = claims->empty() ? 1 : claims->back().number + (takes_over ? kSkipped : 1);
-  claim.agent = agent_;
-  attempted_ = claim.number;
-  if (auto written = store_.write(folder_ + claim.name(), ""); !written)
-    return std::unexpected(written.error());
-  written_ = claim.number;
-  holds_until_ = began + lasts_;
-  // The previous claim stays, so that a listing in progress finds at least one.
-  for (std::size_t at = 0; at + 1 < claims->size() && holds(); ++at) {
-    if (auto removed = store_.remove(folder_ + (*claims)[at].name()); !removed)
-      return std::unexpected(removed.error());
-  }
-  return true;
+  seen_.reset();
+  uncovered_since_.reset();
+  attempted_ = began;
+  return write(progress, number, began);
 }
 
-bool Claim::holds() const {
-  return BootClock::now() < holds_until_.load();
+bool Claim::is_due(const ClaimObject& progress, bool is_busy) const {
+  // After an outage, the last claim may have an old time.
+  const bool has_news =
+      progress.last != written_.last || progress.snapshot != written_.snapshot ||
+      progress.time_ms > written_.time_ms + static_cast<std::uint64_t>(idle_period_ / 1ms);
+  const bool is_urgent = is_busy || has_news || has_failed_ || is_awaited_;
+  return BootClock::now() - attempted_ >= (is_urgent ? agent_.options.interval : idle_period_);
+}
+
+Result<Claim::Renewal> Claim::renew(const ClaimObject& progress) {
+  const auto began = attempted_ = BootClock::now();
+  is_awaited_ = false;
+  has_failed_ = true;
+  const auto claims =
+      list_objects<ClaimObject>(store_, folder_ + kClaimFolder, numbered(written_.number));
+  if (!claims) return std::unexpected(claims.error());
+  if (claims->empty() || claims->back().agent != own_id_ ||
+      claims->back().number > attempted_number_) {
+    fresh_until_ = BootClock::time_point();
+    return claims->empty() ? Renewal::kVanished : Renewal::kTakenOver;
+  }
+  for (const ClaimObject& each : *claims) {
+    if (std::ranges::count(old_names_, each.name()) == 0) old_names_.push_back(each.name());
+  }
+  const Result<void> written = write(progress, claims->back().number + 1, began);
+  return written ? Result<Renewal>(Renewal::kDone) : std::unexpected(written.error());
+}
+
+Result<void> Claim::write(ClaimObject claim, std::uint64_t number, BootClock::time_point began) {
+  claim.number = attempted_number_ = number;
+  claim.agent = own_id_;
+  if (auto done = write_with_reserve(agent_, cluster_id_, folder_ + claim.name(), ""); !done)
+    return done;
+  written_ = claim;
+  has_failed_ = false;
+  fresh_until_ = began + agent_.options.claim_lasts();
+  remove_old_claims();
+  return {};
+}
+
+// The previous claim stays, so that a listing in progress finds at least one.
+void Claim::remove_old_claims() {
+  constexpr const char* kTask = "removing old claims";
+  constexpr int kMostAtOnce = 4;
+  const Result<void> done = agent_.of_claims.attempt([this]() -> Result<void> {
+    for (int count = 0; count < kMostAtOnce && old_names_.size() > 1; ++count) {
+      if (BootClock::now() >= fresh_until_.load()) break;
+      if (auto removed = store_.remove(folder_ + old_names_.front()); !removed) return removed;
+      old_names_.pop_front();
+    }
+    return {};
+  });
+  done ? agent_.log.succeeded(kTask) : agent_.log.failed(kTask, done.error().message);
+  if (old_names_.size() > kOldClaimsMost) old_names_.pop_front();
+}
+
+bool Claim::await_fresh(const std::stop_token& stop) {
+  const auto patience_ends = BootClock::now() + agent_.options.claim_lasts();
+  is_awaited_ = true;
+  while (BootClock::now() >= fresh_until_.load()) {
+    if (BootClock::now() > patience_ends || !pause_for(20ms, stop)) return false;
+  }
+  return !stop.stop_requested();
 }
 
 }  // namespace anchor::cli::backup

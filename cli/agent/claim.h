@@ -2,46 +2,72 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <optional>
+#include <stop_token>
 #include <string>
 
+#include "cli/agent/agent_state.h"
 #include "cli/backup/object_names.h"
 #include "cli/process/boot_clock.h"
-#include "core/base/time.h"
 
 namespace anchor::cli::backup {
 
 // Decides which of several agents works for a cluster. The agents compare no clocks: one that waits
-// takes over when the newest ClaimObject has stayed the same for too long. Two may work together
-// for a moment, which does no harm, since both store the same committed entries.
+// takes over when the newest ClaimObject has stayed the same for too long. While the backup has all
+// writes, that is much longer, so that both need few requests. Two may work together for a moment,
+// which does no harm, since both store the same committed entries.
 class Claim {
  public:
-  // `store` must outlive this object.
-  Claim(ObjectStore& store, raft::ClusterId cluster_id, Duration lasts);
+  // `agent` must outlive this object.
+  Claim(AgentState& agent, raft::ClusterId cluster_id);
 
-  // Looks at the newest claim. Returns whether its agent has stopped renewing it.
-  Result<bool> is_vacant();
-  // Returns the claim that is_vacant() has last seen.
-  const std::optional<ClaimObject>& seen() const { return seen_; }
-  // Writes the next claim, with the progress that `claim` has. Unless `takes_over` is set, returns
-  // false instead if the newest claim is not this agent's last: another agent works, or the
-  // store has lost objects.
-  Result<bool> renew(ClaimObject claim, bool takes_over);
-  // Returns whether the last renewal is so recent that no waiting agent has taken over.
-  // Thread-safe.
-  bool holds() const;
+  // --- While another agent works ---
+  // Returns whether that one has stopped. Takes the last entry that the cluster has applied.
+  Result<bool> is_vacant(std::uint64_t applied_index);
+  // Returns the time before which the backup has all writes, if the cluster had applied up to this
+  // index at `applied_ms`. Requires: is_vacant() has returned false.
+  std::uint64_t complete_ms(std::uint64_t index, std::uint64_t applied_ms) const;
+  // Writes a claim with this progress, which replaces that of any other agent.
+  Result<void> take(const ClaimObject& progress);
+
+  // --- While this agent works ---
+  // Returns whether to call renew(). `is_busy`: something waits to be stored.
+  bool is_due(const ClaimObject& progress, bool is_busy) const;
+  enum class Renewal : std::uint8_t { kDone, kTakenOver, kVanished };
+  // Writes the next claim, unless the newest one is not this agent's last.
+  Result<Renewal> renew(const ClaimObject& progress);
+  // Waits until a renewal is so recent that no other agent has taken over for lack of one. Returns
+  // false if none comes in time. Only this function is thread-safe.
+  bool await_fresh(const std::stop_token& stop);
 
  private:
+  // Returns whether the backup restores this entry, by the claim that was last seen.
+  bool covers(std::uint64_t index) const;
+  Result<void> look();
+  Result<void> write(ClaimObject claim, std::uint64_t number, BootClock::time_point began);
+  void remove_old_claims();
+
+  AgentState& agent_;
   ObjectStore& store_;
+  const raft::ClusterId cluster_id_;
   const std::string folder_;
-  const Duration lasts_;
-  const std::uint64_t agent_;
-  // The last claim that was written. A write that seemed to fail may have added a later one.
-  std::uint64_t written_ = 0;
-  std::uint64_t attempted_ = 0;
+  const Duration idle_period_;
+  const std::uint64_t own_id_;
+
   std::optional<ClaimObject> seen_;
   BootClock::time_point seen_since_;
-  std::atomic<BootClock::time_point> holds_until_{};
+  BootClock::time_point looked_;
+  std::optional<BootClock::time_point> uncovered_since_;
+
+  // The last claim that was written. A write that seemed to fail may have added a later one.
+  ClaimObject written_;
+  std::uint64_t attempted_number_ = 0;
+  BootClock::time_point attempted_;
+  bool has_failed_ = false;
+  std::deque<std::string> old_names_;
+  std::atomic<bool> is_awaited_ = false;
+  std::atomic<BootClock::time_point> fresh_until_{};
 };
 
 }  // namespace anchor::cli::backup

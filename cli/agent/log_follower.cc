@@ -26,11 +26,27 @@ bool is_compacted(const std::expected<HttpReplyIn, Failure>& reply) {
 
 }  // namespace
 
-LogFollower::LogFollower(AgentState& agent)
-    : agent_(agent),
-      client_({.endpoints = agent.context.options.endpoints,
-               .security = agent.context.options.security,
-               .timeout = agent.context.options.timeout}) {}
+HttpRequestOut log_request(std::uint64_t from, const std::stop_token& stop) {
+  Target target("/backup/log");
+  if (from > 0) target.add("from", from);
+  return {.target = target.text(), .headers = {known_level_header()}, .stop = stop};
+}
+
+std::expected<Position, Failure> position_in(const std::expected<HttpReplyIn, Failure>& reply,
+                                             std::uint64_t asked_ms) {
+  if (!reply) {
+    Failure failure = reply.error();
+    if (failure.code == ExitCode::kNotFound)
+      failure.cause += "; the server is too old for a continuous backup";
+    return std::unexpected(std::move(failure));
+  }
+  const auto cluster_id = parse_cluster_id(reply->header("Anchor-Cluster-Id").value_or(""));
+  const auto applied_index = number_header(*reply, "X-Applied-Index");
+  const auto revision = number_header(*reply, "Anchor-Revision");
+  if (!cluster_id || !applied_index || !revision) return std::unexpected(foreign_reply("log"));
+  return Position{*cluster_id, *applied_index, *revision,
+                  layout_at(number_header(*reply, "Anchor-Feature-Level").value_or(1)), asked_ms};
+}
 
 // A time from a clock that is ahead would make the backup seem complete, and old objects expired.
 std::uint64_t LogFollower::checked_time(std::uint64_t asked_ms, const HttpReplyIn& reply) {
@@ -51,46 +67,39 @@ std::uint64_t LogFollower::checked_time(std::uint64_t asked_ms, const HttpReplyI
 }
 
 std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
-  const std::uint64_t asked_ms = unix_now_ms();
-  Target target("/backup/log");
-  if (from > 0) target.add("from", from);
-  const HttpRequestOut request{.target = target.text(), .headers = {known_level_header()}};
-  auto reply = client_.send(request);
-  // Each server cuts its log at another time.
   const GlobalOptions& options = agent_.context.options;
-  for (const std::string& endpoint : options.endpoints) {
+  if (std::vector<std::string> usable = agent_.endpoints.get(); usable != endpoints_) {
+    endpoints_ = std::move(usable);
+    client_.emplace(ClientOptions{
+        .endpoints = endpoints_, .security = options.security, .timeout = options.timeout});
+  }
+  const std::uint64_t asked_ms = unix_now_ms();
+  const HttpRequestOut request = log_request(from);
+  auto reply = client_->send(request);
+  // Each server cuts its log at another time.
+  for (const std::string& endpoint : endpoints_) {
     if (!is_compacted(reply)) break;
-    auto other = client_.ask(endpoint, request, {options.timeout, options.timeout});
+    auto other = client_->ask(endpoint, request, {options.timeout, options.timeout});
     if (other && other->status == 200) reply = *std::move(other);
   }
-  if (!reply && reply.error().code == ExitCode::kNotFound)
-    reply.error().cause += "; the server is too old for a continuous backup";
-  if (!reply) return std::unexpected(reply.error());
-  const auto cluster_id = parse_cluster_id(reply->header("Anchor-Cluster-Id").value_or(""));
-  const auto applied_index = number_header(*reply, "X-Applied-Index");
-  const auto revision = number_header(*reply, "Anchor-Revision");
-  if (!cluster_id || !applied_index || !revision) return std::unexpected(foreign_reply("log"));
-  const auto entries = decode_records(*cluster_id, from, Bytes::copy_of(reply->body));
+  auto position = position_in(reply, asked_ms);
+  if (!position) return std::unexpected(position.error());
+  if (position->cluster_id != cluster_id_)
+    return std::unexpected(Failure{.cause = "another cluster has answered"});
+  const auto entries = decode_records(cluster_id_, from, Bytes::copy_of(reply->body));
   if (!entries) return std::unexpected(Failure{.cause = entries.error().message});
-  return Excerpt{.cluster_id = *cluster_id,
-                 .applied_index = *applied_index,
-                 .revision = *revision,
-                 .layout = layout_at(number_header(*reply, "Anchor-Feature-Level").value_or(1)),
-                 .asked_ms = checked_time(asked_ms, *reply),
-                 .entry_count = entries->size(),
-                 .records = std::move(reply->body),
-                 .previous_mark = std::string(reply->header("Anchor-Previous-Entry").value_or("")),
-                 .last_mark = entries->empty() ? "" : storage::mark_of(entries->back())};
+  position->asked_ms = checked_time(asked_ms, *reply);
+  return Excerpt{*position, entries->size(), std::move(reply->body),
+                 std::string(reply->header("Anchor-Previous-Entry").value_or("")),
+                 entries->empty() ? "" : storage::mark_of(entries->back())};
 }
 
-std::expected<std::optional<Duration>, Failure> LogFollower::step(raft::ClusterId cluster_id,
-                                                                  Progress& progress) {
+std::expected<Duration, Failure> LogFollower::step(Progress& progress) {
   const std::uint64_t from = progress.next_index();
   auto excerpt = ask(from);
   const bool lost = !excerpt && excerpt.error().server_code == "compacted";
-  if (lost) excerpt = position();
+  if (lost) excerpt = ask(0);
   if (!excerpt) return std::unexpected(excerpt.error());
-  if (excerpt->cluster_id != cluster_id) return std::nullopt;
   if (!progress.is_continued_by(*excerpt)) {
     return std::unexpected(Failure{ExitCode::kLocalFile,
                                    "the cluster lacks writes that the backup has, up to entry " +
@@ -113,24 +122,21 @@ std::expected<std::optional<Duration>, Failure> LogFollower::step(raft::ClusterI
   return std::min(excerpt->entry_count > 0 ? kBusyPause : kIdlePause, agent_.options.interval / 2);
 }
 
-std::expected<void, Failure> LogFollower::follow(raft::ClusterId cluster_id, Progress& progress,
-                                                 const std::stop_token& stop) {
-  failing_since_ = kNotFailing;
+std::expected<void, Failure> LogFollower::follow(Progress& progress, const std::stop_token& stop) {
   for (bool last = false; !last;) {
     last = !progress.wait_for_room(stop);
     const auto began = BootClock::now();
-    const auto pause = step(cluster_id, progress);
-    if (pause && !*pause) break;
+    const auto pause = step(progress);
     if (pause) {
       failing_since_ = kNotFailing;
       agent_.log.succeeded(kReadingTask);
-    } else if (pause.error().denied_permanently() || pause.error().code == ExitCode::kLocalFile) {
+    } else if (pause.error().code == ExitCode::kLocalFile) {
       return std::unexpected(pause.error());
     } else {
       if (failing_since_.load() == kNotFailing) failing_since_ = began;
       agent_.log.failed(kReadingTask, pause.error().cause);
     }
-    pause_for(pause.value_or(kIdlePause).value_or(kIdlePause), stop);
+    pause_for(pause.value_or(kIdlePause), stop);
   }
   return {};
 }

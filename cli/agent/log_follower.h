@@ -4,6 +4,8 @@
 #include <expected>
 #include <optional>
 #include <stop_token>
+#include <string>
+#include <vector>
 
 #include "cli/agent/backup_progress.h"
 #include "cli/http/client.h"
@@ -11,19 +13,21 @@
 
 namespace anchor::cli::backup {
 
-// Reads the log of the cluster at the endpoints.
+// Returns the request for the entries from this one on; zero asks only for the position.
+HttpRequestOut log_request(std::uint64_t from, const std::stop_token& stop = {});
+std::expected<Position, Failure> position_in(const std::expected<HttpReplyIn, Failure>& reply,
+                                             std::uint64_t asked_ms);
+
+// Reads the log of a cluster from the agent's usable endpoints.
 class LogFollower {
  public:
   // `agent` must outlive this object.
-  explicit LogFollower(AgentState& agent);
+  LogFollower(AgentState& agent, raft::ClusterId cluster_id)
+      : agent_(agent), cluster_id_(cluster_id) {}
 
-  // Returns the cluster's position, without entries.
-  std::expected<Excerpt, Failure> position() { return ask(0); }
   // Adds the cluster's entries to `progress` until `stop` is requested, and then those that remain.
-  // Ends earlier if another cluster answers, or with a failure if access is denied or the
-  // cluster has another history.
-  std::expected<void, Failure> follow(raft::ClusterId cluster_id, Progress& progress,
-                                      const std::stop_token& stop);
+  // Fails if the cluster has another history.
+  std::expected<void, Failure> follow(Progress& progress, const std::stop_token& stop);
   // Returns whether follow() has not reached the cluster for that time. Thread-safe.
   bool has_failed_for(Duration time) const;
 
@@ -32,13 +36,13 @@ class LogFollower {
 
   std::uint64_t checked_time(std::uint64_t asked_ms, const HttpReplyIn& reply);
   std::expected<Excerpt, Failure> ask(std::uint64_t from);
-  // Reads the next entries, or skips a gap. Returns the pause before the next call; nullopt if
-  // another cluster has answered.
-  std::expected<std::optional<Duration>, Failure> step(raft::ClusterId cluster_id,
-                                                       Progress& progress);
+  // Reads the next entries, or skips a gap. Returns the pause before the next call.
+  std::expected<Duration, Failure> step(Progress& progress);
 
   AgentState& agent_;
-  Client client_;
+  const raft::ClusterId cluster_id_;
+  std::vector<std::string> endpoints_;  // of the client
+  std::optional<Client> client_;
   std::atomic<BootClock::time_point> failing_since_ = kNotFailing;
 };
 

@@ -9,8 +9,10 @@
 namespace anchor::cli::backup {
 namespace {
 
-Error damaged_object(const Archive& archive, const std::string& path, const std::string& reason) {
-  return {archive.store->location(path) + " is damaged: " + reason};
+std::vector<SegmentObject> segments_after(const Span& span, std::uint64_t index) {
+  std::vector<SegmentObject> later = span.segments;
+  std::erase_if(later, [index](const SegmentObject& segment) { return segment.last <= index; });
+  return later;
 }
 
 // Reads a snapshot with a storage::SnapshotReader or a storage::SnapshotScan.
@@ -23,7 +25,7 @@ auto read_snapshot_with(const Archive& archive, raft::ClusterId cluster_id,
       archive.read(path, [&](std::string_view bytes) { return reader.take(as_bytes(bytes)); });
   if (!read) return std::unexpected(read.error());
   auto whole = reader.finish();
-  if (!whole) return std::unexpected(damaged_object(archive, path, whole.error().message));
+  if (!whole) return std::unexpected(archive.damage(path, whole.error().message));
   raft::ClusterId found;
   if constexpr (requires { whole->meta; }) {
     found = whole->meta.cluster_id;
@@ -31,7 +33,7 @@ auto read_snapshot_with(const Archive& archive, raft::ClusterId cluster_id,
     found = whole->cluster_id;
   }
   if (found == cluster_id && whole->file.position.index.value() == snapshot.index) return whole;
-  return std::unexpected(damaged_object(archive, path, "it holds another snapshot"));
+  return std::unexpected(archive.damage(path, "it holds another snapshot"));
 }
 
 Author author_of(const kv::Command& command, const kv::Store& store) {
@@ -75,22 +77,6 @@ std::vector<kv::Change> last_changes(const kv::Store& store, const kv::Tree& bef
 
 }  // namespace
 
-Result<std::vector<DatedEntry>> read_segment(const Archive& archive, raft::ClusterId cluster_id,
-                                             const SegmentObject& segment) {
-  const std::string path = path_of(cluster_id, segment);
-  std::string bytes;
-  const Result<void> read = archive.read(path, [&](std::string_view more) -> Result<void> {
-    bytes += more;
-    return bytes.size() <= kSegmentBytesMost ? Result<void>() : failure("it is too large");
-  });
-  if (!read) return std::unexpected(read.error());
-  auto entries = decode_segment(cluster_id, segment.first, Bytes::copy_of(bytes));
-  if (entries && entries->size() == segment.last - segment.first + 1) return entries;
-  return std::unexpected(damaged_object(
-      archive, path,
-      entries ? "it has other entries than its name says" : entries.error().message));
-}
-
 Result<storage::SnapshotSummary> scan_snapshot(const Archive& archive, raft::ClusterId cluster_id,
                                                const SnapshotObject& snapshot) {
   return read_snapshot_with<storage::SnapshotScan>(archive, cluster_id, snapshot);
@@ -101,8 +87,7 @@ Result<Replay> Replay::begin(std::shared_ptr<const Archive> archive, raft::Clust
   auto loaded = read_snapshot_with<storage::SnapshotReader>(*archive, cluster_id, snapshot);
   if (!loaded) return std::unexpected(loaded.error());
   if (const auto sound = io::check_values(loaded->store); !sound) {
-    return std::unexpected(
-        damaged_object(*archive, path_of(cluster_id, snapshot), sound.error().message));
+    return std::unexpected(archive->damage(path_of(cluster_id, snapshot), sound.error().message));
   }
   return Replay(std::move(archive), *std::move(loaded), span, snapshot);
 }
@@ -114,7 +99,8 @@ Replay::Replay(std::shared_ptr<const Archive> archive, storage::Snapshot loaded,
       store_(std::move(loaded.store)),
       origin_(std::move(origin)),
       time_{0, origin_.time_ms},
-      segments_(span.segments) {
+      had_access_control_(store_.access().enabled()),
+      segments_(archive_, cluster_id(), segments_after(span, index())) {
   if (store_.settings().has(kv::Capability::kLoggedTime))
     undated_until_ms_ = origin_.time_ms / 1000 * 1000 + 1000;
 }
@@ -123,12 +109,12 @@ Result<const DatedEntry*> Replay::next_entry() {
   while (next_entry_ == entries_.size() || entries_[next_entry_].entry.index.value() <= index()) {
     if (next_entry_ < entries_.size()) {
       time_of(entries_[next_entry_++]);
-    } else if (next_segment_ == segments_.size()) {
+    } else if (segments_.is_at_end()) {
       return nullptr;
-    } else if (const SegmentObject& segment = segments_[next_segment_++]; segment.last > index()) {
+    } else {
       entries_.clear();
       next_entry_ = 0;
-      auto entries = read_segment(*archive_, cluster_id(), segment);
+      auto entries = segments_.next();
       if (!entries) return std::unexpected(entries.error());
       entries_ = *std::move(entries);
     }
@@ -162,6 +148,7 @@ Result<void> Replay::advance(const Point& point, const Observer* observer) {
       const Interval time = time_of(**next);
       if (time.to_ms > point.time_ms.value_or(UINT64_MAX)) break;
       const auto command = kv::command_to_apply(logged->payload, entry.term.value());
+      if (!command && !kv::decode_command(logged->payload)) ++unknown_commands_;
       if (auto applied = command ? apply(*command, time, observer) : Result<void>(); !applied)
         return applied;
     }
@@ -175,6 +162,19 @@ Result<void> Replay::advance(const Point& point, const Observer* observer) {
   return {};
 }
 
+// Only its application shows whether a command makes a revision, so a copy goes ahead.
+Result<void> Replay::finish_revision() {
+  Replay scout = *this;
+  const Result<void> scouted = scout.advance({.revision = store_.revision().value() + 1});
+  if (scout.has_wrong_data_) {
+    has_wrong_data_ = true;
+    return scouted;
+  }
+  const bool has_passed = scout.store_.revision() != store_.revision();
+  const Result<void> advanced = advance({.index = scout.index() - (has_passed ? 1 : 0)});
+  return advanced ? scouted : advanced;
+}
+
 Result<void> Replay::check(const kv::Command& command) {
   bool is_compressed = false;
   kv::for_each_put(command.body, [&](const auto& put) { is_compressed |= put.compressed; });
@@ -186,8 +186,8 @@ Result<void> Replay::check(const kv::Command& command) {
   }
   const Result<void> sound = io::check_values(command.body, store_);
   if (sound) return {};
-  return std::unexpected(damaged_object(
-      *archive_, path_of(cluster_id(), segments_[next_segment_ - 1]), sound.error().message));
+  return std::unexpected(
+      archive_->damage(path_of(cluster_id(), segments_.last()), sound.error().message));
 }
 
 Result<void> Replay::apply(const kv::Command& command, Interval time, const Observer* observer) {
@@ -202,6 +202,7 @@ Result<void> Replay::apply(const kv::Command& command, Interval time, const Obse
   const kv::CommandResult result = store_.apply(command);
   store_.release_memory(SIZE_MAX);
   kv::end_entry_note();
+  had_access_control_ = had_access_control_ || store_.access().enabled();
   if (std::holds_alternative<kv::DigestNoted>(result)) checked_revision_ = revision.value();
   if (const auto* judged = std::get_if<kv::DigestJudged>(&result)) {
     if (judged->verdict == kv::DigestVerdict::kAgrees) {
@@ -209,10 +210,13 @@ Result<void> Replay::apply(const kv::Command& command, Interval time, const Obse
       agreed_revision_ = checked_revision_;
     }
     if (judged->verdict != kv::DigestVerdict::kDiffers) return {};
+    if (unknown_commands_ > 0) return failure(kUnknownCommands);
     has_wrong_data_ = true;
     return failure(archive_->store->location(path_of(cluster_id(), origin_)) +
-                   " came from a server with wrong data: at entry " + std::to_string(index() + 1) +
-                   ", its replay differs from the digest that the cluster had agreed on");
+                       " came from a server with wrong data: at entry " +
+                       std::to_string(index() + 1) +
+                       ", its replay differs from the digest that the cluster had agreed on",
+                   Error::Kind::kDamaged);
   }
   if (store_.revision() == revision) return {};
   time_ = time;

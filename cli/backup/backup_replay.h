@@ -8,16 +8,13 @@
 #include <vector>
 
 #include "cli/backup/catalog.h"
-#include "cli/backup/segment.h"
+#include "cli/backup/segment_reader.h"
 #include "core/kv/store/store.h"
 #include "core/storage/snapshot_codec.h"
 
 namespace anchor::cli::backup {
 
-// These functions check that the object holds what its name says.
-Result<std::vector<DatedEntry>> read_segment(const Archive& archive, raft::ClusterId cluster_id,
-                                             const SegmentObject& segment);
-// Needs little memory, since it builds no store.
+// Checks that the object holds what its name says. Needs little memory, since it builds no store.
 Result<storage::SnapshotSummary> scan_snapshot(const Archive& archive, raft::ClusterId cluster_id,
                                                const SnapshotObject& snapshot);
 
@@ -27,6 +24,9 @@ struct Point {
   std::optional<std::uint64_t> time_ms{};  // after the writes that are known to be earlier
   std::optional<std::uint64_t> index{};
 };
+
+inline constexpr const char* kUnknownCommands =
+    "the log has commands that this version cannot decode; use a newer anchorctl";
 
 // Who has made a change.
 struct Author {
@@ -51,6 +51,9 @@ class Replay {
   // Applies entries up to the point, or to the span's end if that comes first. Fails if an object
   // is damaged, or if the state differs from the one that the cluster had agreed on.
   Result<void> advance(const Point& point, const Observer* observer = nullptr);
+  // Applies the entries before the next revision. They may change users, rights and settings. After
+  // an error, it has applied those that could be read.
+  Result<void> finish_revision();
 
   // The position is that of the last applied entry.
   const storage::SnapshotMeta& meta() const { return meta_; }
@@ -66,6 +69,10 @@ class Replay {
   std::uint64_t agreed_revision() const { return agreed_revision_; }
   // Returns by how much a time in the log has missed the interval in which the agent saw it.
   std::uint64_t clocks_differ_ms() const { return clocks_differ_ms_; }
+  // Returns whether access control was on at any moment of the replay.
+  bool had_access_control() const { return had_access_control_; }
+  // Returns the number of commands that this version cannot decode. Servers skip such, too.
+  std::uint64_t unknown_commands() const { return unknown_commands_; }
   // Returns the snapshot that the replay began with.
   const SnapshotObject& origin() const { return origin_; }
   // Returns whether advance() has failed because the log does not fit that snapshot.
@@ -92,10 +99,11 @@ class Replay {
   std::uint64_t checked_revision_ = 0;  // at the last digest, on which no verdict may have followed
   std::uint64_t agreed_revision_ = 0;
   std::uint64_t clocks_differ_ms_ = 0;
+  bool had_access_control_;
+  std::uint64_t unknown_commands_ = 0;
 
-  std::vector<SegmentObject> segments_;
-  std::size_t next_segment_ = 0;
-  std::vector<DatedEntry> entries_;  // of the segment before that
+  SegmentReader segments_;
+  std::vector<DatedEntry> entries_;  // of its last segment
   std::size_t next_entry_ = 0;
   // The time in the last dated command; zero before the first.
   std::uint64_t second_ = 0;

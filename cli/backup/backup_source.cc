@@ -9,6 +9,7 @@
 #include "cli/backup/typed_time.h"
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"
+#include "io/monitor/format.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -93,7 +94,8 @@ Result<Point> parse_point(std::string_view text) {
 
 Argument SourceFlags::declare(Arguments& arguments, const char* from_kind, const char* from_help) {
   Argument from = arguments.text("--from", from_kind, from_help, url);
-  arguments.text("--key-file", "FILE", "the key of an encrypted backup", key_file);
+  arguments.texts("--key-file", "FILE", "the key of an encrypted backup; repeat it for each key",
+                  key_files);
   arguments.add("--cluster", "ID", "read only this cluster's backup, if the URL has several",
                 [this](const std::string& text) -> Result<void> {
                   cluster_id = parse_cluster_id(lower_case(trimmed(text)));
@@ -104,7 +106,8 @@ Argument SourceFlags::declare(Arguments& arguments, const char* from_kind, const
 }
 
 Result<void> SourceFlags::check_without_backup(const std::vector<Point>& points) const {
-  if (key_file || cluster_id) return failure("--key-file and --cluster need --from with a backup");
+  if (!key_files.empty() || cluster_id)
+    return failure("--key-file and --cluster need --from with a backup");
   if (std::ranges::any_of(points, [](const Point& p) { return p.time_ms.has_value(); }))
     return failure("only a backup knows times; give a revision, or --from with a backup");
   return {};
@@ -120,12 +123,63 @@ bool names_backup(const std::string& url) {
   return false;
 }
 
+std::string Age::text() const {
+  return "complete up to " + local_time_text(complete_ms) + ", " + monitor::span_of_time(age) +
+         " ago";
+}
+
 std::expected<Source, Failure> Source::open(const SourceFlags& flags, const Context& context) {
-  auto archive = open_archive(flags.url.value_or(""), flags.key_file, context.options.environment);
+  auto source = open_silently(flags, context);
+  if (!source) {
+    if (source.error().code == ExitCode::kUnreachable) source.error().code = ExitCode::kLocalFile;
+    return source;
+  }
+  for (const Catalog& catalog : source->catalogs_) {
+    const Age age = source->age_of(catalog);
+    if (age.complete_ms == 0 || age.is_replaced || source->warn_if_older(catalog, kOldAge))
+      continue;
+    const std::string cluster = " of cluster " + hex16(catalog.cluster_id.value());
+    print_note("the backup" + (source->catalogs_.size() > 1 ? cluster : "") + " is " + age.text(),
+               context);
+  }
+  return source;
+}
+
+Age Source::age_of(const Catalog& catalog) const {
+  const std::vector<Span>& spans = spans_.at(catalog.cluster_id);
+  if (spans.empty()) return {};
+  const std::uint64_t complete_ms = spans.back().end.time_ms > 0
+                                        ? spans.back().end.time_ms
+                                        : spans.back().snapshots.back().time_ms;
+  const std::vector<raft::ClusterId> family = family_of(catalog.cluster_id, catalogs_);
+  const auto replaces = [&](const Catalog& other) {
+    return end_ms_of(spans_, other) > end_ms_of(spans_, catalog) &&
+           std::ranges::count(family, other.cluster_id) > 0 &&
+           !ran_together(spans_, catalog, other);
+  };
+  // A time in the future is from a clock that was ahead.
+  const auto age_ms = static_cast<std::int64_t>(std::max(unix_now_ms(), complete_ms) - complete_ms);
+  return {complete_ms, std::chrono::milliseconds(age_ms), std::ranges::any_of(catalogs_, replaces)};
+}
+
+bool Source::warn_if_older(const Catalog& catalog, Duration limit) const {
+  const Age age = age_of(catalog);
+  if (age.is_replaced || age.age <= limit) return false;
+  print_warning("the backup of cluster " + hex16(catalog.cluster_id.value()) + " is old: it is " +
+                    age.text() + ", and lacks all later writes",
+                *context_);
+  return true;
+}
+
+std::expected<Source, Failure> Source::open_silently(const SourceFlags& flags,
+                                                     const Context& context) {
+  auto archive = open_archive(flags.url.value_or(""), flags.key_files, context.options.environment);
   if (!archive) return std::unexpected(backup_failure(archive.error()));
   Source source(context);
   source.archive_ = std::make_shared<const Archive>(*std::move(archive));
   auto catalogs = read_catalogs(*source.archive_->store);
+  if (!catalogs && catalogs.error().kind == kUnreachable)
+    return std::unexpected(Failure{ExitCode::kUnreachable, catalogs.error().message});
   if (!catalogs) return std::unexpected(backup_failure(catalogs.error()));
   std::vector<std::pair<std::uint64_t, Catalog*>> by_end;
   for (Catalog& catalog : *catalogs) {
@@ -181,9 +235,23 @@ std::expected<Source::Place, Failure> Source::find(const Point& point) const {
                     " and " + describe_cluster(spans_, *best->catalog),
                 "choose one with --cluster ID; 'anchorctl backup list' shows them"});
   }
-  if (const Result<void> fits = best->catalog->check_key(*archive_); !fits)
+  if (const Result<void> fits = best->catalog->check_some_key(*archive_); !fits)
     return std::unexpected(backup_failure(fits.error()));
   return *std::move(best);
+}
+
+Failure Source::explained(const Error& error, const Place& place, std::string hint) const {
+  if (error.kind == kUnreachable) {
+    hint = "nothing is known to be wrong with the backup; try again when it can be reached";
+  } else if (error.kind == Error::Kind::kMissing) {
+    const auto present = read_recent_catalog(*archive_->store, place.catalog->cluster_id);
+    if (present && present->expired_index > place.catalog->expired_index) {
+      hint =
+          "the agent's --keep has let it expire meanwhile; try again, and stop the agent first if "
+          "you need the oldest revisions";
+    }
+  }
+  return {ExitCode::kLocalFile, error.message, std::move(hint)};
 }
 
 std::expected<Replay, Failure> Source::begin(const Place& place, const Point& point) const {
@@ -192,7 +260,8 @@ std::expected<Replay, Failure> Source::begin(const Place& place, const Point& po
     if (at > 0 && !precedes(snapshots[at], point)) continue;
     auto replay = Replay::begin(archive_, place.catalog->cluster_id, place.span, snapshots[at]);
     if (replay) return *std::move(replay);
-    if (at == 0) return std::unexpected(backup_failure(replay.error()));
+    if (at == 0 || replay.error().kind == kUnreachable)
+      return std::unexpected(explained(replay.error(), place));
     print_warning(replay.error().message + "; using an earlier snapshot", *context_);
   }
 }
@@ -223,15 +292,24 @@ std::expected<Replay, Failure> Source::advance_within(Place place, const Point& 
   while (true) {
     auto replay = earlier ? *std::exchange(earlier, std::nullopt) : begin(place, point);
     if (!replay) return replay;
-    const Result<void> advanced = replay->advance(point);
+    Result<void> advanced = replay->advance(point);
+    if (advanced && point.revision == replay->store().revision().value()) {
+      advanced = replay->finish_revision();
+      if (!advanced && !replay->has_wrong_data() && advanced.error().kind != kUnreachable) {
+        print_warning(advanced.error().message +
+                          "; changes of users, rights and settings from there on are not included",
+                      *context_);
+        return replay;
+      }
+    }
     if (advanced) return replay;
     std::erase_if(place.span.snapshots, [&](const SnapshotObject& snapshot) {
       return snapshot.index >= replay->origin().index;
     });
     if (!replay->has_wrong_data() || place.span.snapshots.empty()) {
-      return std::unexpected(Failure{ExitCode::kLocalFile, advanced.error().message,
-                                     "the log could be read up to " + describe_state(*replay) +
-                                         "; 'anchorctl backup verify' checks all objects"});
+      return std::unexpected(explained(advanced.error(), place,
+                                       "the log could be read up to " + describe_state(*replay) +
+                                           "; 'anchorctl backup verify' checks all objects"));
     }
     print_warning(advanced.error().message + "; using an earlier snapshot", *context_);
   }
@@ -250,6 +328,7 @@ std::expected<Replay, Failure> Source::replay_to(const Point& point,
                                    kListHint});
   }
   warn_of_missing_data(*place, point);
+  if (replay->unknown_commands() > 0) print_warning(kUnknownCommands, *context_);
   if (point.time_ms && replay->clocks_differ_ms() > kUsualLagMs) {
     print_warning(
         "a leader's clock and the agent's differed by " +
@@ -258,6 +337,13 @@ std::expected<Replay, Failure> Source::replay_to(const Point& point,
         *context_);
   }
   return replay;
+}
+
+std::expected<bool, Failure> Source::ends_with_access_control(raft::ClusterId cluster_id) const {
+  const auto catalog = std::ranges::find(catalogs_, cluster_id, &Catalog::cluster_id);
+  const auto replay = advance_within({&*catalog, spans_.at(cluster_id).back()}, {}, std::nullopt);
+  if (!replay) return std::unexpected(replay.error());
+  return replay->had_access_control();
 }
 
 std::string describe_state(const Replay& replay) {

@@ -20,7 +20,7 @@ Result<Point> parse_point(std::string_view text);
 // The flags with which a verb reads a backup.
 struct SourceFlags {
   std::optional<std::string> url{};
-  std::optional<std::string> key_file{};
+  std::vector<std::string> key_files{};
   std::optional<raft::ClusterId> cluster_id{};
 
   // Declares --key-file and --cluster, and returns --from.
@@ -38,11 +38,29 @@ bool names_backup(const std::string& url);
 
 using SpansOfClusters = std::map<raft::ClusterId, std::vector<Span>>;
 
+// Up to when a cluster's backup has all writes.
+struct Age {
+  std::uint64_t complete_ms = 0;  // zero if nothing can be restored
+  Duration age{};
+  // A restored cluster has taken its place, so it no longer grows.
+  bool is_replaced = false;
+
+  // Returns "complete up to TIME, 5m 03s ago".
+  std::string text() const;
+};
+
 // The backups at a URL.
 class Source {
  public:
-  // Fails if there is none. Requires: `flags.url` is set. `context` must outlive the source.
+  // A backup that has not grown for this long probably has no working agent.
+  static constexpr Duration kOldAge = std::chrono::hours(2);
+
+  // Fails if there is none. Says how old the backup is. Requires: `flags.url` is set. `context`
+  // must outlive the source.
   static std::expected<Source, Failure> open(const SourceFlags& flags, const Context& context);
+  // Does the same, but says nothing. If the store cannot be reached, the code is kUnreachable.
+  static std::expected<Source, Failure> open_silently(const SourceFlags& flags,
+                                                      const Context& context);
 
   const std::shared_ptr<const Archive>& archive() const { return archive_; }
   // Returns the catalog of --cluster, or else those of all clusters. The last has the newest data.
@@ -50,6 +68,10 @@ class Source {
   const std::vector<Catalog>& catalogs() const { return catalogs_; }
   // Returns the highest revision of any cluster, whatever --cluster says.
   std::uint64_t highest_revision() const { return highest_revision_; }
+  // Requires: the catalog is one of this source's.
+  Age age_of(const Catalog& catalog) const;
+  // Warns if the backup is older than `limit`, and should have grown. Returns whether it is.
+  bool warn_if_older(const Catalog& catalog, Duration limit) const;
 
   struct Place {
     const Catalog* catalog;
@@ -62,9 +84,13 @@ class Source {
   std::expected<Place, Failure> find(const Point& point) const;
   // Loads the span's last sound snapshot before the point.
   std::expected<Replay, Failure> begin(const Place& place, const Point& point) const;
-  // Returns the state at the point. Continues `earlier` if that is possible.
+  // Returns the state at the point; for a revision, that of its last moment. Continues `earlier` if
+  // that is possible.
   std::expected<Replay, Failure> replay_to(const Point& point,
                                            std::optional<Replay> earlier = {}) const;
+  // Returns whether access control is on at the end of the cluster's backup, or was since its
+  // newest snapshot. Needs as much memory as a replay.
+  std::expected<bool, Failure> ends_with_access_control(raft::ClusterId cluster_id) const;
   // Warns if the backup lacks writes before the point that the user may expect.
   void warn_of_missing_data(const Place& place, const Point& point) const;
 
@@ -73,6 +99,8 @@ class Source {
   // Begins again with an earlier snapshot if one turns out to have wrong data.
   std::expected<Replay, Failure> advance_within(Place place, const Point& point,
                                                 std::optional<Replay> earlier) const;
+  // Adds the cause if a missing object has expired since the source was opened.
+  Failure explained(const Error& error, const Place& place, std::string hint = {}) const;
 
   const Context* context_;
   std::shared_ptr<const Archive> archive_;

@@ -17,24 +17,28 @@ class Verifier {
 
   Verification run() {
     for (const std::string& missing : catalog_.missing())
-      add({archive_->store->location(catalog_.folder()) + ": " + missing});
+      add({archive_->store->location(catalog_.folder()) + ": " + missing, Error::Kind::kMissing});
     if (catalog_.snapshots.empty())
-      add({archive_->store->location(catalog_.folder()) + " has no snapshot"});
+      add({archive_->store->location(catalog_.folder()) + " has no snapshot",
+           Error::Kind::kMissing});
     std::set<std::string> replayed;
     const std::vector<Span> spans = catalog_.spans();
     if (!spans.empty() && !catalog_.segments.empty() &&
         catalog_.segments.back().last > spans.back().last_index) {
       add({"revisions after " + std::to_string(spans.back().end.revision) +
-           " cannot be restored: the log has a gap there, and no snapshot follows yet"});
+               " cannot be restored: the log has a gap there, and no snapshot follows yet",
+           Error::Kind::kMissing});
     }
     for (const Span& span : spans) {
       if (!replay_span(span)) continue;
       for (const SegmentObject& segment : span.segments) replayed.insert(segment.name());
     }
-    for (const SegmentObject& segment : catalog_.segments) {
-      if (replayed.contains(segment.name())) continue;
-      if (const auto read = read_segment(*archive_, catalog_.cluster_id, segment); !read)
-        add(read.error());
+    std::vector<SegmentObject> others = catalog_.segments;
+    std::erase_if(others,
+                  [&](const SegmentObject& each) { return replayed.contains(each.name()); });
+    SegmentReader reader(archive_, catalog_.cluster_id, std::move(others));
+    while (!reader.is_at_end() && !result_.interruption) {
+      if (const auto read = reader.next(); !read) add(read.error());
     }
     return std::move(result_);
   }
@@ -45,7 +49,9 @@ class Verifier {
     const std::size_t problems = result_.problems.size();
     for (const SnapshotObject& snapshot : span.snapshots) {
       advance({.index = snapshot.index});
+      if (result_.interruption) return false;
       if (replay_ && snapshot.layout == Layout::kFirst) scan_and_compare(snapshot);
+      if (result_.interruption) return false;
       // Only a load checks compressed values.
       if (!replay_ || snapshot.layout != Layout::kFirst) continue_from(span, snapshot);
     }
@@ -63,6 +69,7 @@ class Verifier {
     result_.digests += replay_->agreed_digests() - digests;
     result_.revision = std::max(result_.revision, replay_->store().revision().value());
     result_.compared_revision = std::max(result_.compared_revision, replay_->agreed_revision());
+    if (replay_->unknown_commands() > 0) add({kUnknownCommands});
     if (advanced) return;
     add(advanced.error());
     replay_.reset();
@@ -98,6 +105,12 @@ class Verifier {
   }
 
   void add(const Error& problem) {
+    if (problem.kind == kUnreachable) {
+      result_.interruption = problem;
+      return;
+    }
+    result_.has_damaged = result_.has_damaged || problem.is_damage();
+    result_.has_missing = result_.has_missing || problem.kind == Error::Kind::kMissing;
     if (std::ranges::count(result_.problems, problem.message) == 0)
       result_.problems.push_back(problem.message);
   }
@@ -114,8 +127,10 @@ Verification verify(const std::shared_ptr<const Archive>& archive, Catalog& cata
   constexpr int kMostPasses = 5;
   for (int pass = 1;; ++pass) {
     Verification result = Verifier(archive, catalog).run();
-    if (result.problems.empty() || pass == kMostPasses) return result;
+    if (result.problems.empty() || result.interruption || pass == kMostPasses) return result;
     auto present = read_catalog(*archive->store, catalog.cluster_id);
+    // Objects that are missing may only have expired.
+    if (!present && present.error().kind == kUnreachable) return {.interruption = present.error()};
     if (!present || present->expired_index == catalog.expired_index) return result;
     catalog = *std::move(present);
   }

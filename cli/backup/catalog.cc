@@ -69,25 +69,20 @@ std::uint64_t begin_of_second_layout(const std::vector<Object>& objects) {
   return first == objects.end() ? UINT64_MAX : first->position();
 }
 
-Result<std::vector<raft::ClusterId>> list_clusters(ObjectStore& store) {
-  const auto folders = store.list("", {});
-  if (!folders) return std::unexpected(folders.error());
-  std::vector<raft::ClusterId> ids;
-  for (const Listed& folder : *folders) {
-    const auto id = parse_cluster_id(folder.name.substr(0, folder.name.size() - 1));
-    if (id && folder.name.ends_with('/')) ids.push_back(*id);
-  }
-  std::ranges::sort(ids);
-  return ids;
+std::set<std::string> suffixes_in(const Catalog& catalog) {
+  std::set<std::string> all;
+  for (const SnapshotObject& snapshot : catalog.snapshots) all.insert(snapshot.suffix);
+  for (const SegmentObject& segment : catalog.segments) all.insert(segment.suffix);
+  return all;
 }
 
 // An agent may work meanwhile. In this order, whatever an object refers to is listed after it.
 Result<Catalog> read_catalog_from(ObjectStore& store, raft::ClusterId cluster_id,
                                   std::uint64_t first) {
   Catalog catalog{cluster_id};
-  const auto claims = list_objects<ClaimObject>(store, catalog.path(kClaimFolder));
-  if (!claims) return std::unexpected(claims.error());
-  if (!claims->empty()) catalog.claim = claims->back();
+  const auto claim = newest_claim(store, cluster_id);
+  if (!claim) return std::unexpected(claim.error());
+  catalog.claim = *claim;
   auto segments = list_all_layouts<SegmentObject>(store, cluster_id, kLogFolder, numbered(first));
   if (!segments) return std::unexpected(segments.error());
   catalog.segments = *std::move(segments);
@@ -191,18 +186,62 @@ std::uint64_t Catalog::highest_revision() const {
 }
 
 Result<void> Catalog::check_key(const Archive& archive) const {
-  std::set<std::string> others;
-  for (const SnapshotObject& snapshot : snapshots) others.insert(snapshot.suffix);
-  for (const SegmentObject& segment : segments) others.insert(segment.suffix);
-  others.erase(archive.suffix());
+  std::set<std::string> others = suffixes_in(*this);
+  std::erase_if(others, [&](const std::string& suffix) { return archive.opens(suffix); });
   if (others.empty()) return {};
   const std::string backup = "the backup in " + archive.store->location(folder());
-  if (!archive.key) return failure(backup + " is encrypted; give its key with --key-file");
+  if (archive.keys.empty()) return failure(backup + " is encrypted; give its key with --key-file");
   const std::size_t dash = others.begin()->find('-');
   if (dash == std::string::npos)
     return failure(backup + " is not encrypted; omit --key-file, or use another URL");
+  std::string given;
+  for (const Key& key : archive.keys) given += (given.empty() ? "" : " and ") + key.id;
   return failure(backup + " is encrypted with the key " + others.begin()->substr(dash + 1) +
-                 ", but --key-file has the key " + archive.key->id);
+                 ", but --key-file has the key " + given + "; repeat the flag for each key");
+}
+
+Result<void> Catalog::check_some_key(const Archive& archive) const {
+  const std::set<std::string> all = suffixes_in(*this);
+  const auto is_open = [&](const std::string& suffix) { return archive.opens(suffix); };
+  if (!all.contains(Archive().suffix()) && std::ranges::any_of(all, is_open)) return {};
+  return check_key(archive);
+}
+
+Result<std::vector<raft::ClusterId>> list_clusters(ObjectStore& store) {
+  const auto folders = store.list("", {});
+  if (!folders) return std::unexpected(folders.error());
+  std::vector<raft::ClusterId> ids;
+  for (const Listed& folder : *folders) {
+    const auto id = parse_cluster_id(folder.name.substr(0, folder.name.size() - 1));
+    if (id && folder.name.ends_with('/')) ids.push_back(*id);
+  }
+  std::ranges::sort(ids);
+  return ids;
+}
+
+Result<std::optional<ClaimObject>> newest_claim(ObjectStore& store, raft::ClusterId cluster_id,
+                                                std::uint64_t known) {
+  constexpr std::size_t kPage = 500;
+  const auto list_from = [&](std::uint64_t number, std::size_t most) {
+    return list_objects<ClaimObject>(store, cluster_folder(cluster_id) + kClaimFolder,
+                                     numbered(number, UINT64_MAX, most));
+  };
+  auto claims = list_from(known, kPage);
+  if (claims && claims->empty() && known > 0) claims = list_from(0, kPage);
+  if (claims && claims->size() > kPage / 2) {
+    // Doubles the step while there are later claims, and then halves it.
+    std::uint64_t number = claims->back().number;
+    bool grows = true;
+    for (std::uint64_t step = kPage; step >= kPage; step = grows ? 2 * step : step / 2) {
+      claims = list_from(number + step, 1);
+      if (!claims) break;
+      if (!claims->empty()) number = claims->back().number;
+      grows = grows && !claims->empty() && step < UINT32_MAX;
+    }
+    if (claims) claims = list_from(number, SIZE_MAX);
+  }
+  if (!claims) return std::unexpected(claims.error());
+  return claims->empty() ? std::nullopt : std::optional(claims->back());
 }
 
 Result<Catalog> read_catalog(ObjectStore& store, raft::ClusterId cluster_id) {
@@ -215,7 +254,7 @@ Result<Catalog> read_recent_catalog(ObjectStore& store, raft::ClusterId cluster_
   if (!snapshots) return std::unexpected(snapshots.error());
   const std::uint64_t index = snapshots->empty() ? 0 : snapshots->back().index;
   // Names sort by the first entry, and a segment has any number of entries.
-  for (std::uint64_t back = 1000; back < index; back *= 2) {
+  for (std::uint64_t back = 1000; back < index; back *= 8) {
     const auto any = list_all_layouts<SegmentObject>(store, cluster_id, kLogFolder,
                                                      numbered(index - back, index + 1, 1));
     if (!any) return std::unexpected(any.error());
@@ -262,7 +301,7 @@ Result<std::optional<Error>> objection_to_new_folder(const Archive& archive) {
     auto snapshots = list_all_layouts<SnapshotObject>(store, id, kSnapshotFolder);
     if (!snapshots) return std::unexpected(snapshots.error());
     if (snapshots->empty()) continue;
-    const Result<void> fits = Catalog{id, *std::move(snapshots)}.check_key(archive);
+    const Result<void> fits = Catalog{id, *std::move(snapshots)}.check_some_key(archive);
     if (fits) return std::nullopt;
     objection = fits.error();
   }

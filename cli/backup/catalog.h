@@ -44,12 +44,20 @@ struct Catalog {
   std::vector<std::string> missing() const;
   // Returns the highest revision that the cluster is known to have had.
   std::uint64_t highest_revision() const;
-  // Returns an error if the archive's key, or its lack of one, does not fit all objects.
+  // Returns an error if the archive's keys, or its lack of one, do not fit all objects.
   Result<void> check_key(const Archive& archive) const;
+  // Does the same, but accepts that some of the encrypted objects have other keys.
+  Result<void> check_some_key(const Archive& archive) const;
 };
 
 // Returns the content of a KeptObject.
 std::string kept_text(const std::vector<std::string>& names);
+
+Result<std::vector<raft::ClusterId>> list_clusters(ObjectStore& store);
+// Needs few requests, also if old claims were never removed. `known` is the number of a claim that
+// was there before, or zero.
+Result<std::optional<ClaimObject>> newest_claim(ObjectStore& store, raft::ClusterId cluster_id,
+                                                std::uint64_t known = 0);
 
 Result<Catalog> read_catalog(ObjectStore& store, raft::ClusterId cluster_id);
 // Leaves out most of the log before the newest snapshot, so its size does not depend on the

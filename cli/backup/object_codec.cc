@@ -4,6 +4,7 @@
 #include <zstd.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "cli/files/text_input.h"
@@ -27,6 +28,22 @@ const unsigned char* bytes_of(std::string_view text) {
 unsigned char* room_of(std::string& text) {
   return reinterpret_cast<unsigned char*>(text.data());
 }
+
+class CountingUpload final : public ObjectStore::Upload {
+ public:
+  CountingUpload(std::unique_ptr<Upload> next, std::uint64_t& count)
+      : next_(std::move(next)), count_(count) {}
+
+  Result<void> append(std::string_view bytes) override {
+    count_ += bytes.size();
+    return next_->append(bytes);
+  }
+  Result<void> finish() override { return next_->finish(); }
+
+ private:
+  const std::unique_ptr<Upload> next_;
+  std::uint64_t& count_;
+};
 
 class EncryptingUpload final : public ObjectStore::Upload {
  public:
@@ -199,38 +216,61 @@ Result<Key> read_key_file(const std::string& path) {
   return key;
 }
 
-Result<std::unique_ptr<ObjectStore::Upload>> Archive::create(const std::string& name) const {
+bool Archive::opens(const std::string& suffix) const {
+  return suffix == this->suffix() || std::ranges::count(keys, suffix, &Key::suffix) > 0;
+}
+
+Result<std::unique_ptr<ObjectStore::Upload>> Archive::create(const std::string& name,
+                                                             std::uint64_t* stored_bytes) const {
   auto upload = store->create(name);
   if (!upload) return upload;
   std::unique_ptr<ObjectStore::Upload> next = *std::move(upload);
-  if (key) next = std::make_unique<EncryptingUpload>(std::move(next), *key, name);
+  if (stored_bytes != nullptr)
+    next = std::make_unique<CountingUpload>(std::move(next), *stored_bytes);
+  if (!keys.empty()) next = std::make_unique<EncryptingUpload>(std::move(next), keys.front(), name);
   return std::make_unique<CompressingUpload>(std::move(next));
 }
 
+Error Archive::damage(const std::string& name, const std::string& reason) const {
+  return {store->location(name) + " is damaged: " + reason, Error::Kind::kDamaged};
+}
+
 Result<void> Archive::read(const std::string& name, const TakeBytes& take) const {
+  return decode(name, [&](const TakeBytes& next) { return store->read(name, next); }, take);
+}
+
+Result<void> Archive::decode(const std::string& name, const ReadStored& stored,
+                             const TakeBytes& take) const {
   const auto named = [&](const Result<void>& decoded) -> Result<void> {
     if (decoded) return {};
-    return failure(store->location(name) + " is damaged: " + decoded.error().message);
+    return std::unexpected(damage(name, decoded.error().message));
   };
   Decompression unpacking(take);
   std::optional<Decryption> opening;
-  if (key) opening.emplace(*key, name, std::bind_front(&Decompression::take, &unpacking));
-  Result<void> done = store->read(name, [&](std::string_view bytes) {
+  if (!keys.empty()) {
+    const auto key =
+        std::ranges::find_if(keys, [&](const Key& each) { return name.ends_with(each.suffix()); });
+    if (key == keys.end())
+      return failure(store->location(name) + " has another key; add that with --key-file");
+    opening.emplace(*key, name, std::bind_front(&Decompression::take, &unpacking));
+  }
+  Result<void> done = stored([&](std::string_view bytes) {
     return named(opening ? opening->take(bytes) : unpacking.take(bytes));
   });
   if (done && opening) done = named(opening->finish());
   return done ? named(unpacking.finish()) : done;
 }
 
-Result<Archive> open_archive(const std::string& url, const std::optional<std::string>& key_file,
-                             const Environment& environment) {
-  auto store = open_object_store(url, environment);
+Result<Archive> open_archive(const std::string& url, const std::vector<std::string>& key_files,
+                             const Environment& environment, Duration patience) {
+  auto store = open_object_store(url, environment, patience);
   if (!store) return std::unexpected(store.error());
   Archive archive{*std::move(store)};
-  if (!key_file) return archive;
-  const auto key = read_key_file(*key_file);
-  if (!key) return std::unexpected(key.error());
-  archive.key = *key;
+  for (const std::string& path : key_files) {
+    const auto key = read_key_file(path);
+    if (!key) return std::unexpected(key.error());
+    archive.keys.push_back(*key);
+  }
   return archive;
 }
 

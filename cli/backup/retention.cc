@@ -52,7 +52,8 @@ Result<void> remove_expired_log(ObjectStore& store, const Catalog& catalog,
         store, catalog.cluster_id, kLogFolder, numbered(0, catalog.expired_index + 1, kBatch));
     if (!segments) return std::unexpected(segments.error());
     for (const SegmentObject& segment : *segments) {
-      if (segment.last > catalog.expired_index || !may_remove()) continue;
+      if (segment.last > catalog.expired_index) continue;
+      if (!may_remove()) return {};
       if (auto removed = store.remove(path_of(catalog.cluster_id, segment)); !removed)
         return removed;
       more = true;
@@ -61,9 +62,8 @@ Result<void> remove_expired_log(ObjectStore& store, const Catalog& catalog,
   return {};
 }
 
-// An upload is obsolete once a finished object has come at least as far.
-Result<void> remove_obsolete_uploads(ObjectStore& store, const Catalog& catalog, Layout layout,
-                                     const std::function<bool()>& may_remove) {
+Result<void> remove_uploads_of(ObjectStore& store, const Catalog& catalog, Layout layout,
+                               const std::function<bool()>& may_remove) {
   const std::string folder = cluster_folder(catalog.cluster_id, layout);
   Result<void> removed =
       store.remove_unfinished(folder + kSnapshotFolder, [&](std::string_view name) {
@@ -149,23 +149,54 @@ std::vector<SnapshotObject> choose_kept(
   return kept;
 }
 
-Result<void> record_kept(ObjectStore& store, const Catalog& catalog,
-                         const std::vector<SnapshotObject>& kept) {
+std::uint64_t next_expiry_ms(const Catalog& catalog, const Retention& retention,
+                             std::uint64_t now_ms) {
+  std::uint64_t next_ms = UINT64_MAX;
+  if (!retention.window) return next_ms;
+  for (const SnapshotObject& snapshot : catalog.snapshots) {
+    const std::uint64_t leaves_ms = snapshot.time_ms + in_ms(*retention.window);
+    if (leaves_ms > now_ms) next_ms = std::min(next_ms, leaves_ms);
+  }
+  return next_ms;
+}
+
+std::pair<std::string, std::string> declaration_of(const Catalog& catalog,
+                                                   const std::vector<SnapshotObject>& kept) {
   std::vector<std::string> names(kept.size());
   std::ranges::transform(kept, names.begin(), &SnapshotObject::name);
-  return store.write(catalog.path(KeptObject{kept.back().index}.name()), kept_text(names));
+  return {catalog.path(KeptObject{kept.back().index}.name()), kept_text(names)};
 }
 
 Result<void> remove_expired(ObjectStore& store, const Catalog& catalog,
                             const std::function<bool()>& may_remove) {
+  // Without the snapshot that replaces them, the expired objects may be all that is left.
+  const auto is_base = [&](const SnapshotObject& snapshot) {
+    return !catalog.kept.empty() && snapshot.name() == catalog.kept.back();
+  };
+  if (std::ranges::none_of(catalog.snapshots, is_base)) return {};
   if (auto removed = remove_expired_log(store, catalog, may_remove); !removed) return removed;
   for (const std::string& path : catalog.expired) {
     if (!may_remove()) return {};
     if (auto removed = store.remove(path); !removed) return removed;
   }
+  return {};
+}
+
+Result<void> remove_obsolete_uploads(ObjectStore& store, const Catalog& catalog,
+                                     const std::function<bool()>& may_remove) {
   for (const Layout layout : kLayouts) {
-    if (auto removed = remove_obsolete_uploads(store, catalog, layout, may_remove); !removed)
+    if (auto removed = remove_uploads_of(store, catalog, layout, may_remove); !removed)
       return removed;
+  }
+  return {};
+}
+
+Result<void> remove_old_claims(ObjectStore& store, const Catalog& catalog,
+                               const std::function<bool()>& may_remove) {
+  const auto claims = list_objects<ClaimObject>(store, catalog.path(kClaimFolder));
+  if (!claims) return std::unexpected(claims.error());
+  for (std::size_t at = 0; at + 2 < claims->size() && may_remove(); ++at) {
+    if (auto removed = store.remove(catalog.path((*claims)[at].name())); !removed) return removed;
   }
   return {};
 }

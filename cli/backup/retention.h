@@ -3,7 +3,9 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cli/backup/catalog.h"
@@ -35,14 +37,25 @@ std::vector<SnapshotObject> choose_kept(const Catalog& catalog, const Retention&
                                         std::uint64_t now_ms,
                                         const std::function<bool(const SnapshotObject&)>& is_sound);
 
-// Records that everything before the last of these snapshots has expired, except the others.
-Result<void> record_kept(ObjectStore& store, const Catalog& catalog,
-                         const std::vector<SnapshotObject>& kept);
+// Returns the Unix time at which the next snapshot leaves the window; UINT64_MAX if none will.
+std::uint64_t next_expiry_ms(const Catalog& catalog, const Retention& retention,
+                             std::uint64_t now_ms);
 
-// Removes the objects that the store itself calls expired, and obsolete parts of uploads. That is
-// right at any later time, so an agent that was paused here cannot remove what another one needs.
-// Stops as soon as `may_remove` returns false.
+// Returns the name and the content of the object which declares that everything before the last of
+// these snapshots has expired, except the others.
+std::pair<std::string, std::string> declaration_of(const Catalog& catalog,
+                                                   const std::vector<SnapshotObject>& kept);
+
+// Removes the objects that the store itself calls expired. That is right at any later time, so an
+// agent that was paused here cannot remove what another one needs. Asks `may_remove` before each
+// object, and stops when that returns false.
 Result<void> remove_expired(ObjectStore& store, const Catalog& catalog,
                             const std::function<bool()>& may_remove);
+// Does the same for the parts of uploads that a finished object has overtaken.
+Result<void> remove_obsolete_uploads(ObjectStore& store, const Catalog& catalog,
+                                     const std::function<bool()>& may_remove);
+// Does the same for all claims but the newest two.
+Result<void> remove_old_claims(ObjectStore& store, const Catalog& catalog,
+                               const std::function<bool()>& may_remove);
 
 }  // namespace anchor::cli::backup

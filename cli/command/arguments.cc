@@ -107,6 +107,16 @@ Argument Arguments::flag(const char* name, const char* help, bool& target) {
   return {verb_, *verb_.add_flag(name, target, help)};
 }
 
+Argument Arguments::texts(const char* name, const char* kind, const char* help,
+                          std::vector<std::string>& target) {
+  const Argument argument = add(name, kind, help, [&target](const std::string& text) {
+    target.push_back(text);
+    return Result<void>();
+  });
+  values_.back().option->take_all();
+  return argument;
+}
+
 Argument Arguments::list(const char* name, const char* kind, const char* help, Take take) {
   const Argument argument =
       add(name, kind, help, [take = std::move(take)](const std::string& text) -> Result<void> {

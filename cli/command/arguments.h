@@ -69,6 +69,9 @@ class Arguments {
   Argument words(const char* name, const char* kind, const char* help,
                  std::vector<std::string>& target);
   Argument flag(const char* name, const char* help, bool& target);
+  // Declares a repeatable flag.
+  Argument texts(const char* name, const char* kind, const char* help,
+                 std::vector<std::string>& target);
   // Declares a repeatable flag whose values are separated by commas. Empty values are skipped.
   Argument list(const char* name, const char* kind, const char* help, Take take);
   // Declares a repeatable flag that takes a prefix, or the start and the end of a range of keys.

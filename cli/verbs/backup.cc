@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cstdlib>
 #include <future>
 #include <utility>
@@ -6,6 +7,7 @@
 #include "cli/agent/agent_metrics.h"
 #include "cli/backup/backup_source.h"
 #include "cli/backup/backup_verification.h"
+#include "cli/backup/restored_access.h"
 #include "cli/backup/typed_time.h"
 #include "cli/files/new_directory.h"
 #include "cli/http/answer.h"
@@ -20,6 +22,10 @@ namespace {
 
 constexpr const char* kBackupUrlHelp = "the backup: a directory, or s3://BUCKET/PREFIX";
 
+std::uint64_t seconds_since(std::uint64_t time_ms) {
+  return (std::max(backup::unix_now_ms(), time_ms) - time_ms) / 1000;
+}
+
 class BackupRunVerb final : public Verb {
  public:
   VerbHelp help() const override {
@@ -30,8 +36,10 @@ class BackupRunVerb final : public Verb {
   }
   void declare(Arguments& arguments) override {
     arguments.text("--to", "URL", kBackupUrlHelp, url_).required();
-    arguments.text("--key-file", "FILE", "encrypt with this key; 'openssl rand -hex 32' makes one",
-                   key_file_);
+    arguments.texts("--key-file", "FILE",
+                    "encrypt with this key; 'openssl rand -hex 32' makes one. To change the key, "
+                    "repeat the flag with the old one",
+                    key_files_);
     arguments.parsed("--keep", "TIME,...",
                      "keep every revision of the first time, then one snapshot for each of so many "
                      "hours, days, weeks or years, such as 24h,7d,4w (default: all)",
@@ -48,15 +56,17 @@ class BackupRunVerb final : public Verb {
 
  private:
   std::string url_;
-  std::optional<std::string> key_file_;
+  std::vector<std::string> key_files_;
   backup::AgentOptions options_;
   std::optional<io::HostPort> metrics_;
 };
 
 ExitCode BackupRunVerb::run(const Context& context) const {
   constexpr Duration kLongestStop = 15s;
+  // The agent counts a failure, and tries again by itself.
+  constexpr Duration kPatience = 1500ms;
   const SignalQueue signals;
-  auto archive = backup::open_archive(url_, key_file_, context.options.environment);
+  auto archive = backup::open_archive(url_, key_files_, context.options.environment, kPatience);
   if (!archive) return report(Failure{ExitCode::kUsage, archive.error().message}, context);
   backup::AgentState agent{context, options_, *std::move(archive)};
   const auto metrics = metrics_ ? backup::serve_metrics(*metrics_, agent.meters) : nullptr;
@@ -85,9 +95,7 @@ class BackupReaderVerb : public Verb {
   bool asks_servers() const override { return false; }
 
  protected:
-  std::expected<backup::Source, Failure> open(const Context& context) const {
-    return backup::Source::open(flags_, context);
-  }
+  const backup::SourceFlags& flags() const { return flags_; }
 
  private:
   backup::SourceFlags flags_;
@@ -103,7 +111,7 @@ class BackupListVerb final : public BackupReaderVerb {
 };
 
 ExitCode BackupListVerb::run(const Context& context) const {
-  auto source = open(context);
+  auto source = backup::Source::open(flags(), context);
   if (!source) return report(source.error(), context);
   Json spans = Json::array();
   const auto number = [](std::string text) { return Cell{.text = std::move(text), .right = true}; };
@@ -125,6 +133,7 @@ ExitCode BackupListVerb::run(const Context& context) const {
       spans.push_back({{"cluster_id", id},
                        {"from", from},
                        {"to", to},
+                       {"age_seconds", seconds_since(span.end.time_ms)},
                        {"first_revision", first.revision},
                        {"last_revision", span.end.revision},
                        {"snapshots", span.snapshots.size()},
@@ -152,56 +161,105 @@ class BackupVerifyVerb final : public BackupReaderVerb {
  public:
   VerbHelp help() const override {
     return {"backup verify", "replay a backup, and compare it with the cluster's own digests",
-            "anchorctl backup verify --from /var/backups/anchor    exits 10 if it is damaged"};
+            "anchorctl backup verify --from /var/backups/anchor    exits 10 if it is damaged\n"
+            "anchorctl backup verify --max-age 1h ...              also if its agent has stopped"};
+  }
+  void declare(Arguments& arguments) override {
+    BackupReaderVerb::declare(arguments);
+    arguments.duration("--max-age", "fail if the backup lacks writes that may be older than this",
+                       {.least = 1s, .most = std::chrono::days(36'500)}, max_age_);
   }
   ExitCode run(const Context& context) const override;
+
+ private:
+  std::optional<Duration> max_age_;
 };
 
+// Prints the outcome for one cluster, unless the output is JSON. Returns it as JSON.
+Json show_verification(const backup::Catalog& catalog, const backup::Verification& found,
+                       const backup::Age& age, const Context& context) {
+  const std::string id = hex16(catalog.cluster_id.value());
+  const std::uint64_t objects = catalog.snapshots.size() + catalog.segments.size();
+  const bool has_age = age.complete_ms > 0;
+  Json json{{"cluster_id", id},
+            {"objects", objects},
+            {"entries", found.entries},
+            {"digests", found.digests},
+            {"revision", found.revision},
+            {"compared_revision", found.compared_revision},
+            {"complete_time", has_age ? Json(backup::local_time_text(age.complete_ms)) : Json()},
+            {"age_seconds", has_age ? Json(age.age / 1s) : Json()},
+            {"replaced", age.is_replaced},
+            {"problems", found.problems}};
+  if (context.options.format == OutputFormat::kJson) return json;
+  for (const std::string& problem : found.problems)
+    context.console.out << id << ": " << printable(problem) << "\n";
+  if (!found.problems.empty() || found.interruption) return json;
+  context.console.out << id << ": " << grouped(objects) << " objects are intact, and "
+                      << grouped(found.entries) << " entries replay up to revision "
+                      << found.revision << "; "
+                      << (found.digests == 0
+                              ? "there is no digest to compare with yet"
+                              : grouped(found.digests) + " digests agree, the last at revision " +
+                                    std::to_string(found.compared_revision))
+                      << "; " << age.text() << "\n";
+  return json;
+}
+
+// Only an object that was read, and is wrong, may be moved: any other may be all that is left.
+Failure failure_of(const backup::Verification& found) {
+  const std::string restart =
+      "restart the agent, which then stores a new snapshot if that is needed";
+  const char* cause = "the backup has not passed";
+  if (found.has_damaged) {
+    return {
+        ExitCode::kLocalFile, cause,
+        "move only the objects that are called damaged or wrong to another place, and " + restart};
+  }
+  if (found.has_missing) {
+    return {ExitCode::kLocalFile, cause,
+            "put missing objects back from a copy or an older version, and " + restart};
+  }
+  return {ExitCode::kLocalFile, cause,
+          "leave the objects in place; see 'A damaged backup' in docs/operate/backups.md"};
+}
+
 ExitCode BackupVerifyVerb::run(const Context& context) const {
-  auto source = open(context);
+  auto source = backup::Source::open_silently(flags(), context);
   if (!source) return report(source.error(), context);
+  // The time that the check takes does not count.
+  std::vector<backup::Age> ages;
+  std::optional<Failure> failed;
+  for (const backup::Catalog& catalog : source->catalogs()) {
+    ages.push_back(source->age_of(catalog));
+    if (!source->warn_if_older(catalog, max_age_.value_or(backup::Source::kOldAge)) || !max_age_)
+      continue;
+    failed = {ExitCode::kLocalFile, "the backup is older than --max-age",
+              "check its agent. If that cluster is gone for good, name the others with --cluster"};
+  }
   Json clusters = Json::array();
-  bool sound = true;
-  bool damaged = false;
   for (backup::Catalog& catalog : source->catalogs()) {
     const Result<void> fits = catalog.check_key(*source->archive());
     const backup::Verification found =
         fits ? backup::verify(source->archive(), catalog)
              : backup::Verification{.problems = {fits.error().message}};
-    damaged = damaged || (fits && !found.problems.empty());
-    const std::string id = hex16(catalog.cluster_id.value());
-    const std::uint64_t objects = catalog.snapshots.size() + catalog.segments.size();
-    clusters.push_back({{"cluster_id", id},
-                        {"objects", objects},
-                        {"entries", found.entries},
-                        {"digests", found.digests},
-                        {"revision", found.revision},
-                        {"compared_revision", found.compared_revision},
-                        {"problems", found.problems}});
-    sound = sound && found.problems.empty();
-    if (context.options.format == OutputFormat::kJson) continue;
-    for (const std::string& problem : found.problems)
-      context.console.out << id << ": " << printable(problem) << "\n";
-    if (!found.problems.empty()) continue;
-    context.console.out << id << ": " << grouped(objects) << " objects are intact, and "
-                        << grouped(found.entries) << " entries replay up to revision "
-                        << found.revision << "; "
-                        << (found.digests == 0
-                                ? "there is no digest to compare with yet"
-                                : grouped(found.digests) + " digests agree, the last at revision " +
-                                      std::to_string(found.compared_revision))
-                        << "\n";
+    clusters.push_back(show_verification(catalog, found, ages[clusters.size()], context));
+    if (!fits) {
+      if (!failed) failed = {ExitCode::kLocalFile, "a backup could not be checked with this key"};
+    } else if (!found.problems.empty()) {
+      failed = failure_of(found);
+    }
+    if (!found.interruption) continue;
+    const Failure unchecked{ExitCode::kUnreachable,
+                            "the check is incomplete: " + found.interruption->message,
+                            "that is no sign of damage; try again when the backup can be reached"};
+    if (!failed) return report(unchecked, context);
+    print_warning(unchecked.cause, context);
+    break;
   }
   if (context.options.format == OutputFormat::kJson)
-    print_json({{"sound", sound}, {"clusters", clusters}}, context);
-  if (sound) return ExitCode::kOk;
-  if (!damaged)
-    return report(Failure{ExitCode::kLocalFile, "a backup could not be checked with this key"},
-                  context);
-  return report(Failure{ExitCode::kLocalFile, "the backup has not passed",
-                        "move damaged objects away and restart the agent, which then stores a new "
-                        "snapshot if that is needed"},
-                context);
+    print_json({{"sound", !failed}, {"clusters", clusters}}, context);
+  return failed ? report(*failed, context) : ExitCode::kOk;
 }
 
 class BackupRestoreVerb final : public BackupReaderVerb {
@@ -242,7 +300,7 @@ class BackupRestoreVerb final : public BackupReaderVerb {
 ExitCode BackupRestoreVerb::run(const Context& context) const {
   if (const auto vacant = check_vacant(cluster_.directory); !vacant)
     return report(vacant.error(), context);
-  const auto source = open(context);
+  const auto source = backup::Source::open(flags(), context);
   if (!source) return report(source.error(), context);
   auto replay = source->replay_to(point_);
   if (!replay) return report(replay.error(), context);
@@ -251,7 +309,10 @@ ExitCode BackupRestoreVerb::run(const Context& context) const {
   Json description{{"restored_cluster_id", hex16(cluster_id.value())},
                    {"restored_revision", revision},
                    {"restored_time", backup::interval_text(replay->time())}};
-  const bool has_users = !replay->store().access().users().empty();
+  const auto catalog =
+      std::ranges::find(source->catalogs(), cluster_id, &backup::Catalog::cluster_id);
+  description["backup_age_seconds"] = source->age_of(*catalog).age / 1s;
+  const backup::RestoredAccess access = access_of(*replay, *catalog, point_);
   // Clients may have seen any revision of any cluster in the backup as a fencing token.
   NewCluster cluster = cluster_;
   cluster.revision_gap += std::max(source->highest_revision(), revision) - revision;
@@ -259,11 +320,37 @@ ExitCode BackupRestoreVerb::run(const Context& context) const {
   if (!written) return report(written.error(), context);
   description.update(*written);
   print_new_cluster(description, context);
-  if (has_users) {
-    print_warning(
-        "tokens and passwords that were revoked after this revision are valid again, and "
-        "newer ones are gone; check 'anchorctl user list', and the backup agent's token",
-        context);
+  warn_of_access(access, *source, cluster_id, context);
+  return ExitCode::kOk;
+}
+
+class BackupPruneVerb final : public BackupReaderVerb {
+ public:
+  VerbHelp help() const override {
+    return {"backup prune", "delete what has expired, for an agent that may not delete",
+            "anchorctl backup prune --from s3://bucket/anchor      needs no key"};
+  }
+  ExitCode run(const Context& context) const override;
+};
+
+ExitCode BackupPruneVerb::run(const Context& context) const {
+  const auto source = backup::Source::open(flags(), context);
+  if (!source) return report(source.error(), context);
+  std::uint64_t count = 0;
+  const auto counted = [&count] { return ++count > 0; };
+  for (const backup::Catalog& catalog : source->catalogs()) {
+    for (const std::string& missing : catalog.missing())
+      print_warning(hex16(catalog.cluster_id.value()) + ": " + missing, context);
+    for (const auto remove :
+         {backup::remove_expired, backup::remove_old_claims, backup::remove_obsolete_uploads}) {
+      if (const Result<void> done = remove(*source->archive()->store, catalog, counted); !done)
+        return report(backup::backup_failure(done.error()), context);
+    }
+  }
+  if (context.options.format == OutputFormat::kJson) {
+    print_json({{"deleted", count}}, context);
+  } else {
+    context.console.out << "deleted " << grouped(count) << " objects\n";
   }
   return ExitCode::kOk;
 }
@@ -271,7 +358,8 @@ ExitCode BackupRestoreVerb::run(const Context& context) const {
 }  // namespace
 
 Verbs backup_verbs() {
-  return make_verbs<BackupRunVerb, BackupListVerb, BackupVerifyVerb, BackupRestoreVerb>();
+  return make_verbs<BackupRunVerb, BackupListVerb, BackupVerifyVerb, BackupRestoreVerb,
+                    BackupPruneVerb>();
 }
 
 }  // namespace anchor::cli

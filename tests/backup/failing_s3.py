@@ -24,6 +24,7 @@ class FailingS3(ThreadingHTTPServer):
         self.objects = {}
         self.uploads = {}
         self.page = 3  # names in a page of a listing
+        self.needs_checksums = True  # as with Object Lock
         self.has_conditions = True  # requires If-None-Match; otherwise replaces objects
         self.lock = threading.Lock()
         # Takes the request and a function that carries it out. Returns the status and the body.
@@ -66,7 +67,8 @@ class Handler(BaseHTTPRequestHandler):
             return error(400, "XAmzContentSHA256Mismatch")
         # A bucket with Object Lock requires the header.
         checksum = base64.b64encode(hashlib.md5(self.body).digest()).decode()
-        if self.command == "PUT" and self.headers["Content-MD5"] != checksum:
+        absent = None if self.server.needs_checksums else checksum
+        if self.command == "PUT" and self.headers.get("Content-MD5", absent) != checksum:
             return error(400, "InvalidDigest")
         with self.server.lock:
             if "uploads" in self.query or "uploadId" in self.query:

@@ -14,6 +14,8 @@ import time
 import unittest
 from pathlib import Path
 
+from failing_s3 import FailingS3
+
 PROGRAMS = Path(os.environ["ANCHOR_PROGRAMS"]).resolve()
 ENVIRONMENT = {
     name: value
@@ -145,10 +147,11 @@ class Server:
 
 
 class Agent(Process):
-    def __init__(self, test, options, environment):
+    def __init__(self, test, options, environment, program):
         self.port = free_port()
         super().__init__(test, [
-            PROGRAMS / "anchorctl", "backup", "run", "--to", test.url, *test.key_options,
+            program or PROGRAMS / "anchorctl", "backup", "run", "--to", test.url,
+            *test.key_options,
             "--metrics-listen", f"127.0.0.1:{self.port}", *options,
         ], environment)
 
@@ -198,17 +201,28 @@ class BackupCase(unittest.TestCase):
         self.servers = self.cluster.servers
         self.environment["ANCHOR_ENDPOINTS"] = self.cluster.tell("endpoints")
 
-    def start_agent(self, *options, interval="50ms", environment=None):
+    def start_agent(self, *options, interval="50ms", environment=None, program=None):
         variables = self.environment | (environment or {})
-        return Agent(self, ["--interval", interval, *options], variables)
+        return Agent(self, ["--interval", interval, *options], variables, program)
 
-    def encrypt(self):
-        self.path("key").write_text(base64.b64encode(os.urandom(32)).decode() + "\n")
-        self.key_options = ["--key-file", self.path("key")]
+    def encrypt(self, name="key"):
+        self.path(name).write_text(base64.b64encode(os.urandom(32)).decode() + "\n")
+        self.key_options = ["--key-file", self.path(name)]
 
-    def ctl(self, *arguments, code=0, given=b"", environment=None):
+    def use_bucket(self):
+        """Makes a FailingS3 the target, and returns it."""
+        s3 = FailingS3()
+        s3.page = 1000
+        self.addCleanup(s3.server_close)
+        self.addCleanup(s3.shutdown)
+        self.url = f"s3://bucket/anchor?endpoint=http://127.0.0.1:{s3.server_port}"
+        self.environment |= {"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret"}
+        return s3
+
+    def ctl(self, *arguments, code=0, given=b"", environment=None, program=None):
         done = subprocess.run(
-            [PROGRAMS / "anchorctl", *map(str, arguments)], input=given, capture_output=True,
+            [program or PROGRAMS / "anchorctl", *map(str, arguments)], input=given,
+            capture_output=True,
             env=ENVIRONMENT | self.environment | (environment or {}), timeout=240, check=False,
         )
         done.out = done.stdout.decode(errors="replace")

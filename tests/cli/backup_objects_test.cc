@@ -58,7 +58,8 @@ class BackupObjects : public testing::Test {
         choose_kept(catalog(), parse_retention(keep).value(), now_ms,
                     [&](const SnapshotObject& s) { return s.index != damaged_index; });
     if (!kept.empty()) {
-      ASSERT_TRUE(record_kept(store(), catalog(), kept));
+      const auto [name, text] = declaration_of(catalog(), kept);
+      ASSERT_TRUE(store().write(name, text));
     }
     ASSERT_TRUE(remove_expired(store(), catalog(), [] { return true; }));
   }
@@ -126,18 +127,18 @@ TEST_F(BackupObjects, AreWholeOrAbsentAndNeverReplaced) {
 
 TEST_F(BackupObjects, EncryptionCoversEachLengthAndTheName) {
   std::ofstream(store().location("key")) << std::string(32, 'k');
-  archive_->key = read_key_file(store().location("key")).value();
+  archive_->keys = {read_key_file(store().location("key")).value()};
   Random random(1);
   std::string bytes;
   while (bytes.size() < (64 << 10) - 40) bytes += static_cast<char>(random.below(256));
   // zstd adds a few bytes, so that one of these objects fills a message exactly.
   for (int more = 0; more < 48; ++more, bytes += static_cast<char>(random.below(256))) {
-    const std::string name = std::to_string(more);
+    const std::string name = std::to_string(more) + archive_->suffix();
     write(name, bytes);
     ASSERT_TRUE(read(name) == bytes) << more;
     const std::string path = store().location(name);
-    std::filesystem::copy(path, path + "x");
-    EXPECT_FALSE(read(name + "x"));
+    std::filesystem::copy(path, store().location("x" + name));
+    EXPECT_TRUE(read("x" + name).error().is_damage());
     std::filesystem::resize_file(path, std::filesystem::file_size(path) - 17);
     EXPECT_FALSE(read(name));
   }
@@ -201,6 +202,19 @@ TEST_F(BackupObjects, RecentCatalogLeavesOutTheOldLog) {
   touch(SegmentObject{10'001, 14'000, 0, 0, 1, {}, ".zst"}.name());
   touch(SnapshotObject{13'500, 1, 1, ".zst"}.name());
   expect_end(14'000, 60);
+}
+
+TEST_F(BackupObjects, NewestClaimIsFoundAmongMany) {
+  EXPECT_FALSE(newest_claim(store(), kCluster).value());
+  Random random(1);
+  std::uint64_t number = 0;
+  for (int count = 1; count <= 3000; ++count) {
+    number += random.below(100) == 0 ? 1000 : 1;
+    touch(ClaimObject{number}.name());
+    if (count % 230 != 1) continue;
+    for (const std::uint64_t known : {std::uint64_t{0}, number / 2, number + 5})
+      ASSERT_EQ(newest_claim(store(), kCluster, known).value().value().number, number);
+  }
 }
 
 TEST_F(BackupObjects, DamagedListOfKeptSnapshotsLetsNoneExpire) {

@@ -29,6 +29,7 @@ spec:
               args:
                 - backup
                 - verify
+                - --max-age=1h
                 - --from=$(BACKUP_URL)
                 - --key-file=/etc/anchor/backup/key
               envFrom:

@@ -1,0 +1,83 @@
+#include "cli/agent/endpoint_watch.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <string>
+#include <utility>
+
+#include "cli/agent/log_follower.h"
+#include "cli/http/answer.h"
+#include "cli/process/pause.h"
+#include "core/base/text.h"
+
+namespace anchor::cli::backup {
+namespace {
+
+std::string target_name(const ObjectStore& store) {
+  constexpr std::size_t kMostBytes = 500;
+  std::string name = store.location("");
+  std::error_code unknown;
+  if (!has_s3_scheme(name)) name = std::filesystem::absolute(name, unknown).lexically_normal();
+  if (name.size() > 1 && name.ends_with('/')) name.pop_back();
+  return name.substr(0, kMostBytes);
+}
+
+}  // namespace
+
+EndpointWatch::EndpointWatch(AgentState& agent) : agent_(agent) {
+  for (const std::string& endpoint : agent.context.options.endpoints)
+    sightings_.push_back({endpoint});
+  for (std::size_t number = 0; number < sightings_.size(); ++number)
+    threads_.emplace_back([this, number] { watch(number); });
+}
+
+std::vector<Sighting> EndpointWatch::sightings() const {
+  const std::lock_guard lock(mutex_);
+  return sightings_;
+}
+
+void EndpointWatch::watch(std::size_t number) {
+  const GlobalOptions& options = agent_.context.options;
+  const std::string& endpoint = options.endpoints[number];
+  const Duration period = std::clamp<Duration>(agent_.options.interval / 2, 50ms, 1500ms);
+  Client client(
+      {.endpoints = {endpoint}, .security = options.security, .timeout = options.timeout});
+  do {
+    const std::uint64_t asked_ms = unix_now_ms();
+    const auto reply = client.send(log_request(0, stop_.get_token()));
+    const auto position = position_in(reply, asked_ms);
+    {
+      const std::lock_guard lock(mutex_);
+      sightings_[number].answer = position;
+    }
+    if (position && position->cluster_id.value() == reported_)
+      report(client, endpoint, position->cluster_id);
+  } while (pause_for(period, stop_.get_token()));
+}
+
+void EndpointWatch::report(Client& client, const std::string& endpoint,
+                           raft::ClusterId cluster_id) {
+  const std::uint64_t complete_ms = agent_.meters.complete_ms;
+  const std::uint64_t age_ms = std::max(unix_now_ms(), complete_ms) - complete_ms;
+  const Json report{{"target", target_name(*agent_.archive.store)},
+                    {"age_ms", complete_ms > 0 ? Json(age_ms) : Json()},
+                    {"interval_ms", agent_.options.interval / 1ms},
+                    {"cluster_id", hex16(cluster_id.value())}};
+  const std::string body = report.dump(-1, ' ', false, Json::error_handler_t::replace);
+  const auto reply = client.send({.method = io::HttpMethod::kPost,
+                                  .target = "/backup/report",
+                                  .headers = {"Content-Type: application/json"},
+                                  .body = as_bytes(body),
+                                  .harmless_twice = true,
+                                  .leaves_nothing = true,
+                                  .stop = stop_.get_token()});
+  const std::string task = "reporting to " + endpoint;
+  if (reply) return agent_.log.succeeded(task);
+  // Released servers have no such route, and the next sighting shows what else is wrong.
+  if (!reply.error().server_code.empty() && reply.error().code != ExitCode::kNotFound &&
+      !reply.error().denied_permanently() && !reply.error().overload &&
+      reply.error().code != ExitCode::kNoLeader)
+    agent_.log.failed(task, reply.error().cause);
+}
+
+}  // namespace anchor::cli::backup

@@ -1,0 +1,23 @@
+#pragma once
+
+#include "cli/backup/backup_source.h"
+
+// A restore also takes users and rights back in time, which the operator may not expect.
+namespace anchor::cli::backup {
+
+struct RestoredAccess {
+  bool has_users = false;
+  bool is_on = false;
+  bool was_on = false;
+  bool is_newest = false;
+  // The log breaks off before the next revision, although the cluster has gone on.
+  bool may_lack_changes = false;
+};
+
+RestoredAccess access_of(const Replay& replay, const Catalog& catalog, const Point& point);
+
+// May replay the end of the backup, so call it when the restored state has been freed.
+void warn_of_access(const RestoredAccess& access, const Source& source, raft::ClusterId cluster_id,
+                    const Context& context);
+
+}  // namespace anchor::cli::backup

@@ -1,0 +1,51 @@
+"""An agent beside the released one at the path RELEASED_ANCHORCTL. ./dev compat runs this."""
+
+import os
+import signal
+import time
+
+from bucket_test import BucketCase
+from failing_s3 import error
+from harness import eventually
+
+RELEASED = os.environ["RELEASED_ANCHORCTL"]
+
+
+class BesideReleased(BucketCase):
+    level = 5
+
+    def setUp(self):
+        super().setUp()
+        self.s3.needs_checksums = False
+
+    def test_agents_of_both_versions_take_turns(self):
+        old = self.start_agent(interval="200ms", program=RELEASED)
+        self.write_segments(old, 2)
+        new = self.start_agent(interval="200ms")
+        # The released agent takes over from an idle one, and then keeps the work.
+        old.says("backing up cluster", 2)
+        self.put("a", "1")
+        new.says("another agent has taken over")
+        self.write_segments(old, 10)
+        time.sleep(3)
+        self.assertEqual((old.metric("working"), new.metric("working")), (1, 0))
+        old.child.send_signal(signal.SIGSTOP)
+        self.put("a", "2")
+        new.says("backing up cluster", 2)
+        self.write_segments(new, 2)
+        old.child.send_signal(signal.SIGCONT)
+        self.assertEqual((new.stop(), old.stop()), (0, 0))
+        self.assertEqual((len(self.spans()), self.exported("a")), (1, {"a": "2"}))
+        self.from_backup("backup", "verify")
+        self.from_backup("backup", "verify", program=RELEASED)
+
+    def test_released_agent_that_may_not_delete_keeps_no_other_from_working(self):
+        self.refusal = lambda request: request.command == "DELETE" and error(403, "AccessDenied")
+        self.write_segments(self.start_agent(interval="200ms"), 2)
+        old = self.start_agent(interval="200ms", program=RELEASED)
+        for value in "123":
+            count = len(self.names("agent"))
+            eventually(lambda count=count: len(self.names("agent")) > count + 20)
+            self.put("a", value)
+            eventually(lambda value=value: self.exported() == {"a": value})
+        self.assertIn("AccessDenied", old.output())

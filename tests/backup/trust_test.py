@@ -1,0 +1,217 @@
+"""A backup that looks sound is sound: the right cluster, its age, its rights and its keys."""
+
+import os
+import shutil
+from pathlib import Path
+
+from harness import BackupCase, ask, eventually
+from proxy import Proxy
+
+
+class Choice(BackupCase):
+    def setUp(self):
+        super().setUp()
+        self.start_cluster(name="stranger")
+        self.stranger = self.servers[0]
+        self.start_cluster()
+        self.real = self.servers[0]
+        agent = self.start_agent()
+        agent.catch_up()
+        self.assertEqual(agent.stop(), 0)
+
+    def start_for(self, *ports):
+        endpoints = ",".join(f"127.0.0.1:{port}" for port in ports)
+        return self.start_agent(environment={"ANCHOR_ENDPOINTS": endpoints})
+
+    def clusters(self):
+        return {span["cluster_id"] for span in self.spans()}
+
+    def test_stranger_is_backed_up_only_while_it_is_alone(self):
+        real_id = self.real.status()["cluster_id"]
+        agent = self.start_for(self.stranger.port, self.real.port)
+        agent.says("serves another cluster")
+        self.put("a", "1")
+        agent.catch_up()
+        self.assertEqual((self.clusters(), self.exported()), ({real_id}, {"a": "1"}))
+
+        self.real.tell("kill")
+        agent.says("gets a folder of its own")
+        eventually(lambda: len(self.clusters()) == 2)
+        self.assertGreater(agent.metric("failures_total"), 0)
+        agent.kill()
+        agent.start()
+        agent.says("gets a folder of its own", 2)
+        self.cluster.tell("up")
+        self.put("a", "2")
+        eventually(lambda: self.exported("--cluster", real_id) == {"a": "2"})
+
+    def test_successor_precedes_the_cluster_that_still_runs(self):
+        restored, successor = self.restore()
+        agent = self.start_for(self.real.port, self.stranger.port, successor.port)
+        agent.says(f"backing up cluster {restored['cluster_id']}")
+        self.assertNotIn(self.stranger.status()["cluster_id"], agent.output())
+
+    def test_stranger_that_denies_access_does_not_end_the_agent(self):
+        real = dict(self.environment)
+        self.environment["ANCHOR_ENDPOINTS"] = f"127.0.0.1:{self.stranger.port}"
+        self.protect()
+        self.environment = real
+        agent = self.start_for(self.stranger.port, self.real.port)
+        agent.says("denies access")
+        self.put("a", "1")
+        agent.catch_up()
+        self.assertEqual(self.exported(), {"a": "1"})
+
+
+class Age(BackupCase):
+    def test_readers_say_how_old_the_backup_is(self):
+        self.start_cluster()
+        # The backup's times follow the clock that is behind.
+        Proxy(self, self.servers[0].port).clock_offset = -3 * 86400
+        self.put("a", "1")
+        agent = self.start_agent()
+        agent.says("stored a snapshot")
+        self.assertEqual(agent.stop(), 0)
+        for command in (["backup", "list"], ["backup", "verify"], ["export"], ["du"]):
+            self.assertRegex(self.from_backup(*command).error, "warning: .* is old: .* 2d 23h ago")
+        self.assertIn("is old", self.restore()[0]["error"])
+        verified = self.json_from_backup("backup", "verify", "--max-age", "1h", code=10)
+        self.assertFalse(verified["sound"])
+        self.assertGreater(verified["clusters"][0]["age_seconds"], 2 * 86400)
+        self.assertEqual(self.from_backup("backup", "verify", "--max-age", "100h").error, "")
+
+        self.environment["ANCHOR_ENDPOINTS"] = self.cluster.tell("endpoints")
+        self.start_agent().catch_up()
+        eventually(lambda: "note: the backup is complete" in self.from_backup("export").error)
+        self.assertIn(" ago", self.from_backup("backup", "verify", "--max-age", "1h").out)
+
+    def test_cluster_learns_of_a_backup_that_works_and_of_one_that_never_has(self):
+        self.start_cluster()
+        status = self.servers[0].status
+        self.start_agent().catch_up()
+        before = status()["commit_index"], self.objects("log")
+        self.path("file").touch()
+        self.url = str(self.path("file/backup"))
+        self.start_agent()
+        targets = {str(self.path("backup")), self.url}
+        eventually(lambda: {each["target"] for each in status().get("backups", [])} == targets)
+        self.url = str(self.path("backup"))
+        self.assertEqual((status()["commit_index"], self.objects("log")), before)
+
+
+class Rights(BackupCase):
+    def setUp(self):
+        super().setUp()
+        self.start_cluster()
+        self.start_agent().catch_up()
+        self.processes[0].kill()
+
+    def restored(self, revision):
+        """Returns the restore's warnings, and the status of a read without credentials."""
+        agent = self.start_agent()
+        agent.catch_up()
+        self.assertEqual(agent.stop(), 0)
+        restored, server = self.restore("--revision", revision)
+        self.assertEqual(restored["restored_revision"], revision)
+        return restored["error"], ask(server.port, "GET", "/kv/secret")[0]
+
+    def test_revision_has_the_rights_of_its_last_moment(self):
+        early = self.put("secret", "0")
+        guarded = self.put("secret", "1")
+        self.protect()
+        opened = self.put("secret", "2")
+        self.ctl("auth", "disable")
+        del self.environment["ANCHOR_TOKEN"]
+        self.ctl("del", "secret")
+        said, status = self.restored(guarded)
+        self.assertEqual(status, 401)
+        self.assertNotIn("access control is off", said)
+        for revision, contrast in ((early, "was on later"), (opened, "was on earlier")):
+            said, status = self.restored(revision)
+            self.assertEqual(status, 200)
+            self.assertIn(contrast, said)
+
+    def test_damage_after_the_revision_is_a_warning(self):
+        revision = self.put("secret", "1")
+        self.assertNotIn("access control", self.restored(revision)[0])
+        self.put("secret", "2")
+        self.restored(revision)
+        self.objects("log")[-1].write_bytes(b"rot")
+        restored, server = self.restore("--revision", revision)
+        self.assertIn("rights and settings from there on are not included", restored["error"])
+        self.assertEqual(server.keys()[1][0]["value"], "1")
+        self.objects("log")[-1].unlink()
+        self.assertIn("may be missing", self.restore("--revision", revision)[0]["error"])
+
+
+class Keys(BackupCase):
+    def test_key_changes_without_a_gap(self):
+        self.start_cluster()
+        self.encrypt("old")
+        old = self.key_options
+        agent = self.start_agent()
+        agent.catch_up()
+        first = self.put("a", "1")
+        self.assertEqual(agent.stop(), 0)
+        between = self.put("a", "2")
+        self.encrypt("new")
+        new = self.key_options
+        said = self.ctl("backup", "run", "--to", self.url, *new, code=10).error
+        self.assertIn("to change the key", said)
+
+        self.key_options = new + old
+        agent = self.start_agent()
+        agent.says("stored a snapshot")
+        self.put("a", "3")
+        self.assertEqual(agent.stop(), 0)
+        self.key_options = old + new
+        self.assertEqual(len(self.spans()), 1)
+        self.from_backup("backup", "verify")
+        for revision, value in ((first, "1"), (between, "2")):
+            self.assertEqual(self.exported("--rev", revision), {"a": value})
+
+        self.key_options = new
+        self.assertEqual(self.exported(), {"a": "3"})
+        self.assertIn("another key", self.from_backup("export", "--rev", first, code=10).error)
+        self.assertNotIn("damaged", self.from_backup("backup", "verify", code=10).error)
+        agent = self.start_agent("--keep", "1s", "--snapshot-every", "1s")
+        eventually(lambda: self.from_backup("backup", "verify", code=None).returncode == 0)
+        self.assertEqual(agent.metric("failures_total"), 0, agent.output())
+
+    def test_plain_object_is_refused_among_encrypted_ones(self):
+        self.start_cluster()
+        self.encrypt()
+        agent = self.start_agent()
+        agent.catch_up()
+        self.assertEqual(agent.stop(), 0)
+        (snapshot,) = self.objects("snapshots")
+        shutil.copy(snapshot, snapshot.with_suffix(""))
+        self.assertIn("is not encrypted", self.from_backup("export", code=10).error)
+
+
+class Target(BackupCase):
+    def test_agent_notices_objects_that_are_not_what_it_wrote(self):
+        self.start_cluster()
+        agent = self.start_agent(interval="20ms")
+        agent.catch_up()
+        os.truncate(self.objects("snapshots")[0], 10)
+        self.put("a", "1")
+        agent.says("is not what this agent wrote")
+        agent.says("stored a snapshot", 2)
+        self.assertEqual(self.exported(), {"a": "1"})
+        Path(self.url).rename(self.path("lost"))
+        agent.says("has lost what this agent wrote")
+        agent.says("stored a snapshot", 3)
+        self.assertGreaterEqual(agent.metric("failures_total"), 2)
+
+    def test_advice_moves_only_damaged_objects(self):
+        self.start_cluster()
+        agent = self.start_agent()
+        for value in "12":
+            agent.catch_up()
+            self.put("a", value)
+        self.assertEqual(agent.stop(), 0)
+        self.objects("snapshots")[0].unlink()
+        self.assertNotIn("move", self.from_backup("backup", "verify", code=10).error)
+        self.objects("log")[0].write_bytes(b"rot")
+        self.assertIn("move only", self.from_backup("backup", "verify", code=10).error)
