@@ -18,22 +18,19 @@ namespace {
 constexpr const char* kClaimTask = "reaching the backup";
 
 // Needs no claim: when the cluster is lost, the last entries must still be stored.
-void store_log(AgentState& agent, raft::ClusterId cluster_id, Progress& progress,
-               WrittenObjects& written, const std::stop_token& ends,
-               const std::stop_token& gives_up) {
+void store_log(const Work& work, const std::stop_token& ends, const std::stop_token& gives_up) {
+  AgentState& agent = work.agent;
   constexpr const char* kTask = "storing the log";
-  while (const Progress::Segment* segment = progress.next_segment()) {
-    const std::string name = path_of(cluster_id, segment->object);
+  while (const Progress::Segment* segment = work.progress.next_segment()) {
+    const std::string name = path_of(work.cluster_id, segment->object);
     std::uint64_t size_bytes = 0;
-    while (agent.needs_room && pause_for(20ms, ends)) {
-    }
-    std::unique_lock room(agent.room);
+    std::unique_lock turn = work.reserve.await_turn(ends);
     const Result<void> stored =
         upload_whole(agent.archive.create(name, &size_bytes), segment->bytes);
-    room.unlock();
+    turn.unlock();
     if (stored) {
-      written.add(segment->object, size_bytes);
-      progress.stored();
+      work.written.add(segment->object, size_bytes);
+      work.progress.stored();
       agent.log.succeeded(kTask);
     } else {
       agent.log.failed(kTask, stored.error().message);
@@ -76,14 +73,13 @@ class Agent {
       watch_.report_to(std::nullopt);
       state_.meters.complete_ms = 0;
       cluster_id_ = position.cluster_id;
-      claim_.emplace(state_, cluster_id_);
+      claim_.emplace(state_, cluster_id_, reserve_.emplace(*state_.archive.store, cluster_id_));
     }
     // A new process takes over immediately: most often it replaces one that has ended.
     const Result<bool> vacant = has_worked_ ? claim_->is_vacant(position.applied_index) : true;
     if (vacant && !*vacant) {
       state_.meters.complete_ms =
-          std::max(state_.meters.complete_ms.load(),
-                   claim_->complete_ms(position.applied_index, position.asked_ms));
+          claim_->complete_ms(position.applied_index, position.asked_ms, state_.meters.complete_ms);
       watch_.report_to(cluster_id_);
       state_.log.succeeded(kClaimTask);
       return {};
@@ -109,11 +105,22 @@ class Agent {
     state_.log.note("backing up cluster " + hex16(cluster_id_.value()) + " to " +
                     state_.archive.store->location(catalog->folder()) + "; " +
                     retention_text(state_.options.retention));
+    choice_.mark_if_stranger();
     has_worked_ = state_.meters.works = true;
+    const auto began = BootClock::now();
     auto done = work(progress);
     state_.meters.works = false;
-    if (std::exchange(has_lost_objects_, false)) state_.meters.complete_ms = 0;
+    if (std::exchange(has_lost_objects_, false)) pause_after_loss(BootClock::now() - began);
     return done;
+  }
+
+  // A target that never shows what was written would otherwise get one snapshot after another.
+  void pause_after_loss(BootClock::duration worked) {
+    constexpr Duration kLongest = 600s;
+    state_.meters.complete_ms = 0;
+    if (worked > kLongest) pause_after_loss_ = Duration();
+    pause_for(pause_after_loss_, stop_);
+    pause_after_loss_ = std::min(2 * pause_after_loss_ + state_.options.interval, kLongest);
   }
 
   Result<std::optional<Failure>> objection_to(const Catalog& catalog) const {
@@ -142,12 +149,9 @@ class Agent {
       progress.end();
       end.request_stop();
     });
-    std::jthread writer([&] {
-      store_log(state_, cluster_id_, progress, written, end.get_token(), gives_up.get_token());
-    });
-    std::jthread keeper([&] {
-      keep_snapshots({state_, cluster_id_, progress, *claim_, written}, end.get_token());
-    });
+    const Work shared{state_, cluster_id_, progress, *claim_, *reserve_, written};
+    std::jthread writer([&] { store_log(shared, end.get_token(), gives_up.get_token()); });
+    std::jthread keeper([&] { keep_snapshots(shared, end.get_token()); });
     const std::expected<bool, Failure> holds = supervise(progress, follower, end.get_token());
     end.request_stop();
     reader.join();
@@ -201,9 +205,11 @@ class Agent {
   EndpointWatch watch_{state_};
   ClusterChoice choice_{state_};
   raft::ClusterId cluster_id_;
+  std::optional<Reserve> reserve_;
   std::optional<Claim> claim_;
   bool has_worked_ = false;
   bool has_lost_objects_ = false;
+  Duration pause_after_loss_{};
 };
 
 }  // namespace

@@ -102,10 +102,6 @@ struct AgentState {
   Removal of_claims{log, "old claims stay, which are empty objects"};
   Removal of_objects{log, "expired objects stay; run 'anchorctl backup prune' with that right"};
   Removal of_uploads{log, "parts of interrupted uploads stay; let a lifecycle rule abort them"};
-  // Held while the log is stored, and while the reserve is given up.
-  std::mutex room{};
-  // The reserve was given up. Nothing is stored until the upkeep has run, and has put it back.
-  std::atomic<bool> needs_room = false;
   // By how much the server's clock is ahead; zero unless that exceeds kClocksDifferMs.
   std::atomic<std::uint64_t> server_ahead_ms = 0;
 

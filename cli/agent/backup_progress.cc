@@ -81,7 +81,9 @@ bool Progress::is_continued_by(const Excerpt& excerpt) const {
 
 bool Progress::wait_for_room(const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
+  without_room_since_ = BootClock::now();
   changed_.wait(lock, stop, [&] { return closed_bytes_ < kWaitingBytes; });
+  without_room_since_.reset();
   return !stop.stop_requested();
 }
 
@@ -185,6 +187,14 @@ bool Progress::allows_expiry_up_to(const SnapshotObject& snapshot) const {
 Reached Progress::reached() const {
   const std::lock_guard lock(mutex_);
   return read_;
+}
+
+std::uint64_t Progress::present_ms() const {
+  const std::lock_guard lock(mutex_);
+  const auto now = BootClock::now();
+  const auto waited_ms =
+      static_cast<std::uint64_t>((now - without_room_since_.value_or(now)) / 1ms);
+  return std::min(read_.time_ms + waited_ms, unix_now_ms());
 }
 
 void Progress::stored(const SnapshotObject& snapshot) {

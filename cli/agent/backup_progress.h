@@ -69,6 +69,9 @@ class Progress {
   bool allows_expiry_up_to(const SnapshotObject& snapshot) const;
   // Returns how far the log was read.
   Reached reached() const;
+  // Returns the time for retention. It was compared with a server's clock, and stands still while
+  // the cluster is away, but not while the target is full.
+  std::uint64_t present_ms() const;
   void stored(const SnapshotObject& snapshot);
   // Call if the stored objects do not restore the present. A snapshot is then due. They have all
   // writes before `complete_ms`.
@@ -102,6 +105,7 @@ class Progress {
   BootClock::time_point open_due_;
   std::deque<Segment> closed_;
   std::uint64_t closed_bytes_ = 0;
+  std::optional<BootClock::time_point> without_room_since_;
 
   std::uint64_t stored_index_ = 0;
   std::uint64_t stored_ms_ = 0;  // all earlier writes are in stored segments, or before them

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <random>
 
-#include "cli/agent/reserve.h"
 #include "cli/backup/catalog.h"
 #include "cli/process/pause.h"
 
@@ -24,9 +23,10 @@ bool shows_work(const ClaimObject& before, const ClaimObject& now) {
 
 }  // namespace
 
-Claim::Claim(AgentState& agent, raft::ClusterId cluster_id)
+Claim::Claim(AgentState& agent, raft::ClusterId cluster_id, Reserve& reserve)
     : agent_(agent),
       store_(*agent.archive.store),
+      reserve_(reserve),
       cluster_id_(cluster_id),
       folder_(cluster_folder(cluster_id)),
       idle_period_(
@@ -37,10 +37,14 @@ bool Claim::covers(std::uint64_t index) const {
   return seen_ && seen_->snapshot > 0 && std::max(seen_->last, seen_->snapshot) >= index;
 }
 
-std::uint64_t Claim::complete_ms(std::uint64_t index, std::uint64_t applied_ms) const {
+std::uint64_t Claim::complete_ms(std::uint64_t index, std::uint64_t applied_ms,
+                                 std::uint64_t known_ms) const {
+  if (seen_->snapshot == 0) return seen_->time_ms;
   // A released agent names its old snapshot also after a gap. Only its time shows that.
   const auto recent_ms = static_cast<std::uint64_t>(2 * idle_period_ / 1ms) + kClocksDifferMs;
-  return covers(index) && seen_->time_ms + recent_ms > applied_ms ? applied_ms : seen_->time_ms;
+  return covers(index) && seen_->time_ms + recent_ms > applied_ms
+             ? applied_ms
+             : std::max(known_ms, seen_->time_ms);
 }
 
 Result<void> Claim::look() {
@@ -54,7 +58,7 @@ Result<void> Claim::look() {
 
 Result<bool> Claim::is_vacant(std::uint64_t applied_index) {
   const Duration slack = idle_period_ - agent_.options.interval;
-  if (covers(applied_index) && BootClock::now() < looked_ + slack) return false;
+  if (covers(applied_index) && BootClock::now() < looked_ + idle_period_) return false;
   if (const Result<void> looked = look(); !looked) return std::unexpected(looked.error());
   if (!seen_ || seen_->agent == own_id_) return true;
   const Duration lasts = agent_.options.claim_lasts();
@@ -116,8 +120,12 @@ Result<Claim::Renewal> Claim::renew(const ClaimObject& progress) {
 Result<void> Claim::write(ClaimObject claim, std::uint64_t number, BootClock::time_point began) {
   claim.number = attempted_number_ = number;
   claim.agent = own_id_;
-  if (auto done = write_with_reserve(agent_, cluster_id_, folder_ + claim.name(), ""); !done)
-    return done;
+  // A target that stays full would otherwise get a pass of the upkeep for each renewal.
+  const bool may_use_reserve = agent_.options.retention.window && began >= next_use_of_reserve_;
+  const std::string name = folder_ + claim.name();
+  Result<void> done = may_use_reserve ? reserve_.write(name, "") : store_.write(name, "");
+  if (reserve_.is_in_use()) next_use_of_reserve_ = began + 20 * agent_.options.interval;
+  if (!done) return done;
   written_ = claim;
   has_failed_ = false;
   fresh_until_ = began + agent_.options.claim_lasts();

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "cli/agent/agent_state.h"
+#include "cli/agent/reserve.h"
 #include "cli/backup/object_names.h"
 #include "cli/process/boot_clock.h"
 
@@ -19,15 +20,16 @@ namespace anchor::cli::backup {
 // which does no harm, since both store the same committed entries.
 class Claim {
  public:
-  // `agent` must outlive this object.
-  Claim(AgentState& agent, raft::ClusterId cluster_id);
+  // `agent` and `reserve` must outlive this object.
+  Claim(AgentState& agent, raft::ClusterId cluster_id, Reserve& reserve);
 
   // --- While another agent works ---
   // Returns whether that one has stopped. Takes the last entry that the cluster has applied.
   Result<bool> is_vacant(std::uint64_t applied_index);
   // Returns the time before which the backup has all writes, if the cluster had applied up to this
-  // index at `applied_ms`. Requires: is_vacant() has returned false.
-  std::uint64_t complete_ms(std::uint64_t index, std::uint64_t applied_ms) const;
+  // index at `applied_ms`. `known_ms` is the last result. Requires: is_vacant() has returned false.
+  std::uint64_t complete_ms(std::uint64_t index, std::uint64_t applied_ms,
+                            std::uint64_t known_ms) const;
   // Writes a claim with this progress, which replaces that of any other agent.
   Result<void> take(const ClaimObject& progress);
 
@@ -50,6 +52,7 @@ class Claim {
 
   AgentState& agent_;
   ObjectStore& store_;
+  Reserve& reserve_;
   const raft::ClusterId cluster_id_;
   const std::string folder_;
   const Duration idle_period_;
@@ -65,6 +68,7 @@ class Claim {
   std::uint64_t attempted_number_ = 0;
   BootClock::time_point attempted_;
   bool has_failed_ = false;
+  BootClock::time_point next_use_of_reserve_;
   std::deque<std::string> old_names_;
   std::atomic<bool> is_awaited_ = false;
   std::atomic<BootClock::time_point> fresh_until_{};

@@ -13,7 +13,6 @@ namespace {
 
 constexpr const char* kReachingTask = "reaching the cluster";
 constexpr const char* kChoosingTask = "choosing the cluster";
-// Lets a later agent know that the cluster was chosen only because no other answered.
 constexpr const char* kStrangerMark = "stranger";
 
 const Failure* failure_in(const Sighting& sighting) {
@@ -125,10 +124,8 @@ void ClusterChoice::adopt(const Candidate& best, const std::vector<Sighting>& si
                     ", and it is unrelated to those at this URL. It gets a folder of its own, and "
                     "they are not backed up; check --endpoints");
   }
-  if (strangers_.contains(id) && !marked_.contains(id) &&
-      best.endpoints.size() < sightings.size() &&
-      agent_.archive.store->write(cluster_folder(id) + kStrangerMark, ""))
-    marked_.insert(id);
+  // All endpoints agree, so no other cluster can be meant.
+  if (best.endpoints.size() == sightings.size() && !marked_.contains(id)) strangers_.erase(id);
   current_ = id;
   known_.insert(id);
   std::vector<std::string> usable;
@@ -148,11 +145,24 @@ void ClusterChoice::adopt(const Candidate& best, const std::vector<Sighting>& si
   agent_.log.failed(kChoosingTask, name + " is backed up, but " + trouble + "; check --endpoints");
 }
 
+void ClusterChoice::mark_if_stranger() {
+  if (!current_ || !strangers_.contains(*current_) || marked_.contains(*current_)) return;
+  const Result<void> written =
+      agent_.archive.store->write(cluster_folder(*current_) + kStrangerMark, "");
+  if (!written) return agent_.log.failed(kChoosingTask, written.error().message);
+  marked_.insert(*current_);
+}
+
 std::expected<std::optional<Position>, Failure> ClusterChoice::choose(
     const std::vector<Sighting>& sightings) {
   const std::vector<Candidate> candidates = candidates_in(sightings);
   const bool is_informed = learn_known(candidates);
   guess_.reset();
+  for (const Candidate& each : candidates) {
+    const raft::ClusterId id = each.position.cluster_id;
+    const auto precedes = [id](raft::ClusterId old) { return is_successor(id, old); };
+    if (id != current_ && std::ranges::any_of(strangers_, precedes)) strangers_.insert(id);
+  }
   const Candidate* best = candidates.empty() ? nullptr : &best_of(candidates);
   const auto denials = static_cast<std::size_t>(std::ranges::count_if(sightings, is_denial));
   const bool is_outvoted = best == nullptr || (is_informed && denials > best->endpoints.size() &&

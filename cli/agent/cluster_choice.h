@@ -39,6 +39,8 @@ class ClusterChoice {
   // Returns the position of that cluster, and sets the agent's endpoints. Returns nullopt while
   // there is none, and fails if access is denied.
   std::expected<std::optional<Position>, Failure> choose(const std::vector<Sighting>& sightings);
+  // Lets later agents know it if the chosen cluster is a stranger. Call when its backup has begun.
+  void mark_if_stranger();
   // Returns the cluster that is probably meant, if choose() has failed to read the URL.
   std::optional<raft::ClusterId> guess() const { return guess_; }
 

@@ -1,7 +1,6 @@
 #include "cli/agent/endpoint_watch.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <string>
 #include <utility>
 
@@ -11,18 +10,6 @@
 #include "core/base/text.h"
 
 namespace anchor::cli::backup {
-namespace {
-
-std::string target_name(const ObjectStore& store) {
-  constexpr std::size_t kMostBytes = 500;
-  std::string name = store.location("");
-  std::error_code unknown;
-  if (!has_s3_scheme(name)) name = std::filesystem::absolute(name, unknown).lexically_normal();
-  if (name.size() > 1 && name.ends_with('/')) name.pop_back();
-  return name.substr(0, kMostBytes);
-}
-
-}  // namespace
 
 EndpointWatch::EndpointWatch(AgentState& agent) : agent_(agent) {
   for (const std::string& endpoint : agent.context.options.endpoints)
@@ -57,9 +44,10 @@ void EndpointWatch::watch(std::size_t number) {
 
 void EndpointWatch::report(Client& client, const std::string& endpoint,
                            raft::ClusterId cluster_id) {
+  constexpr std::size_t kTargetBytes = 500;
   const std::uint64_t complete_ms = agent_.meters.complete_ms;
   const std::uint64_t age_ms = std::max(unix_now_ms(), complete_ms) - complete_ms;
-  const Json report{{"target", target_name(*agent_.archive.store)},
+  const Json report{{"target", agent_.archive.store->title().substr(0, kTargetBytes)},
                     {"age_ms", complete_ms > 0 ? Json(age_ms) : Json()},
                     {"interval_ms", agent_.options.interval / 1ms},
                     {"cluster_id", hex16(cluster_id.value())}};

@@ -4,7 +4,6 @@
 #include <optional>
 #include <string>
 
-#include "cli/agent/reserve.h"
 #include "cli/backup/backup_replay.h"
 
 namespace anchor::cli::backup {
@@ -27,7 +26,7 @@ std::uint64_t complete_before(const Catalog& catalog, std::uint64_t index) {
 bool Upkeep::is_due() {
   const std::uint64_t stored_index = work_.progress.claim().last;
   const auto now = BootClock::now();
-  if (agent_.needs_room) return true;
+  if (work_.reserve.is_in_use()) return true;
   const bool has_reason = stored_index != passed_index_ || unix_now_ms() >= next_expiry_ms_;
   if (now >= (has_reason ? next_pass_ : next_idle_pass_)) return true;
   if (now < next_glance_ || stored_index == glanced_index_) return false;
@@ -39,8 +38,8 @@ bool Upkeep::is_due() {
 void Upkeep::run() {
   constexpr const char* kTask = "checking the backup and removing expired objects";
   const std::uint64_t stored_index = work_.progress.claim().last;
-  const Result<void> done = pass();
-  agent_.needs_room = false;
+  Result<void> done = pass();
+  if (const Result<void> restored = work_.reserve.restore(); done) done = restored;
   done ? agent_.log.succeeded(kTask) : agent_.log.failed(kTask, done.error().message);
   const Duration window = agent_.options.retention.window.value_or(Duration::max());
   passed_index_ = glanced_index_ = stored_index;
@@ -83,8 +82,7 @@ Result<std::vector<SnapshotObject>> Upkeep::snapshots_to_keep(const Catalog& cat
       work_.progress.forget_snapshot(complete_before(catalog, snapshot.index));
     return false;
   };
-  // This time was compared with a server's clock.
-  const std::uint64_t now_ms = std::min(work_.progress.reached().time_ms, unix_now_ms());
+  const std::uint64_t now_ms = work_.progress.present_ms();
   auto kept = choose_kept(catalog, agent_.options.retention, now_ms, is_sound);
   if (unreachable) return std::unexpected(*unreachable);
   next_expiry_ms_ = next_expiry_ms(catalog, agent_.options.retention, now_ms);
@@ -105,7 +103,7 @@ Result<void> Upkeep::pass() {
       return {};
     }
     const auto [name, text] = declaration_of(*catalog, *kept);
-    if (auto done = write_with_reserve(agent_, work_.cluster_id, name, text); !done) return done;
+    if (auto done = work_.reserve.write(name, text); !done) return done;
     catalog = read_recent_catalog(store_, work_.cluster_id);
     if (!catalog) return std::unexpected(catalog.error());
     agent_.log.note("the log before revision " + std::to_string(kept->back().revision) +
@@ -114,9 +112,8 @@ Result<void> Upkeep::pass() {
   Result<void> done =
       agent_.of_objects.attempt([&] { return remove_expired(store_, *catalog, may_remove); });
   if (!done) return done;
-  done = agent_.of_uploads.attempt(
+  return agent_.of_uploads.attempt(
       [&] { return remove_obsolete_uploads(store_, *catalog, may_remove); });
-  return done && !stop_.stop_requested() ? keep_reserve(store_, work_.cluster_id) : done;
 }
 
 }  // namespace anchor::cli::backup

@@ -17,6 +17,7 @@ struct Work {
   raft::ClusterId cluster_id;
   Progress& progress;
   Claim& claim;
+  Reserve& reserve;
   WrittenObjects& written;
 };
 

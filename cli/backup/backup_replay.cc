@@ -186,6 +186,7 @@ Result<void> Replay::check(const kv::Command& command) {
   }
   const Result<void> sound = io::check_values(command.body, store_);
   if (sound) return {};
+  if (unknown_commands_ > 0) return failure(kUnknownCommands);
   return std::unexpected(
       archive_->damage(path_of(cluster_id(), segments_.last()), sound.error().message));
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cli/object_store/s3_credentials.h"
+#include "cli/process/boot_clock.h"
 
 namespace anchor::cli::backup {
 
@@ -27,7 +28,7 @@ class CredentialCache {
   std::mutex fetching_;  // taken before mutex_, or only tried
   std::mutex mutex_;
   Result<S3Credentials> current_ = failure("no credentials");
-  WallTime next_fetch_{};
+  BootClock::time_point next_fetch_;  // the wall clock may be set back
 };
 
 }  // namespace anchor::cli::backup

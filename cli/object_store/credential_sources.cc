@@ -37,6 +37,11 @@ Result<CredentialSource> web_identity_source(const AwsConfig& config, const S3Se
                                              const std::string& token_file) {
   const auto endpoint = config.endpoint("STS");
   if (!endpoint) return std::unexpected(endpoint.error());
+  if (endpoint->empty() && !settings.is_at_aws()) {
+    return failure(
+        "the bucket is not at AWS, so name the server that takes the web identity token "
+        "with AWS_ENDPOINT_URL_STS");
+  }
   const auto url = service_url("STS", *endpoint, settings.region);
   if (!url) return std::unexpected(url.error());
   const std::string session = config.setting({"AWS_ROLE_SESSION_NAME"}, "role_session_name");

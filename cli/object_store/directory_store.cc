@@ -46,6 +46,17 @@ std::unexpected<Error> file_failure(const char* action, const fs::path& path,
                  store_kind_of(error_number));
 }
 
+// A bad sector or checksum concerns only this file, unless its folder has failed too.
+std::unexpected<Error> read_failure(const char* action, const fs::path& path) {
+  const int error_number = errno;
+  std::unexpected<Error> failed = file_failure(action, path, error_number);
+  std::error_code of_folder;
+  const fs::directory_iterator folder(path.parent_path(), of_folder);
+  if (!of_folder && (error_number == EIO || error_number == EBADMSG || error_number == EUCLEAN))
+    failed.error().kind = Error::Kind::kOther;
+  return failed;
+}
+
 // Returns whether a call has failed because the file system does not have it.
 bool file_system_lacks_call() {
   return errno == EINVAL || errno == ENOSYS || errno == EOPNOTSUPP;
@@ -150,7 +161,7 @@ class DirectoryStore final : public ObjectStore {
     const fs::path path = location(name);
     const StoreFile file(path, O_RDONLY | O_NONBLOCK);
     if (!file.is_open()) {
-      if (errno != ENOENT) return file_failure("open", path);
+      if (errno != ENOENT) return read_failure("open", path);
       return failure(file_failure("open", path).error().message, Error::Kind::kMissing);
     }
     Buffer buffer(256 << 10);
@@ -158,7 +169,7 @@ class DirectoryStore final : public ObjectStore {
       const ssize_t size = ::read(file.descriptor(), buffer.span().data(), buffer.span().size());
       if (size == 0) return {};
       if (size < 0 && errno == EINTR) continue;
-      if (size < 0) return file_failure("read", path);
+      if (size < 0) return read_failure("read", path);
       if (auto taken = take(as_text(buffer.span().first(size))); !taken) return taken;
     }
   }
@@ -192,6 +203,12 @@ class DirectoryStore final : public ObjectStore {
       if (auto removed = remove(folder + each.name); !removed) return removed;
     }
     return {};
+  }
+
+  std::string title() const override {
+    std::error_code unknown;
+    const fs::path path = fs::absolute(root_, unknown).lexically_normal();
+    return path.has_filename() ? path : path.parent_path();
   }
 
   std::string location(const std::string& name) const override {

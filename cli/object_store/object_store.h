@@ -70,6 +70,8 @@ class ObjectStore {
                                          const std::function<bool(std::string_view)>& obsolete) = 0;
   // Returns the name as a path or URL, for messages.
   virtual std::string location(const std::string& name) const = 0;
+  // Returns a name that tells this store from others, and has no secret.
+  virtual std::string title() const = 0;
 
   Result<void> write(const std::string& name, std::string_view bytes);
 };

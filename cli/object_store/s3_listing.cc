@@ -86,6 +86,14 @@ std::string continue_listing(S3Request& request, const pugi::xml_node& page,
                             : listed_key(page, marker, parameters["prefix"]).value_or(marker);
 }
 
+// The server then takes a listing for the request of an object that is named like the bucket.
+bool names_bucket_twice(const S3Settings& settings) {
+  const std::string& bucket = settings.bucket;
+  return settings.bucket_url.ends_with("/" + bucket) &&
+         (settings.server().starts_with(bucket + ".") ||
+          settings.bucket_url.ends_with("/" + bucket + "/" + bucket));
+}
+
 // `start` selects the keys that the server sends, and begins with `folder`.
 Result<std::vector<Listed>> list_s3_pages(S3Requests& requests, const std::string& folder,
                                           const std::string& start, const NameRange& range) {
@@ -96,7 +104,11 @@ Result<std::vector<Listed>> list_s3_pages(S3Requests& requests, const std::strin
   while (true) {
     const auto reply = requests.send(request);
     const bool is_first = reply && places.size() == 1;
-    if (is_first && reply->is(S3Outcome::kAbsent) && !reply->body.empty()) return listing.names();
+    if (is_first && reply->is(S3Outcome::kAbsent) && !reply->body.empty()) {
+      if (!names_bucket_twice(requests.settings())) return listing.names();
+      return failure("cannot list " + requests.location(folder) +
+                     ": give the endpoint without the bucket's name");
+    }
     if (is_first && reply->is(S3Outcome::kNotImplemented) &&
         request.parameters.erase("start-after") + request.parameters.erase("list-type") > 0) {
       continue;

@@ -220,12 +220,15 @@ Result<S3Reply> S3Requests::send_with(CURL* curl, const S3Request& request) {
     const auto credentials = credentials_.get();
     if (!credentials) {
       if (credentials.error().kind == kUnreachable && backoff.wait(patience_, {})) continue;
-      return S3Reply{S3Transfer::verdict_for(credentials.error())};
+      Error error = credentials.error();
+      if (has_worked_) error.kind = kUnreachable;
+      return S3Reply{S3Transfer::verdict_for(error)};
     }
     const std::uint64_t taken_before = transfer.taken_bytes();
     Result<S3Reply> reply = transfer.attempt(*credentials);
     if (transfer.was_answered()) has_answered_ = true;
     if (!reply) return reply;
+    if (reply->is(S3Outcome::kDone)) has_worked_ = true;
     if (reply->is(S3Outcome::kStaleCredentials) && ++renewals <= kMostRenewals) {
       credentials_.discard(*credentials);
       if (credentials_.get() != *credentials) continue;
@@ -247,7 +250,9 @@ Result<void> S3Requests::check(const char* action, const S3Request& request,
   if (!reply) return std::unexpected(reply.error());
   if (reply->is(S3Outcome::kDone)) return {};
   Error::Kind kind = Error::Kind::kOther;
-  if (reply->is(S3Outcome::kMayPass)) kind = kUnreachable;
+  // Credentials that have worked before have expired, which says nothing about the object.
+  if (reply->is(S3Outcome::kMayPass) || (reply->is(S3Outcome::kStaleCredentials) && has_worked_))
+    kind = kUnreachable;
   if (reply->is(S3Outcome::kForbidden)) kind = kDenied;
   if (reply->is(S3Outcome::kAbsent) && request.take) kind = Error::Kind::kMissing;
   const auto prefix = request.parameters.find("prefix");

@@ -66,6 +66,7 @@ class S3Requests {
   const Duration patience_;
   CredentialCache credentials_;
   std::atomic<bool> has_answered_ = false;  // the server, to any request
+  std::atomic<bool> has_worked_ = false;
   std::mutex mutex_;
   std::vector<Handle> idle_;
 };

@@ -58,6 +58,16 @@ Result<std::string> url_of_bucket(const S3Settings& settings, std::string endpoi
 
 }  // namespace
 
+std::string S3Settings::server() const {
+  const std::size_t begin = bucket_url.find("://") + 3;
+  return bucket_url.substr(begin, bucket_url.find('/', begin) - begin);
+}
+
+bool S3Settings::is_at_aws() const {
+  const std::string host = lower_case(server().substr(0, server().find(':')));
+  return host.ends_with(".amazonaws.com") || host.ends_with(".amazonaws.com.cn");
+}
+
 Result<S3Settings> parse_s3_url(std::string_view text, const Environment& environment) {
   const std::string_view path = text.substr(0, text.find('?'));
   auto given = parse_s3_parameters(text.substr(std::min(path.size() + 1, text.size())));

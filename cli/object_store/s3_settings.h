@@ -16,6 +16,10 @@ struct S3Settings {
   std::string ca_file{};  // empty: the system's CAs
   bool asks_for_instance_role = false;
   Environment environment{};
+
+  // Returns the host of `bucket_url`, with its port if it has one.
+  std::string server() const;
+  bool is_at_aws() const;
 };
 
 // Parses what follows "s3://": BUCKET[/PREFIX][?NAME=VALUE&...]. AWS's variables and its

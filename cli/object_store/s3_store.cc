@@ -19,7 +19,8 @@ class S3Creation {
 
   // Returns whether this request has created the object; false if it existed.
   Result<bool> send(S3Request request) {
-    if (!lacks_condition_) {
+    // A proxy may give this answer once, for another reason.
+    for (int attempt = 0; attempt < 2 && !lacks_condition_; ++attempt) {
       request.only_if_absent = true;
       const auto reply = requests_.send(request);
       if (reply && reply->is(S3Outcome::kExists)) return false;
@@ -173,6 +174,13 @@ class S3Store final : public ObjectStore {
       if (auto ended = send_delete("end the upload of", end); !ended) return ended;
     }
     return {};
+  }
+
+  std::string title() const override {
+    std::string text = location("");
+    text.pop_back();
+    const S3Settings& settings = bucket_.requests.settings();
+    return settings.is_at_aws() ? text : text + "?endpoint=" + settings.server();
   }
 
   std::string location(const std::string& name) const override {

@@ -14,6 +14,14 @@ namespace {
 constexpr Duration kFoundingTimeout = 1s;
 constexpr Duration kLongestFoundingTimeout = 8s;
 
+// Then no name has to resolve: a founder may be dialled at another of its URLs.
+bool are_peers_founders(const Founding::Options& options) {
+  return !options.founders.empty() && std::ranges::all_of(options.peers, [&](const auto& peer) {
+    return std::ranges::any_of(options.addresses,
+                               [&](const auto& each) { return each.second == peer; });
+  });
+}
+
 }  // namespace
 
 Founder::Founder(uv_loop_t* loop, FoundCluster beginning, const io::DataDirectory& directory,
@@ -24,6 +32,7 @@ Founder::Founder(uv_loop_t* loop, FoundCluster beginning, const io::DataDirector
       named_founders_(!beginning.options.founders.empty()),
       relies_on_dns_(named_founders_ || beginning.options.peers.size() < expect_),
       expected_addresses_(beginning.options.addresses),
+      are_peers_founders_(are_peers_founders(beginning.options)),
       names_(beginning.options.peers, log),
       founding_(std::move(beginning.options), std::move(beginning.accepted)),
       directory_(directory),
@@ -58,10 +67,8 @@ void Founder::follow_names() {
                              ", so they could create two clusters: use --founders instead");
   }
   const auto tried = [&](const std::string& address) { return tried_.contains(address); };
-  // A founder with an expected address may be dialled at another of its URLs.
-  const bool are_known =
-      names_.resolved() || (named_founders_ && expected_addresses_.size() >= expect_);
-  founding_.set_held(too_many || !are_known || !std::ranges::all_of(addresses, tried));
+  founding_.set_held(too_many || !(are_peers_founders_ || names_.resolved()) ||
+                     !std::ranges::all_of(addresses, tried));
 }
 
 Bytes Founder::answer(const Bytes& request) {

@@ -73,6 +73,7 @@ class Founder {
   // Whether DNS tells which servers there are, rather than a list of them in --peers.
   const bool relies_on_dns_;
   const std::map<raft::ServerId, std::string> expected_addresses_;
+  const bool are_peers_founders_;
   PeerNames names_;
   std::map<std::string, Line> lines_;
   // The addresses that have answered a call, or have failed to.

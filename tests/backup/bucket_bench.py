@@ -28,8 +28,15 @@ class Bench(BucketCase):
         for name, program in programs.items():
             began = time.monotonic()
             self.from_backup(
-                "backup", "restore", "--dir", self.path(name), "--id", "n1",
-                "--advertise", "127.0.0.1:1", program=program,
+                "backup",
+                "restore",
+                "--dir",
+                self.path(name),
+                "--id",
+                "n1",
+                "--advertise",
+                "127.0.0.1:1",
+                program=program,
             )
             took[name] = time.monotonic() - began
         print(

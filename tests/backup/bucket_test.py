@@ -78,7 +78,8 @@ class Buckets(BucketCase):
 
         quota = used()
         self.refusal = lambda request: (
-            request.command == "PUT" and used() + len(request.body) >= quota
+            request.command == "PUT"
+            and used() + len(request.body) >= quota
             and error(403, "QuotaExceeded")
         )
         del self.requests[:]

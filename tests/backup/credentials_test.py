@@ -88,7 +88,7 @@ class Credentials(BackupCase):
         self.url = f"s3://bucket/anchor?endpoint={self.s3_url}"
         self.token = self.path("token")
         self.token.write_text("hidden-token\n")
-        # With these, no mistake can lead to a real service.
+        # All services are mocks on the loopback.
         self.environment = {
             "AWS_CONFIG_FILE": str(self.path("config")),
             "AWS_ENDPOINT_URL_STS": self.issuer.url,
@@ -197,6 +197,13 @@ class Credentials(BackupCase):
         self.write_until(agent, lambda: self.issuer.asked[-1][1]["WebIdentityToken"] == "rotated")
         agent.catch_up()
         self.assertEqual(agent.metric("failures_total"), 0, agent.output())
+
+    def test_token_for_another_server_does_not_go_to_aws(self):
+        del self.environment["AWS_ENDPOINT_URL_STS"]
+        # If the refusal were missing, this proxy would get the request.
+        variables = {"AWS_WEB_IDENTITY_TOKEN_FILE": str(self.token), "https_proxy": self.issuer.url}
+        said = self.from_backup("backup", "list", code=10, environment=variables).error
+        self.assertIn("name the server that takes", said)
 
     def test_agent_outlasts_failures_of_the_source(self):
         self.start_cluster()

@@ -47,5 +47,5 @@ class BesideReleased(BucketCase):
             count = len(self.names("agent"))
             eventually(lambda count=count: len(self.names("agent")) > count + 20)
             self.put("a", value)
-            eventually(lambda value=value: self.exported() == {"a": value})
+            eventually(lambda value=value: self.exported("a") == {"a": value})
         self.assertIn("AccessDenied", old.output())

@@ -130,6 +130,10 @@ class S3Errors(BackupCase):
             parts.append(xml("EncodingType", "url"))
         return 200, xml("ListBucketResult", *parts).encode()
 
+    def test_endpoint_with_the_bucket_is_not_taken_for_an_empty_one(self):
+        self.url += "/bucket"
+        self.assertIn("without the bucket", self.from_backup("backup", "list", code=10).error)
+
     def test_listings_may_deviate_from_those_of_amazon(self):
         def spoil(request, carry_out):
             if "delimiter" not in request.query:
