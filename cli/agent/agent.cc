@@ -119,6 +119,9 @@ class Agent {
     constexpr Duration kLongest = 600s;
     state_.meters.complete_ms = 0;
     if (worked > kLongest) pause_after_loss_ = Duration();
+    if (pause_after_loss_ > Duration())
+      state_.log.warn("the target keeps losing objects; waiting for " +
+                      duration_text(pause_after_loss_));
     pause_for(pause_after_loss_, stop_);
     pause_after_loss_ = std::min(2 * pause_after_loss_ + state_.options.interval, kLongest);
   }
@@ -176,6 +179,7 @@ class Agent {
       const auto position = choice_.choose(watch_.sightings());
       if (!position) return std::unexpected(position.error());
       if (*position && (*position)->cluster_id != cluster_id_) break;
+      choice_.mark_if_stranger();
       next_choice = BootClock::now() + period_;
     }
     return true;

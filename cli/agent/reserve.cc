@@ -3,8 +3,8 @@
 #include <sodium.h>
 
 #include <algorithm>
+#include <tuple>
 
-#include "cli/backup/object_names.h"
 #include "cli/process/pause.h"
 
 namespace anchor::cli::backup {
@@ -39,10 +39,17 @@ std::unique_lock<std::mutex> Reserve::await_turn(const std::stop_token& stop) {
     pause_for(20ms, stop);
     lock.lock();
   }
+  // The upkeep is slow. It can give the reserve up again, and reports it if that stays missing.
+  if (in_use_until_.load() != BootClock::time_point()) std::ignore = write_if_missing();
   return lock;
 }
 
 Result<void> Reserve::restore() {
+  const std::lock_guard lock(writing_);
+  return write_if_missing();
+}
+
+Result<void> Reserve::write_if_missing() {
   const auto listed = store_.list(folder_, {});
   Result<void> done = listed ? Result<void>() : std::unexpected(listed.error());
   if (listed && std::ranges::count(*listed, kReserveName, &Listed::name) == 0) {

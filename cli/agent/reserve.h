@@ -6,9 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "cli/object_store/object_store.h"
+#include "cli/backup/object_names.h"
 #include "cli/process/boot_clock.h"
-#include "core/raft/types/raft_types.h"
 
 namespace anchor::cli::backup {
 
@@ -24,12 +23,15 @@ class Reserve {
   Result<void> write(const std::string& name, std::string_view bytes);
   // Returns whether the reserve was given up a moment ago, so that its room is not for others.
   bool is_in_use() const { return BootClock::now() < in_use_until_.load(); }
-  // Waits until it is not. Hold the result while another object is written.
+  // Waits until it is not, and puts it back if that is still to be done. Hold the result while
+  // another object is written.
   std::unique_lock<std::mutex> await_turn(const std::stop_token& stop);
   // Writes the reserve if it is missing.
   Result<void> restore();
 
  private:
+  Result<void> write_if_missing();
+
   ObjectStore& store_;
   const std::string folder_;
   std::mutex writing_;

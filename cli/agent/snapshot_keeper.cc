@@ -75,7 +75,7 @@ class SnapshotKeeper {
   void run() {
     while (pause_for(std::min<Duration>(agent_.options.interval, 100ms), stop_)) {
       if (BootClock::now() >= next_snapshot_ && work_.progress.snapshot_is_due() &&
-          !work_.reserve.is_in_use() && work_.claim.await_fresh(stop_))
+          work_.claim.await_fresh(stop_) && !work_.reserve.is_in_use())
         take_snapshot();
       if (!stop_.stop_requested() && upkeep_.is_due()) upkeep_.run();
     }

@@ -254,7 +254,7 @@ Result<Catalog> read_recent_catalog(ObjectStore& store, raft::ClusterId cluster_
   if (!snapshots) return std::unexpected(snapshots.error());
   const std::uint64_t index = snapshots->empty() ? 0 : snapshots->back().index;
   // Names sort by the first entry, and a segment has any number of entries.
-  for (std::uint64_t back = 1000; back < index; back *= 8) {
+  for (std::uint64_t back = 1000; back < index; back *= 4) {
     const auto any = list_all_layouts<SegmentObject>(store, cluster_id, kLogFolder,
                                                      numbered(index - back, index + 1, 1));
     if (!any) return std::unexpected(any.error());

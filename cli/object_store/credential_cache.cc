@@ -19,13 +19,13 @@ WallTime wall_time_now() {
 Result<S3Credentials> CredentialCache::get() {
   std::unique_lock fetching(fetching_, std::defer_lock);
   std::unique_lock lock(mutex_);
-  if (BootClock::now() < next_fetch_) return current_;
+  if (std::chrono::steady_clock::now() < next_fetch_) return current_;
   if (!fetching.try_lock()) {
     if (is_valid(wall_time_now())) return current_;
     lock.unlock();
     fetching.lock();
     lock.lock();
-    if (BootClock::now() < next_fetch_) return current_;
+    if (std::chrono::steady_clock::now() < next_fetch_) return current_;
   }
   lock.unlock();
   Result<S3Credentials> fetched = source_.fetch();
@@ -58,7 +58,7 @@ void CredentialCache::remember(Result<S3Credentials> fetched, WallTime now) {
     pause = 1s;
   }
   if (has_failed) pause = std::min(pause, kLongestPauseAfterFailedFetch);
-  next_fetch_ = BootClock::now() + std::max(pause, kShortestFetchPause);
+  next_fetch_ = std::chrono::steady_clock::now() + std::max(pause, kShortestFetchPause);
 }
 
 }  // namespace anchor::cli::backup

@@ -1,10 +1,10 @@
 #pragma once
 
+#include <chrono>
 #include <mutex>
 #include <utility>
 
 #include "cli/object_store/s3_credentials.h"
-#include "cli/process/boot_clock.h"
 
 namespace anchor::cli::backup {
 
@@ -28,7 +28,7 @@ class CredentialCache {
   std::mutex fetching_;  // taken before mutex_, or only tried
   std::mutex mutex_;
   Result<S3Credentials> current_ = failure("no credentials");
-  BootClock::time_point next_fetch_;  // the wall clock may be set back
+  std::chrono::steady_clock::time_point next_fetch_;  // the wall clock may be set back
 };
 
 }  // namespace anchor::cli::backup

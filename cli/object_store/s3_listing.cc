@@ -87,11 +87,15 @@ std::string continue_listing(S3Request& request, const pugi::xml_node& page,
 }
 
 // The server then takes a listing for the request of an object that is named like the bucket.
-bool names_bucket_twice(const S3Settings& settings) {
-  const std::string& bucket = settings.bucket;
-  return settings.bucket_url.ends_with("/" + bucket) &&
-         (settings.server().starts_with(bucket + ".") ||
-          settings.bucket_url.ends_with("/" + bucket + "/" + bucket));
+bool names_bucket_twice(S3Requests& requests) {
+  const S3Settings& settings = requests.settings();
+  const std::string folder = "/" + settings.bucket;
+  if (!settings.bucket_url.ends_with(folder + folder) &&
+      !(settings.bucket_url.ends_with(folder) &&
+        settings.server().starts_with(settings.bucket + ".")))
+    return false;
+  const auto whole = requests.send({.parameters = {{"list-type", "2"}, {"max-keys", "1"}}});
+  return whole && whole->is(S3Outcome::kAbsent);
 }
 
 // `start` selects the keys that the server sends, and begins with `folder`.
@@ -105,7 +109,7 @@ Result<std::vector<Listed>> list_s3_pages(S3Requests& requests, const std::strin
     const auto reply = requests.send(request);
     const bool is_first = reply && places.size() == 1;
     if (is_first && reply->is(S3Outcome::kAbsent) && !reply->body.empty()) {
-      if (!names_bucket_twice(requests.settings())) return listing.names();
+      if (!names_bucket_twice(requests)) return listing.names();
       return failure("cannot list " + requests.location(folder) +
                      ": give the endpoint without the bucket's name");
     }

@@ -65,7 +65,10 @@ std::string S3Settings::server() const {
 
 bool S3Settings::is_at_aws() const {
   const std::string host = lower_case(server().substr(0, server().find(':')));
-  return host.ends_with(".amazonaws.com") || host.ends_with(".amazonaws.com.cn");
+  // Customers' machines and load balancers have names in that domain too.
+  const bool names_s3 = ("." + host).contains(".s3.") || ("." + host).contains(".s3-");
+  return names_s3 && !host.contains(".elb.") &&
+         (host.ends_with(".amazonaws.com") || host.ends_with(".amazonaws.com.cn"));
 }
 
 Result<S3Settings> parse_s3_url(std::string_view text, const Environment& environment) {

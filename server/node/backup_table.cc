@@ -57,6 +57,17 @@ std::optional<BackupTable::Row> backup_row_in(const io::Json& json) {
   return row;
 }
 
+// Returns the host and port in the target's parameter "endpoint"; empty if it has none.
+std::string_view server_in(std::string_view target) {
+  constexpr std::string_view kParameter = "endpoint=";
+  const std::size_t at = target.find(kParameter, target.find('?'));
+  if (at == std::string_view::npos) return {};
+  std::string_view server = target.substr(at + kParameter.size());
+  server = server.substr(0, server.find('&'));
+  if (server.contains("://")) server.remove_prefix(server.find("://") + 3);
+  return server.substr(0, server.find('/'));
+}
+
 }  // namespace
 
 bool is_backup_target(std::string_view text) {
@@ -147,7 +158,9 @@ std::optional<std::string> BackupTable::find(std::string_view name) const {
   std::vector<std::string> fitting = targets();
   if (std::ranges::count(fitting, name) > 0) return std::string(name);
   std::erase_if(fitting, [&](const std::string& target) {
-    return !name.empty() && bare_target(target) != bare_target(name);
+    const bool is_elsewhere =
+        !server_in(target).empty() && !server_in(target).ends_with(server_in(name));
+    return !name.empty() && (bare_target(target) != bare_target(name) || is_elsewhere);
   });
   if (fitting.size() != 1) return std::nullopt;
   return fitting.front();

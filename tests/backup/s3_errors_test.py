@@ -84,9 +84,9 @@ class S3Errors(BackupCase):
         self.s3.spoil = spoil
         self.check_backup_and_restart("--keep", "1h")
         self.assertEqual(replaced, [])
-        self.assertEqual(refused["POST"], 1)
-        # Each agent remembers the refusal, but its threads may learn of it at the same time.
-        self.assertIn(refused["PUT"], range(2, 7))
+        self.assertEqual(refused["POST"], 2)
+        # Each agent asks twice and then remembers, but its threads may ask at the same time.
+        self.assertIn(refused["PUT"], range(4, 13))
 
     def test_existing_object_stays_on_a_server_without_conditions(self):
         self.s3.has_conditions = False

@@ -95,6 +95,15 @@ TEST(BackupTable, LimitsTargetsAndDropsOnlyRetiredOnes) {
   EXPECT_TRUE(table.rows().contains("199"));
 }
 
+TEST(BackupTable, TellsBucketsOfOneNameApartByTheirServer) {
+  BackupTable table;
+  table.report(aged(0, "s3://b/p?endpoint=new:9000"), kNow);
+  EXPECT_EQ(table.find("s3://b/p?endpoint=old:9000"), std::nullopt);
+  table.report(aged(0, "s3://b/p?endpoint=old:9000"), kNow);
+  EXPECT_EQ(table.find("s3://b/p/?endpoint=https://old:9000/&region=r"),
+            "s3://b/p?endpoint=old:9000");
+}
+
 TEST(BackupTable, FindsTargetAsUsersTypeIt) {
   BackupTable table;
   EXPECT_EQ(table.find(""), std::nullopt);
