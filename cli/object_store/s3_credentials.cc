@@ -17,7 +17,8 @@ std::optional<WallTime> parse_credential_expiry(const std::string& text) {
   if (rest == nullptr) return std::nullopt;
   WallTime time{std::chrono::seconds(timegm(&fields))};
   if (*rest == '.') {
-    for (int unit_ms = 100; *++rest >= '0' && *rest <= '9'; unit_ms /= 10)
+    ++rest;
+    for (int unit_ms = 100; *rest >= '0' && *rest <= '9'; unit_ms /= 10, ++rest)
       time += std::chrono::milliseconds((*rest - '0') * unit_ms);
   }
   std::tm zone{};
