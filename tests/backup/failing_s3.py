@@ -19,6 +19,9 @@ def error(status, code):
 
 
 class FailingS3(ThreadingHTTPServer):
+    # A reader opens 32 connections at once. One that the queue drops waits for a second.
+    request_queue_size = 128
+
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
         self.objects = {}
