@@ -62,9 +62,11 @@ void Founder::follow_names() {
   if (!relies_on_dns_) return;
   const bool too_many = !named_founders_ && names_.most_servers() > expect_;
   if (too_many) {
-    warn_once("--peers", "a name in --peers stands for " + std::to_string(names_.most_servers()) +
-                             " servers, but --bootstrap-expect is " + std::to_string(expect_) +
-                             ", so they could create two clusters: use --founders instead");
+    failures_.warn_once("--peers",
+                        "bootstrap: a name in --peers stands for " +
+                            std::to_string(names_.most_servers()) +
+                            " servers, but --bootstrap-expect is " + std::to_string(expect_) +
+                            ", so they could create two clusters: use --founders instead");
   }
   const auto tried = [&](const std::string& address) { return tried_.contains(address); };
   founding_.set_held(too_many || !(are_peers_founders_ || names_.resolved()) ||
@@ -139,12 +141,16 @@ void Founder::call_next(const std::string& address) {
 void Founder::take_answer(const Founding::Call& call, const Result<Bytes>& answer) {
   const std::string& address = call.address;
   tried_.insert(address);
-  if (!answer) return warn_once(address, missing_at(address) + answer.error().message);
+  if (!answer) {
+    return failures_.failed(address, "bootstrap: " + missing_at(address) + answer.error().message,
+                            boottime_now());
+  }
   const auto reply = codec::decode_founding_reply(*answer);
   if (!reply) {
-    return warn_once(address, "invalid answer from " + address + ": " + reply.error().message);
+    return failures_.warn_once(
+        address, "bootstrap: invalid answer from " + address + ": " + reply.error().message);
   }
-  last_failures_.erase(address);
+  failures_.succeeded(address);
   // Servers that wait to join refuse hellos. That must not abort a proposal.
   if (named_founders_ && std::holds_alternative<FoundingHello>(call.request) &&
       std::holds_alternative<FoundingRefused>(*reply)) {
@@ -164,18 +170,13 @@ bool Founder::may_join(const FoundingReply& reply) const {
           std::ranges::count(member->members, self_) > 0);
 }
 
-// Returns the beginning of a warning that names the founder at this address, if that is known.
+// Returns the beginning of a message that names the founder at this address, if that is known.
 std::string Founder::missing_at(const std::string& address) const {
   for (const auto& [id, expected] : expected_addresses_) {
     if (expected == address && id != self_)
       return id.name() + " is missing, and a new cluster needs all its members: ";
   }
   return {};
-}
-
-void Founder::warn_once(const std::string& address, const std::string& failure) {
-  if (std::exchange(last_failures_[address], failure) != failure)
-    log_.warn("bootstrap: " + failure);
 }
 
 void Founder::stop() {

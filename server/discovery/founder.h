@@ -16,6 +16,7 @@
 #include "io/storage/data_directory.h"
 #include "server/discovery/peer_names.h"
 #include "server/discovery/start_up.h"
+#include "server/process/retry_log.h"
 #include "server/process/server_log.h"
 
 namespace anchor::server {
@@ -62,7 +63,6 @@ class Founder {
   void take_answer(const Founding::Call& call, const Result<Bytes>& answer);
   bool may_join(const FoundingReply& reply) const;
   std::string missing_at(const std::string& address) const;
-  void warn_once(const std::string& address, const std::string& failure);
 
   const raft::ServerId self_;
   // Whether this server has agreed to found a cluster, which may exist by now.
@@ -83,8 +83,7 @@ class Founder {
   io::PeerTransport& transport_;
   Log& log_;
   Handlers handlers_;
-  // The last failure of each address, until it answers. Repeated failures are logged once.
-  std::map<std::string, std::string> last_failures_;
+  RetryLog failures_{log_};  // by address
   io::Timer timer_;
   bool over_ = false;
   // Answers may arrive after this object is destroyed. Their callbacks check this pointer.

@@ -21,7 +21,7 @@ Joiner::Joiner(uv_loop_t* loop, Joining::Options options, std::string purpose,
       joining_(std::move(options)),
       purpose_(std::move(purpose)),
       transport_(transport),
-      log_(log),
+      failures_(log),
       handlers_(std::move(handlers)),
       timer_(loop, [this] { step(); }) {}
 
@@ -37,6 +37,7 @@ void Joiner::step() {
 }
 
 void Joiner::ask(const Joining::Call& call) {
+  asked_ = call.address;
   if (call.address == kSelf) {
     return handlers_.ask_self(call.request, [this](const JoinReply& reply) { take_answer(reply); });
   }
@@ -53,12 +54,17 @@ void Joiner::ask(const Joining::Call& call) {
 
 void Joiner::take_answer(const Result<JoinReply>& reply) {
   if (over_) return;
-  carry_out(joining_.replied(reply));
+  Joining::Output output = joining_.replied(reply);
+  // Joining reports a failure only if it differs from the previous one at that address.
+  if (output.notes.empty() && !output.joined && !output.rejected)
+    failures_.failed_again(asked_, boottime_now());
+  carry_out(std::move(output));
   step();
 }
 
 void Joiner::carry_out(Joining::Output output) {
-  for (const std::string& note : output.notes) log_.warn(purpose_ + ": " + note);
+  for (const std::string& note : output.notes)
+    failures_.failed(asked_, purpose_ + ": " + note, boottime_now());
   if (output.call) ask(*output.call);
   over_ = over_ || output.joined || output.rejected;
   if (output.joined) handlers_.joined(*output.joined);

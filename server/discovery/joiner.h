@@ -10,6 +10,7 @@
 #include "io/loop/loop_handles.h"
 #include "io/peer/peer_transport.h"
 #include "server/discovery/peer_names.h"
+#include "server/process/retry_log.h"
 #include "server/process/server_log.h"
 
 namespace anchor::server {
@@ -51,7 +52,8 @@ class Joiner {
   Joining joining_;
   const std::string purpose_;
   io::PeerTransport& transport_;
-  Log& log_;
+  RetryLog failures_;  // by address
+  std::string asked_;  // the address of the last request
   Handlers handlers_;
   io::Timer timer_;
   bool over_ = false;

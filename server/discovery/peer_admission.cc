@@ -95,11 +95,11 @@ void PeerAdmission::on_message(raft::Message message) {
 }
 
 void PeerAdmission::on_connect_failed(const raft::ServerId& peer, const Error& error) {
-  warn_once(peer, error.message);
+  peer_failures_.failed(peer.name(), error.message, now());
 }
 
 void PeerAdmission::on_peer_unreachable(const raft::ServerId& peer) {
-  last_troubles_.erase(peer);
+  peer_failures_.end_grace(peer.name());
   log_.warn("lost the connection to " + peer.name());
   if (node_ != nullptr) node_->take(PeerUnreachable{peer});
 }
@@ -133,12 +133,12 @@ std::optional<io::PeerRefusal> PeerAdmission::refuse(const io::PeerHello& hello,
       break;
     case kOutdated:
       refusal.start = raft::StartRefusal::Kind::kOutdated;
-      warn_once(hello.peer.id,
-                refused + ", which has an older copy of its data directory: " + refusal.reason);
+      peer_failures_.warn_once(
+          peer, refused + ", which has an older copy of its data directory: " + refusal.reason);
       break;
     case kDuplicate:
       refusal.start = raft::StartRefusal::Kind::kDuplicate;
-      warn_once(hello.peer.id, refused + ": " + refusal.reason);
+      peer_failures_.warn_once(peer, refused + ": " + refusal.reason);
       break;
     case kWrongReceiver:
     case kRejoined:
@@ -222,7 +222,7 @@ void PeerAdmission::on_start_refused(const io::PeerHello& peer, raft::StartRefus
   const bool outdated = refusal.kind == raft::StartRefusal::Kind::kOutdated;
   if (outdated && !node_->raft().must_stop(peer.peer)) {
     node_->take(RefusedAsOutdated{});
-    return warn_once(peer.peer.id, who + " refuses this server: " + refusal.reason);
+    return peer_failures_.warn_once(who, who + " refuses this server: " + refusal.reason);
   }
   if (outdated) {
     exit_with(
@@ -245,7 +245,7 @@ void PeerAdmission::on_start_refused(const io::PeerHello& peer, raft::StartRefus
                   " is connected to it: stop one of them. Two servers must never share a "
                   "data directory or copies of it");
   }
-  warn_once(peer.peer.id, who + " refuses this process for now: " + refusal.reason);
+  peer_failures_.warn_once(who, who + " refuses this process for now: " + refusal.reason);
 }
 
 void PeerAdmission::on_cluster_replaced(const std::string& address) {
@@ -265,14 +265,8 @@ void PeerAdmission::on_cluster_replaced(const std::string& address) {
 }
 
 void PeerAdmission::on_refused(const raft::ServerId& peer, const std::string& reason) {
-  warn_once(peer, peer.name() + " refuses messages from this server: " + reason);
-}
-
-void PeerAdmission::warn_once(const raft::ServerId& peer, const std::string& trouble) {
-  std::string& last = last_troubles_[peer];
-  if (last == trouble) return;
-  last = trouble;
-  log_.warn(trouble);
+  peer_failures_.failed(peer.name(), peer.name() + " refuses messages from this server: " + reason,
+                        now());
 }
 
 // --- Servers that are not members yet -----------------------------------------------------------

@@ -3,7 +3,6 @@
 #include <uv.h>
 
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "server/node/node.h"
 #include "server/options/options.h"
 #include "server/process/connection_log.h"
+#include "server/process/retry_log.h"
 #include "server/process/server_log.h"
 
 namespace anchor::server {
@@ -101,7 +101,6 @@ class PeerAdmission final : public io::PeerTransportHandler {
   Instant now() const { return io::loop_time(loop_); }
   // Reports a member of another cluster that takes this server for one of its members.
   void note_stranger(const io::PeerHello& hello);
-  void warn_once(const raft::ServerId& peer, const std::string& trouble);
 
   const uv_loop_t* const loop_;
   const Options& options_;
@@ -117,8 +116,7 @@ class PeerAdmission final : public io::PeerTransportHandler {
   std::optional<DuplicateSeen> duplicate_;
   std::optional<StrangerSeen> stranger_;
   std::optional<Replaced> replaced_;
-  // The last problem logged for each peer. A retry that fails for the same reason is not logged.
-  std::map<raft::ServerId, std::string> last_troubles_;
+  RetryLog peer_failures_{log_};  // by the peer's id
 };
 
 }  // namespace anchor::server

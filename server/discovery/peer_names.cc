@@ -60,7 +60,7 @@ void PeerNames::refresh(Instant now) {
   for (Entry& entry : entries_) {
     if (entry.lookup.valid()) {
       if (entry.lookup.wait_for(0s) != std::future_status::ready) continue;
-      take(entry, entry.lookup.get());
+      take(entry, entry.lookup.get(), now);
     }
     if (!entry.is_name || now < entry.due) continue;
     entry.due = now + kLookupInterval;
@@ -70,24 +70,25 @@ void PeerNames::refresh(Instant now) {
       std::thread(std::move(task), entry.text).detach();
       entry.lookup = std::move(lookup);
     } catch (const std::system_error& error) {
-      take(entry, failure(std::string("cannot start a thread: ") + error.what()));
+      take(entry, failure(std::string("cannot start a thread: ") + error.what()), now);
     }
   }
 }
 
-void PeerNames::take(Entry& entry, Result<NamedServers> found) {
+void PeerNames::take(Entry& entry, Result<NamedServers> found, Instant now) {
   entry.looked_up = true;
   if (!found) {
     const std::string& why = found.error().message;
     // If the name itself is dialled, that attempt reports the failure.
     const bool dialled = entry.servers.addresses == std::vector{entry.text};
-    if (!dialled && std::exchange(entry.logged_failure, why) != why) {
-      log_.warn("--peers: cannot resolve " + entry.text + ": " + why + "; will retry");
+    if (!dialled) {
+      failures_.failed(entry.text,
+                       "--peers: cannot resolve " + entry.text + ": " + why + "; will retry", now);
     }
     return;
   }
   entry.found = true;
-  entry.logged_failure.clear();
+  failures_.succeeded(entry.text);
   if (found->addresses == entry.servers.addresses) return;
   entry.servers = *std::move(found);
   std::string list;

@@ -8,6 +8,7 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/net/host_port.h"
+#include "server/process/retry_log.h"
 #include "server/process/server_log.h"
 
 namespace anchor::server {
@@ -52,13 +53,13 @@ class PeerNames {
     Instant due{};
     bool looked_up = false;
     bool found = false;
-    std::string logged_failure{};
   };
 
-  void take(Entry& entry, Result<NamedServers> found);
+  void take(Entry& entry, Result<NamedServers> found, Instant now);
 
   std::vector<Entry> entries_;
   Log& log_;
+  RetryLog failures_{log_};  // by entry
 };
 
 }  // namespace anchor::server

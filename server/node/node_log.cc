@@ -98,7 +98,11 @@ void NodeLog::report_no_leader(const std::optional<raft::NoLeader>& why, const r
   const Instant now = boottime_now();
   if (raft.leader()) no_leader_ = {};
   if (!why) return;
-  if (now >= no_leader_.due) no_leader_ = {.due = now + 60s};
+  if (now >= no_leader_.due) {
+    // A new cluster's log has only its first configuration.
+    const bool is_new = raft.log().last().index <= raft::Index(1);
+    no_leader_ = {.due = now + 60s, .is_ordinary = is_new && no_leader_.due == Instant()};
+  }
   // The first reason may still count a voter that has just failed.
   constexpr int kMostLines = 3;
   if (why->reason == no_leader_.reason || no_leader_.lines == kMostLines) return;
@@ -107,7 +111,8 @@ void NodeLog::report_no_leader(const std::optional<raft::NoLeader>& why, const r
   Fields fields;
   fields.add("term", raft.term().value());
   fields.add("index", raft.log().last().index.value());
-  log_.warn("no leader: " + why->reason, fields);
+  const std::string text = "no leader: " + why->reason;
+  no_leader_.is_ordinary ? log_.info(text, fields) : log_.warn(text, fields);
 }
 
 void NodeLog::report(const io::DiskRoomFound& found, const std::string& directory) {

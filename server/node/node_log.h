@@ -49,6 +49,7 @@ class NodeLog {
     Instant due{};  // the end of that minute
     std::string reason{};
     int lines = 0;
+    bool is_ordinary = false;  // the first minute of a new member, which has never had a leader
   } no_leader_;
 };
 

@@ -1,7 +1,12 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <array>
+#include <chrono>
 #include <set>
+#include <sstream>
 #include <string>
+#include <string_view>
 
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/cluster/harness/test_users.h"
@@ -73,6 +78,43 @@ TEST(ClusterBootstrap, WaitingServerIsLiveButNotReady) {
   EXPECT_EQ(refused->status, 503);
   EXPECT_TRUE(refused->body.starts_with("not_ready: ")) << refused->body;
   EXPECT_EQ(node.terminate(), Ended{.exit_code = 0});
+}
+
+// Returns the warnings and errors in a server's log, except those that a slow machine causes.
+std::string warnings_of(const Node& node) {
+  constexpr std::array<std::string_view, 5> kOfSlowness{"slow request", "more requests were slow",
+                                                        "no longer the leader", "no leader",
+                                                        "lost the connection"};
+  std::istringstream lines(node.output());
+  std::string warnings;
+  for (std::string line; std::getline(lines, line);) {
+    const auto event = nlohmann::json::parse(line, nullptr, false);
+    if (!event.is_object() || event.at("level") == "info") continue;
+    const std::string message = event.at("message");
+    const auto begins = [&](std::string_view start) { return message.starts_with(start); };
+    if (std::ranges::none_of(kOfSlowness, begins)) warnings += line + "\n";
+  }
+  return warnings;
+}
+
+TEST(ClusterBootstrap, OrdinaryBootstrapAndJoinLogNoWarning) {
+  const auto began = std::chrono::steady_clock::now();
+  Cluster cluster;
+  const std::vector<std::string> founding = cluster.founding_options();
+  const std::string founders = cluster.peers();
+  cluster[0].start(founding);
+  ASSERT_TRUE(cluster[0].logs("bootstrap: no answer from"));
+  Node& joiner = cluster.add("n4");
+  joiner.start({"--peers", founders});
+  ASSERT_TRUE(joiner.logs("joining: n1 is not in a cluster yet"));
+  cluster[1].start(founding);
+  ASSERT_TRUE(cluster[1].logs("bootstrap: no answer from"));
+  cluster[2].start(founding);
+  ASSERT_TRUE(joiner.logs("joined a cluster"));
+  ASSERT_TRUE(cluster.wait_until_ready());
+  // A server that is missing for a minute is worth a warning.
+  if (std::chrono::steady_clock::now() - began > 50s) GTEST_SKIP() << "the machine is too slow";
+  for (const auto& node : cluster.nodes()) EXPECT_EQ(warnings_of(*node), "");
 }
 
 TEST(ClusterBootstrap, UnreachablePeerIsLoggedOnce) {

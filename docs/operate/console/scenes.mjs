@@ -45,11 +45,8 @@ async function photographKeys() {
 async function playScenes() {
   await sleep(120_000); // fills the charts with steady load
   await page.goto(`http://${n1.address}/console`);
-  // The servers warned about each other while they started, which is less than an hour ago.
-  await page.getByLabel('Warnings first').uncheck();
   await sleep(15_000); // loading the page takes processor time from the servers
   await photograph('healthy', /HEALTHY/);
-  await page.getByLabel('Warnings first').check();
   await photographKeys();
 
   await tell('delay-syncs', 3, 180);

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "core/base/time.h"
+#include "server/process/server_log.h"
+
+namespace anchor::server {
+
+// Logs the failures of attempts that are repeated, and that fail for a while in ordinary operation:
+// servers do not start at the same moment, and their names appear late in DNS. A failure is
+// information at first, and a warning if attempts still fail after kGracePeriod. The same failure
+// is logged once at each level. A subject is what the attempts are for, such as a peer.
+class RetryLog {
+ public:
+  // Longer than name servers in Kubernetes remember that a name does not exist.
+  static constexpr Duration kGracePeriod = 60s;
+
+  // `log` must outlive this object.
+  explicit RetryLog(Log& log) : log_(log) {}
+
+  void failed(const std::string& subject, const std::string& message, Instant now);
+  // Reports the subject's last failure again, if it has one.
+  void failed_again(const std::string& subject, Instant now);
+  // Reports a failure that is never ordinary, and so is a warning immediately.
+  void warn_once(const std::string& subject, const std::string& message);
+  // The subject's next failure begins a new grace period.
+  void succeeded(const std::string& subject) { subjects_.erase(subject); }
+  // The subject's next failure is a warning, even if it was logged before.
+  void end_grace(const std::string& subject) {
+    subjects_[subject] = {.grace_ends = Instant::min()};
+  }
+
+ private:
+  struct Subject {
+    std::optional<Instant> grace_ends{};
+    std::string message{};  // the last one that was logged
+    bool warned = false;    // whether that was a warning
+  };
+
+  Log& log_;
+  std::map<std::string, Subject> subjects_;
+};
+
+}  // namespace anchor::server
