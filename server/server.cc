@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "core/base/version.h"
 #include "core/codec/founding_codec.h"
 #include "io/net/host_port.h"
 #include "server/access/root_token.h"
@@ -15,7 +16,6 @@
 #include "server/discovery/ports.h"
 #include "server/node/replica_sizes.h"
 #include "server/options/usable_cores.h"
-#include "server/options/version.h"
 #include "server/process/descriptors.h"
 #include "server/process/exit_codes.h"
 #include "server/process/system.h"
@@ -142,7 +142,8 @@ bool Server::listen() {
     return false;
   }
   Fields fields;
-  fields.add("version", version());
+  fields.add("version", std::string(program_version()));
+  fields.add("build_commit", std::string(program_commit()));
   fields.add("dir", directory_.path());
   fields.add("peer_address", options_.advertise);
   fields.add("http_address", options_.http_advertise);

@@ -123,6 +123,7 @@ void describe_node(Lines& lines, const Model& model) {
   lines.fact("revision", grouped(status.revision));
   lines.fact("digest", status.digest);
   lines.fact("version", status.version);
+  if (!status.build_commit.empty()) lines.fact("build commit", status.build_commit);
   lines.fact("cluster", status.cluster_id);
   lines.fact("fsync p99", latency(status.fsync_p99_us));
   add_requests(lines, "writes", status.writes);

@@ -26,6 +26,8 @@ struct Column {
 };
 constexpr std::size_t kNameColumn = 0;
 constexpr std::size_t kRoleColumn = 1;
+constexpr std::size_t kVersionColumn = 8;
+constexpr int kBareVersionWidth = 7;
 
 Text styled(const TonedText& cell, std::size_t column, Caps caps) {
   if (column == kNameColumn) return {cell.text, kStrong};
@@ -51,17 +53,20 @@ std::vector<Column> all_columns(const Cluster& cluster, const std::vector<const 
   const int lag = widest(nodes, 9, [&](const Node& node) {
     return grouped(match_lag(cluster, node).value_or(0)) + " !";
   });
+  const int version = widest(nodes, kBareVersionWidth, [](const Node& node) {
+    return node.status ? version_with_commit(node.status->version, node.status->build_commit) : "";
+  });
   std::vector<Column> columns{
-      {name, false, 0},  // NODE
-      {9, false, 0},     // ROLE
-      {6, true, 1},      // TERM
-      {index, true, 2},  // COMMIT
-      {index, true, 6},  // APPLIED
-      {lag, true, 4},    // MATCH-LAG
-      {8, true, 5},      // LASTCONT
-      {8, true, 7},      // FSYNCp99
-      {7, false, 8},     // VERSION
-      {5, true, 3},      // OPS/s
+      {name, false, 0},     // NODE
+      {9, false, 0},        // ROLE
+      {6, true, 1},         // TERM
+      {index, true, 2},     // COMMIT
+      {index, true, 6},     // APPLIED
+      {lag, true, 4},       // MATCH-LAG
+      {8, true, 5},         // LASTCONT
+      {8, true, 7},         // FSYNCp99
+      {version, false, 8},  // VERSION
+      {5, true, 3},         // OPS/s
   };
   for (std::size_t i = 0; i < columns.size(); ++i) columns[i].index = i;
   return columns;
@@ -75,6 +80,8 @@ int total_width(const std::vector<Column>& columns) {
 
 // Drops columns until the others fit, with the history graph next to them.
 std::vector<Column> fitting(std::vector<Column> columns, int room) {
+  if (total_width(columns) + kLeastHistory > room)
+    columns[kVersionColumn].width = kBareVersionWidth;
   while (total_width(columns) + kLeastHistory > room) {
     const auto least = std::ranges::max_element(columns, {}, &Column::priority);
     if (least->priority == 0) break;
@@ -180,6 +187,8 @@ void draw_nodes(const Area& area, const Model& model) {
     const NodeRow cells = row_of(model.cluster, node, model.moment.now);
     draw_cells(area, row, columns, [&](const Column& column) {
       Text text = styled(cells[column.index], column.index, area.caps());
+      if (column.index == kVersionColumn && width_of(text.text) > column.width)
+        text.text.resize(std::min(text.text.find('+'), text.text.size()));
       // Values from before the node stopped answering may be outdated.
       if (!node.problem.empty() && text.style == kPlain) text.style = kFaint;
       return text;

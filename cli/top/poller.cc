@@ -7,6 +7,7 @@
 #include "cli/http/answer.h"
 #include "cli/top/layout.h"
 #include "io/monitor/answers.h"
+#include "io/monitor/format.h"
 
 namespace anchor::cli::top {
 namespace {
@@ -150,6 +151,10 @@ void Poller::ask_events(const std::string& endpoint) {
   get(endpoint, target, [this, endpoint](const HttpExchanges::Answer& answer) {
     auto events = answer ? parse_events(answer->body) : std::nullopt;
     if (events) {
+      for (Event& event : *events) {
+        event.message = monitor::with_size_units(event.message);
+        event.fields = monitor::with_size_units(event.fields);
+      }
       model_.cluster.take(endpoint, std::move(*events));
     } else if (answer) {
       model_.cluster.take_no_events(endpoint);

@@ -40,6 +40,7 @@ Json node_json(const Model& model, const Node& node) {
   json["applied_index"] = node.status->applied_index;
   json["digest"] = node.status->digest;
   json["version"] = node.status->version;
+  if (!node.status->build_commit.empty()) json["build_commit"] = node.status->build_commit;
   return json;
 }
 

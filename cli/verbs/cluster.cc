@@ -75,6 +75,14 @@ Cell field(const NodeView& view, const char* name, bool right) {
   return cell;
 }
 
+Cell version_field(const NodeView& view) {
+  Cell cell = field(view, "version", false);
+  if (!view.status) return cell;
+  cell.text =
+      monitor::version_with_commit(cell.text, printable(text_in(*view.status, "build_commit")));
+  return cell;
+}
+
 Cell size_field(const NodeView& view, const char* name) {
   const bool known = view.status && view.status->contains(name);
   return {.text = known ? monitor::amount(number_in(*view.status, name)) : "-", .right = true};
@@ -102,7 +110,7 @@ std::vector<Cell> node_row(const NodeView& view) {
           field(view, "applied_index", true),
           field(view, "revision", true),
           field(view, "leader_id", false),
-          field(view, "version", false),
+          version_field(view),
           size_field(view, "store_bytes"),
           size_field(view, "stored_bytes")};
 }

@@ -13,6 +13,7 @@
 #include "cli/verbs/verbs.h"
 #include "core/base/assert.h"
 #include "core/base/similar_word.h"
+#include "core/base/version.h"
 
 namespace anchor::cli {
 namespace {
@@ -188,7 +189,7 @@ CommandLine::CommandLine(const Environment& environment)
           "~/.config/anchor/config.toml can hold the endpoints, TLS files and credentials.\n") +
       kFooter);
   app_->set_help_flag("-h,--help", "print this help");
-  app_->set_version_flag("--version", std::string(ANCHOR_VERSION),
+  app_->set_version_flag("--version", std::string(program_version()),
                          "print the version, like the verb version");
   declare_global_flags();
   for (const VerbFamily& family : verb_families()) {

@@ -4,6 +4,7 @@
 
 #include "cli/command/output.h"
 #include "cli/verbs/verbs.h"
+#include "core/base/version.h"
 
 namespace anchor::cli {
 namespace {
@@ -18,7 +19,8 @@ class VersionVerb final : public Verb {
 };
 
 ExitCode VersionVerb::run(const Context& context) const {
-  const std::string version = ANCHOR_VERSION;
+  const std::string version(program_version());
+  const std::string commit(program_commit());
   const std::string curl = curl_version_info(CURLVERSION_NOW)->version;
   const std::string uv = uv_version_string();
   const std::string llhttp = std::to_string(LLHTTP_VERSION_MAJOR) + "." +
@@ -27,13 +29,15 @@ ExitCode VersionVerb::run(const Context& context) const {
   switch (context.options.format) {
     case OutputFormat::kTable:
       context.console.out << "anchorctl " << version << "\nlibcurl " << curl << "\nlibuv " << uv
-                          << "\nllhttp " << llhttp << "\n";
+                          << "\nllhttp " << llhttp << "\ncommit "
+                          << (commit.empty() ? "unknown" : commit) << "\n";
       break;
     case OutputFormat::kRaw:
       context.console.out << version;
       break;
     case OutputFormat::kJson:
       print_json({{"version", version},
+                  {"build_commit", commit},
                   {"libraries", {{"libcurl", curl}, {"libuv", uv}, {"llhttp", llhttp}}}},
                  context);
   }

@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: anchor
-  version: 0.1.0
+  version: 0.4.0
   summary: A distributed key-value store on Raft.
   description: |
     Every server of a cluster accepts these requests. A follower forwards to the leader what only
@@ -4025,6 +4025,11 @@ components:
           $ref: '#/components/schemas/Number'
         uptime_ms: {$ref: '#/components/schemas/Number'}
         version: {type: string}
+        build_commit:
+          description: >-
+            The first 12 digits of the git commit that the server was built from, followed by
+            `-dirty` if files differed from it. Empty if it is unknown. Absent before version 0.4.0.
+          type: string
         cluster_id: {$ref: '#/components/schemas/Hash'}
         boot:
           description: The number of times that this server has started with its data.

@@ -122,6 +122,7 @@ std::optional<Status> parse_status(std::string_view text) {
                 .digest = text_in(json, "digest"),
                 .leader_id = text_in(json, "leader_id"),
                 .version = text_in(json, "version"),
+                .build_commit = text_in(json, "build_commit"),
                 .cluster_id = text_in(json, "cluster_id"),
                 .boot = number("boot"),
                 .fsync_p99_us = number("fsync_p99_us"),

@@ -68,8 +68,9 @@ struct Status {
   // election is in progress. Older servers do not report them.
   std::vector<std::string> missing_votes{};
   std::string version{};
-  std::string cluster_id{};  // empty if it is unknown, or the node has none
-  std::uint64_t boot = 0;    // changes with each start
+  std::string build_commit{};  // empty if the node does not report it
+  std::string cluster_id{};    // empty if it is unknown, or the node has none
+  std::uint64_t boot = 0;      // changes with each start
   std::uint64_t fsync_p99_us = 0;
   std::vector<Peer> peers{};
   std::optional<Requests> writes{};

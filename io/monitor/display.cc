@@ -137,7 +137,7 @@ NodeRow row_of(const Cluster& cluster, const Node& node, Instant now) {
            lag_text(cluster, node),
            contact_text(cluster, node, now),
            {told(latency(status.fsync_p99_us)), status.slow_disk ? Tone::kWarning : Tone::kPlain},
-           {told(status.version)},
+           {told(version_with_commit(status.version, status.build_commit))},
            {operations ? short_number(*operations) : "-"}}};
 }
 

@@ -1,6 +1,8 @@
 #include "io/monitor/format.h"
 
+#include <algorithm>
 #include <array>
+#include <charconv>
 #include <cmath>
 #include <ctime>
 
@@ -71,6 +73,40 @@ std::string stored_amount(std::uint64_t stored_bytes, std::uint64_t plain_bytes)
   if (stored_bytes >= plain_bytes) return amount(stored_bytes);
   const double share = static_cast<double>(stored_bytes) / static_cast<double>(plain_bytes);
   return amount(stored_bytes) + " (" + digits(100 * share) + "%)";
+}
+
+std::string with_size_units(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789";
+  constexpr std::string_view kField = "_bytes=";
+  constexpr std::string_view kUnit = " bytes";
+  std::string result;
+  while (true) {
+    const std::size_t start = text.find_first_of(kDigits);
+    result += text.substr(0, start);
+    if (start == std::string_view::npos) return result;
+    const std::string_view digits =
+        text.substr(start, text.find_first_not_of(kDigits, start) - start);
+    text.remove_prefix(start + digits.size());
+    std::uint64_t bytes = 0;
+    const bool fits =
+        std::from_chars(digits.data(), digits.data() + digits.size(), bytes).ec == std::errc();
+    if (fits && result.ends_with(kField)) {
+      result.resize(result.size() - kField.size());
+      result += "=" + amount(bytes);
+    } else if (fits && text.starts_with(kUnit) && (result.empty() || result.ends_with(' '))) {
+      text.remove_prefix(kUnit.size());
+      result += amount(bytes);
+    } else {
+      result += digits;
+    }
+  }
+}
+
+std::string version_with_commit(const std::string& version, const std::string& commit) {
+  constexpr std::size_t kShownDigits = 7;
+  if (commit.empty()) return version;
+  const std::size_t digits = std::min(commit.find('-'), commit.size());
+  return version + "+" + commit.substr(0, std::min(digits, kShownDigits)) + commit.substr(digits);
 }
 
 std::string time_text(std::chrono::sys_time<std::chrono::milliseconds> time) {

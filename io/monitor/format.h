@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "core/base/time.h"
 
@@ -24,6 +25,11 @@ std::string age(Duration time);
 std::string amount(std::uint64_t bytes);
 // "19 MiB (20%)": a stored size, and its share of the plain size.
 std::string stored_amount(std::uint64_t stored_bytes, std::uint64_t plain_bytes);
+// Returns an event's message or fields with units: "of 92 MiB" for "of 96468992 bytes", and
+// "free=92 MiB" for "free_bytes=96468992".
+std::string with_size_units(std::string_view text);
+// "0.4.0+1a2b3c4", "0.4.0+1a2b3c4-dirty"; only the version if the commit is empty.
+std::string version_with_commit(const std::string& version, const std::string& commit);
 // "2026-01-01T00:00:00.000Z", the format of nodes' events.
 std::string time_text(std::chrono::sys_time<std::chrono::milliseconds> time);
 

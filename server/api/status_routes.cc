@@ -140,6 +140,7 @@ io::HttpResponse render_status(const NodeStatus& status) {
   add_sizes(status, json);
   json["uptime_ms"] = status.uptime_ms;
   json["version"] = status.version;
+  json["build_commit"] = status.build_commit;
   json["cluster_id"] = hex16(status.cluster_id);
   json["boot"] = status.boot;
   add_disk_care(status, json);

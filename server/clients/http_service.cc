@@ -5,9 +5,9 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/version.h"
 #include "io/loop/loop_handles.h"
 #include "server/node/node_metrics.h"
-#include "server/options/version.h"
 #include "server/process/system.h"
 
 namespace anchor::server {
@@ -279,8 +279,9 @@ NodeStatus HttpService::status() {
                                 .p50_us = static_cast<std::uint64_t>(answered.p50().count()),
                                 .p99_us = static_cast<std::uint64_t>(answered.p99().count())};
   };
-  NodeStatus status =
-      node_ != nullptr ? status_of(*node_) : NodeStatus{.node_id = id_, .version = version()};
+  NodeStatus status = node_ != nullptr ? status_of(*node_) : NodeStatus{.node_id = id_};
+  status.version = program_version();
+  status.build_commit = program_commit();
   http_.read_times([&](const RequestTimes& times) {
     status.writes = summary(times.writes());
     status.reads = summary(times.reads());

@@ -7,7 +7,6 @@
 #include "core/base/released_texts.h"
 #include "io/loop/loop_handles.h"
 #include "server/node/node.h"
-#include "server/options/version.h"
 #include "server/process/system.h"
 
 namespace anchor::server {
@@ -153,7 +152,6 @@ NodeStatus status_of(const Node& node) {
       .quota_bytes = node.settings().quota_bytes,
       .stored_bytes = node.store().stored_bytes(),
       .memory_holds_bytes = memory_holds_bytes(node),
-      .version = version(),
       .cluster_id = state.cluster_id.value(),
       .boot = state.boot.value()};
   const NodeScrub::Progress& scrub = node.scrub().progress();

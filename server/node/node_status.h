@@ -125,6 +125,7 @@ struct NodeStatus {
   std::uint64_t memory_holds_bytes = 0;
   std::uint64_t uptime_ms = 0;
   std::string version{};
+  std::string build_commit{};
   std::uint64_t cluster_id = 0;
   std::uint64_t boot = 0;
   std::optional<Scrub> scrub{};  // nullopt unless the server is a member

@@ -9,9 +9,7 @@ namespace anchor::server {
 inline constexpr const char* kEtcdVersion = "3.5.24";
 inline constexpr const char* kEtcdClusterVersion = "3.5.0";
 
-// Returns the version, such as "0.1.0".
-std::string version();
-// Returns the version of anchor and those of its libraries, one per line.
+// Returns the version of anchor and those of its libraries, and then the commit, one per line.
 std::string version_text();
 
 }  // namespace anchor::server

@@ -50,6 +50,15 @@ TEST(Status, FindsNodesThroughTheirPeers) {
                             "  Follower  yes       4      12       11        10  n1      0.1.0\n");
 }
 
+TEST(Status, ShowsCommitOfEachServerThatReportsOne) {
+  FakeNode released(node("n2", Json::array()));
+  FakeNode first(node("n1", {peer("n1", ""), peer("n2", released.endpoint())}, true,
+                      {{"version", "0.4.0"}, {"build_commit", "1a2b3c4d5e6f"}}));
+  const std::string table = run_cli({"status", "--endpoints", first.endpoint()}).out;
+  EXPECT_TRUE(table.contains("  0.4.0+1a2b3c4\n")) << table;
+  EXPECT_TRUE(table.ends_with("  0.1.0\n")) << table;
+}
+
 TEST(Status, OmitsColumnsThatDoNotFitTerminal) {
   FakeNode first(node("n1", Json::array()));
   const auto header = [&](std::size_t columns) {

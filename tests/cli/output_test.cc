@@ -7,6 +7,8 @@
 #include "cli/command/connection_options.h"
 #include "cli/http/client.h"
 #include "core/base/text.h"
+#include "core/base/version.h"
+#include "io/monitor/format.h"
 #include "tests/cli/run_cli.h"
 
 namespace anchor::cli::output_test {
@@ -102,6 +104,21 @@ TEST(Version, PrintsTheSameInEachFormat) {
   const std::string raw = run_cli({"version", "-o", "raw"}).out;
   EXPECT_TRUE(run_cli({"version"}).out.starts_with("anchorctl " + raw + "\nlibcurl "));
   EXPECT_EQ(nlohmann::json::parse(run_cli({"version", "-o", "json"}).out)["version"], raw);
+  EXPECT_EQ(raw, program_version());
+}
+
+TEST(Version, NamesTheCommit) {
+  const std::string commit(program_commit());
+  EXPECT_TRUE(run_cli({"version"}).out.contains("\ncommit " + commit));
+  EXPECT_EQ(nlohmann::json::parse(run_cli({"version", "-o", "json"}).out)["build_commit"], commit);
+  EXPECT_EQ(monitor::version_with_commit("1.2.3", "1a2b3c4d5e6f-dirty"), "1.2.3+1a2b3c4-dirty");
+}
+
+TEST(EventText, GetsUnitsForSizes) {
+  EXPECT_EQ(monitor::with_size_units("at index 7 of 96468992 bytes"), "at index 7 of 92 MiB");
+  EXPECT_EQ(monitor::with_size_units("free_bytes=1536 term=3"), "free=1.5 KiB term=3");
+  for (const char* text : {"", "n1 bytes", "99999999999999999999999 bytes"})
+    EXPECT_EQ(monitor::with_size_units(text), text);
 }
 
 }  // namespace

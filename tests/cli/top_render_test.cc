@@ -130,6 +130,14 @@ TEST(Frames, ShowProgressOfSnapshotToLearner) {
   expect_golden("snapshot-100x30", scene.picture(kFull));
 }
 
+TEST(Frames, ShowCommitIfThereIsRoom) {
+  Scene scene;
+  scene.cluster[0].more["build_commit"] = "1a2b3c4d5e6f";
+  scene.pass(2);
+  EXPECT_TRUE(scene.picture({45, 160}).contains(" 0.4.1+1a2b3c4 ")) << scene.picture({45, 160});
+  EXPECT_FALSE(scene.picture(kFull).contains("0.4.1+")) << scene.picture(kFull);
+}
+
 TEST(Frames, DoNotAdviseRunningTop) {
   Scene scene;
   scene.cluster[2].lag = 14'549;

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "core/base/version.h"
 #include "tests/cluster/harness/test_cluster.h"
 
 // GET /status and GET /events.
@@ -47,6 +48,9 @@ TEST(ServerStatus, ReportsStoreSizeAndQuota) {
   EXPECT_GT(status.at("store_bytes"), 1000);
   EXPECT_EQ(status.at("quota_bytes"), 1 << 20);
   EXPECT_GT(status.at("uptime_ms"), 0);
+  EXPECT_EQ(status.at("version"), std::string(program_version()));
+  EXPECT_EQ(status.at("build_commit"), std::string(program_commit()));
+  EXPECT_TRUE(node.logs("\"build_commit\":\"" + std::string(program_commit())));
 }
 
 TEST(ServerStatus, ReportsReplicationStateOnLeaderOnly) {

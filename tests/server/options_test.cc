@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/version.h"
 #include "io/storage/lmdb.h"
 #include "server/options/option_table.h"
 #include "tests/io/temporary_directory.h"
@@ -393,7 +394,8 @@ TEST(Options, HelpAndVersionExitWithZero) {
   const auto version = parse({"--version"});
   ASSERT_FALSE(version);
   EXPECT_EQ(version.error().code, 0);
-  EXPECT_TRUE(version.error().text.starts_with("anchor "));
+  EXPECT_TRUE(version.error().text.starts_with("anchor " + std::string(program_version()) + "\n"));
+  EXPECT_TRUE(version.error().text.contains("\ncommit " + std::string(program_commit())));
 }
 
 TEST(Options, HttpIdleTimeoutHasBounds) {
