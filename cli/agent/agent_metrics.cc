@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cli/backup/typed_time.h"
+#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -34,7 +35,7 @@ class MeterCollector final : public prometheus::Collectable {
   std::vector<prometheus::MetricFamily> Collect() const override {
     const std::uint64_t complete_ms = meters_.complete_ms;
     const double lag_s =
-        in_seconds(unix_now_ms()) - in_seconds(complete_ms > 0 ? complete_ms : started_ms_);
+        in_seconds(io::unix_now_ms()) - in_seconds(complete_ms > 0 ? complete_ms : started_ms_);
     return {family("lag_seconds", "Age of the oldest write that the backup may lack.",
                    std::max(lag_s, 0.0)),
             family("last_success_timestamp_seconds",
@@ -52,7 +53,7 @@ class MeterCollector final : public prometheus::Collectable {
 
  private:
   const AgentMeters& meters_;
-  const std::uint64_t started_ms_ = unix_now_ms();
+  const std::uint64_t started_ms_ = io::unix_now_ms();
 };
 
 struct MetricsServer {

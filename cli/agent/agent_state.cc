@@ -2,6 +2,7 @@
 
 #include "cli/backup/typed_time.h"
 #include "cli/command/escapes.h"
+#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 
@@ -20,8 +21,8 @@ void AgentLog::failed(const std::string& task, const std::string& cause) {
   ++meters_.failures;
   const std::lock_guard lock(mutex_);
   std::uint64_t& logged_ms = failure_logged_ms_[task];
-  if (unix_now_ms() - logged_ms < kSilenceMs) return;
-  logged_ms = unix_now_ms();
+  if (io::unix_now_ms() - logged_ms < kSilenceMs) return;
+  logged_ms = io::unix_now_ms();
   write("warning", task + " has failed, and is tried again: " + cause);
 }
 
@@ -31,15 +32,15 @@ void AgentLog::succeeded(const std::string& task) {
 }
 
 void AgentLog::write(const char* level, const std::string& text) {
-  context_.console.error << local_time_text(unix_now_ms()) + " " + level + ": " + printable(text) +
-                                "\n"
+  context_.console.error << local_time_text(io::unix_now_ms()) + " " + level + ": " +
+                                printable(text) + "\n"
                          << std::flush;
 }
 
 Result<void> Removal::attempt(const std::function<Result<void>()>& remove) {
   if (BootClock::now() < denied_until_.load()) return {};
   Result<void> removed = remove();
-  if (removed || removed.error().kind != kDenied) return removed;
+  if (removed || removed.error().kind != Error::Kind::kDenied) return removed;
   if (denied_until_.exchange(BootClock::now() + std::chrono::hours(6)) == BootClock::time_point())
     log_.warn(removed.error().message + ". The backup goes on, but " + consequence_);
   return {};

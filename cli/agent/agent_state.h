@@ -14,6 +14,7 @@
 #include "cli/backup/typed_time.h"
 #include "cli/command/context.h"
 #include "cli/process/boot_clock.h"
+#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 
@@ -108,7 +109,7 @@ struct AgentState {
   // Returns whether each request to the target costs money.
   bool pays_for_requests() const { return has_s3_scheme(archive.store->location("")); }
   // Returns the Unix time by the clock that is ahead. What has this time never expires too soon.
-  std::uint64_t later_clock_ms() const { return unix_now_ms() + server_ahead_ms; }
+  std::uint64_t later_clock_ms() const { return io::unix_now_ms() + server_ahead_ms; }
 };
 
 }  // namespace anchor::cli::backup

@@ -6,6 +6,7 @@
 #include "cli/backup/backup_replay.h"
 #include "cli/backup/typed_time.h"
 #include "core/storage/entry_mark.h"
+#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -21,7 +22,7 @@ constexpr std::uint64_t kLogPerSnapshot = 4;
 
 // A time in the future is from a clock that has been corrected since.
 std::uint64_t later_of(std::uint64_t known_ms, std::uint64_t new_ms) {
-  return known_ms > unix_now_ms() + kClocksDifferMs ? new_ms : std::max(known_ms, new_ms);
+  return known_ms > io::unix_now_ms() + kClocksDifferMs ? new_ms : std::max(known_ms, new_ms);
 }
 
 }  // namespace
@@ -31,7 +32,7 @@ Result<std::optional<std::string>> last_mark_of(AgentState& agent, const Catalog
   if (last == catalog.segments.end() || !agent.archive.opens(last->suffix)) return "";
   const auto entries = read_segment(agent.archive, catalog.cluster_id, *last);
   if (entries) return storage::mark_of(entries->back().entry);
-  if (entries.error().kind == kUnreachable) return std::unexpected(entries.error());
+  if (entries.error().kind == Error::Kind::kUnreachable) return std::unexpected(entries.error());
   agent.log.warn(entries.error().message + "; storing a new snapshot");
   return std::nullopt;
 }
@@ -99,7 +100,7 @@ void Progress::add(const Excerpt& excerpt) {
                                  .layout = layout_}};
       open_due_ = BootClock::now() + agent_.options.interval;
     }
-    append_batch(open_->bytes, {read_.time_ms, unix_now_ms()}, excerpt.records);
+    append_batch(open_->bytes, {read_.time_ms, io::unix_now_ms()}, excerpt.records);
     next_index_ += excerpt.entry_count;
     open_->object.highest_revision = excerpt.revision;
   }
@@ -194,7 +195,7 @@ std::uint64_t Progress::present_ms() const {
   const auto now = BootClock::now();
   const auto waited_ms =
       static_cast<std::uint64_t>((now - without_room_since_.value_or(now)) / 1ms);
-  return std::min(read_.time_ms + waited_ms, unix_now_ms());
+  return std::min(read_.time_ms + waited_ms, io::unix_now_ms());
 }
 
 void Progress::stored(const SnapshotObject& snapshot) {

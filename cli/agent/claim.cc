@@ -73,11 +73,14 @@ Result<bool> Claim::is_vacant(std::uint64_t applied_index) {
 Result<void> Claim::take(const ClaimObject& progress) {
   // The process may be paused at any point after this.
   const auto began = BootClock::now();
-  const auto newest = newest_claim(store_, cluster_id_);
-  const auto old = newest ? list_objects<ClaimObject>(store_, folder_ + kClaimFolder,
-                                                      numbered(0, UINT64_MAX, kOldClaimsMost))
-                          : std::unexpected(newest.error());
+  const auto old = list_objects<ClaimObject>(store_, folder_ + kClaimFolder,
+                                             numbered(0, UINT64_MAX, kOldClaimsMost));
   if (!old) return std::unexpected(old.error());
+  Result<std::optional<ClaimObject>> newest =
+      old->empty() ? std::nullopt : std::optional(old->back());
+  // A long listing may be incomplete, also below its limit, which counts other names too.
+  if (old->size() > kOldClaimsMost / 2) newest = newest_claim(store_, cluster_id_);
+  if (!newest) return std::unexpected(newest.error());
   const std::uint64_t number = *newest ? (*newest)->number + kSkipped : 1;
   old_names_.clear();
   for (const ClaimObject& each : *old) {

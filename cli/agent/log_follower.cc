@@ -11,6 +11,7 @@
 #include "cli/process/pause.h"
 #include "cli/snapshot/backup_download.h"
 #include "core/storage/entry_mark.h"
+#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -55,7 +56,7 @@ std::uint64_t LogFollower::checked_time(std::uint64_t asked_ms, const HttpReplyI
       curl_getdate(std::string(reply.header("Date").value_or("")).c_str(), nullptr);
   if (second < 0) return asked_ms;
   const std::uint64_t server_ms = 1000 * static_cast<std::uint64_t>(second);
-  const std::uint64_t now_ms = unix_now_ms();
+  const std::uint64_t now_ms = io::unix_now_ms();
   agent_.server_ahead_ms = server_ms > now_ms + kClocksDifferMs ? server_ms - now_ms : 0;
   if (asked_ms > server_ms + kClocksDifferMs || agent_.server_ahead_ms > 0) {
     agent_.log.failed(kTask, "a server's clock says " + local_time_text(server_ms) +
@@ -73,7 +74,7 @@ std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
     client_.emplace(ClientOptions{
         .endpoints = endpoints_, .security = options.security, .timeout = options.timeout});
   }
-  const std::uint64_t asked_ms = unix_now_ms();
+  const std::uint64_t asked_ms = io::unix_now_ms();
   const HttpRequestOut request = log_request(from);
   auto reply = client_->send(request);
   // Each server cuts its log at another time.

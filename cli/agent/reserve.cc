@@ -24,7 +24,7 @@ Result<void> Reserve::write(const std::string& name, std::string_view bytes) {
   constexpr Duration kLongestUse = 10s;
   Result<void> written = store_.write(name, bytes);
   // Servers say in many ways that they are full, some as if a right were missing.
-  if (written || written.error().kind == kUnreachable || !may_exist_) return written;
+  if (written || written.error().kind == Error::Kind::kUnreachable || !may_exist_) return written;
   const std::lock_guard lock(writing_);
   if (!store_.remove(folder_ + kReserveName)) return written;
   may_exist_ = false;

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cli/backup/backup_replay.h"
+#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -27,7 +28,7 @@ bool Upkeep::is_due() {
   const std::uint64_t stored_index = work_.progress.claim().last;
   const auto now = BootClock::now();
   if (work_.reserve.is_in_use()) return true;
-  const bool has_reason = stored_index != passed_index_ || unix_now_ms() >= next_expiry_ms_;
+  const bool has_reason = stored_index != passed_index_ || io::unix_now_ms() >= next_expiry_ms_;
   if (now >= (has_reason ? next_pass_ : next_idle_pass_)) return true;
   if (now < next_glance_ || stored_index == glanced_index_) return false;
   next_glance_ = now + 20 * agent_.options.interval;
@@ -73,7 +74,7 @@ Result<std::vector<SnapshotObject>> Upkeep::snapshots_to_keep(const Catalog& cat
     if (!agent_.archive.opens(snapshot.suffix) || unreachable) return false;
     const auto scanned = scan_snapshot(agent_.archive, work_.cluster_id, snapshot);
     if (scanned) return true;
-    if (scanned.error().kind == kUnreachable) {
+    if (scanned.error().kind == Error::Kind::kUnreachable) {
       unreachable = scanned.error();
       return false;
     }

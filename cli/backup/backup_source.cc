@@ -10,6 +10,7 @@
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"
 #include "io/monitor/format.h"
+#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -87,7 +88,7 @@ Result<Point> parse_point(std::string_view text) {
     const auto revision = parse_number(trimmed(text), 1, io::kLastNumber);
     return revision ? Result<Point>({.revision = *revision}) : std::unexpected(revision.error());
   }
-  const auto time_ms = parse_typed_time(text, unix_now_ms());
+  const auto time_ms = parse_typed_time(text, io::unix_now_ms());
   if (time_ms) return Point{.time_ms = *time_ms};
   return failure("expected a revision or a time: " + time_ms.error().message);
 }
@@ -157,8 +158,7 @@ Age Source::age_of(const Catalog& catalog) const {
            std::ranges::count(family, other.cluster_id) > 0 &&
            !ran_together(spans_, catalog, other);
   };
-  // A time in the future is from a clock that was ahead.
-  const auto age_ms = static_cast<std::int64_t>(std::max(unix_now_ms(), complete_ms) - complete_ms);
+  const auto age_ms = static_cast<std::int64_t>(io::ms_since(complete_ms));
   return {complete_ms, std::chrono::milliseconds(age_ms), std::ranges::any_of(catalogs_, replaces)};
 }
 
@@ -178,7 +178,7 @@ std::expected<Source, Failure> Source::open_silently(const SourceFlags& flags,
   Source source(context);
   source.archive_ = std::make_shared<const Archive>(*std::move(archive));
   auto catalogs = read_catalogs(*source.archive_->store);
-  if (!catalogs && catalogs.error().kind == kUnreachable)
+  if (!catalogs && catalogs.error().kind == Error::Kind::kUnreachable)
     return std::unexpected(Failure{ExitCode::kUnreachable, catalogs.error().message});
   if (!catalogs) return std::unexpected(backup_failure(catalogs.error()));
   std::vector<std::pair<std::uint64_t, Catalog*>> by_end;
@@ -241,7 +241,7 @@ std::expected<Source::Place, Failure> Source::find(const Point& point) const {
 }
 
 Failure Source::explained(const Error& error, const Place& place, std::string hint) const {
-  if (error.kind == kUnreachable) {
+  if (error.kind == Error::Kind::kUnreachable) {
     hint = "nothing is known to be wrong with the backup; try again when it can be reached";
   } else if (error.kind == Error::Kind::kMissing) {
     const auto present = read_recent_catalog(*archive_->store, place.catalog->cluster_id);
@@ -260,7 +260,7 @@ std::expected<Replay, Failure> Source::begin(const Place& place, const Point& po
     if (at > 0 && !precedes(snapshots[at], point)) continue;
     auto replay = Replay::begin(archive_, place.catalog->cluster_id, place.span, snapshots[at]);
     if (replay) return *std::move(replay);
-    if (at == 0 || replay.error().kind == kUnreachable)
+    if (at == 0 || replay.error().kind == Error::Kind::kUnreachable)
       return std::unexpected(explained(replay.error(), place));
     print_warning(replay.error().message + "; using an earlier snapshot", *context_);
   }
@@ -295,7 +295,8 @@ std::expected<Replay, Failure> Source::advance_within(Place place, const Point& 
     Result<void> advanced = replay->advance(point);
     if (advanced && point.revision == replay->store().revision().value()) {
       advanced = replay->finish_revision();
-      if (!advanced && !replay->has_wrong_data() && advanced.error().kind != kUnreachable) {
+      if (!advanced && !replay->has_wrong_data() &&
+          advanced.error().kind != Error::Kind::kUnreachable) {
         print_warning(advanced.error().message +
                           "; changes of users, rights and settings from there on are not included",
                       *context_);

@@ -105,7 +105,7 @@ class Verifier {
   }
 
   void add(const Error& problem) {
-    if (problem.kind == kUnreachable) {
+    if (problem.kind == Error::Kind::kUnreachable) {
       result_.interruption = problem;
       return;
     }
@@ -130,7 +130,8 @@ Verification verify(const std::shared_ptr<const Archive>& archive, Catalog& cata
     if (result.problems.empty() || result.interruption || pass == kMostPasses) return result;
     auto present = read_catalog(*archive->store, catalog.cluster_id);
     // Objects that are missing may only have expired.
-    if (!present && present.error().kind == kUnreachable) return {.interruption = present.error()};
+    if (!present && present.error().kind == Error::Kind::kUnreachable)
+      return {.interruption = present.error()};
     if (!present || present->expired_index == catalog.expired_index) return result;
     catalog = *std::move(present);
   }

@@ -122,10 +122,6 @@ std::optional<Duration> parse_age(const std::string& text) {
 
 }  // namespace
 
-std::uint64_t unix_now_ms() {
-  return static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1ms);
-}
-
 Result<std::uint64_t> parse_typed_time(std::string_view text, std::uint64_t now_ms) {
   const Error invalid{in_quotes(text) +
                       " is not a time such as '2026-03-01 14:30', '2026-03-01T14:30:05Z', "

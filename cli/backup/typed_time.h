@@ -10,8 +10,6 @@
 // Times as people type and read them. All numbers are Unix times.
 namespace anchor::cli::backup {
 
-std::uint64_t unix_now_ms();
-
 // Parses "2026-03-01 14:30", "2026-03-01T14:30:05Z", "2:30pm", "yesterday 14:30 +01:00",
 // "10 minutes ago", "1h30m ago", "now" or "@1772375400". A time without a zone is local, and one
 // without a date is the last such time.

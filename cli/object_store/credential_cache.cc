@@ -3,16 +3,13 @@
 #include <algorithm>
 
 #include "core/base/time.h"
+#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 namespace {
 
 constexpr std::chrono::milliseconds kShortestFetchPause = 100ms;
 constexpr std::chrono::milliseconds kLongestPauseAfterFailedFetch = 60s;
-
-WallTime wall_time_now() {
-  return std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
-}
 
 }  // namespace
 
@@ -21,7 +18,7 @@ Result<S3Credentials> CredentialCache::get() {
   std::unique_lock lock(mutex_);
   if (std::chrono::steady_clock::now() < next_fetch_) return current_;
   if (!fetching.try_lock()) {
-    if (is_valid(wall_time_now())) return current_;
+    if (is_valid(io::wall_time_now())) return current_;
     lock.unlock();
     fetching.lock();
     lock.lock();
@@ -30,7 +27,7 @@ Result<S3Credentials> CredentialCache::get() {
   lock.unlock();
   Result<S3Credentials> fetched = source_.fetch();
   lock.lock();
-  remember(std::move(fetched), wall_time_now());
+  remember(std::move(fetched), io::wall_time_now());
   return current_;
 }
 

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "io/storage/file.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -26,65 +27,51 @@ Error::Kind store_kind_of(int error_number) {
     case EACCES:
     case EPERM:
     case EROFS:
-      return kDenied;
+      return Error::Kind::kDenied;
     case ENOSPC:
     case EDQUOT:
     case EFBIG:
     case EISDIR:
+    case ESPIPE:
     case EINVAL:
     case ENAMETOOLONG:
       return Error::Kind::kOther;
     default:
-      return kUnreachable;
+      return Error::Kind::kUnreachable;
   }
+}
+
+// Gives the error of a file the kind that it has in a store.
+std::unexpected<Error> store_failure(Error error) {
+  error.kind = store_kind_of(error.error_number);
+  return std::unexpected(std::move(error));
 }
 
 std::unexpected<Error> file_failure(const char* action, const fs::path& path,
                                     int error_number = errno) {
-  return failure(std::string("cannot ") + action + " " + path.string() + ": " +
-                     std::generic_category().message(error_number),
-                 store_kind_of(error_number));
+  return store_failure(
+      io::system_error(std::string("cannot ") + action + " " + path.string(), error_number));
 }
 
 // A bad sector or checksum concerns only this file, unless its folder has failed too.
-std::unexpected<Error> read_failure(const char* action, const fs::path& path) {
-  const int error_number = errno;
-  std::unexpected<Error> failed = file_failure(action, path, error_number);
+std::unexpected<Error> read_failure(const Error& error, const fs::path& path) {
+  const int number = error.error_number;
   std::error_code of_folder;
   const fs::directory_iterator folder(path.parent_path(), of_folder);
-  if (!of_folder && (error_number == EIO || error_number == EBADMSG || error_number == EUCLEAN))
-    failed.error().kind = Error::Kind::kOther;
-  return failed;
+  if (!of_folder && (number == EIO || number == EBADMSG || number == EUCLEAN))
+    return failure(error.message);
+  return store_failure(error);
 }
 
 // Returns whether a call has failed because the file system does not have it.
-bool file_system_lacks_call() {
-  return errno == EINVAL || errno == ENOSYS || errno == EOPNOTSUPP;
+bool file_system_lacks_call(int error_number = errno) {
+  return error_number == EINVAL || error_number == ENOSYS || error_number == EOPNOTSUPP;
 }
 
-// An open file, or -1 with errno set. io::File's errors do not tell a full disk from a lost one.
-class StoreFile {
- public:
-  StoreFile(const fs::path& path, int flags)
-      : descriptor_(open(path.c_str(), flags | O_CLOEXEC, S_IRUSR | S_IWUSR)) {}
-  StoreFile(StoreFile&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
-  ~StoreFile() {
-    if (is_open()) close(descriptor_);
-  }
-
-  bool is_open() const { return descriptor_ >= 0; }
-  int descriptor() const { return descriptor_; }
-  // Some file systems store the data only now. Returns false with errno set.
-  bool close_now() { return close(std::exchange(descriptor_, -1)) == 0; }
-
- private:
-  int descriptor_;
-};
-
 Result<void> sync_folder(const fs::path& folder) {
-  const StoreFile file(folder, O_RDONLY | O_DIRECTORY);
-  if (file.is_open() && (fsync(file.descriptor()) == 0 || file_system_lacks_call())) return {};
-  return file_failure("sync", folder);
+  const Result<void> synced = io::sync_directory(folder);
+  if (synced || file_system_lacks_call(synced.error().error_number)) return {};
+  return file_failure("sync", folder, synced.error().error_number);
 }
 
 Result<void> create_folder(const fs::path& folder) {
@@ -106,9 +93,8 @@ bool name_if_absent(const char* part, const char* name) {
 
 class FileUpload final : public ObjectStore::Upload {
  public:
-  FileUpload(fs::path path, fs::path part_path, StoreFile part)
-      : path_(std::move(path)), part_path_(std::move(part_path)), part_(std::move(part)) {}
-  ~FileUpload() override { unlink(part_path_.c_str()); }
+  FileUpload(fs::path path, io::File part) : path_(std::move(path)), part_(std::move(part)) {}
+  ~FileUpload() override { unlink(part_.path().c_str()); }
   FileUpload(const FileUpload&) = delete;
   FileUpload& operator=(const FileUpload&) = delete;
 
@@ -116,11 +102,8 @@ class FileUpload final : public ObjectStore::Upload {
     // A server on the same disk would wait for gigabytes that are synced together.
     constexpr std::uint64_t kUnsyncedBytes = 16 << 20;
     const std::uint64_t offset = std::exchange(size_bytes_, size_bytes_ + bytes.size());
-    while (!bytes.empty()) {
-      const ssize_t size = ::write(part_.descriptor(), bytes.data(), bytes.size());
-      if (size < 0 && errno != EINTR) return file_failure("write", part_path_);
-      if (size > 0) bytes.remove_prefix(size);
-    }
+    if (auto written = part_.write_at(offset, as_bytes(bytes)); !written)
+      return store_failure(written.error());
     const auto passes = [&](std::uint64_t step) { return offset / step != size_bytes_ / step; };
     // The disk works while the next bytes are encoded. The sync reports any error.
     constexpr std::uint64_t kUnwrittenBytes = 1 << 20;
@@ -130,20 +113,19 @@ class FileUpload final : public ObjectStore::Upload {
 
   Result<void> finish() override {
     if (auto synced = sync(); !synced) return synced;
-    if (!part_.close_now()) return file_failure("write", part_path_);
-    if (!name_if_absent(part_path_.c_str(), path_.c_str())) return file_failure("create", path_);
+    if (auto closed = part_.close(); !closed) return store_failure(closed.error());
+    if (!name_if_absent(part_.path().c_str(), path_.c_str())) return file_failure("create", path_);
     return sync_folder(path_.parent_path());
   }
 
  private:
   Result<void> sync() const {
-    if (fdatasync(part_.descriptor()) == 0) return {};
-    return file_failure("sync", part_path_);
+    if (auto synced = part_.sync(); !synced) return store_failure(synced.error());
+    return {};
   }
 
   const fs::path path_;
-  const fs::path part_path_;
-  StoreFile part_;
+  io::File part_;
   std::uint64_t size_bytes_ = 0;
 };
 
@@ -159,18 +141,16 @@ class DirectoryStore final : public ObjectStore {
 
   Result<void> read(const std::string& name, const TakeBytes& take) override {
     const fs::path path = location(name);
-    const StoreFile file(path, O_RDONLY | O_NONBLOCK);
-    if (!file.is_open()) {
-      if (errno != ENOENT) return read_failure("open", path);
-      return failure(file_failure("open", path).error().message, Error::Kind::kMissing);
-    }
+    const auto file = io::File::open(path, O_RDONLY | O_NONBLOCK);
+    if (!file && file.error().error_number == ENOENT) return std::unexpected(file.error());
+    if (!file) return read_failure(file.error(), path);
     Buffer buffer(256 << 10);
-    while (true) {
-      const ssize_t size = ::read(file.descriptor(), buffer.span().data(), buffer.span().size());
-      if (size == 0) return {};
-      if (size < 0 && errno == EINTR) continue;
-      if (size < 0) return read_failure("read", path);
-      if (auto taken = take(as_text(buffer.span().first(size))); !taken) return taken;
+    for (std::uint64_t offset = 0;; offset += buffer.size()) {
+      const Result<std::size_t> size = file->read_at(offset, buffer.span());
+      if (!size) return read_failure(size.error(), path);
+      if (*size == 0) return {};
+      auto taken = take(as_text(buffer.span().first(*size)));
+      if (!taken || *size < buffer.size()) return taken;
     }
   }
 
@@ -182,9 +162,9 @@ class DirectoryStore final : public ObjectStore {
       return std::unexpected(created.error());
     const fs::path part_path =
         path.string() + std::string(kPartMark) + std::to_string(std::random_device()());
-    StoreFile part(part_path, O_WRONLY | O_CREAT | O_EXCL);
-    if (!part.is_open()) return file_failure("open", part_path);
-    return std::make_unique<FileUpload>(path, part_path, std::move(part));
+    auto part = io::File::open(part_path, O_WRONLY | O_CREAT | O_EXCL);
+    if (!part) return store_failure(part.error());
+    return std::make_unique<FileUpload>(path, *std::move(part));
   }
 
   Result<void> remove(const std::string& name) override {

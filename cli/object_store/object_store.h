@@ -13,12 +13,11 @@
 
 namespace anchor::cli::backup {
 
-// The kinds of a store's errors. read() returns Error::Kind::kMissing for an object that does not
-// exist. All other errors are kOther, also a full target and wrong credentials.
-// The cause may pass: the network, a busy server or a lost mount.
-inline constexpr Error::Kind kUnreachable = Error::Kind::kSystem;
-// The store refuses this kind of request, for lack of a right or because of a lock.
-inline constexpr Error::Kind kDenied = Error::Kind::kLimit;
+// A store's errors have these kinds:
+// - kUnreachable: the cause may pass, such as the network, a busy server or a lost mount;
+// - kDenied: the store refuses this kind of request;
+// - kMissing: read() has not found the object;
+// - kOther: all others, also a full target and wrong credentials.
 
 inline constexpr Duration kReaderPatience = 30s;
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cli/files/text_input.h"
+#include "cli/http/authority_file.h"
 #include "cli/object_store/object_store.h"
 #include "cli/object_store/s3_errors.h"
 #include "core/base/text.h"
@@ -60,7 +61,7 @@ std::unexpected<Error> role_refusal(const RoleRequest& request, long status,
   if (!code.empty()) problem += ", " + code + ": " + error.child_value("Message");
   const bool may_pass = status >= 500 || status == 408 || status == 429 || code == "Throttling" ||
                         code == "IDPCommunicationError";
-  return role_failure(request, problem, may_pass ? kUnreachable : Error::Kind::kOther);
+  return role_failure(request, problem, may_pass ? Error::Kind::kUnreachable : Error::Kind::kOther);
 }
 
 std::size_t collect_role_answer(char* data, std::size_t /*one*/, std::size_t size, void* body) {
@@ -85,7 +86,8 @@ Result<std::string> ask_role_service(const RoleRequest& request) {
   curl_easy_setopt(curl, CURLOPT_HTTPHEADER, list);
   if (request.method != "GET") curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request.body.c_str());
   if (request.is_local) curl_easy_setopt(curl, CURLOPT_PROXY, "");
-  if (!request.ca_file.empty()) curl_easy_setopt(curl, CURLOPT_CAINFO, request.ca_file.c_str());
+  if (const std::string file = authority_file_or_system(request.ca_file); !file.empty())
+    curl_easy_setopt(curl, CURLOPT_CAINFO, file.c_str());
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, request.is_local ? 2L : 5L);
   curl_easy_setopt(curl, CURLOPT_TIMEOUT, request.is_local ? 5L : 10L);

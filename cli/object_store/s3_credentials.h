@@ -7,10 +7,11 @@
 #include <string_view>
 
 #include "core/base/result.h"
+#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 
-using WallTime = std::chrono::sys_time<std::chrono::milliseconds>;
+using io::WallTime;
 
 struct S3Credentials {
   std::string key_id{};

@@ -104,9 +104,9 @@ Error transport_error(CURLcode code, const char* detail) {
     case CURLE_URL_MALFORMAT:
       return {problem};
     case CURLE_SSL_CONNECT_ERROR:
-      return {problem + "; an endpoint without TLS begins with http://", kUnreachable};
+      return {problem + "; an endpoint without TLS begins with http://", Error::Kind::kUnreachable};
     default:
-      return {problem, kUnreachable};
+      return {problem, Error::Kind::kUnreachable};
   }
 }
 

@@ -9,6 +9,7 @@
 #include <random>
 #include <thread>
 
+#include "cli/http/authority_file.h"
 #include "core/base/text.h"
 #include "io/http/percent_encoding.h"
 
@@ -99,7 +100,8 @@ class S3Transfer {
   }
 
   static S3Verdict verdict_for(const Error& error) {
-    return {error.kind == kUnreachable ? S3Outcome::kMayPass : S3Outcome::kFailed, error.message};
+    return {error.kind == Error::Kind::kUnreachable ? S3Outcome::kMayPass : S3Outcome::kFailed,
+            error.message};
   }
 
   std::uint64_t taken_bytes() const { return taken_bytes_; }
@@ -141,8 +143,8 @@ class S3Transfer {
     curl_easy_setopt(curl_, CURLOPT_AWS_SIGV4, ("aws:amz:" + settings_.region + ":s3").c_str());
     curl_easy_setopt(curl_, CURLOPT_USERNAME, credentials.key_id.c_str());
     curl_easy_setopt(curl_, CURLOPT_PASSWORD, credentials.secret.c_str());
-    if (!settings_.ca_file.empty())
-      curl_easy_setopt(curl_, CURLOPT_CAINFO, settings_.ca_file.c_str());
+    if (const std::string file = authority_file_or_system(settings_.ca_file); !file.empty())
+      curl_easy_setopt(curl_, CURLOPT_CAINFO, file.c_str());
     if (has_body()) {
       curl_easy_setopt(curl_, CURLOPT_POSTFIELDSIZE_LARGE, std::ssize(request_.body));
       curl_easy_setopt(curl_, CURLOPT_POSTFIELDS,
@@ -219,9 +221,10 @@ Result<S3Reply> S3Requests::send_with(CURL* curl, const S3Request& request) {
   for (int renewals = 0;;) {
     const auto credentials = credentials_.get();
     if (!credentials) {
-      if (credentials.error().kind == kUnreachable && backoff.wait(patience_, {})) continue;
+      if (credentials.error().kind == Error::Kind::kUnreachable && backoff.wait(patience_, {}))
+        continue;
       Error error = credentials.error();
-      if (has_worked_) error.kind = kUnreachable;
+      if (has_worked_) error.kind = Error::Kind::kUnreachable;
       return S3Reply{S3Transfer::verdict_for(error)};
     }
     const std::uint64_t taken_before = transfer.taken_bytes();
@@ -252,8 +255,8 @@ Result<void> S3Requests::check(const char* action, const S3Request& request,
   Error::Kind kind = Error::Kind::kOther;
   // Credentials that have worked before have expired, which says nothing about the object.
   if (reply->is(S3Outcome::kMayPass) || (reply->is(S3Outcome::kStaleCredentials) && has_worked_))
-    kind = kUnreachable;
-  if (reply->is(S3Outcome::kForbidden)) kind = kDenied;
+    kind = Error::Kind::kUnreachable;
+  if (reply->is(S3Outcome::kForbidden)) kind = Error::Kind::kDenied;
   if (reply->is(S3Outcome::kAbsent) && request.take) kind = Error::Kind::kMissing;
   const auto prefix = request.parameters.find("prefix");
   const std::string& key = prefix != request.parameters.end() ? prefix->second : request.key;

@@ -16,15 +16,12 @@
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "io/monitor/format.h"
+#include "io/system/wall_clock.h"
 
 namespace anchor::cli {
 namespace {
 
 constexpr const char* kBackupUrlHelp = "the backup: a directory, or s3://BUCKET/PREFIX";
-
-std::uint64_t seconds_since(std::uint64_t time_ms) {
-  return (std::max(backup::unix_now_ms(), time_ms) - time_ms) / 1000;
-}
 
 class BackupRunVerb final : public Verb {
  public:
@@ -133,7 +130,7 @@ ExitCode BackupListVerb::run(const Context& context) const {
       spans.push_back({{"cluster_id", id},
                        {"from", from},
                        {"to", to},
-                       {"age_seconds", seconds_since(span.end.time_ms)},
+                       {"age_seconds", io::ms_since(span.end.time_ms) / 1000},
                        {"first_revision", first.revision},
                        {"last_revision", span.end.revision},
                        {"snapshots", span.snapshots.size()},
@@ -279,7 +276,7 @@ class BackupRestoreVerb final : public BackupReaderVerb {
             "--at", "TIME",
             "restore the data as it was at this time, such as '2026-03-01 14:30' or '10m ago'",
             [](const std::string& text) {
-              return backup::parse_typed_time(text, backup::unix_now_ms());
+              return backup::parse_typed_time(text, io::unix_now_ms());
             },
             point_.time_ms)
         .excludes("--revision");

@@ -11,19 +11,25 @@ namespace anchor {
 struct Error {
   enum class Kind : std::uint8_t {
     kOther,
-    kSystem,      // a system call or LMDB has failed; the stored data may be intact
-    kUnreadable,  // the same, while reading the contents of a file
-    kDamaged,     // a member's stored state is damaged or incomplete
-    kTornCommit,  // the last commit is incomplete, from damage or only from a crash
-    kMissing,     // a file or folder is not at its path
-    kLimit,       // a limit of the process or the system is reached; the disk may be sound
+    kSystem,       // a system call or LMDB has failed; the stored data may be intact
+    kUnreadable,   // the same, while reading the contents of a file
+    kDamaged,      // a member's stored state is damaged or incomplete
+    kTornCommit,   // the last commit is incomplete, from damage or only from a crash
+    kMissing,      // a file or folder is not at its path
+    kLimit,        // a limit of the process or the system is reached; the disk may be sound
+    kUnreachable,  // a store of backups is out of reach, and the cause may pass
+    kDenied,     // a store of backups refuses the request, for lack of a right or because of a lock
+    kTlsFailed,  // a server is at the address, but TLS with it has failed
   };
   std::string message;
   Kind kind = Kind::kOther;
+  int error_number = 0;  // the errno of an operation on a file; zero for other errors
 
   bool is_damage() const { return kind == Kind::kDamaged || kind == Kind::kTornCommit; }
   // Returns an error of the same kind, whose message begins with `context`.
-  Error prefixed(const std::string& context) const { return {context + message, kind}; }
+  Error prefixed(const std::string& context) const {
+    return {context + message, kind, error_number};
+  }
 
   friend bool operator==(const Error&, const Error&) = default;
 };

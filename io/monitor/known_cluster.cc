@@ -249,8 +249,7 @@ std::optional<std::uint64_t> match_lag(const Cluster& cluster, const Node& node)
 
 Moment present_moment() {
   const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  return {Instant(std::chrono::duration_cast<Duration>(now)),
-          std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now())};
+  return {Instant(std::chrono::duration_cast<Duration>(now)), io::wall_time_now()};
 }
 
 }  // namespace anchor::monitor

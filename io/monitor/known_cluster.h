@@ -10,10 +10,11 @@
 #include "core/base/released_texts.h"
 #include "core/base/time.h"
 #include "io/monitor/answers.h"
+#include "io/system/wall_clock.h"
 
 namespace anchor::monitor {
 
-using WallTime = std::chrono::sys_time<std::chrono::milliseconds>;
+using io::WallTime;
 
 // A time by the monotonic clock and by the wall clock.
 struct Moment {

@@ -240,21 +240,22 @@ void PeerTransport::call(const std::string& address, Bytes message, Duration tim
     auto reply = ask(*connection, message);
     return reply.attach(kj::mv(connection));
   });
-  tasks_->add(context_.port.timer()
-                  .timeoutAfter(to_kj(timeout), kj::mv(answer))
-                  .then([report](Bytes&& reply) { (*report)(std::move(reply)); },
-                        [this, report, address, tls_answered](kj::Exception&& reason) {
-                          // The answer of another protocol is invalid in this one.
-                          const bool foreign = reason.getType() == kj::Exception::Type::FAILED;
-                          // In TLS 1.3 a server refuses a certificate after the handshake, and the
-                          // reset of the connection may overtake its alert.
-                          const bool by_tls = *tls_answered &&
-                                              reason.getType() == kj::Exception::Type::DISCONNECTED;
-                          (*report)(failure("no answer from " + address + ": " +
-                                                describe(reason, context_, address) +
-                                                (foreign ? "; is that a server's --port?" : ""),
-                                            by_tls ? kTlsFailed : Error::Kind::kOther));
-                        }));
+  tasks_->add(
+      context_.port.timer()
+          .timeoutAfter(to_kj(timeout), kj::mv(answer))
+          .then([report](Bytes&& reply) { (*report)(std::move(reply)); },
+                [this, report, address, tls_answered](kj::Exception&& reason) {
+                  // The answer of another protocol is invalid in this one.
+                  const bool foreign = reason.getType() == kj::Exception::Type::FAILED;
+                  // In TLS 1.3 a server refuses a certificate after the handshake, and the
+                  // reset of the connection may overtake its alert.
+                  const bool by_tls =
+                      *tls_answered && reason.getType() == kj::Exception::Type::DISCONNECTED;
+                  (*report)(failure("no answer from " + address + ": " +
+                                        describe(reason, context_, address) +
+                                        (foreign ? "; is that a server's --port?" : ""),
+                                    by_tls ? Error::Kind::kTlsFailed : Error::Kind::kOther));
+                }));
 }
 
 const std::string* PeerTransport::address_said_by(const raft::Peer& peer) const {

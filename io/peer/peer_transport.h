@@ -26,9 +26,6 @@ namespace anchor::io {
 class PeerLink;
 class PeerReception;
 
-// The kind of a call's error if a server is at the address, but TLS with it has failed.
-inline constexpr Error::Kind kTlsFailed = Error::Kind::kUnreadable;
-
 // Carries messages between servers. Each server dials a connection of its own to every peer that it
 // sends to, and dials again when the connection breaks. Messages may be lost, as Raft allows, but
 // those that arrive over one connection are whole and in order. All happens on the loop's thread.

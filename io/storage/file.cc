@@ -25,7 +25,7 @@ Error::Kind kind_of_errno(int error_number, Error::Kind other) {
 
 Error system_error(const std::string& what, int error_number, Error::Kind kind) {
   return {what + ": " + std::generic_category().message(error_number),
-          kind_of_errno(error_number, kind)};
+          kind_of_errno(error_number, kind), error_number};
 }
 
 Result<std::optional<File>> File::open_if_exists(const std::string& path, int flags) {
@@ -110,6 +110,11 @@ Result<void> File::lock_for_reading() const {
 Result<void> File::sync() const {
   if (::fdatasync(descriptor_) == 0) return {};
   return std::unexpected(system_error("cannot sync " + path_, errno));
+}
+
+Result<void> File::close() {
+  if (::close(std::exchange(descriptor_, -1)) == 0) return {};
+  return std::unexpected(system_error("cannot write " + path_, errno));
 }
 
 FilePlace::FilePlace(const File& file, std::string path) : path_(std::move(path)) {

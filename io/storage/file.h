@@ -53,11 +53,13 @@ class File {
   // Makes contents and size durable. Do not retry after an error: the kernel may have marked the
   // pages clean, so that a second call would succeed without writing them.
   Result<void> sync() const;
+  // Closes the file. Some file systems store the data only now, and so may fail.
+  Result<void> close();
 
  private:
   File(int descriptor, std::string path) : descriptor_(descriptor), path_(std::move(path)) {}
 
-  int descriptor_;  // -1 after a move
+  int descriptor_;  // -1 after a move or close()
   std::string path_;
 };
 

@@ -139,7 +139,7 @@ void ForcedRecovery::ask_older_server(const std::string& address) {
 }
 
 void ForcedRecovery::refuse_if_tls_failed(const std::string& address, const Error& error) {
-  if (error.kind != io::kTlsFailed) return;
+  if (error.kind != Error::Kind::kTlsFailed) return;
   refuse(address, "runs, and its cluster may still work, but TLS has failed (" + error.message +
                       "). Correct the certificates, or stop that server. If its cluster is "
                       "certainly lost, use 'anchorctl recover " +

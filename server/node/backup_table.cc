@@ -4,17 +4,13 @@
 #include <tuple>
 #include <utility>
 
+#include "core/base/arithmetic.h"
 #include "core/base/text.h"
 #include "io/text/json_bytes.h"
 #include "io/text/json_fields.h"
 
 namespace anchor::server {
 namespace {
-
-// Returns `a - b`, or zero if that would be negative.
-std::uint64_t minus_or_zero(std::uint64_t a, std::uint64_t b) {
-  return a - std::min(a, b);
-}
 
 // A stamp advances at least by the time that has passed. So it also exceeds the stamps that a
 // server with a clock that is ahead has given meanwhile, and has not passed on.

@@ -10,6 +10,7 @@
 #include <ctime>
 #include <nlohmann/json.hpp>
 
+#include "io/system/wall_clock.h"
 #include "server/process/log_files.h"
 
 namespace anchor::server {
@@ -141,8 +142,7 @@ std::uint64_t RecentEvents::from(std::uint64_t id) const {
 Log::Log(LogLevel level, LogFormat format, std::string node)
     : format_(settled(format)),
       node_(std::move(node)),
-      events_(
-          static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1ms)),
+      events_(io::unix_now_ms()),
       writer_(STDERR_FILENO, kQueueBytes, describe_lost("stderr was not read in time")) {
   logger_ = std::make_unique<spdlog::logger>("anchor", std::make_shared<LineSink>(writer_));
   logger_->set_level(spdlog_level(level));

@@ -56,12 +56,14 @@ class DirectoryTarget : public testing::Test {
 TEST_F(DirectoryTarget, ErrorsHaveTheKindOfTheirCause) {
   ASSERT_TRUE(store_->write("a", "1"));
   EXPECT_EQ(read("b").error().kind, Error::Kind::kMissing);
-  EXPECT_EQ(read("a/b").error().kind, kUnreachable);
-  EXPECT_EQ(store_->list("a/", {}).error().kind, kUnreachable);
+  EXPECT_EQ(read("a/b").error().kind, Error::Kind::kUnreachable);
+  EXPECT_EQ(store_->list("a/", {}).error().kind, Error::Kind::kUnreachable);
   const auto refuse = [](std::string_view) { return failure("no", Error::Kind::kDamaged); };
   EXPECT_EQ(store_->read("a", refuse).error(), refuse("").error());
-  for (const auto& [error, kind] : std::map<unsigned, Error::Kind>{
-           {ENOSPC, Error::Kind::kOther}, {EROFS, kDenied}, {ESTALE, kUnreachable}}) {
+  for (const auto& [error, kind] :
+       std::map<unsigned, Error::Kind>{{ENOSPC, Error::Kind::kOther},
+                                       {EROFS, Error::Kind::kDenied},
+                                       {ESTALE, Error::Kind::kUnreachable}}) {
     Result<void> written;
     with_failing_calls({{SYS_fdatasync, error}}, [&] { written = store_->write("b", "2"); });
     ASSERT_FALSE(written);
@@ -132,7 +134,7 @@ TEST(CredentialCache, KeepsValidCredentialsWhileTheirRenewalFails) {
   int fetches = 0;
   const auto fetch = [&]() -> Result<S3Credentials> {
     if (++fetches == 1) return first;
-    return failure("down", kUnreachable);
+    return failure("down", Error::Kind::kUnreachable);
   };
   CredentialCache cache({fetch, 0ms});
   while (fetches < 3) {
@@ -140,7 +142,7 @@ TEST(CredentialCache, KeepsValidCredentialsWhileTheirRenewalFails) {
     std::this_thread::sleep_for(10ms);
   }
   cache.discard(first);
-  EXPECT_EQ(cache.get().error().kind, kUnreachable);
+  EXPECT_EQ(cache.get().error().kind, Error::Kind::kUnreachable);
 }
 
 TEST(CredentialCache, ParallelRequestsShareOneFetch) {
