@@ -16,6 +16,8 @@ export const OVERLAYS = `${SOURCES}/server/deploy/kubernetes/overlays`;
 /** @param {string} path relative to the repository */
 export const readSource = (path) => readFileSync(`${SOURCES}/${path}`, "utf8");
 
+export const VERSION = execFileSync(`${SOURCES}/.dev/version.sh`).toString().trim();
+
 /** Returns a value that must exist. @template T @param {T} value */
 export function required(value) {
   assert(value !== undefined && value !== null, "a required value is missing");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { test } from "node:test";
-import { objectsIn, OVERLAYS, readSource, render, required, validate } from "./manifests.js";
+import { objectsIn, OVERLAYS, render, required, validate, VERSION } from "./manifests.js";
 
 for (const overlay of readdirSync(OVERLAYS)) {
   const { objects, spec, pod, container, services, budget } = render(overlay);
@@ -33,8 +33,7 @@ for (const overlay of readdirSync(OVERLAYS)) {
   });
 
   test(`${overlay}: the image has the project's version`, () => {
-    const version = readSource("CMakeLists.txt").match(/project\(anchor VERSION (\S+)/)?.[1];
-    assert.equal(container.image, `anchor:${version}`);
+    assert.equal(container.image, `anchor:${VERSION}`);
   });
 }
 

@@ -42,7 +42,7 @@ async function moveAllWithStaleNames(cluster) {
 /** Runs the commands of the manual. @param {Cluster} cluster */
 async function createTlsSecret({ directory, namespace }) {
   const commands = required(readSource("docs/operate/kubernetes.md").match(/```sh\n([^`]*)```/))[1];
-  await shell(`cd ${directory}; PATH=/run/bin:$PATH NAMESPACE=${namespace}
+  await shell(`cd ${directory}; PATH=/run/bin:$PATH NAME=anchor NAMESPACE=${namespace}
     ${commands}
     mv tls anchor-tls`);
 }

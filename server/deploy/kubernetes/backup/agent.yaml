@@ -22,11 +22,12 @@ spec:
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
       containers:
         - name: agent
-          image: anchor:0.1.0
+          image: anchor:0.4.0
           command: [anchorctl]
           args:
             - backup
@@ -41,7 +42,9 @@ spec:
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
-            - {name: ANCHOR_ENDPOINTS, value: "anchor.$(POD_NAMESPACE).svc:8001"}
+            # The agent compares its endpoints, so each is one server. These exist at each size.
+            - name: ANCHOR_ENDPOINTS
+              value: anchor-0.anchor-peers.$(POD_NAMESPACE).svc:8001,anchor-1.anchor-peers.$(POD_NAMESPACE).svc:8001,anchor-2.anchor-peers.$(POD_NAMESPACE).svc:8001
           ports:
             - {name: metrics, containerPort: 8009}
           resources:

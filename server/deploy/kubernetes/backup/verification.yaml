@@ -11,6 +11,9 @@ spec:
     spec:
       backoffLimit: 1
       template:
+        metadata:
+          labels:
+            app.kubernetes.io/name: anchor-backup-verify
         spec:
           restartPolicy: Never
           automountServiceAccountToken: false
@@ -20,11 +23,12 @@ spec:
             runAsUser: 10001
             runAsGroup: 10001
             fsGroup: 10001
+            fsGroupChangePolicy: OnRootMismatch
             seccompProfile:
               type: RuntimeDefault
           containers:
             - name: verify
-              image: anchor:0.1.0
+              image: anchor:0.4.0
               command: [anchorctl]
               args:
                 - backup

@@ -17,9 +17,12 @@
 - op: add
   path: /spec/template/spec/containers/0/args/-
   value: --tls-key=/etc/anchor/tls/$(POD_NAME).key
-- op: add
-  path: /spec/template/spec/containers/0/args/-
-  value: --cors-origin=https://anchor.$(POD_NAMESPACE).svc:8001,https://anchor.$(POD_NAMESPACE).svc.cluster.local:8001
+- op: test
+  path: /spec/template/spec/containers/0/env/6/name
+  value: ANCHOR_CORS_ORIGIN
+- op: replace
+  path: /spec/template/spec/containers/0/env/6/value
+  value: https://anchor.$(POD_NAMESPACE).svc:8001,https://anchor.$(POD_NAMESPACE).svc.cluster.local:8001
 - op: add
   path: /spec/template/spec/containers/0/startupProbe/httpGet/scheme
   value: HTTPS

@@ -1,0 +1,123 @@
+# The manual's page operate/kubernetes.md explains the procedures.
+#
+# NAME stands for the release's name, with "anchor-" in front unless it begins with "anchor".
+
+# Number of servers: 3, 5 or 7. An upgrade to a smaller size first removes the surplus members.
+size: 3
+
+# Replaces NAME. It cannot be changed after the installation.
+fullnameOverride: ""
+
+image:
+  repository: anchor
+  # Default: the chart's version.
+  tag: ""
+  pullPolicy: IfNotPresent
+# For example [{name: registry}].
+imagePullSecrets: []
+
+# Each server's volume. Kubernetes refuses changes after the installation; enlarge the claims instead.
+storage:
+  size: 8Gi
+  # Default: the default storage class.
+  className: ""
+
+# Maximum size of a new cluster's data. Raise it together with the memory and the volume.
+# For a cluster that exists, run `anchorctl settings quota_bytes=SIZE`.
+quota: 256MiB
+
+# Of each server, and of the job that verifies the backup.
+resources:
+  requests: {cpu: 500m, memory: 1Gi}
+
+# Further options of the servers, such as --slow-request=1s. `anchor --help` lists them.
+extraArgs: []
+extraEnv: []
+
+tls:
+  enabled: false
+  # Has ca.crt, and POD.crt and POD.key for each pod. Default: NAME-tls.
+  secretName: ""
+  # Also accepts plain connections, while a running cluster changes to TLS.
+  transition: false
+
+# With access control: has the file `token`, of a user who may transfer leadership and remove
+# members. Default: NAME-operator.
+operatorSecretName: ""
+
+backup:
+  # none, s3 or volume.
+  target: none
+  s3:
+    # s3://BUCKET/PREFIX, with ?endpoint=URL for other servers than AWS's.
+    url: ""
+  volume:
+    # A claim of your own. Otherwise the chart creates NAME-backup, which outlives the release.
+    existingClaim: ""
+    size: 16Gi
+    className: ""
+    # With ReadWriteOnce, there is one agent, and the verification runs on the agent's node.
+    accessMode: ReadWriteOnce
+  # Has variables, if any are needed: AWS's, and ANCHOR_TOKEN. Default: NAME-backup.
+  secretName: ""
+  encrypt: true
+  # Has the file `key`. Default: NAME-backup-key.
+  keySecretName: ""
+  # Every revision of the first term is kept, then one snapshot for each day and week. "": everything.
+  keep: 24h,7d,4w
+  # Further options of `anchorctl backup run`.
+  extraArgs: []
+  # For credentials from a web identity.
+  serviceAccountName: ""
+  # Of each agent.
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+  verify:
+    enabled: true
+    schedule: "17 3 * * *"
+    # The verification fails if the backup is older.
+    maxAge: 1h
+
+monitoring:
+  # Adds prometheus.io/scrape and its relatives to the pods. The alerts and the dashboard need the
+  # labels job="anchor" and `cluster`, which your scrape configuration must then set.
+  annotations: false
+  # For the Prometheus Operator: a ServiceMonitor for the servers, and a PodMonitor for the agents.
+  serviceMonitor: false
+  interval: 15s
+  # The value of the label `cluster`. Default: NAMESPACE/NAME.
+  cluster: ""
+  # With access control: has the file `token`, of a user with the right `monitor`.
+  tokenSecretName: ""
+  # The alerts as a PrometheusRule. They cover all clusters, so enable them in one release only.
+  rules: false
+  # The dashboard as a ConfigMap with the label grafana_dashboard. It also covers all clusters.
+  dashboard: false
+  # Labels by which your Prometheus selects monitors and rules.
+  labels: {}
+
+service:
+  type: ClusterIP
+  annotations: {}
+clusterDomain: cluster.local
+
+# Whether servers run on different nodes: preferred or required.
+antiAffinity: preferred
+# Default: servers prefer different zones.
+topologySpreadConstraints: []
+
+# These apply to all pods: servers, backup agents and jobs.
+nodeSelector: {}
+nodeAffinity: {}
+tolerations: []
+priorityClassName: ""
+podLabels: {}
+podAnnotations: {}
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
