@@ -1,9 +1,11 @@
 # The build context is the directory with the package: see docs/operate/install.md.
 FROM debian:12-slim
 
+# A release also has a package for Debian 13, which the next step deletes.
 COPY anchor_*.deb /tmp/
 # The user has a fixed number, so that volumes stay usable with later images.
-RUN groupadd --gid 10001 anchor \
+RUN rm -f /tmp/anchor_*~deb13_*.deb \
+ && groupadd --gid 10001 anchor \
  && useradd --uid 10001 --gid 10001 --no-log-init --home-dir /var/lib/anchor \
       --shell /usr/sbin/nologin anchor \
  && install -d -o anchor -g anchor -m 0700 /var/lib/anchor \

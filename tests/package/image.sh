@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# image.sh BUILD_DIRECTORY: carries out the Dockerfile's steps in a clean root, and runs the result.
+# image.sh CONTEXT: carries out the Dockerfiles' steps in a clean root, and runs the result. CONTEXT
+# is a directory with the package.
 set -euo pipefail
 umask 022
 here=$(dirname "${BASH_SOURCE[0]}")
@@ -8,8 +9,8 @@ source "$here/checks.sh"
 # shellcheck source=clean_root.sh
 source "$here/clean_root.sh"
 require_root
-build=$(realpath "$1")
-work=$(mktemp -d "$build/image.XXXXXX")
+context=$(realpath "$1")
+work=$(mktemp -d "$repository/build/image.XXXXXX")
 root=$work/root container='' server='' user=0:0 volume='' variables=() entrypoint=()
 
 clean_up() {
@@ -29,10 +30,10 @@ carry_out() {
   case $1 in
     FROM)
       [[ $2 == debian:12-slim ]] || fail "a clean root cannot stand in for $2"
-      new_root "$build/clean-root" "$root"
+      new_root bookworm "$root"
       printf 'path-exclude /usr/share/%s/*\n' doc man >"$root/etc/dpkg/dpkg.cfg.d/slim"
       ;;
-    COPY) cp "$build"/${words[0]} "$root${words[1]}" ;;
+    COPY) cp "$context"/${words[0]} "$root${words[1]}" ;;
     RUN) quietly in_root "$root" env "${variables[@]}" chroot --userspec "$user" / sh -c "$2" ;;
     ENV) variables+=("${words[@]}") ;;
     USER) user=$2 ;;
