@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# isolate.sh COMMAND...: runs the command for at most an hour as root of a new user namespace. It has
-# no privilege outside, so a kubelet cannot change the machine's settings. Its network has no route
-# out, and all its processes and mounts end with it.
+# isolate.sh COMMAND...: runs the command for at most an hour as root of a new user namespace. It
+# has no privilege outside, so a kubelet cannot change the machine's settings. Its network has no
+# route out, and all its processes and mounts end with it.
 #
 # The pods need several users, and only root may map more than one.
 set -euo pipefail

@@ -39,6 +39,16 @@ class StaticPod(unittest.TestCase):
         pattern = r'^prober_probe_total{container="etcd".*probe_type="(\w+)",result="successful"'
         return set(re.findall(pattern, metrics, re.MULTILINE))
 
+    def keys(self):
+        """Asks anchor itself, because the API server has a cache."""
+        pki = "/etc/kubernetes/pki/etcd"
+        return kubectl(
+            *("exec", "-n=kube-system", "etcd-node", "--", "anchorctl", "ls"),
+            *("--endpoints=https://127.0.0.1:2379", f"--tls-ca={pki}/ca.crt"),
+            f"--tls-cert={pki}/healthcheck-client.crt",
+            f"--tls-key={pki}/healthcheck-client.key",
+        ).splitlines()
+
     def test_passes_its_probes(self):
         self.await_control_plane()
         kinds = {"Startup", "Liveness", "Readiness"}
@@ -62,22 +72,12 @@ class StaticPod(unittest.TestCase):
         eventually("a new pod runs", lambda: container not in self.container()["containerID"])
         self.await_control_plane()
         eventually("writes work", lambda: kubectl("annotate", "node", "node", "a=b", "--overwrite"))
-        stored = kubectl(
-            *(
-                "exec",
-                "-n=kube-system",
-                "etcd-node",
-                "--",
-                "anchorctl",
-                "ls",
-                "/registry/configmaps",
-            ),
-            *("--endpoints=https://127.0.0.1:2379", "--tls-ca=/etc/kubernetes/pki/etcd/ca.crt"),
-            "--tls-cert=/etc/kubernetes/pki/etcd/healthcheck-client.crt",
-            "--tls-key=/etc/kubernetes/pki/etcd/healthcheck-client.key",
+        # The API server may still be restarted for the probes that it has failed meanwhile.
+        self.assertIn("/registry/configmaps/store/before", eventually("keys are listed", self.keys))
+        after = eventually(
+            "reads work", lambda: kubectl("get", "configmap/before", "--output=json")
         )
-        self.assertIn("/registry/configmaps/store/before\n", stored)
-        self.assertEqual(kubectl("get", "configmap", "before", "--output=json"), before)
+        self.assertEqual(after, before)
         say("the static pod has restarted with its data")
 
 
