@@ -1,5 +1,8 @@
 #include "cli/http/authority_file.h"
 
+#include <curl/curl.h>
+#include <unistd.h>
+
 #include <ctime>
 #include <filesystem>
 #include <fstream>
@@ -82,6 +85,19 @@ std::string without_expired_intermediates(const std::string& path) {
   const std::time_t now = std::time(nullptr);
   if (last.path != path || last.time != now) last = {path, now, filter_authorities(path, now)};
   return last.text;
+}
+
+std::string authority_file_or_system(const std::string& named) {
+  if (!named.empty()) return named;
+  const char* built_in = curl_version_info(CURLVERSION_NOW)->cainfo;
+  if (built_in == nullptr || ::access(built_in, F_OK) == 0) return {};
+  // Red Hat and Fedora, SUSE, and Alpine.
+  for (const char* path :
+       {"/etc/pki/tls/certs/ca-bundle.crt", "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+        "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+    if (::access(path, F_OK) == 0) return path;
+  }
+  return {};
 }
 
 }  // namespace anchor::cli

@@ -194,6 +194,8 @@ void set_tls(CURL* curl, const Security& security) {
     }
     curl_easy_setopt(curl, CURLOPT_CAPATH, nullptr);  // the system's CAs
     curl_easy_setopt(curl, CURLOPT_CA_CACHE_TIMEOUT, 0L);
+  } else if (const std::string file = authority_file_or_system({}); !file.empty()) {
+    curl_easy_setopt(curl, CURLOPT_CAINFO, file.c_str());
   }
   if (!security.certificate_file.empty()) {
     curl_easy_setopt(curl, CURLOPT_SSLCERT, security.certificate_file.c_str());
@@ -417,8 +419,26 @@ std::expected<HttpReplyIn, NoReply> HttpSender::exchange(const std::string& endp
     if (!found || !*found) return std::unexpected(unresolved(*host, found));
     addresses = **found;
   }
+  if (addresses.size() < 2) return perform(endpoint, addresses, request, left_of(timeouts, began));
+  std::size_t& first = first_address_[endpoint];
+  std::ranges::rotate(addresses, std::next(addresses.begin(),
+                                           static_cast<std::ptrdiff_t>(first % addresses.size())));
+  auto reply = perform(endpoint, addresses, request, left_of(timeouts, began));
+  if (!reply || reply->status == 503) {
+    // libcurl would stay with this server for as long as it accepts connections.
+    ++first;
+    curl_easy_cleanup(std::exchange(curl_, curl_easy_init()));
+    ANCHOR_ASSERT(curl_ != nullptr);  // out of memory
+  }
+  return reply;
+}
+
+std::expected<HttpReplyIn, NoReply> HttpSender::perform(const std::string& endpoint,
+                                                        const io::IpAddresses& addresses,
+                                                        const HttpRequestOut& request,
+                                                        HttpTimeouts timeouts) {
   curl_easy_reset(curl_);  // keeps connections
-  HttpTransfer transfer(curl_, security_, endpoint, addresses, request, left_of(timeouts, began));
+  HttpTransfer transfer(curl_, security_, endpoint, addresses, request, std::move(timeouts));
   return transfer.finish(curl_easy_perform(curl_));
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -18,6 +19,7 @@
 #include "core/base/time.h"
 #include "io/http/http_message.h"
 #include "io/http/percent_encoding.h"
+#include "io/net/name_cache.h"
 
 namespace anchor::cli {
 
@@ -108,7 +110,8 @@ struct HttpTimeouts {
 
 // Sends requests with libcurl, one at a time. The connection is reused for the next request, except
 // for one that must not be sent twice: libcurl sends a request again if a reused connection turns
-// out to be closed.
+// out to be closed. If a name has several addresses, the next one is tried after a request has got
+// no reply, or the status 503.
 class HttpSender {
  public:
   explicit HttpSender(Security security);
@@ -121,8 +124,13 @@ class HttpSender {
                                                const HttpTimeouts& timeouts);
 
  private:
+  std::expected<HttpReplyIn, NoReply> perform(const std::string& endpoint,
+                                              const io::IpAddresses& addresses,
+                                              const HttpRequestOut& request, HttpTimeouts timeouts);
+
   const Security security_;
-  void* curl_;  // CURL*; libcurl defines CURL as void
+  void* curl_;                                        // CURL*; libcurl defines CURL as void
+  std::map<std::string, std::size_t> first_address_;  // by endpoint
 };
 
 // Runs many requests concurrently on the calling thread, over reused connections. Only wait()

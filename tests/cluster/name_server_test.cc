@@ -44,7 +44,10 @@ class NameServer : public testing::Test {
   std::string anchorctl(std::vector<std::string> words) const {
     std::string endpoints;
     for (const auto& node : cluster_.nodes()) endpoints += "," + named(*node, node->http_port());
-    words.insert(words.begin(), {"--endpoints", endpoints.substr(1)});
+    return anchorctl_at(endpoints.substr(1), std::move(words));
+  }
+  std::string anchorctl_at(const std::string& endpoints, std::vector<std::string> words) const {
+    words.insert(words.begin(), {"--endpoints", endpoints});
     const std::string output = cluster_.path_of("output");
     std::filesystem::remove(output);
     Process process(words, output,
@@ -58,6 +61,22 @@ class NameServer : public testing::Test {
   Cluster cluster_;
   std::string domain_ = ".db.test";
 };
+
+TEST_F(NameServer, ClientLeavesAddressOfServerThatIsNoMember) {
+  ASSERT_TRUE(cluster_.start());
+  const std::string port = std::to_string(cluster_[0].http_port().number());
+  const std::string peer_port = std::to_string(cluster_[0].peer_port().number());
+  const Process outsider({"--id", "outsider", "--dir", cluster_.path_of("outsider"), "--listen",
+                          "127.0.0.2", "--http-port", port, "--port", peer_port, "--peers",
+                          "127.0.0.2:" + peer_port, "--bootstrap-expect", "3"},
+                         cluster_.path_of("outsider.log"));
+  ASSERT_TRUE(eventually([&] {
+    return anchorctl_at("127.0.0.2:" + port, {"count", "--timeout", "1s"}).starts_with("5 ");
+  }));
+  const std::string result =
+      anchorctl_at("two.test:" + port, {"put", "a", "1", "--timeout", "30s"});
+  EXPECT_TRUE(result.starts_with("0 ")) << result;
+}
 
 TEST_F(NameServer, RestartedServerRejoinsAlthoughLookupsAreSlow) {
   ASSERT_NO_FATAL_FAILURE(start_all());

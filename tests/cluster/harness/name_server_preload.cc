@@ -1,6 +1,7 @@
 // Loaded before the C library by a program under test. Every name that ends in ".test" or ".test."
-// is 127.0.0.1. The file named by NAME_SERVER_FILE, if it exists, has the milliseconds that each
-// such lookup takes; a negative number makes it fail after that time.
+// is 127.0.0.1, and "two.test" is 127.0.0.2 before that. The file named by NAME_SERVER_FILE, if it
+// exists, has the milliseconds that each such lookup takes; a negative number makes it fail after
+// that time.
 #include <dlfcn.h>
 #include <netdb.h>
 
@@ -20,5 +21,10 @@ extern "C" int getaddrinfo(const char* name, const char* service, const addrinfo
   long delay_ms = 0;
   if (const char* file = std::getenv("NAME_SERVER_FILE")) std::ifstream(file) >> delay_ms;
   std::this_thread::sleep_for(std::chrono::milliseconds(std::abs(delay_ms)));
-  return delay_ms < 0 ? EAI_AGAIN : real("127.0.0.1", service, hints, found);
+  if (delay_ms < 0) return EAI_AGAIN;
+  if (host != "two.test") return real("127.0.0.1", service, hints, found);
+  if (const int error = real("127.0.0.2", service, hints, found); error != 0) return error;
+  addrinfo* last = *found;
+  while (last->ai_next != nullptr) last = last->ai_next;
+  return real("127.0.0.1", service, hints, &last->ai_next);
 }
