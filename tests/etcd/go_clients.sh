@@ -36,7 +36,8 @@ compile() {
 # run_tests PATTERN [FLAG...]: runs the tests whose names begin with the pattern.
 run_tests() {
   ./go_tests -test.v -test.timeout 20m -test.run "^($1)" -long="$long" -seed "$seed" "${@:2}" |
-    tee -a results | grep -v '^=== ' || fail "a test of $1 failed"
+    tee -a results | grep -v '^=== ' ||
+    fail "a test of $1 failed:"$'\n'"$(grep -B 3 -E '^ *--- FAIL|^panic' results | cut -c-400)"
   seed=$((seed + 1))
 }
 

@@ -14,7 +14,11 @@ cd "$scratch" || exit
 export no_proxy='*' NO_PROXY='*'
 
 clean_up() {
-  (($? == 0)) || tail -n 5 ./*.log | cut -c-400 >&2 || true
+  if (($? != 0)); then
+    tail -n 5 ./*.log | cut -c-400 >&2 || true
+    # The cause comes last, because summaries show only the end of a test's output.
+    [[ ! -f $scratch/failure ]] || cat "$scratch/failure" >&2
+  fi
   {
     close_cluster
     jobs -p | xargs -r kill -KILL || true
@@ -26,7 +30,7 @@ trap clean_up EXIT
 trap 'exit 130' INT TERM HUP
 
 fail() {
-  echo "FAILED: ${subject:+$subject: }$*" >&2
+  echo "FAILED: ${subject:+$subject: }$*" | tee -a "$scratch/failure" >&2
   exit 1
 }
 
