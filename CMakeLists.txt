@@ -7,12 +7,14 @@ if(NOT CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
   return()
 endif()
 
-project(anchor VERSION 0.1.0 LANGUAGES C CXX)
+project(anchor VERSION 0.4.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+# No source imports modules, so a scan for them would only cost time.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "build type" FORCE)
 endif()
@@ -28,6 +30,8 @@ endif()
 
 # CMakePresets.json has the usual combinations of these options (docs/internals/building.md).
 option(ANCHOR_WERROR "make the compiler's warnings errors" OFF)
+option(ANCHOR_HARDEN "harden optimised builds as Debian does" ON)
+option(ANCHOR_STATIC "link all libraries into the programs; see server/deploy/release" OFF)
 option(ANCHOR_FUZZ "build the libFuzzer targets (needs clang)" OFF)
 option(ANCHOR_TEST_OTHER_PROGRAMS "add the tests that need etcd, proxies or a browser" OFF)
 option(ANCHOR_UNITY "compile several files of a target as one batch" ON)
@@ -49,8 +53,18 @@ if(CCACHE AND NOT ANCHOR_PRECOMPILE)
   set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${CCACHE})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_C_COMPILER_LAUNCHER})
 endif()
-# Makes the table of imported functions read-only when a program has started.
-add_link_options(LINKER:-z,relro,-z,now)
+# The options of Debian 13's dpkg-buildflags with hardening=+all. Its compilers add PIE themselves.
+if(ANCHOR_HARDEN AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND NOT ANCHOR_SANITIZE)
+  add_compile_options(-fstack-protector-strong -fstack-clash-protection)
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+    add_compile_options(-fcf-protection)
+  elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+    add_compile_options(-mbranch-protection=standard)
+  endif()
+  # Some compilers define a level of their own.
+  add_compile_options("SHELL:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2")
+  add_link_options(LINKER:-z,relro,-z,now)
+endif()
 # Makes the object files independent of the checkout's path.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
@@ -87,17 +101,53 @@ target_include_directories(anchor_warnings INTERFACE ${PROJECT_SOURCE_DIR})
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(CAPNP REQUIRED IMPORTED_TARGET capnp)
-pkg_check_modules(CAPNP_RPC REQUIRED IMPORTED_TARGET capnp-rpc kj-async)
-pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
-pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
+
+# Defines the target PkgConfig::NAME for these modules of pkg-config. ANCHOR_STATIC changes only what
+# is linked, so that a build compiles nothing again.
+function(anchor_find_library name)
+  pkg_check_modules(${name} REQUIRED IMPORTED_TARGET ${ARGN})
+  if(ANCHOR_STATIC)
+    set_target_properties(PkgConfig::${name} PROPERTIES
+      INTERFACE_LINK_LIBRARIES "${${name}_STATIC_LDFLAGS}")
+  endif()
+endfunction()
+
+# Defines the target Plain::NAME for a library whose makers supply no file for pkg-config.
+function(anchor_find_plain_library name header)
+  find_library(${name}_LIBRARY ${name} REQUIRED)
+  find_path(${name}_HEADERS ${header} REQUIRED)
+  add_library(Plain::${name} INTERFACE IMPORTED)
+  target_include_directories(Plain::${name} INTERFACE ${${name}_HEADERS})
+  if(ANCHOR_STATIC)
+    target_link_libraries(Plain::${name} INTERFACE ${name})
+  else()
+    target_link_libraries(Plain::${name} INTERFACE ${${name}_LIBRARY})
+  endif()
+endfunction()
+
+anchor_find_library(CAPNP capnp)
+anchor_find_library(CAPNP_RPC capnp-rpc kj-async)
+anchor_find_library(ZSTD libzstd)
+anchor_find_library(UV libuv)
+anchor_find_library(OPENSSL libssl>=3 libcrypto)
 find_package(Threads REQUIRED)
 find_package(nlohmann_json REQUIRED)
+
+# Debian has toml++ as a library, and others have only its headers.
+add_library(anchor_toml INTERFACE)
+pkg_check_modules(TOML_LIBRARY QUIET tomlplusplus)
+if(TOML_LIBRARY_FOUND)
+  anchor_find_library(TOML tomlplusplus)
+  target_link_libraries(anchor_toml INTERFACE PkgConfig::TOML)
+else()
+  find_package(tomlplusplus REQUIRED)
+  target_link_libraries(anchor_toml INTERFACE tomlplusplus::tomlplusplus)
+endif()
 
 # The server and the simulator allocate with jemalloc. Sanitizers bring their own allocator.
 add_library(anchor_allocator INTERFACE)
 if(NOT ANCHOR_SANITIZE)
-  pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
+  anchor_find_library(JEMALLOC jemalloc)
   target_link_libraries(anchor_allocator INTERFACE PkgConfig::JEMALLOC)
   target_compile_definitions(anchor_allocator INTERFACE ANCHOR_JEMALLOC)
 endif()
@@ -136,6 +186,12 @@ function(anchor_compile_together target)
 endfunction()
 
 include(CTest)
+
+if(ANCHOR_STATIC)
+  add_library(anchor_static_libc OBJECT server/deploy/release/static_libc.c)
+  link_libraries($<TARGET_OBJECTS:anchor_static_libc>)
+  add_link_options(-static-pie)
+endif()
 
 add_subdirectory(proto)
 add_subdirectory(core)

@@ -1,12 +1,15 @@
 # shellcheck shell=bash
 # The packages that commands need, and their installation.
 
+# Debian 12 has llhttp only as C source.
+llhttp_package=libllhttp-dev
+! grep -qs '^12\.' /etc/debian_version || llhttp_package=node-llhttp
 readonly build_packages=(
   ca-certificates capnproto ccache cmake curl g++ git libcapnp-dev libcli11-dev libcrypt-dev
   libcurl4-openssl-dev libgtest-dev libjemalloc-dev liblmdb-dev libncurses-dev libnghttp2-dev
   libprotobuf-dev libprotozero-dev libpugixml-dev librapidcheck-dev libsimdjson-dev libsodium-dev
-  libspdlog-dev libssl-dev libsystemd-dev libtomlplusplus-dev libunistring-dev libuv1-dev
-  libyaml-cpp-dev libzstd-dev make ninja-build nlohmann-json3-dev node-llhttp patch pkg-config
+  libspdlog-dev libssl-dev libtomlplusplus-dev libunistring-dev libuv1-dev libyaml-cpp-dev
+  libzstd-dev "$llhttp_package" make ninja-build nlohmann-json3-dev patch pkg-config
   prometheus-cpp-dev protobuf-compiler zlib1g-dev
 )
 readonly test_packages=(fish golang-go iproute2 jq openssl python3 tmux zsh zstd)
@@ -38,6 +41,10 @@ as_root() {
 install_missing() {
   local -A installed=()
   local package status missing=() services=()
+  if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then
+    .dev/without_apt.sh "$@" || exit
+    return
+  fi
   while read -r package status; do
     [[ $status != installed ]] || installed[$package]=1
   done < <(dpkg-query --show --showformat '${Package} ${db:Status-Status}\n' "$@" 2>/dev/null)

@@ -6,3 +6,14 @@ option(ANCHOR_CORE_APART "compile each file of the core alone, for patches of si
 if(NOT ANCHOR_CORE_APART)
   anchor_compile_together(anchor_core 2)
 endif()
+
+# The commit is asked at each build. A new one changes only this small library.
+set(source ${CMAKE_CURRENT_BINARY_DIR}/version.c++)
+add_custom_target(anchor_version_source BYPRODUCTS ${source}
+  COMMAND ${CMAKE_COMMAND} -Dsources=${PROJECT_SOURCE_DIR} -Dversion=${PROJECT_VERSION}
+    -Doutput=${source} -P ${CMAKE_CURRENT_SOURCE_DIR}/base/version.cmake
+  COMMENT "Looking up the commit"
+  VERBATIM)
+add_library(anchor_version STATIC ${source})
+target_include_directories(anchor_version PRIVATE ${PROJECT_SOURCE_DIR})
+add_dependencies(anchor_version anchor_version_source)

@@ -16,7 +16,7 @@
 namespace anchor::io {
 namespace {
 
-constexpr std::size_t kPageBytes = 4096;
+const std::size_t kPageBytes = anchor::io::lmdb_page_bytes();
 
 std::string number_key(std::uint64_t number) {
   std::string key(8, '\0');

@@ -28,7 +28,7 @@ target_link_libraries(anchor_proto_data PUBLIC PkgConfig::CAPNP)
 anchor_schema_library(anchor_proto_rpc peer.capnp)
 target_link_libraries(anchor_proto_rpc PUBLIC PkgConfig::CAPNP_RPC)
 
-pkg_check_modules(PROTOBUF REQUIRED IMPORTED_TARGET protobuf)
+anchor_find_library(PROTOBUF protobuf)
 find_program(PROTOC protoc REQUIRED)
 add_custom_command(
   OUTPUT ${generated}/proto/etcd.pb.cc ${generated}/proto/etcd.pb.h

@@ -3,8 +3,10 @@
 // it). An exact non-member match settles the question.
 #pragma once
 #ifdef __cplusplus
+#include <capnp/common.h>
 #include <kj/string.h>
 
+#if CAPNP_VERSION_MAJOR == 0
 namespace kj {
 inline bool operator==(const char* a, const StringPtr& b) {
   return StringPtr(a) == b;
@@ -13,4 +15,5 @@ inline bool operator!=(const char* a, const StringPtr& b) {
   return !(StringPtr(a) == b);
 }
 }  // namespace kj
+#endif
 #endif

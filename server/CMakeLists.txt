@@ -1,10 +1,8 @@
 find_package(CLI11 REQUIRED)
-find_package(spdlog REQUIRED)
-pkg_check_modules(YAML_CPP REQUIRED IMPORTED_TARGET yaml-cpp)
-pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus)
+anchor_find_library(SPDLOG spdlog)
+anchor_find_library(YAML_CPP yaml-cpp)
 # Only the core of prometheus-cpp, without its HTTP server and client.
-pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
-pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
+anchor_find_library(PROMETHEUS prometheus-cpp-core)
 
 add_subdirectory(console)
 
@@ -21,15 +19,13 @@ list(FILTER sources EXCLUDE REGEX "/main\\.cc$|/server/etcd/[^/]*/[^/]*$")
 add_library(anchor_server STATIC ${sources})
 target_link_libraries(anchor_server
   PUBLIC anchor_io nlohmann_json::nlohmann_json PkgConfig::PROMETHEUS
-  PRIVATE anchor_etcd anchor_console anchor_allocator PkgConfig::SYSTEMD
-    spdlog::spdlog CLI11::CLI11 PkgConfig::TOML PkgConfig::YAML_CPP anchor_warnings)
+  PRIVATE anchor_etcd anchor_console anchor_allocator anchor_version
+    PkgConfig::SPDLOG CLI11::CLI11 anchor_toml PkgConfig::YAML_CPP anchor_warnings)
 anchor_compile_together(anchor_server 2)
 target_link_libraries(anchor_server PRIVATE resolv)
 # The resolver's headers define macros such as DELETE and STATUS.
 set_source_files_properties(discovery/dns_lookup.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON)
-set_source_files_properties(options/version.cc PROPERTIES COMPILE_DEFINITIONS
-  ANCHOR_VERSION="${PROJECT_VERSION}")
 
 add_executable(anchor main.cc)
 target_link_libraries(anchor PRIVATE anchor_server anchor_allocator anchor_warnings)

@@ -33,7 +33,6 @@ anchor_compile_together(anchor_sim_tools)
 
 file(GLOB sources CONFIGURE_DEPENDS program/*.cc)
 add_executable(anchor-sim ${sources})
-target_compile_definitions(anchor-sim PRIVATE ANCHOR_VERSION="${PROJECT_VERSION}")
-target_link_libraries(anchor-sim PRIVATE
+target_link_libraries(anchor-sim PRIVATE anchor_version
   anchor_sim_tools anchor_allocator CLI11::CLI11 nlohmann_json::nlohmann_json anchor_warnings)
 anchor_compile_together(anchor-sim)

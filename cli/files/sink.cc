@@ -160,7 +160,7 @@ Result<void> AtomicFile::copy_into_place() {
       errno == EOPNOTSUPP;
   if (!reserved) {
     const int error = errno;
-    static_cast<void>(::ftruncate(file->descriptor(), static_cast<off_t>(*old_size)));
+    static_cast<void>(!::ftruncate(file->descriptor(), static_cast<off_t>(*old_size)));
     return std::unexpected(io::system_error("cannot write " + path_, error));
   }
   std::vector<std::byte> piece(1 << 20);

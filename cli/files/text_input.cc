@@ -1,5 +1,8 @@
 #include "cli/files/text_input.h"
 
+#include <unistr.h>
+
+#include <array>
 #include <cerrno>
 #include <iterator>
 #include <sstream>
@@ -10,22 +13,48 @@
 namespace anchor::cli {
 namespace {
 
-// Returns the encoding that the first bytes show; null for UTF-8.
-const char* wide_encoding(std::string_view start) {
+// Returns the encoding that the first bytes show.
+TextEncoding encoding_of_start(std::string_view start) {
   using namespace std::string_view_literals;
-  if (start.starts_with("\xff\xfe\0\0"sv)) return "UTF-32LE";
-  if (start.starts_with("\0\0\xfe\xff"sv)) return "UTF-32BE";
-  if (start.starts_with("\xff\xfe")) return "UTF-16LE";
-  if (start.starts_with("\xfe\xff")) return "UTF-16BE";
-  if (start.size() < 2 || (start[0] == '\0') == (start[1] == '\0')) return nullptr;
-  return start[0] == '\0' ? "UTF-16BE" : "UTF-16LE";
+  if (start.starts_with("\xff\xfe\0\0"sv)) return {4, std::endian::little};
+  if (start.starts_with("\0\0\xfe\xff"sv)) return {4, std::endian::big};
+  if (start.starts_with("\xff\xfe")) return {2, std::endian::little};
+  if (start.starts_with("\xfe\xff")) return {2, std::endian::big};
+  if (start.size() < 2 || (start[0] == '\0') == (start[1] == '\0')) return {};
+  return {2, start[0] == '\0' ? std::endian::big : std::endian::little};
+}
+
+// Removes the first character from text in UTF-16 or UTF-32, and returns it. A surrogate without
+// its partner is returned as it is. Returns nullopt if the text ends within the character. iconv()
+// is no help here: a static program would have to load its converters from the system.
+std::optional<ucs4_t> take_wide_character(std::string_view& text, const TextEncoding& encoding) {
+  const std::size_t size = encoding.unit_bytes;
+  const auto unit = [&](std::size_t number) {
+    ucs4_t value = 0;
+    for (std::size_t i = 0; i < size; ++i) {
+      const std::size_t place = encoding.order == std::endian::big ? i : size - 1 - i;
+      value = value << 8 | static_cast<std::uint8_t>(text[number * size + place]);
+    }
+    return value;
+  };
+  if (text.size() < size) return std::nullopt;
+  ucs4_t character = unit(0);
+  std::size_t units = 1;
+  const bool begins_pair = size == 2 && (character & 0xfc00) == 0xd800;
+  if (begins_pair) {
+    if (text.size() < 2 * size) return std::nullopt;
+    const std::array pair{static_cast<std::uint16_t>(character),
+                          static_cast<std::uint16_t>(unit(1))};
+    if (ucs4_t joined = 0; ::u16_mbtoucr(&joined, pair.data(), pair.size()) == 2) {
+      character = joined;
+      units = 2;
+    }
+  }
+  text.remove_prefix(units * size);
+  return character;
 }
 
 }  // namespace
-
-TextInput::~TextInput() {
-  if (converter_) ::iconv_close(*converter_);
-}
 
 std::string_view TextInput::peek() {
   sgetc();
@@ -65,12 +94,7 @@ Result<void> TextInput::read_piece() {
   if (source_.bad()) return std::unexpected(io::system_error("cannot read", errno));
   raw_.resize(kept + source_.gcount());
   const bool first = !std::exchange(begun_, true);
-  if (const char* encoding = first ? wide_encoding(raw_) : nullptr) {
-    iconv_t opened = ::iconv_open("UTF-8", encoding);
-    if (reinterpret_cast<std::intptr_t>(opened) == -1)
-      return std::unexpected(io::system_error(std::string("cannot convert ") + encoding, errno));
-    converter_ = opened;
-  }
+  if (first) encoding_ = encoding_of_start(raw_);
   if (Result<void> converted = convert(); !converted) return converted;
   while (first && piece_.starts_with("\xef\xbb\xbf")) piece_.erase(0, 3);
   record_bytes_ += piece_.size();
@@ -81,21 +105,23 @@ Result<void> TextInput::read_piece() {
 }
 
 Result<void> TextInput::convert() {
-  if (!converter_) {
+  if (encoding_.unit_bytes == 1) {
     piece_ = std::exchange(raw_, {});
     return {};
   }
-  piece_.resize(2 * raw_.size());
-  char* from = raw_.data();
-  char* to = piece_.data();
-  std::size_t unread = raw_.size();
-  std::size_t room = piece_.size();
-  ::iconv(*converter_, &from, &unread, &to, &room);
+  constexpr const char* kDamaged =
+      "the file begins as UTF-16 or UTF-32, but is damaged or truncated";
+  piece_.clear();
+  std::string_view unread = raw_;
+  while (const auto character = take_wide_character(unread, encoding_)) {
+    std::array<std::uint8_t, 4> bytes{};
+    const int size = ::u8_uctomb(bytes.data(), *character, bytes.size());
+    if (size < 0) return failure(kDamaged);
+    piece_.append(reinterpret_cast<const char*>(bytes.data()), size);
+  }
   // A character may continue in the next piece.
-  if (unread > 0 && (errno != EINVAL || source_.eof()))
-    return failure("the file begins as UTF-16 or UTF-32, but is damaged or truncated");
-  piece_.resize(piece_.size() - room);
-  raw_.erase(0, raw_.size() - unread);
+  if (!unread.empty() && source_.eof()) return failure(kDamaged);
+  raw_.erase(0, raw_.size() - unread.size());
   return {};
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <iconv.h>
+#include <bit>
 #include <cstdint>
 #include <istream>
 #include <optional>
@@ -11,13 +11,19 @@
 
 namespace anchor::cli {
 
+// UTF-8, UTF-16 or UTF-32.
+struct TextEncoding {
+  std::size_t unit_bytes = 1;
+  std::endian order = std::endian::big;
+};
+
 // Reads a text file in pieces, as UTF-8 without a byte-order mark. Converts UTF-16 and UTF-32.
 // After an error the text seems to end, so check error() when done.
 class TextInput final : public std::streambuf {
  public:
   // `source` must outlive this object.
   explicit TextInput(std::istream& source) : source_(source) {}
-  ~TextInput() override;
+  ~TextInput() override = default;
   TextInput(const TextInput&) = delete;
   TextInput& operator=(const TextInput&) = delete;
 
@@ -38,7 +44,7 @@ class TextInput final : public std::streambuf {
   Result<void> convert();
 
   std::istream& source_;
-  std::optional<iconv_t> converter_;  // nullopt for UTF-8
+  TextEncoding encoding_;
   bool begun_ = false;
   std::string raw_;  // read, but not converted yet
   std::string piece_;

@@ -110,7 +110,7 @@ class Guard {
       }
       if (events[1].revents != 0) {
         signalfd_siginfo info{};
-        static_cast<void>(::read(ended.number(), &info, sizeof(info)));
+        static_cast<void>(!::read(ended.number(), &info, sizeof(info)));
         if (reap()) {
           const ChildEnd end = command_.wait();
           if (end.by_signal || asked_to_end()) end_all(grace_);
@@ -219,7 +219,7 @@ class Guard {
   auto command = ChildProcess::start(options);
   if (!command) {
     const std::string& message = command.error().message;
-    static_cast<void>(::write(started.number(), message.data(), message.size()));
+    static_cast<void>(!::write(started.number(), message.data(), message.size()));
     ::_exit(1);
   }
   started = Descriptor(-1);

@@ -413,7 +413,7 @@ ExitCode DigestVerb::run(const Context& context) const {
   }
   if (same) return ExitCode::kOk;
   return report({ExitCode::kUnhealthy, "the data of the nodes differs",
-                 "see 'When states differ' in docs/operate/operating.md"},
+                 "see 'When states differ' in docs/operate/emergencies.md"},
                 context);
 }
 

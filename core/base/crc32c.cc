@@ -2,6 +2,14 @@
 
 #include <array>
 
+#if defined(__x86_64__)
+#define ANCHOR_CRC_TARGET "sse4.2"
+#elif defined(__aarch64__)
+#include <arm_acle.h>
+#include <sys/auxv.h>
+#define ANCHOR_CRC_TARGET "+crc"
+#endif
+
 namespace anchor {
 namespace {
 
@@ -18,9 +26,9 @@ constexpr std::array<std::uint32_t, 256> kTable = [] {
   return table;
 }();
 
-#if defined(__x86_64__)
-// The instruction takes three cycles, but a new one can start in each. So three adjacent stripes
-// are computed together, and then combined.
+#ifdef ANCHOR_CRC_TARGET
+// The instruction takes up to three cycles, but a new one can start in each. So three adjacent
+// stripes are computed together, and then combined.
 constexpr std::size_t kStripeBytes = 256;
 
 // For each byte of a state and each of its values: the state after a stripe of zeros.
@@ -42,14 +50,35 @@ std::uint64_t after_stripe(std::uint64_t state) {
          kAfterStripe[2][state >> 16 & 0xff] ^ kAfterStripe[3][state >> 24 & 0xff];
 }
 
-__attribute__((target("sse4.2"))) std::uint64_t with_word(std::uint64_t state,
-                                                          const std::byte* at) {
-  std::uint64_t word = 0;
-  std::memcpy(&word, at, sizeof(word));
-  return __builtin_ia32_crc32di(state, word);
+bool has_instructions() {
+#if defined(__x86_64__)
+  return __builtin_cpu_supports("sse4.2");
+#else
+  return (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+#endif
 }
 
-__attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteView bytes, std::uint32_t crc) {
+[[gnu::target(ANCHOR_CRC_TARGET)]] std::uint64_t with_word(std::uint64_t state,
+                                                           const std::byte* at) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, at, sizeof(word));
+#if defined(__x86_64__)
+  return __builtin_ia32_crc32di(state, word);
+#else
+  return __crc32cd(static_cast<std::uint32_t>(state), word);
+#endif
+}
+
+[[gnu::target(ANCHOR_CRC_TARGET)]] std::uint32_t with_byte(std::uint32_t state, std::byte byte) {
+#if defined(__x86_64__)
+  return __builtin_ia32_crc32qi(state, static_cast<std::uint8_t>(byte));
+#else
+  return __crc32cb(state, static_cast<std::uint8_t>(byte));
+#endif
+}
+
+[[gnu::target(ANCHOR_CRC_TARGET)]] std::uint32_t with_instructions(ByteView bytes,
+                                                                   std::uint32_t crc) {
   std::uint64_t state = ~crc;
   const std::byte* at = bytes.data();
   std::size_t left = bytes.size();
@@ -65,7 +94,7 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteView bytes, std
   }
   for (; left >= 8; at += 8, left -= 8) state = with_word(state, at);
   auto low = static_cast<std::uint32_t>(state);
-  for (; left > 0; ++at, --left) low = __builtin_ia32_crc32qi(low, static_cast<unsigned char>(*at));
+  for (; left > 0; ++at, --left) low = with_byte(low, *at);
   return ~low;
 }
 #endif
@@ -81,8 +110,8 @@ std::uint32_t crc32c_portable(ByteView bytes, std::uint32_t crc) {
 }
 
 std::uint32_t crc32c(ByteView bytes, std::uint32_t crc) {
-#if defined(__x86_64__)
-  if (__builtin_cpu_supports("sse4.2")) return crc32c_sse42(bytes, crc);
+#ifdef ANCHOR_CRC_TARGET
+  if (has_instructions()) return with_instructions(bytes, crc);
 #endif
   return crc32c_portable(bytes, crc);
 }

@@ -51,6 +51,8 @@ struct ReplicaOptions {
   // With kv::Capability::kLongLog, the snapshot of a larger state waits for up to this many bytes
   // of entries (SnapshotSchedule).
   std::uint64_t long_log_bytes = 0;
+  // The size of the pages in which the log is stored.
+  std::uint64_t log_page_bytes = 4096;
   // Maximum size of this server's state and of a leader's snapshot together. Above it, the state is
   // dropped before the snapshot is loaded.
   std::uint64_t two_states_bytes = UINT64_MAX;

@@ -24,10 +24,9 @@ bool has_long_log(const ReplicaState& replica) {
 }
 
 // Returns the space that entries take on the disk, where each large one gets whole pages.
-std::uint64_t stored_bytes(std::uint64_t count, std::uint64_t bytes) {
-  constexpr std::uint64_t kPageBytes = 4096;
+std::uint64_t stored_bytes(std::uint64_t count, std::uint64_t bytes, std::uint64_t page_bytes) {
   const std::uint64_t each = bytes / std::max<std::uint64_t>(count, 1);
-  return each < kPageBytes / 2 ? bytes : count * (each / kPageBytes + 1) * kPageBytes;
+  return each < page_bytes / 2 ? bytes : count * (each / page_bytes + 1) * page_bytes;
 }
 
 // Returns whether dropping the history would relieve a shortage.
@@ -94,7 +93,9 @@ bool SnapshotSchedule::log_is_long_enough(const ReplicaState& replica) const {
   if (bytes_since_snapshot_ >= std::min(options.long_log_bytes, bytes * kMostPercent / 100)) {
     return true;
   }
-  if (stored_bytes(entries_since_snapshot_, bytes_since_snapshot_) >= bytes / 2 * 3) return true;
+  if (stored_bytes(entries_since_snapshot_, bytes_since_snapshot_, options.log_page_bytes) >=
+      bytes / 2 * 3)
+    return true;
   const std::uint64_t random = mix64(options.seed ^ replica.raft.state().snapshot_index().value());
   const std::uint64_t percent = kLeastPercent + random % (kMostPercent - kLeastPercent);
   const std::uint64_t loading =

@@ -18,7 +18,7 @@ namespace {
 
 constexpr const char* kCheckNetwork =
     "check the network between them, and their addresses in 'anchorctl member list'";
-constexpr const char* kWhenStatesDiffer = "see 'When states differ' in docs/operate/operating.md";
+constexpr const char* kWhenStatesDiffer = "see 'When states differ' in docs/operate/emergencies.md";
 
 using Names = std::vector<std::string>;
 
@@ -158,7 +158,7 @@ class Examination {
     add(Tone::kBad, text + "; there is no leader",
         others_suffice ? "start all other servers; do not delete any data"
                        : "start all servers. If this lasts, stop them and run 'anchorctl recover "
-                         "DIR': see 'The quorum is lost' in docs/operate/operating.md");
+                         "DIR': see 'The quorum is lost' in docs/operate/emergencies.md");
   }
 
   // Reports servers with an empty directory. No step may endanger the data of the others.
@@ -191,7 +191,7 @@ class Examination {
           "keep the data of " + listed(with_data) +
               ", which may be the only copy. If the directories of " + listed(empty) +
               " cannot be brought back, stop all servers and run 'anchorctl recover DIR': see 'The "
-              "quorum is lost' in docs/operate/operating.md");
+              "quorum is lost' in docs/operate/emergencies.md");
     } else {
       // Without a quorum, starting the other voters comes first.
       add(quorum.tolerates() < 0 ? Tone::kWarning : Tone::kBad, text + "; " + consequence(quorum),
@@ -291,7 +291,7 @@ class Examination {
                 " has committed writes that a leader's log contradicts, and accepts no requests; " +
                 consequence(found_.quorum),
             "keep a copy of its directory, then follow 'Restored and copied directories' in "
-            "docs/operate/operating.md");
+            "docs/operate/emergencies.md");
       } else if (!node.status->state_trusted) {
         distrusted.push_back(node.id);
       } else if (votes(cluster_, node)) {

@@ -28,8 +28,26 @@ PeerReception& PeerReception::Owner::get() {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wnon-virtual-dtor"
 
+// A server whose waiting calls end when the caller cancels them or its connection breaks. The
+// schema cannot say this, because Cap'n Proto 0.9 lacks the annotation.
+template <typename Interface>
+class CancellableServer : public Interface::Server {
+ public:
+  capnp::Capability::Server::DispatchCallResult dispatchCall(
+      std::uint64_t interface, std::uint16_t method,
+      capnp::CallContext<capnp::AnyPointer, capnp::AnyPointer> context) override {
+    auto result = Interface::Server::dispatchCall(interface, method, context);
+#if CAPNP_VERSION_MAJOR >= 1
+    result.allowCancellation = true;
+#else
+    context.allowCancellation();
+#endif
+    return result;
+  }
+};
+
 // Takes the messages of a server whose handshake was accepted.
-class PeerReception::Peer final : public proto::Peer::Server {
+class PeerReception::Peer final : public CancellableServer<proto::Peer> {
  public:
   explicit Peer(kj::Own<Owner> owner) : owner_(kj::mv(owner)) {}
 
@@ -67,7 +85,6 @@ class PeerReception::Peer final : public proto::Peer::Server {
  private:
   kj::Promise<void> await_replies(PeerReception& reception, DeliverContext context) {
     context.releaseParams();
-    context.allowCancellation();
     auto pair = kj::newPromiseAndFulfiller<void>();
     reception.waiting_calls_.push_back(kj::mv(pair.fulfiller));
     return pair.promise.then(
@@ -83,7 +100,7 @@ class PeerReception::Peer final : public proto::Peer::Server {
 };
 
 // Serves every connection before its handshake.
-class PeerReception::Gate final : public proto::Gate::Server {
+class PeerReception::Gate final : public CancellableServer<proto::Gate> {
  public:
   explicit Gate(kj::Own<Owner> owner) : owner_(kj::mv(owner)) {}
 
@@ -164,7 +181,6 @@ class PeerReception::Gate final : public proto::Gate::Server {
       reception.cut_off("a second request to join or repair before the first one was answered");
       return kj::READY_NOW;
     }
-    context.allowCancellation();
     auto pair = kj::newPromiseAndFulfiller<Bytes>();
     auto fulfiller = std::make_shared<kj::Own<kj::PromiseFulfiller<Bytes>>>(kj::mv(pair.fulfiller));
     ask([fulfiller](Bytes reply) { (*fulfiller)->fulfill(std::move(reply)); });

@@ -95,7 +95,7 @@ bool DiskReserve::keep() {
   problem_.clear();
   if (!file) problem_ = file.error().message;
   if (refused != 0) problem_ = system_error("cannot reserve space in " + path_, refused).message;
-  if (cannot) static_cast<void>(::ftruncate(file->descriptor(), static_cast<off_t>(bytes_)));
+  if (cannot) static_cast<void>(!::ftruncate(file->descriptor(), static_cast<off_t>(bytes_)));
   kept_ = file && (refused == 0 || cannot);
   if (!kept_) ::unlink(path_.c_str());
   return kept_;

@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -15,6 +16,7 @@
 
 #include "core/base/assert.h"
 #include "io/storage/file.h"
+#include "io/storage/lmdb_format.h"
 #include "io/storage/lmdb_overflow.h"
 
 namespace anchor::io {
@@ -114,6 +116,14 @@ std::size_t map_bytes_of(MDB_env* environment) {
 }
 
 }  // namespace
+
+static_assert(MDB_VERSION_MAJOR == 0 && MDB_VERSION_MINOR == 9 && MDB_VERSION_PATCH < 70 &&
+                  sizeof(std::size_t) == 8,
+              "lmdb_format.h describes the files of LMDB 0.9 on a machine with 64 bits");
+
+std::size_t lmdb_page_bytes() {
+  return std::min<std::size_t>(::sysconf(_SC_PAGESIZE), lmdb_format::kLargestPageBytes);
+}
 
 Result<std::optional<LmdbItem>> LmdbCursor::move(MDB_cursor_op operation, ByteView key) {
   MDB_val found_key = to_value(key);

@@ -20,6 +20,10 @@ namespace anchor::io {
 // more.
 inline constexpr std::size_t kLmdbMapBytes = std::size_t{64} << 30;
 
+// Returns the size of the pages of a file that is created on this machine. A file keeps that size
+// on any other machine.
+std::size_t lmdb_page_bytes();
+
 struct LmdbItem {
   ByteView key;
   ByteView value;

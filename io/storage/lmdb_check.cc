@@ -17,8 +17,6 @@ namespace {
 
 using Metas = std::array<Meta, kMetaCount>;
 
-constexpr std::size_t kLargestPageBytes = 32768;
-
 bool plausible_page_size(std::uint32_t size) {
   return size >= 512 && size <= kLargestPageBytes && (size & (size - 1)) == 0;
 }

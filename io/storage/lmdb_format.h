@@ -13,6 +13,7 @@ namespace anchor::io::lmdb_format {
 
 using PageNumber = std::uint64_t;
 
+inline constexpr std::size_t kLargestPageBytes = 32768;
 inline constexpr std::size_t kPageHeaderBytes = 16;
 inline constexpr std::uint16_t kBranchPage = 0x01;
 inline constexpr std::uint16_t kLeafPage = 0x02;

@@ -125,7 +125,12 @@ int find_trusted_issuer(X509** issuer, X509_STORE_CTX* check, X509* certificate)
 int limit_session(SSL* /*ssl*/, SSL_SESSION* session) {
   if (const X509* presented = SSL_SESSION_get0_peer(session)) {
     const auto end = openssl::summary_of(*presented).expires - kCertificateMargin;
-    const long left = end.time_since_epoch().count() - SSL_SESSION_get_time(session);
+#if OPENSSL_VERSION_PREREQ(3, 3)
+    const long began = SSL_SESSION_get_time_ex(session);
+#else
+    const long began = SSL_SESSION_get_time(session);
+#endif
+    const long left = end.time_since_epoch().count() - began;
     SSL_SESSION_set_timeout(session, std::clamp(left, 0L, SSL_SESSION_get_timeout(session)));
   }
   return 0;  // no reference to the session is kept

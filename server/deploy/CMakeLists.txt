@@ -8,6 +8,7 @@ install(TARGETS anchor anchorctl anchor-sim)
 set(manuals ${CMAKE_CURRENT_BINARY_DIR}/manuals)
 add_custom_command(OUTPUT ${manuals}/anchorctl.fish
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/manuals/generate.sh $<TARGET_FILE_DIR:anchor> ${manuals}
+    ${CMAKE_CROSSCOMPILING_EMULATOR}
   DEPENDS anchor anchorctl anchor-sim
     manuals/generate.sh manuals/help_to_man.awk manuals/anchor.roff
   COMMENT "Generating man pages and completions"

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "io/storage/history_budget.h"
+#include "io/storage/lmdb.h"
 #include "io/storage/log_store.h"
 
 namespace anchor::server {
@@ -82,6 +83,7 @@ ReplicaOptions fitting_replica_options(const Options& options, std::uint64_t fea
   if (options.snapshot_bytes_given) return replica;
   replica.raft.deferred_bytes = std::min(history.spare_log_bytes(), sizes.log_bytes / 4);
   replica.long_log_bytes = long_log_bytes(options.dir);
+  replica.log_page_bytes = io::lmdb_page_bytes();
   return replica;
 }
 

@@ -637,7 +637,7 @@ constexpr auto kOptions = std::to_array<Option>({
      "no"},
     {"forget-contradiction", "yes|no",
      "yes: take part again although a leader's log has contradicted this server's, which may lose "
-     "acknowledged writes; only for one start, as docs/operate/operating.md describes",
+     "acknowledged writes; only for one start, as docs/operate/emergencies.md describes",
      [](Options& o, std::string_view text) { return set_yes_or_no(o.forget_contradiction, text); },
      "no"},
     {"digest-interval", "DURATION",

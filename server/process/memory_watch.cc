@@ -63,11 +63,12 @@ void MemoryWatch::expect(std::uint64_t state_bytes, std::uint64_t quota_bytes, s
   state_bytes_.store(state_bytes, std::memory_order_relaxed);
   quota_bytes_.store(quota_bytes, std::memory_order_relaxed);
   // Huge pages make a large state quicker to load and to search. But each part of the heap then
-  // takes whole pages of 2 MiB, which adds about 60 MiB.
+  // takes whole pages of 2 MiB, which adds about 60 MiB. With pages above 4 KiB, a huge page has
+  // 32 MiB or more, and would waste too much.
   constexpr std::uint64_t kLargeStateBytes = 256 << 20;
-  const bool is_small = state_bytes < kLargeStateBytes;
-  if (std::exchange(avoids_huge_pages_, is_small) != is_small)
-    ::prctl(PR_SET_THP_DISABLE, is_small ? 1UL : 0UL, 0UL, 0UL, 0UL);
+  const bool avoids = state_bytes < kLargeStateBytes || ::sysconf(_SC_PAGESIZE) > 4096;
+  if (std::exchange(avoids_huge_pages_, avoids) != avoids)
+    ::prctl(PR_SET_THP_DISABLE, avoids ? 1UL : 0UL, 0UL, 0UL, 0UL);
 }
 
 // Returns zero without /proc.

@@ -119,7 +119,7 @@ class Watcher {
     const int nothing = ::open("/dev/null", O_RDWR | O_CLOEXEC);
     ::dup2(nothing, STDIN_FILENO);
     ::dup2(nothing, STDOUT_FILENO);
-    const auto tell = [told](char stage) { static_cast<void>(::write(told, &stage, 1)); };
+    const auto tell = [told](char stage) { static_cast<void>(!::write(told, &stage, 1)); };
     const auto open_log = [this, tell] {
       const int log =
           ::open(log_path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, S_IRUSR | S_IWUSR);

@@ -8,6 +8,7 @@
 #include <string>
 #include <thread>
 
+#include "core/base/version.h"
 #include "sim/actors/profile.h"
 #include "sim/program/sim_commands.h"
 #include "sim/program/try_command.h"
@@ -30,11 +31,16 @@ void name_type(CLI::Option& option) {
                                                           : "TIME");
 }
 
+std::string version_text() {
+  const std::string text = "anchor-sim " + std::string(program_version());
+  return program_commit().empty() ? text : text + "\ncommit " + std::string(program_commit());
+}
+
 class CommandLine {
  public:
   CommandLine() {
     app_.require_subcommand(1);
-    app_.set_version_flag("--version", "anchor-sim " ANCHOR_VERSION);
+    app_.set_version_flag("--version", version_text());
     app_.footer(
         "Exit codes: 0 held; 1 usage; 2 a safety invariant; 3 not linearizable; 4 liveness;\n5 a "
         "crash or failed assertion; 6 not deterministic.");

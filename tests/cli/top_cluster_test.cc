@@ -238,7 +238,7 @@ TEST(Verdict, WarnsAboutDataThatDiffersFromMajority) {
   cluster[0].more["state_trusted"] = cluster[2].more["state_trusted"] = false;
   EXPECT_EQ(advice(cluster.model(2)),
             (Texts{"DEGRADED: no majority holds the same data, and no server accepts requests",
-                   "see 'When states differ' in docs/operate/operating.md"}));
+                   "see 'When states differ' in docs/operate/emergencies.md"}));
 }
 
 TEST(Verdict, NamesServerWhoseHistoryContradictsMajority) {

@@ -43,7 +43,7 @@ void add_events(Model& model) {
     {"id":2,"time":"2026-01-01T13:58:31.007Z","level":"info","node":"n1",
      "message":"snapshot saved","index":1200000,"bytes":96468992},
     {"id":3,"time":"2026-01-01T13:59:55.400Z","level":"warn","node":"n1",
-     "message":"the disk is slow","commit_ms":310}]})"));
+     "message":"slow request: PUT /kv/{key} took 1310 ms"}]})"));
 }
 
 void add_keys(Model& model) {
@@ -134,8 +134,8 @@ TEST(Frames, ShowCommitIfThereIsRoom) {
   Scene scene;
   scene.cluster[0].more["build_commit"] = "1a2b3c4d5e6f";
   scene.pass(2);
-  EXPECT_TRUE(scene.picture({45, 160}).contains(" 0.4.1+1a2b3c4 ")) << scene.picture({45, 160});
-  EXPECT_FALSE(scene.picture(kFull).contains("0.4.1+")) << scene.picture(kFull);
+  EXPECT_TRUE(scene.picture({45, 160}).contains(" 0.4.0+1a2b3c4 ")) << scene.picture({45, 160});
+  EXPECT_FALSE(scene.picture(kFull).contains("0.4.0+")) << scene.picture(kFull);
 }
 
 TEST(Frames, DoNotAdviseRunningTop) {

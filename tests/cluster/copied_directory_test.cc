@@ -157,7 +157,7 @@ TEST_F(CopiedDirectory, ContradictingDataIsNotServed) {
 
 // Two servers were restored together. The third has reached a higher term, so it wins an election
 // when it returns, and contradicts the majority. The test follows the steps of
-// docs/operate/operating.md.
+// docs/operate/emergencies.md.
 TEST_F(CopiedDirectory, ContradictedMajorityContinuesWhenOperatorAcceptsIt) {
   Node& newest = cluster_[0];
   const auto restored = cluster_.others(newest);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/random.h"
+#include "io/storage/lmdb.h"
 #include "tests/cli/run_cli.h"
 #include "tests/cluster/harness/file_damage.h"
 #include "tests/cluster/harness/load.h"
@@ -49,12 +50,14 @@ void flip_record(const Scene& scene) {
 // Many pages are free, so every third one is hit: in its header or its offsets.
 void flip_tree_pages(const Scene& scene) {
   const std::string file = scene.path("raft.db");
-  for (std::uint64_t page = 2 + scene.random.below(3); page < fs::file_size(file) / 4096; page += 3)
-    scene.flip_within(file, page * 4096, 24);
+  for (std::uint64_t page = 2 + scene.random.below(3);
+       page < fs::file_size(file) / io::lmdb_page_bytes(); page += 3)
+    scene.flip_within(file, page * io::lmdb_page_bytes(), 24);
 }
 
 void flip_meta_pages(const Scene& scene, std::initializer_list<std::uint64_t> pages) {
-  for (const std::uint64_t page : pages) scene.flip_within(scene.path("raft.db"), page * 4096, 152);
+  for (const std::uint64_t page : pages)
+    scene.flip_within(scene.path("raft.db"), page * io::lmdb_page_bytes(), 152);
 }
 
 void flip_commit(const Scene& scene, std::size_t newest) {

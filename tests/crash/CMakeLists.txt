@@ -1,8 +1,6 @@
 # Records the disk operations and the sent bytes of a server that preloads it.
 anchor_preloaded_library(crash_recorder process_recorder.cc recorder_preload.cc)
 target_link_libraries(crash_recorder PRIVATE anchor_warnings)
-# Fortified headers define open() themselves.
-target_compile_options(crash_recorder PRIVATE -U_FORTIFY_SOURCE)
 set_target_properties(crash_recorder PROPERTIES
   LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 

@@ -19,7 +19,7 @@
 namespace anchor::io::lmdb_check_test {
 namespace {
 
-constexpr std::size_t kPageBytes = 4096;
+const std::size_t kPageBytes = lmdb_page_bytes();
 
 std::string number_key(std::uint64_t number) {
   std::string key(8, '\0');

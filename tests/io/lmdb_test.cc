@@ -158,10 +158,9 @@ TEST_F(LmdbTest, RefusesKeyThatIsTooLong) {
 // Changes both meta pages so that the file seems to fill the memory map.
 void fill_map(const std::string& path) {
   std::fstream file(path, std::ios::binary | std::ios::in | std::ios::out);
-  constexpr std::uint64_t kPageBytes = 4096;
-  const std::uint64_t last_page = kLmdbMapBytes / kPageBytes - 2;
+  const std::uint64_t last_page = kLmdbMapBytes / lmdb_page_bytes() - 2;
   for (const std::uint64_t page : {0, 1}) {
-    file.seekp(static_cast<std::streamoff>(page * kPageBytes + 16 + 120));
+    file.seekp(static_cast<std::streamoff>(page * lmdb_page_bytes() + 16 + 120));
     file.write(reinterpret_cast<const char*>(&last_page), sizeof(last_page));
   }
 }

@@ -5,7 +5,7 @@
 namespace anchor::raft {
 
 // Checks what must hold on a server after every step; a violation is a bug and fails an assertion.
-// Used in simulations and debug builds (after LogCabin's RaftConsensusInvariants).
+// Only simulations, tests and fuzzers do so (after LogCabin's RaftConsensusInvariants).
 void check_invariants(const Raft& raft);
 
 // Checks the invariants that relate the state before a step to the state after it.

@@ -198,7 +198,7 @@ inline constexpr std::string_view kContradictionAdvice =
     "Keep a copy of this server's directory. If the cluster has a leader, remove this server from "
     "the cluster, empty the directory and start it again with --peers and without "
     "--bootstrap-expect. If the cluster has no "
-    "leader, see 'Restored and copied directories' in docs/operate/operating.md";
+    "leader, see 'Restored and copied directories' in docs/operate/emergencies.md";
 
 // What an operator should do if too many servers are damaged to elect a leader.
 inline constexpr std::string_view kMajorityDamagedAdvice =

@@ -1,7 +1,11 @@
 #include "server/etcd/messages/etcd_encoding.h"
 
 #include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/stubs/common.h>
 #include <google/protobuf/util/json_util.h>
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+#include <absl/log/globals.h>
+#endif
 
 #include <algorithm>
 #include <array>
@@ -72,13 +76,18 @@ void append_json(std::string& json, const Message& element) {
   json += '}';
 }
 
+void append_binary(std::string& text, const Message& message) {
+  const bool written = message.AppendToString(&text);
+  ANCHOR_ASSERT(written, "a single message is smaller than 2 GiB");
+}
+
 void append_element(std::string& text, const Message& element, const Field& field, Form form,
                     bool after_element) {
   if (form == Form::kJson) {
     append_json(text.append(after_element ? "," : ""), element);
   } else {
     text += field_head(field.number, element.ByteSizeLong());
-    element.AppendToString(&text);
+    append_binary(text, element);
   }
 }
 
@@ -138,7 +147,7 @@ void remove_ignored_parts(nlohmann::json& value, const protobuf::Descriptor& typ
 
 // Ignores unknown fields. The library's option for that would also take a misspelt name in an
 // enumeration for zero, which could turn a comparison into its opposite.
-protobuf::util::Status parse_json(std::string_view json, Message& message) {
+auto parse_json(std::string_view json, Message& message) {
   auto parsed = protobuf::util::JsonStringToMessage({json.data(), json.size()}, &message);
   if (parsed.ok()) return parsed;
   nlohmann::json value = nlohmann::json::parse(json, nullptr, false);
@@ -147,11 +156,20 @@ protobuf::util::Status parse_json(std::string_view json, Message& message) {
   return protobuf::util::JsonStringToMessage(value.dump(), &message);
 }
 
+// The library would write a line to the server's log for each string that is not UTF-8.
+bool silence_library() {
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+  absl::SetMinLogLevel(absl::LogSeverityAtLeast::kFatal);
+#else
+  protobuf::SetLogHandler(nullptr);
+#endif
+  return true;
+}
+
 }  // namespace
 
 std::optional<Status> decode(std::string_view bytes, Form form, Message& message) {
-  // The library would write a line to the server's log for each string that is not UTF-8.
-  [[maybe_unused]] static auto* const kLogger = protobuf::SetLogHandler(nullptr);
+  [[maybe_unused]] static const bool kSilent = silence_library();
   if (form == Form::kGrpc) {
     if (message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
     return Status{Code::kInvalidArgument, "the request is not a valid protobuf message"};
@@ -162,7 +180,7 @@ std::optional<Status> decode(std::string_view bytes, Form form, Message& message
   if (parsed.ok()) return std::nullopt;
   constexpr std::size_t kShownBytes = 200;
   return Status{Code::kInvalidArgument, "the request is not valid (keys and values are base64): " +
-                                            parsed.message().substr(0, kShownBytes).ToString()};
+                                            std::string(parsed.message().substr(0, kShownBytes))};
 }
 
 std::vector<Bytes> split_json_objects(const Bytes& body) {
@@ -270,7 +288,7 @@ void Encoder::close_json() {
 
 void Encoder::add(const Message& fields) {
   if (form_ == Form::kGrpc) {
-    fields.AppendToString(&text());
+    append_binary(text(), fields);
     size_bytes_ += fields.GetCachedSize();
     return;
   }
