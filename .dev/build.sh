@@ -47,6 +47,6 @@ cmd_build() {
 
 cmd_clean() {
   no_arguments clean "$@"
-  [[ ! -d build/clean-root ]] || as_root rm -rf build/clean-root
+  [[ ! -d build/roots ]] || as_root rm -rf build/roots
   rm -rf build build-{asan,clang,dev,fuzz,mutants,tidy,tsan}
 }

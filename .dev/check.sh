@@ -21,6 +21,9 @@ cmd_check() {
   step s3 ./dev s3
   step openapi ./dev openapi
   step package ./dev package --test
+  step platforms ./dev platforms
+  step release ./dev release --test
+  step kubelet ./dev kubelet
   step compat-b692051 ./dev compat b692051
   step compat-1642853 ./dev compat 1642853
   step dev-build ./dev build dev

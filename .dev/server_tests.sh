@@ -37,7 +37,7 @@ cmd_package() {
   local released
   released=$(tests/compat/released.sh "${@:2}")
   as_root tests/package/run.sh build "$released"
-  as_root tests/client/run.sh build --clean-root build/clean-root "$released"
+  as_root tests/client/run.sh build --clean-root "$released"
 }
 
 cmd_kubernetes() {
@@ -64,7 +64,9 @@ cmd_etcd() {
   tests/etcd/takeover.sh build
   tests/etcd/tls.sh build
   tests/etcd/go_clients.sh build --long
-  .dev/fetch_etcd_3_5.sh build/etcd-3.5
+  .dev/fetch_debian_13.sh build/etcd-3.5 etcd-server etcd-client
+  build/etcd-3.5/usr/bin/etcd --version | grep '^etcd Version: 3\.5\.' ||
+    skip "Debian 13's etcd does not run on this system, or has another version"
   echo "With etcd 3.5"
   PATH=$PWD/build/etcd-3.5/usr/bin:$PATH
   tests/etcd/etcdctl.sh build

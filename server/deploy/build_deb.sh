@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# build_deb.sh BUILD_DIRECTORY [OUTPUT_DIRECTORY]: makes anchor_VERSION_ARCHITECTURE.deb, which
-# replaces earlier ones. Compiles nothing: build the target anchor_manuals first.
+# build_deb.sh BUILD_DIRECTORY [OUTPUT_DIRECTORY]: makes anchor_VERSION_ARCHITECTURE.deb for this
+# version of Debian, which replaces earlier ones. With DEB_BUILD_OPTIONS='', also makes a package of
+# the debug symbols. Compiles nothing: build the target anchor_manuals first.
 set -euo pipefail
 umask 022
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
@@ -13,11 +14,15 @@ seconds=${SOURCE_DATE_EPOCH:-$(git -C "$here" log -1 --format=%ct 2>/dev/null ||
 # Many commits have the same version. With the commit's time, apt knows which package is newer.
 version=$("$build/anchor" --version | sed -n '1s/^anchor //p')
 version+=+$(date --utc --date "@$seconds" +%Y%m%d%H%M%S)
+# shellcheck source=/dev/null
+read -r debian suite < <(source /etc/os-release && echo "${VERSION_ID:-0} $VERSION_CODENAME")
+version+="~deb$debian"
+export DEB_BUILD_OPTIONS=${DEB_BUILD_OPTIONS-noautodbgsym}
 mkdir "$work/anchor"
 cd "$work/anchor"
 cp -r "$here/debian" .
 cat >debian/changelog <<END
-anchor ($version) bookworm; urgency=medium
+anchor ($version) $suite; urgency=medium
 
   * Built from $(git -C "$here" describe --always --dirty 2>/dev/null || echo "a source archive").
 
@@ -30,5 +35,5 @@ if ! BUILD_DIRECTORY=$build DEB_RULES_REQUIRES_ROOT=no debian/rules binary >../l
   exit 1
 fi
 rm -f "$output"/anchor_*.deb
-mv ../anchor_*.deb "$output"
+mv ../anchor*.deb "$output"
 ls "$output"/anchor_*.deb

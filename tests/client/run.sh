@@ -2,14 +2,14 @@
 # Builds the example of docs/use/client-library.md with FetchContent and with find_package, and runs
 # both programs against a server.
 #
-#   tests/client/run.sh BUILD [--clean-root CACHE] [OTHER-SERVER...]
+#   tests/client/run.sh BUILD [--clean-root] [OTHER-SERVER...]
 #
 # BUILD has the built programs and the library to install. With --clean-root, the library and the
 # examples are built and run in a new Debian root with only the manual's packages. The examples also
 # run against each OTHER-SERVER, such as a released version.
 set -euo pipefail
 
-build=$(realpath "${1:?usage: run.sh BUILD [--clean-root CACHE] [OTHER-SERVER...]}")
+build=$(realpath "${1:?usage: run.sh BUILD [--clean-root] [OTHER-SERVER...]}")
 shift
 sources=$(realpath "$(dirname "$0")/../..")
 temporary=$(mktemp -d)
@@ -69,8 +69,8 @@ if [[ ${1:-} == --clean-root ]]; then
   require_root
   root=$temporary/root
   work=/srv
-  new_root "${2:?--clean-root needs a directory for the downloaded system}" "$root"
-  shift 2
+  new_root bookworm "$root"
+  shift
   read -ra packages < <(manual sh | sed -n 's/^apt-get install //p')
   quietly install_in_root "$root" "${packages[@]}"
 fi

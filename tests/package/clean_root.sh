@@ -1,12 +1,14 @@
 # shellcheck shell=bash
-# Clean Debian 12 roots for tests. Source this file; it needs the package debootstrap.
+# Clean Debian roots for tests and releases. Source this file; it needs the package debootstrap.
 #
 #   require_root
-#   new_root build/clean-root "$work/root"
+#   new_root bookworm "$work/root"
 #   install_in_root "$work/root" g++ cmake
 #   in_root "$work/root" cmake --version
 #
 # A root is a plain directory. Mounts and processes end with each command, so rm -r deletes it.
+
+roots=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../..")/build/roots
 
 # Skips the test unless this process may create namespaces.
 require_root() {
@@ -23,35 +25,37 @@ isolated() {
 # Prints the Debian mirror that this machine uses.
 debian_mirror() {
   # shellcheck disable=SC2016
-  apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' 'Codename: bookworm' |
+  apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' 'Origin: Debian' |
     sed -n 1p | grep . && return
-  echo "apt knows no mirror of Debian 12; run apt-get update" >&2
+  echo "apt knows no mirror of Debian; run apt-get update" >&2
   return 1
 }
 
-# bootstrap_once CACHE: downloads a minimal system into the directory, unless that exists.
+# bootstrap_once SUITE: downloads a minimal system into $roots/SUITE, unless that exists.
 bootstrap_once() (
-  mkdir -p "$(dirname "$1")"
-  exec 9>"$1.lock"
+  cache=$roots/$1
+  mkdir -p "$roots"
+  exec 9>"$cache.lock"
   flock 9
-  [[ ! -d $1 ]] || exit 0
+  [[ ! -d $cache ]] || exit 0
   mirror=$(debian_mirror) || exit 1
-  echo "downloading Debian 12 into $1"
-  rm -rf "$1.part"
-  if ! isolated debootstrap --variant=minbase bookworm "$1.part" "$mirror" >"$1.log" 2>&1; then
-    echo "debootstrap failed; see $1.log" >&2
+  echo "downloading Debian $1 into $cache"
+  rm -rf "$cache.part"
+  if ! isolated debootstrap --variant=minbase "$1" "$cache.part" "$mirror" &>"$cache.log"; then
+    echo "debootstrap failed; see $cache.log" >&2
     exit 1
   fi
-  rm "$1.part"/var/cache/apt/archives/*.deb
-  echo force-unsafe-io >"$1.part/etc/dpkg/dpkg.cfg.d/no-sync"
-  echo 'Acquire::Languages "none";' >"$1.part/etc/apt/apt.conf.d/no-languages"
-  mv "$1.part" "$1"
+  rm "$cache.part"/var/cache/apt/archives/*.deb
+  echo force-unsafe-io >"$cache.part/etc/dpkg/dpkg.cfg.d/no-sync"
+  echo 'Acquire::Languages "none";' >"$cache.part/etc/apt/apt.conf.d/no-languages"
+  mv "$cache.part" "$cache"
 )
 
-# new_root CACHE ROOT: creates ROOT, with only Debian's required packages and apt.
+# new_root SUITE ROOT: creates ROOT, with only the required packages and apt of bookworm (Debian 12)
+# or trixie (Debian 13).
 new_root() {
   bootstrap_once "$1" || return
-  cp --archive --reflink=auto --no-target-directory "$1" "$2"
+  cp --archive --reflink=auto --no-target-directory "$roots/$1" "$2"
   cp --remove-destination /etc/hosts /etc/resolv.conf "$2/etc/"
   apt-config dump Acquire::http::Proxy Acquire::https::Proxy >"$2/etc/apt/apt.conf.d/proxy"
 }

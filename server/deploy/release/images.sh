@@ -67,6 +67,8 @@ add_anchor() {
 add_licences() {
   local doc=$1/usr/share/doc package file
   install -D -m 644 -t "$doc/anchor" "$programs/LICENSE" "$programs/LIBRARIES.txt"
+  [[ ! -d $programs/share/doc/anchor/libraries ]] ||
+    cp -r "$programs/share/doc/anchor/libraries" "$doc/anchor/"
   for package in ca-certificates ncurses-base; do
     install -D -m 644 -t "$doc/$package" "/usr/share/doc/$package/copyright"
   done

@@ -1,0 +1,44 @@
+# shellcheck shell=bash
+# Releases, and the tests on other systems. Both build the current commit in clean Debian roots.
+
+require_clean_commit() {
+  local changes
+  changes=$(git status --porcelain) || fail "$1 needs a clone of the repository"
+  [[ -z $changes ]] || fail "$1 builds a commit; commit or remove these changes first:"$'\n'"$changes"
+}
+
+cmd_release() {
+  [[ $* =~ ^(|--test)$ ]] || fail_usage "release: the only option is --test"
+  require_clean_commit release
+  install_missing debootstrap git
+  as_root server/deploy/release/make.sh build/release
+  (($# > 0)) || return 0
+  install_missing binutils dnsmasq-base iproute2 jq procps python3 runc systemd-container umoci
+  build release anchorctl launcher
+  local released
+  released=$(tests/compat/released.sh)
+  as_root tests/release/run.sh build/release "$released"
+}
+
+cmd_platforms() {
+  local part parts=("$@")
+  (($# > 0)) || parts=(debian-13 arm64 newest-libraries)
+  for part in "${parts[@]}"; do
+    [[ $part =~ ^(debian-13|arm64|newest-libraries)$ ]] ||
+      fail_usage "platforms: the parts are debian-13, arm64 and newest-libraries"
+  done
+  require_clean_commit platforms
+  install_missing debootstrap git
+  for part in "${parts[@]}"; do
+    case $part in
+      debian-13) as_root tests/platforms/debian_13.sh ;;
+      arm64) as_root tests/platforms/arm64.sh ;;
+      newest-libraries)
+        command -v micromamba >/dev/null ||
+          skip "the newest libraries come from conda-forge: install micromamba"
+        build release anchor anchorctl anchor-sim
+        tests/platforms/newest_libraries.sh build/newest
+        ;;
+    esac
+  done
+}

@@ -1,0 +1,50 @@
+# shellcheck shell=bash
+# Debian roots that build the current commit. Source this file as root.
+#
+#   prepare_builder trixie arm64
+#   in_builder "$builder" ninja -C build
+#
+# A builder stays in build/roots/, so that the next build is quick. All share one compiler cache.
+
+repository=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../..")
+# shellcheck source=../../../tests/package/clean_root.sh
+source "$repository/tests/package/clean_root.sh"
+
+# in_builder ROOT COMMAND...: runs the command in the root's clone, /anchor.
+in_builder() {
+  mkdir -p "$roots/ccache" "$1/root/.cache/ccache"
+  # shellcheck disable=SC2016
+  isolated sh -ec '
+    mount --bind "$1" "$1"
+    mount -t proc proc "$1/proc"
+    mount --rbind /dev "$1/dev"
+    mount --rbind /sys "$1/sys"
+    mount --bind "$2" "$1/root/.cache/ccache"
+    root=$1
+    shift 2
+    exec chroot "$root" "$@"' sh "$1" "$roots/ccache" \
+    "${clean_environment[@]}" env --chdir /anchor "${@:2}"
+}
+
+# check_out ROOT: makes /anchor a clone at the current commit. Files that are equal stay untouched.
+check_out() {
+  local git=(git -c safe.directory='*' -C "$1/anchor")
+  [[ -d $1/anchor ]] || git init --quiet --initial-branch main "$1/anchor"
+  git -c safe.directory='*' -C "$repository" bundle create --quiet "$1/anchor.bundle" HEAD
+  "${git[@]}" fetch --quiet "$1/anchor.bundle" HEAD
+  "${git[@]}" checkout --quiet --force --detach FETCH_HEAD
+  rm "$1/anchor.bundle"
+}
+
+# prepare_builder SUITE ARCHITECTURE: sets $builder to a root with the current commit, and with the
+# newest packages of the suite that build it for this architecture.
+prepare_builder() {
+  builder=$roots/builder-$1-$2
+  if [[ ! -d $builder ]]; then
+    rm -rf "$builder.part"
+    new_root "$1" "$builder.part"
+    mv "$builder.part" "$builder"
+  fi
+  check_out "$builder"
+  in_builder "$builder" server/deploy/release/install_packages.sh "$2"
+}

@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# configure_static.sh ARCHITECTURE [CMAKE_OPTION...]: configures build/ in a builder of Debian 13 for
+# programs that need no file of the system.
+set -euo pipefail
+here=$(dirname "$(realpath "$0")")
+triplet=$(dpkg-architecture --host-arch "$1" --query DEB_HOST_GNU_TYPE 2>/dev/null)
+readonly libraries=/opt/static-libraries
+toolchain=()
+[[ $1 == "$(dpkg --print-architecture)" ]] || toolchain=(--toolchain "$here/$1.cmake")
+"$here/static_libraries.sh" $libraries "$triplet" "${toolchain[@]}"
+cmake --preset release --fresh --no-warn-unused-cli "${toolchain[@]}" -DANCHOR_STATIC=ON \
+  -DBUILD_TESTING=OFF -DPKG_CONFIG_ARGN=--with-path=$libraries -DCMAKE_EXE_LINKER_FLAGS=-L$libraries \
+  "${@:2}" >/dev/null

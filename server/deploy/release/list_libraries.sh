@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# list_libraries.sh ARCHITECTURE LICENCE_DIRECTORY: prints the libraries in the static programs of
+# build/, and copies their copyright notices into the directory. Fails if the linker has read an
+# archive that libraries.txt lacks.
+set -euo pipefail
+readonly architecture=$1 licences=$2
+table=$(grep -v '^#' "$(dirname "$0")/libraries.txt")
+
+linked=$(ninja -C build -t deps anchor anchorctl anchor-sim |
+  sed -nE 's|^ */(.*/)?lib([^/]+)\.a$|\2|p' | grep -v '^anchor_' | sort -u)
+unknown=$(comm -23 <(echo "$linked") \
+  <(awk '{ for (i = 3; i <= NF; i++) print $i }' <<<"$table" | sort))
+if [[ -n $unknown ]]; then
+  echo "add these archives to server/deploy/release/libraries.txt: ${unknown//$'\n'/ }" >&2
+  exit 1
+fi
+
+cat <<END
+The programs of anchor $(.dev/version.sh) in the archives and images contain these libraries. Each is
+built from the source package of Debian 13 with this name and version. The copyright notices and
+licences are in share/doc/anchor/libraries. To link a program with a changed library, build anchor's
+sources as the manual's page "Making a release" describes.
+
+END
+mkdir -p "$licences"
+while read -r package licence _; do
+  # Packages of headers and of the compiler may be installed for another architecture only.
+  for installed in "$package:$architecture" "$package-$architecture-cross" "$package"; do
+    [[ $(dpkg-query --show --showformat '${db:Status-Status}' "$installed" 2>/dev/null) != installed ]] ||
+      break
+  done
+  read -r name version < <(dpkg-query --show --showformat '${source:Package} ${source:Version}\n' \
+    "$installed")
+  cp "/usr/share/doc/${installed%:*}/copyright" "$licences/$name"
+  printf '%-22s %-28s %s\n' "$name" "$version" "${licence/+/ WITH }"
+done <<<"$table" | sort -u
+# The notices refer to these texts.
+cp /usr/share/common-licenses/{Apache-2.0,GPL-2,GPL-3,LGPL-2.1,LGPL-3} "$licences"

@@ -1,0 +1,54 @@
+#!/usr/bin/env bash
+# make.sh OUTPUT_DIRECTORY: builds all files of a release from the current commit, and replaces the
+# directory by them. Needs root and an amd64 machine.
+set -euo pipefail
+umask 022
+output=$(realpath --canonicalize-missing "${1:?usage: make.sh OUTPUT_DIRECTORY}")
+# shellcheck source=builders.sh
+source "$(dirname "$0")/builders.sh"
+require_root
+files=$output.part
+rm -rf "$files"
+mkdir -p "$files"
+
+# collect COMMAND...: runs the command in the builder, and takes the files that it writes to /out.
+collect() {
+  rm -rf "$builder/out"
+  mkdir "$builder/out"
+  in_builder "$builder" "$@"
+  mv "$builder"/out/* "$files"
+}
+
+# make_package PRESET
+make_package() {
+  in_builder "$builder" cmake --preset "$1" --fresh --no-warn-unused-cli -DBUILD_TESTING=OFF \
+    >/dev/null
+  in_builder "$builder" ninja -C build anchor_manuals
+  collect DEB_BUILD_OPTIONS= server/deploy/build_deb.sh build /out
+}
+
+echo "=== Debian 13, and the archive for amd64"
+prepare_builder trixie amd64
+make_package release
+collect server/deploy/release/archive.sh amd64 /out
+collect server/deploy/helm/package.sh /out
+
+echo "=== the archive for arm64"
+prepare_builder trixie arm64
+collect server/deploy/release/archive.sh arm64 /out
+
+echo "=== Debian 12"
+prepare_builder bookworm amd64
+# CI keeps the build with this compiler free of warnings.
+make_package ci
+
+cd "$files"
+# A line that differs between the architectures appears twice.
+cat LIBRARIES-{amd64,arm64}.txt | awk '!seen[$0]++' >LIBRARIES.txt
+rm LIBRARIES-*.txt
+sums=$(sha256sum -- *)
+echo "$sums" >SHA256SUMS
+chown --recursive --reference "$repository" .
+rm -rf "$output"
+mv "$files" "$output"
+ls -lh "$output"

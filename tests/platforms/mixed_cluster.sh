@@ -1,0 +1,76 @@
+#!/usr/bin/env bash
+# mixed_cluster.sh PROGRAMS OTHER_PROGRAMS: two builds of anchor form one cluster with TLS. Each leads,
+# sends a snapshot to the other, and starts after a kill on the directory that the other wrote.
+set -euo pipefail
+other=$(realpath "$2")
+# shellcheck source=../cluster/harness/script_setup.sh
+source "$(dirname "$0")/../cluster/harness/script_setup.sh"
+unset "${!ANCHOR_@}"
+export ANCHOR_TLS_CA=$scratch/ca.crt
+export ANCHOR_ENDPOINTS=https://$network.1:8001,https://$network.2:8001,https://$network.3:8001
+pid_of=() written=0
+
+# start NUMBER PROGRAMS
+start() {
+  "$2/anchor" --id "n$1" --dir "n$1" --listen "$network.$1" --advertise "$network.$1:9001" \
+    --http-port 8001 --peers "$network.1:9001,$network.2:9001,$network.3:9001" \
+    --bootstrap-expect 3 --tls-ca ca.crt --tls-cert "n$1.crt" --tls-key "n$1.key" \
+    --election-timeout 3s --snapshot-bytes 64KiB --disk-reserve 0 &>>"n$1.log" &
+  pid_of[$1]=$!
+}
+
+crash() {
+  kill -KILL "${pid_of[$1]}"
+  wait "${pid_of[$1]}" 2>/dev/null || true
+}
+
+value_of() { seq "$1" $(($1 + $1 % 7 * 500)); }
+
+# Writes values of several sizes, with both builds of anchorctl.
+write_some() {
+  local clients=("$programs" "$other") last=$((written + 40))
+  while ((written < last)); do
+    value_of $((++written)) >value
+    "${clients[written % 8 == 0]}/anchorctl" --timeout 60s put "key/$written" <value >/dev/null
+  done
+}
+
+# Each server must have all values in its own state, and equal digests.
+check_all() {
+  local n key
+  await '.*healthy.*' anchorctl cluster health
+  for n in 1 2 3; do
+    await "$written" anchorctl -q --endpoints "https://$network.$n:8001" count --consistency stale
+    for ((key = 1; key <= written; key += 3)); do
+      ask_server "$n" "/kv/key/$key?consistency=stale" | cmp - <(value_of $key) ||
+        fail "n$n has a wrong value of key/$key"
+    done
+  done
+  anchorctl --timeout 60s cluster digest >/dev/null || fail "the digests differ"
+}
+
+lead() { anchorctl --timeout 60s cluster transfer "n$1" >/dev/null; }
+
+anchorctl cert ca >/dev/null
+for n in 1 2 3; do anchorctl cert server "n$n" --host "$network.$n" >/dev/null; done
+start 1 "$programs" && start 2 "$other" && start 3 "$programs"
+await '.*healthy.*' anchorctl cluster health
+
+for leader in 1 2; do
+  subject="n$leader leads, and n$((3 - leader)) catches up"
+  lead $leader
+  crash $((3 - leader))
+  write_some
+  if ((leader == 1)); then start 2 "$other"; else start 1 "$programs"; fi
+  check_all
+  grep -q 'installed.* snapshot' "n$((3 - leader)).log" || fail "no snapshot was sent"
+done
+
+subject="the directories have changed places"
+write_some
+for n in 1 2 3; do crash $n; done
+start 1 "$other" && start 2 "$programs" && start 3 "$other"
+write_some
+check_all
+! grep -E '"level":"error"|damaged|repair of' n?.log || fail "a server has found a fault"
+echo "both builds form one cluster, and open each other's directories"
