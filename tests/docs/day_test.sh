@@ -11,6 +11,7 @@ mask() {
     /^(note: |up to )/d
     s/^(anchorctl: (n|127\.0\.0\.1:800)[0-9]): .*/\1/
     s/ +/ /g
+    s/\+[0-9a-f]{7}(-dirty)?//
     s/ (Leader|Follower|Candidate) (yes|no) (.*) (n[0-9]|-) / ROLE READY \3 LEADER /
     s/ (Leader|Voter)$/ ROLE/
     s/\b[0-9a-f]{16}\b|[0-9][0-9.,]*/N/g

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the commands under "Moving to a new cluster" in docs/operate/operating.md as they are
+# Runs the commands that move a cluster's data, from three pages in docs/operate/, as they are
 # printed, and checks the data afterwards. Each machine is an address of the loopback interface.
 #
 #   tests/docs/moving_data.sh BUILD_DIRECTORY
@@ -31,9 +31,9 @@ consul() { cat "$root/tests/samples/consul.json"; }
 # follow HEADING: runs the commands of that section.
 follow() {
   echo "--- $1"
-  awk -v heading="### $1" '/^#/ { inside = $0 == heading }
+  awk -v heading="^#+ $1$" '/^#/ { inside = $0 ~ heading }
     /^ *```/ { code = /sh$/; next }
-    inside && code' "$root/docs/operate/operating.md" >commands.sh
+    inside && code' "$root"/docs/operate/{operating,emergencies,moving-data}.md >commands.sh
   [[ -s commands.sh ]]
   # shellcheck source=/dev/null
   source commands.sh </dev/null
@@ -84,6 +84,7 @@ expect_all_keys() { anchorctl export --timeout 30s | cmp - "$scratch/keys"; }
 start_over
 fill_etcd
 follow 'Coming from etcd'
+follow 'Starting the new cluster'
 compare_with_etcd
 
 follow 'Coming from Consul'
@@ -102,6 +103,7 @@ expect_all_keys
 start_over
 cp "$scratch/anchor.snap" .
 follow 'Restoring a backup'
+follow 'Starting the new cluster'
 expect_all_keys
 
 follow 'Replacing all servers'
