@@ -35,7 +35,7 @@ upgrade_deb() {
       "$repository/server/deploy/build_deb.sh" "$build" "$work/next"
   fi
   package=$(ls "$work"/next/anchor_*.deb) install_deb "$1"
-  prints '*+21000101000000' on "$1" dpkg-query --show anchor
+  prints '*+21000101000000~deb12' on "$1" dpkg-query --show anchor
 }
 
 upgrade_cmake() {

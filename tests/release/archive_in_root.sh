@@ -30,10 +30,13 @@ start() {
   "${as_user[@]}" "${emulator[@]}" "${@:2}" &>"$home/$1.log" &
 }
 
+# stop PID [EXIT_CODE]
 stop() {
+  local code=0
   kill -TERM "$1"
   eventually test ! -e "/proc/$1"
-  wait "$1" || fail "a program exited with $? after SIGTERM"
+  wait "$1" || code=$?
+  ((code == ${2:-0})) || fail "a program exited with $code after SIGTERM"
 }
 
 ctl() {
@@ -67,11 +70,18 @@ run_each_program() {
   done
 }
 
+# anchorctl must find the server's program, which the link's directory does not have.
+run_demo() {
+  ln -s "${ways[0]}/anchorctl" "$home/anchorctl"
+  start demo ./anchorctl demo --nodes 1
+  eventually grep --ignore-case ctrl-c "$home/demo.log"
+  stop $! 130
+}
+
 start_dns() {
   local n records=("--host-record=s3.$domain,127.0.0.9")
   for n in 1 2 3 4; do records+=("--host-record=db$n.$domain,127.0.1.$n"); done
   for n in 1 2 3; do records+=("--srv-host=_peer._tcp.$domain,db$n.$domain,9001"); done
-  ip link set lo up
   echo 'nameserver 127.0.0.53' >"$root/etc/resolv.conf"
   dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --bind-interfaces \
     --listen-address 127.0.0.53 --local=/#/ "${records[@]}" &>"$home/dns.log" &
@@ -139,8 +149,11 @@ back_up_and_restore() {
 }
 
 servers=()
+ip link set lo up
 unpack_as_user
 run_each_program
+# The demo needs util-linux. Under qemu, a program cannot start another.
+[[ $architecture != amd64 || ! -x $root/usr/bin/setpriv ]] || run_demo
 start_dns
 start_cluster
 write_keys

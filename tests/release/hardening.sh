@@ -40,12 +40,12 @@ check_debug_file() {
 # Prints which checks anchor's own functions call. The symbols alone would prove nothing, because
 # the libraries in a static program call these functions too.
 checks_in_own_code() {
-  eu-unstrip --output "$work/whole" "$1" "$1.debug"
+  local disassemble=("$tools-objdump" --disassemble --no-show-raw-insn --dwarf=follow-links)
   awk '/^[0-9a-f]+ </ { own = /<_ZN?K?6anchor/; next }
     own && /<__stack_chk_fail/ { protector = "protector" }
     own && /<_+[a-z0-9]+_chk[>@]/ { fortified = "fortified" }
     protector && fortified { exit }
-    END { print protector, fortified }' <("$tools-objdump" -d --no-show-raw-insn "$work/whole")
+    END { print protector, fortified }' <("${disassemble[@]}" "$1")
 }
 
 for architecture in "${architectures[@]}"; do
