@@ -47,6 +47,9 @@ cmd_build() {
 
 cmd_clean() {
   no_arguments clean "$@"
-  [[ ! -d build/roots ]] || as_root rm -rf build/roots
+  local directory
+  for directory in build/{roots,release.part}; do
+    [[ ! -d $directory ]] || as_root rm -rf "$directory"
+  done
   rm -rf build build-{asan,clang,dev,fuzz,mutants,tidy,tsan}
 }

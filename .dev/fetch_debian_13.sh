@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# fetch_debian_13.sh DIRECTORY PACKAGE[:ARCHITECTURE]...: unpacks these packages of Debian 13,
-# without their dependencies, unless the directory exists. apt fetches them from this machine's
-# mirror, and verifies them with Debian's keys. Installs nothing, and needs no root. Exit code 77:
-# something is missing for that.
+# fetch_debian_13.sh DIRECTORY PACKAGE...: unpacks these packages of Debian 13, without their
+# dependencies, unless the directory exists. apt fetches them from this machine's mirror, and
+# verifies them with Debian's keys. Installs nothing, and needs no root. Exit code 77: something is
+# missing for that.
 set -euo pipefail
 readonly keyring=/usr/share/keyrings/debian-archive-keyring.gpg packages=("${@:2}")
 target=$(realpath --canonicalize-missing "$1")
@@ -31,9 +31,6 @@ apt=(apt-get -qq -o Dir::Etc::SourceList="$work/sources.list"
   -o Dir::Etc::SourceParts="$work/sources.d" -o Dir::State::Lists="$work/lists"
   -o Dir::State::Status="$work/status" -o Dir::Cache="$work" -o Acquire::Languages=none
   -o APT::Sandbox::User="$(id -un)")
-for package in "${packages[@]}"; do
-  [[ $package != *:* ]] || apt+=(-o "APT::Architectures::=${package#*:}")
-done
 
 echo "downloading ${packages[*]} of Debian 13 into $target"
 # apt would run the machine's hooks after an update, and those maintain the machine's own lists.

@@ -4,16 +4,19 @@
 require_clean_commit() {
   local changes
   changes=$(git status --porcelain) || fail "$1 needs a clone of the repository"
-  [[ -z $changes ]] || fail "$1 builds a commit; commit or remove these changes first:"$'\n'"$changes"
+  [[ -z $changes ]] || fail "$1 builds a commit; commit or remove these first:"$'\n'"$changes"
+  # Otherwise root would own the directory.
+  mkdir -p build
 }
 
 cmd_release() {
   [[ $* =~ ^(|--test)$ ]] || fail_usage "release: the only option is --test"
   require_clean_commit release
   install_missing debootstrap git
-  as_root server/deploy/release/make.sh build/release
+  as_root server/deploy/release/make.sh
   (($# > 0)) || return 0
-  install_missing binutils dnsmasq-base iproute2 jq procps python3 runc systemd-container umoci
+  install_missing binutils dnsmasq-base iproute2 jq procps python3 runc skopeo \
+    systemd-container umoci
   build release anchorctl launcher
   local released
   released=$(tests/compat/released.sh)

@@ -11,7 +11,6 @@
 #include <optional>
 
 #include "cli/command/input.h"
-#include "cli/http/authority_file.h"
 #include "cli/http/endpoint.h"
 #include "cli/http/http_exchange.h"
 #include "cli/process/descriptor.h"
@@ -282,7 +281,7 @@ Variables child_variables(const GlobalOptions& options, Variables others) {
 }
 
 Result<io::TlsContext> load_tls(const Security& security) {
-  const auto authorities = io::read_pem_file(authority_file_or_system(security.ca_file));
+  const auto authorities = io::read_pem_file(security.ca_file);
   const auto certificate = io::read_pem_file(security.certificate_file);
   const auto key = io::read_pem_file(security.key_file);
   for (const auto* file : {&authorities, &certificate, &key}) {

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "core/base/text.h"
+#include "io/net/system_authorities.h"
 
 namespace anchor::cli {
 namespace {
@@ -91,13 +92,8 @@ std::string authority_file_or_system(const std::string& named) {
   if (!named.empty()) return named;
   const char* built_in = curl_version_info(CURLVERSION_NOW)->cainfo;
   if (built_in == nullptr || ::access(built_in, F_OK) == 0) return {};
-  // Red Hat and Fedora, SUSE, and Alpine.
-  for (const char* path :
-       {"/etc/pki/tls/certs/ca-bundle.crt", "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
-        "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
-    if (::access(path, F_OK) == 0) return path;
-  }
-  return {};
+  const char* found = io::system_authority_file();
+  return found == nullptr ? "" : found;
 }
 
 }  // namespace anchor::cli

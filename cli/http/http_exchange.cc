@@ -424,8 +424,10 @@ std::expected<HttpReplyIn, NoReply> HttpSender::exchange(const std::string& endp
   std::ranges::rotate(addresses, std::next(addresses.begin(),
                                            static_cast<std::ptrdiff_t>(first % addresses.size())));
   auto reply = perform(endpoint, addresses, request, left_of(timeouts, began));
-  if (!reply || reply->status == 503) {
-    // libcurl would stay with this server for as long as it accepts connections.
+  // libcurl would stay with this server for as long as it accepts connections. The pause spares an
+  // overloaded cluster a handshake for each refusal.
+  if ((!reply || reply->status == 503) && Clock::now() >= next_change_) {
+    next_change_ = Clock::now() + std::chrono::milliseconds(500);
     ++first;
     curl_easy_cleanup(std::exchange(curl_, curl_easy_init()));
     ANCHOR_ASSERT(curl_ != nullptr);  // out of memory

@@ -129,8 +129,9 @@ class HttpSender {
                                               const HttpRequestOut& request, HttpTimeouts timeouts);
 
   const Security security_;
-  void* curl_;                                        // CURL*; libcurl defines CURL as void
-  std::map<std::string, std::size_t> first_address_;  // by endpoint
+  void* curl_;                                           // CURL*; libcurl defines CURL as void
+  std::map<std::string, std::size_t> first_address_;     // by endpoint
+  std::chrono::steady_clock::time_point next_change_{};  // of an address, at the earliest
 };
 
 // Runs many requests concurrently on the calling thread, over reused connections. Only wait()

@@ -144,8 +144,9 @@ void KjStream::stop_reading() {
 
 uv_buf_t KjStream::room() {
   if (tls_) return uv_buf_init(buffer_.data(), kBufferBytes);
-  // A large message is read directly into KJ's buffer.
-  if (read_ != nullptr && read_->room().len >= kBufferBytes) return read_->room();
+  // A large message is read directly into KJ's buffer. The first byte never is, because it may
+  // begin TLS.
+  if (received_any_ && read_ != nullptr && read_->room().len >= kBufferBytes) return read_->room();
   // Moves the rest to the front; otherwise reads would shrink to the space at the buffer's end.
   if (begin_ == end_ || kBufferBytes - end_ < kLeastRoomBytes) {
     std::copy(buffer_.data() + begin_, buffer_.data() + end_, buffer_.data());

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/released_texts.h"
 #include "core/base/text.h"
 #include "core/codec/format_versions.h"
 #include "core/codec/founding_codec.h"
@@ -284,8 +285,7 @@ std::optional<PeerRefusal> PeerReception::objection(const PeerHello& hello,
     auto removed = names_no_server(*stream_) ? context_.handler.on_unrecorded(hello) : std::nullopt;
     return removed.value_or(PeerRefusal{std::move(refusal)});
   }
-  if (!context_.membership)
-    return PeerRefusal{"the receiver is not in a cluster yet, or is being repaired"};
+  if (!context_.membership) return PeerRefusal{released_text::kNotInClusterYet};
   return context_.handler.refuse(hello, receiver);
 }
 

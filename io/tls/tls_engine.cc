@@ -1,11 +1,15 @@
 #include "io/tls/tls_engine.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <utility>
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
+#include "io/net/system_authorities.h"
 #include "io/tls/openssl_support.h"
 
 namespace anchor::io {
@@ -136,9 +140,18 @@ int limit_session(SSL* /*ssl*/, SSL_SESSION* session) {
   return 0;  // no reference to the session is kept
 }
 
+bool trust_system_authorities(SSL_CTX* context) {
+  const bool openssl_finds_them = std::getenv(X509_get_default_cert_file_env()) != nullptr ||
+                                  std::getenv(X509_get_default_cert_dir_env()) != nullptr ||
+                                  ::access(X509_get_default_cert_file(), F_OK) == 0;
+  const char* file = openssl_finds_them ? nullptr : system_authority_file();
+  return (file == nullptr ? SSL_CTX_set_default_verify_paths(context)
+                          : SSL_CTX_load_verify_file(context, file)) == 1;
+}
+
 Result<void> trust_authorities(SSL_CTX* context, const PemFile& authorities) {
   if (authorities.text.empty()) {
-    if (SSL_CTX_set_default_verify_paths(context) == 1) return {};
+    if (trust_system_authorities(context)) return {};
     return failure("cannot load the system's CAs: " + openssl::take_error());
   }
   const auto certificates = openssl::parse_certificates(authorities);

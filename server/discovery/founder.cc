@@ -142,8 +142,10 @@ void Founder::take_answer(const Founding::Call& call, const Result<Bytes>& answe
   const std::string& address = call.address;
   tried_.insert(address);
   if (!answer) {
-    return failures_.failed(address, "bootstrap: " + missing_at(address) + answer.error().message,
-                            boottime_now());
+    const std::string message = "bootstrap: " + missing_at(address) + answer.error().message;
+    if (answer.error().kind == Error::Kind::kTlsFailed)
+      return failures_.warn_once(address, message);
+    return failures_.failed(address, message, boottime_now());
   }
   const auto reply = codec::decode_founding_reply(*answer);
   if (!reply) {

@@ -55,6 +55,8 @@ void Joiner::ask(const Joining::Call& call) {
 void Joiner::take_answer(const Result<JoinReply>& reply) {
   if (over_) return;
   Joining::Output output = joining_.replied(reply);
+  if (!reply && reply.error().kind == Error::Kind::kTlsFailed && !output.notes.empty())
+    failures_.end_grace(asked_);
   // Joining reports a failure only if it differs from the previous one at that address.
   if (output.notes.empty() && !output.joined && !output.rejected)
     failures_.failed_again(asked_, boottime_now());

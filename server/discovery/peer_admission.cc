@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/released_texts.h"
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
 #include "core/raft/inspect/peer_checks.h"
@@ -95,6 +96,8 @@ void PeerAdmission::on_message(raft::Message message) {
 }
 
 void PeerAdmission::on_connect_failed(const raft::ServerId& peer, const Error& error) {
+  if (error.kind == Error::Kind::kTlsFailed)
+    return peer_failures_.warn_once(peer.name(), error.message);
   peer_failures_.failed(peer.name(), error.message, now());
 }
 
@@ -265,8 +268,10 @@ void PeerAdmission::on_cluster_replaced(const std::string& address) {
 }
 
 void PeerAdmission::on_refused(const raft::ServerId& peer, const std::string& reason) {
-  peer_failures_.failed(peer.name(), peer.name() + " refuses messages from this server: " + reason,
-                        now());
+  const std::string message = peer.name() + " refuses messages from this server: " + reason;
+  if (!released_text::says_not_in_cluster_yet(reason))
+    return peer_failures_.warn_once(peer.name(), message);
+  peer_failures_.failed(peer.name(), message, now());
 }
 
 // --- Servers that are not members yet -----------------------------------------------------------

@@ -537,7 +537,8 @@ TEST_F(AgingTls, VerdictNamesExpiryAndRefusedReloadUntilTheyAreMended) {
 
 TEST_F(AgingTls, ExpiredIntermediateBesideItsRootIsPassedOver) {
   openssl("genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out issuing.key");
-  sign_authority("old", "issuing", "ca", -1);
+  sign_authority("old", "issuing", "ca", 0);
+  std::this_thread::sleep_for(std::chrono::seconds(2));  // until it has expired
   sign_authority("new", "issuing", "ca", 90);
   certify_by({pem("new.crt"), pem("issuing.key")});
   replace_file(stem_ + ".ca", pem("old.crt").text + authority_.pem());

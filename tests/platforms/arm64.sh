@@ -3,7 +3,6 @@
 set -euo pipefail
 # shellcheck source=../../server/deploy/release/builders.sh
 source "$(dirname "$0")/../../server/deploy/release/builders.sh"
-require_root
 readonly programs=(anchor anchorctl anchor-sim) unit_tests=(tests_{core,sim,io,server,cli})
 
 prepare_builder trixie amd64

@@ -4,11 +4,10 @@
 set -euo pipefail
 # shellcheck source=../../server/deploy/release/builders.sh
 source "$(dirname "$0")/../../server/deploy/release/builders.sh"
-require_root
 root=$roots/fresh-trixie
 rm -rf "$root"
 trap 'rm -rf "$root"' EXIT
-new_root trixie "$root"
+new_updated_root trixie "$root"
 check_out "$root"
 
 # shellcheck disable=SC2016

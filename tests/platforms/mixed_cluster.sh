@@ -38,7 +38,7 @@ write_some() {
 # Each server must have all values in its own state, and equal digests.
 check_all() {
   local n key
-  await '.*healthy.*' anchorctl cluster health
+  await 'HEALTHY.*' anchorctl cluster health
   for n in 1 2 3; do
     await "$written" anchorctl -q --endpoints "https://$network.$n:8001" count --consistency stale
     for ((key = 1; key <= written; key += 3)); do
@@ -54,7 +54,7 @@ lead() { anchorctl --timeout 60s cluster transfer "n$1" >/dev/null; }
 anchorctl cert ca >/dev/null
 for n in 1 2 3; do anchorctl cert server "n$n" --host "$network.$n" >/dev/null; done
 start 1 "$programs" && start 2 "$other" && start 3 "$programs"
-await '.*healthy.*' anchorctl cluster health
+await 'HEALTHY.*' anchorctl cluster health
 
 for leader in 1 2; do
   subject="n$leader leads, and n$((3 - leader)) catches up"

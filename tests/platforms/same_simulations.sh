@@ -3,9 +3,11 @@
 # hash of all events, for a seed of each profile and for some more of the default one.
 set -euo pipefail
 
+profiles=$("$1/anchor-sim" profiles | cut -f 1 | grep -vx skew)
+
 simulate() {
   local profile seed=100
-  for profile in $("$1/anchor-sim" profiles | cut -f 1 | grep -vx skew) default{,,,}; do
+  for profile in $profiles default{,,,}; do
     "$1/anchor-sim" run --time 20s --profile "$profile" --seed $((++seed))
   done
 }
@@ -16,4 +18,5 @@ simulate "$1" >"$work/first" &
 simulate "$2" >"$work/second"
 wait $!
 diff "$work/first" "$work/second"
-echo "$(grep -c hash "$work/first") simulations have the same hashes"
+count=$(grep -c hash= "$work/first")
+echo "$count simulations have the same hashes"

@@ -8,6 +8,5 @@ readonly libraries=/opt/static-libraries
 toolchain=()
 [[ $1 == "$(dpkg --print-architecture)" ]] || toolchain=(--toolchain "$here/$1.cmake")
 "$here/static_libraries.sh" $libraries "$triplet" "${toolchain[@]}"
-cmake --preset release --fresh --no-warn-unused-cli "${toolchain[@]}" -DANCHOR_STATIC=ON \
-  -DBUILD_TESTING=OFF -DPKG_CONFIG_ARGN=--with-path=$libraries -DCMAKE_EXE_LINKER_FLAGS=-L$libraries \
-  "${@:2}" >/dev/null
+PKG_CONFIG_PATH=$libraries cmake --preset release --fresh --no-warn-unused-cli "${toolchain[@]}" \
+  -DANCHOR_STATIC=ON -DBUILD_TESTING=OFF -DCMAKE_EXE_LINKER_FLAGS=-L$libraries "${@:2}" >/dev/null

@@ -1,15 +1,10 @@
 #!/usr/bin/env bash
 # install_packages.sh ARCHITECTURE: installs in a builder what builds anchor for this architecture,
-# with Debian's security updates.
+# and updates it.
 set -euo pipefail
 readonly architecture=$1
 # shellcheck source=../../../.dev/packages.sh
 source .dev/packages.sh
-# shellcheck source=/dev/null
-suite=$(source /etc/os-release && echo "$VERSION_CODENAME")
-mirror=$(awk '$1 == "deb" { print $2; exit }' /etc/apt/sources.list)
-printf "%s\n" {deb,deb-src}" $mirror $suite main" \
-  {deb,deb-src}" ${mirror%/}-security $suite-security main" >/etc/apt/sources.list
 printf '#!/bin/sh\nexit 101\n' | install --mode 755 /dev/stdin /usr/sbin/policy-rc.d
 
 packages=({busybox-static,libcivetweb-dev}:"$architecture" debhelper jq umoci xz-utils)

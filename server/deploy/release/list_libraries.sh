@@ -34,5 +34,7 @@ while read -r package licence _; do
   cp "/usr/share/doc/${installed%:*}/copyright" "$licences/$name"
   printf '%-22s %-28s %s\n' "$name" "$version" "${licence/+/ WITH }"
 done <<<"$table" | sort -u
+dpkg-query --show --showformat '\nThe images also contain BusyBox ${source:Version}, under GPL-2.0-only.\n' \
+  "busybox-static:$architecture"
 # The notices refer to these texts.
 cp /usr/share/common-licenses/{Apache-2.0,GPL-2,GPL-3,LGPL-2.1,LGPL-3} "$licences"

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# make.sh OUTPUT_DIRECTORY: builds all files of a release from the current commit, and replaces the
-# directory by them. Needs root and an amd64 machine.
+# Builds all files of a release from the current commit, and replaces build/release by them. Needs
+# root and an amd64 machine.
 set -euo pipefail
 umask 022
-output=$(realpath --canonicalize-missing "${1:?usage: make.sh OUTPUT_DIRECTORY}")
 # shellcheck source=builders.sh
 source "$(dirname "$0")/builders.sh"
-require_root
+output=$repository/build/release
 files=$output.part
 rm -rf "$files"
 mkdir -p "$files"
@@ -44,7 +43,7 @@ make_package ci
 
 cd "$files"
 # A line that differs between the architectures appears twice.
-cat LIBRARIES-{amd64,arm64}.txt | awk '!seen[$0]++' >LIBRARIES.txt
+awk 'NR == FNR || !($0 in seen); { seen[$0] }' LIBRARIES-{amd64,arm64}.txt >LIBRARIES.txt
 rm LIBRARIES-*.txt
 sums=$(sha256sum -- *)
 echo "$sums" >SHA256SUMS
