@@ -102,8 +102,8 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 find_package(PkgConfig REQUIRED)
 
-# Defines the target PkgConfig::NAME for these modules of pkg-config. ANCHOR_STATIC changes only what
-# is linked, so that a build compiles nothing again.
+# Defines the target PkgConfig::NAME for these modules of pkg-config. ANCHOR_STATIC changes only
+# what is linked, so that a build compiles nothing again.
 function(anchor_find_library name)
   pkg_check_modules(${name} REQUIRED IMPORTED_TARGET ${ARGN})
   if(ANCHOR_STATIC)

@@ -5,8 +5,8 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/program_version.h"
 #include "core/base/text.h"
-#include "core/base/version.h"
 #include "core/codec/founding_codec.h"
 #include "io/net/host_port.h"
 #include "server/access/root_token.h"

@@ -12,8 +12,8 @@
 #include "cli/http/endpoint.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/assert.h"
+#include "core/base/program_version.h"
 #include "core/base/similar_word.h"
-#include "core/base/version.h"
 
 namespace anchor::cli {
 namespace {

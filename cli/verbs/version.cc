@@ -4,7 +4,7 @@
 
 #include "cli/command/output.h"
 #include "cli/verbs/verbs.h"
-#include "core/base/version.h"
+#include "core/base/program_version.h"
 
 namespace anchor::cli {
 namespace {

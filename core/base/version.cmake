@@ -1,4 +1,4 @@
-# Writes the definitions of version.h into `output`, unless that has them already.
+# Writes the definitions of program_version.h into `output`, unless that has them already.
 
 # git archive replaces this placeholder by the commit (.gitattributes).
 set(commit [[$Format:%H$]])
@@ -20,7 +20,7 @@ else()
 endif()
 
 file(CONFIGURE OUTPUT ${output} @ONLY CONTENT [[
-#include "core/base/version.h"
+#include "core/base/program_version.h"
 std::string_view anchor::program_version() { return "@version@"; }
 std::string_view anchor::program_commit() { return "@commit@"; }
 ]])

@@ -181,6 +181,7 @@ void KjStream::received(ssize_t size_or_error, const uv_buf_t& where) {
   } else {
     end_ += size;
   }
+  if (end_ > begin_ && !std::exchange(received_content_, true)) refuse_http_answer();
   if (read_ != nullptr) {
     const uv_buf_t room = read_->room();
     read_->filled(take(room.base, room.len));
@@ -361,6 +362,16 @@ bool KjStream::check_first_byte(char first) {
     fail_tls("plain connection to a port that requires TLS", "\x15\x03\x03\x00\x02\x02\x0a"s);
   }
   return broken_ == nullptr;
+}
+
+// Cap'n Proto would only say that the message is too large. Call for the first bytes of content.
+void KjStream::refuse_http_answer() {
+  const std::string_view content(tls_ ? decrypted_.data() : buffer_.data(), end_);
+  if (!content.substr(begin_).starts_with("HTTP")) return;
+  end_ = begin_;
+  break_off(disconnected(
+      "that is an HTTP port; name the port for other servers (--port, 9001 by default). If it is "
+      "the peer port of an etcd: a cluster cannot mix etcd and anchor"));
 }
 
 void KjStream::decrypt(std::string_view bytes) {

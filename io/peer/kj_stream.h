@@ -111,6 +111,7 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   void received(ssize_t size_or_error, const uv_buf_t& where);
   std::size_t take(char* to, std::size_t max_bytes);
   bool check_first_byte(char first);
+  void refuse_http_answer();
   void decrypt(std::string_view bytes);
   void encrypt_output();
   void end_handshake_unless_established();
@@ -129,6 +130,7 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   std::unique_ptr<TlsEngine> tls_;
   kj::Own<kj::PromiseFulfiller<bool>> handshake_;  // null unless connect_tls() waits
   bool received_any_ = false;
+  bool received_content_ = false;  // with TLS: any decrypted bytes
   std::string tls_problem_;
 
   // Bytes that arrived and were not read yet: [begin_, end_) of `buffer_`, or with TLS, of

@@ -147,14 +147,8 @@ std::optional<raft::StartRefusal::Kind> read_start_refusal(proto::StartRefusal r
   return std::nullopt;
 }
 
-// Recognises the answer of an HTTP server, "HTTP/1.1 400": Cap'n Proto reads its first four bytes
-// as the number of a message's segments, less one.
 std::string describe(const kj::Exception& exception) {
-  constexpr std::string_view kHttpAsSegmentCount = "1347703881";
-  std::string text = wire::describe_exception(exception);
-  if (!text.contains(kHttpAsSegmentCount)) return text;
-  return "that is an HTTP port; name the port for other servers (--port, 9001 by default). If it "
-         "is the peer port of an etcd: a cluster cannot mix etcd and anchor";
+  return wire::describe_exception(exception);
 }
 
 std::string describe(const kj::Exception& exception, const PeerContext& context,

@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "core/base/version.h"
+#include "core/base/program_version.h"
 #include "io/loop/loop_handles.h"
 #include "server/node/node_metrics.h"
 #include "server/process/system.h"

@@ -6,7 +6,7 @@
 #include <spdlog/version.h>
 #include <uv.h>
 
-#include "core/base/version.h"
+#include "core/base/program_version.h"
 
 namespace anchor::server {
 

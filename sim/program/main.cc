@@ -8,7 +8,7 @@
 #include <string>
 #include <thread>
 
-#include "core/base/version.h"
+#include "core/base/program_version.h"
 #include "sim/actors/profile.h"
 #include "sim/program/sim_commands.h"
 #include "sim/program/try_command.h"

@@ -6,8 +6,8 @@
 
 #include "cli/command/connection_options.h"
 #include "cli/http/client.h"
+#include "core/base/program_version.h"
 #include "core/base/text.h"
-#include "core/base/version.h"
 #include "io/monitor/format.h"
 #include "tests/cli/run_cli.h"
 

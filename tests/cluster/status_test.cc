@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "core/base/version.h"
+#include "core/base/program_version.h"
 #include "tests/cluster/harness/test_cluster.h"
 
 // GET /status and GET /events.

@@ -17,8 +17,8 @@ in_builder "$builder" ninja -C build "${programs[@]}" "${unit_tests[@]}"
 emulated=$(mktemp -d)
 trap 'rm -rf "$emulated"' EXIT
 for program in "${programs[@]}"; do
-  printf '#!/bin/sh\nexec "%s" "%s" "$@"\n' "$builder"/{usr/bin/qemu-aarch64,anchor/build/$program} |
-    install /dev/stdin "$emulated/$program"
+  printf '#!/bin/sh\nexec "%s" "%s" "$@"\n' "$builder/usr/bin/qemu-aarch64" \
+    "$builder/anchor/build/$program" | install /dev/stdin "$emulated/$program"
 done
 "$repository/tests/platforms/same_simulations.sh" "$native" "$emulated"
 "$repository/tests/platforms/mixed_cluster.sh" "$native" "$emulated"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# mixed_cluster.sh PROGRAMS OTHER_PROGRAMS: two builds of anchor form one cluster with TLS. Each leads,
-# sends a snapshot to the other, and starts after a kill on the directory that the other wrote.
+# mixed_cluster.sh PROGRAMS OTHER_PROGRAMS: two builds of anchor form one cluster with TLS. Each
+# leads, sends a snapshot to the other, and starts after a kill on a directory that the other wrote.
 set -euo pipefail
 other=$(realpath "$2")
 # shellcheck source=../cluster/harness/script_setup.sh

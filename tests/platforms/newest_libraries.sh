@@ -9,8 +9,8 @@ prefix=$work/conda
 # The system's headers must be new enough for pidfd_open().
 readonly packages=(
   capnproto cli11 cmake gxx_linux-64 jemalloc libcurl libnghttp2 libprotobuf libsodium libunistring
-  libuv libxcrypt lmdb ncurses ninja nlohmann_json openssl pkg-config prometheus-cpp pugixml simdjson
-  spdlog sysroot_linux-64=2.34 tomlplusplus yaml-cpp zlib zstd
+  libuv libxcrypt lmdb ncurses ninja nlohmann_json openssl pkg-config prometheus-cpp pugixml
+  simdjson spdlog sysroot_linux-64=2.34 tomlplusplus yaml-cpp zlib zstd
 )
 [[ -d $prefix ]] ||
   micromamba create -y -q -p "$prefix" --override-channels -c conda-forge "${packages[@]}"

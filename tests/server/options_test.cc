@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/base/version.h"
+#include "core/base/program_version.h"
 #include "io/storage/lmdb.h"
 #include "server/options/option_table.h"
 #include "tests/io/temporary_directory.h"

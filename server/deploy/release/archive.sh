@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# archive.sh ARCHITECTURE OUTPUT_DIRECTORY: builds the static programs in a builder of Debian 13, and
-# makes their archive, that of their debug symbols, and the images.
+# archive.sh ARCHITECTURE OUTPUT_DIRECTORY: builds the static programs in a builder of Debian 13,
+# and makes their archive, that of their debug symbols, and the images.
 set -euo pipefail
 umask 022
 readonly architecture=$1 output=$2

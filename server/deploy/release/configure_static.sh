@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# configure_static.sh ARCHITECTURE [CMAKE_OPTION...]: configures build/ in a builder of Debian 13 for
-# programs that need no file of the system.
+# configure_static.sh ARCHITECTURE [CMAKE_OPTION...]: configures build/ in a builder of Debian 13
+# for programs that need no file of the system.
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
 triplet=$(dpkg-architecture --host-arch "$1" --query DEB_HOST_GNU_TYPE 2>/dev/null)

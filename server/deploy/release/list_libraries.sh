@@ -16,25 +16,25 @@ if [[ -n $unknown ]]; then
 fi
 
 cat <<END
-The programs of anchor $(.dev/version.sh) in the archives and images contain these libraries. Each is
-built from the source package of Debian 13 with this name and version. The copyright notices and
-licences are in share/doc/anchor/libraries. To link a program with a changed library, build anchor's
-sources as the manual's page "Making a release" describes.
+The programs of anchor $(.dev/version.sh) in the archives and images contain these libraries.
+Each is built from the source package of Debian 13 with this name and version. The copyright
+notices and licences are in share/doc/anchor/libraries. To link a program with a changed library,
+build anchor's sources as the manual's page "Making a release" describes.
 
 END
 mkdir -p "$licences"
 while read -r package licence _; do
   # Packages of headers and of the compiler may be installed for another architecture only.
   for installed in "$package:$architecture" "$package-$architecture-cross" "$package"; do
-    [[ $(dpkg-query --show --showformat '${db:Status-Status}' "$installed" 2>/dev/null) != installed ]] ||
-      break
+    status=$(dpkg-query --show --showformat '${db:Status-Status}' "$installed" 2>/dev/null) || true
+    [[ $status != installed ]] || break
   done
   read -r name version < <(dpkg-query --show --showformat '${source:Package} ${source:Version}\n' \
     "$installed")
   cp "/usr/share/doc/${installed%:*}/copyright" "$licences/$name"
   printf '%-22s %-28s %s\n' "$name" "$version" "${licence/+/ WITH }"
 done <<<"$table" | sort -u
-dpkg-query --show --showformat '\nThe images also contain BusyBox ${source:Version}, under GPL-2.0-only.\n' \
-  "busybox-static:$architecture"
+version=$(dpkg-query --show --showformat '${source:Version}' "busybox-static:$architecture")
+printf '\nThe images also contain BusyBox %s, under GPL-2.0-only.\n' "$version"
 # The notices refer to these texts.
 cp /usr/share/common-licenses/{Apache-2.0,GPL-2,GPL-3,LGPL-2.1,LGPL-3} "$licences"

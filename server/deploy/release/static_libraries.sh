@@ -8,8 +8,9 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$target"
 architecture=$(dpkg-architecture --host-type "$triplet" --query DEB_HOST_ARCH 2>/dev/null)
-flags="-O2 -g1 -fPIE -ffile-prefix-map=$work=. $(DEB_HOST_ARCH=$architecture dpkg-buildflags --get CPPFLAGS)"
-flags+=" $(DEB_HOST_ARCH=$architecture dpkg-buildflags --get CXXFLAGS | sed -E 's/(^| )-g( |$)/ /')"
+debian_flags() { DEB_HOST_ARCH=$architecture dpkg-buildflags --get "$1"; }
+flags="-O2 -g1 -fPIE -ffile-prefix-map=$work=. $(debian_flags CPPFLAGS)"
+flags+=" $(debian_flags CXXFLAGS | sed -E 's/(^| )-g( |$)/ /')"
 
 # with_cmake TARGETS CMAKE_OPTION...
 with_cmake() {
