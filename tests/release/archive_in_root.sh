@@ -98,13 +98,14 @@ start_server() {
 }
 
 start_cluster() {
-  local n
+  local n build
+  build=$version+$(ctl --version | sed -En 's/^commit (.{7}).*/\1/p')
   quietly ctl cert ca
   for n in 1 2 3; do
     start_server $n "${ways[n - 1]}" --peers "_peer._tcp.$domain" --bootstrap-expect 3
   done
   eventually matches '*db1*db2*db3*' ctl member list
-  eventually matches "*$version*$version*$version*" ctl status
+  eventually matches "*$build*$build*$build*" ctl status
 }
 
 write_keys() {
