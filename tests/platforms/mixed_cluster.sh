@@ -31,7 +31,7 @@ write_some() {
   local clients=("$programs" "$other") last=$((written + 40))
   while ((written < last)); do
     value_of $((++written)) >value
-    "${clients[written % 8 == 0]}/anchorctl" --timeout 60s put "key/$written" <value >/dev/null
+    "${clients[written % 8 == 0]}/anchorctl" -q --timeout 60s put "key/$written" <value >/dev/null
   done
 }
 
@@ -41,13 +41,15 @@ check_all() {
   await 'HEALTHY.*' anchorctl cluster health
   for n in 1 2 3; do
     await "$written" anchorctl -q --endpoints "https://$network.$n:8001" count --consistency stale
-    for ((key = 1; key <= written; key += 3)); do
+    for ((key = 1; key <= written; key += 7 + written / 40)); do
       ask_server "$n" "/kv/key/$key?consistency=stale" | cmp - <(value_of $key) ||
         fail "n$n has a wrong value of key/$key"
     done
   done
   anchorctl --timeout 60s cluster digest >/dev/null || fail "the digests differ"
 }
+
+compactions_of() { grep -c 'the log begins after' "n$1.log" || true; }
 
 lead() { anchorctl --timeout 60s cluster transfer "n$1" >/dev/null; }
 
@@ -60,7 +62,12 @@ for leader in 1 2; do
   subject="n$leader leads, and n$((3 - leader)) catches up"
   lead $leader
   crash $((3 - leader))
-  write_some
+  # A leader keeps entries for a while for a follower that has just failed.
+  before=$(compactions_of $leader)
+  until (($(compactions_of $leader) >= before + 2)); do
+    ((written < 2000)) || fail "the leader does not shorten its log"
+    write_some
+  done
   if ((leader == 1)); then start 2 "$other"; else start 1 "$programs"; fi
   check_all
   grep -q 'installed.* snapshot' "n$((3 - leader)).log" || fail "no snapshot was sent"

@@ -17,7 +17,7 @@ fi
 
 cat <<END
 The programs of anchor $(.dev/version.sh) in the archives and images contain these libraries.
-Each is built from the source package of Debian 13 with this name and version. The copyright
+A line has the library, its source package in Debian 13, the version and the licence. The copyright
 notices and licences are in share/doc/anchor/libraries. To link a program with a changed library,
 build anchor's sources as the manual's page "Making a release" describes.
 
@@ -32,8 +32,8 @@ while read -r package licence _; do
   read -r name version < <(dpkg-query --show --showformat '${source:Package} ${source:Version}\n' \
     "$installed")
   cp "/usr/share/doc/${installed%:*}/copyright" "$licences/$name"
-  printf '%-22s %-28s %s\n' "$name" "$version" "${licence/+/ WITH }"
-done <<<"$table" | sort -u
+  printf '%-21s %-15s %-33s %s\n' "${package%-dev}" "$name" "$version" "${licence/+/ WITH }"
+done <<<"$table"
 version=$(dpkg-query --show --showformat '${source:Version}' "busybox-static:$architecture")
 printf '\nThe images also contain BusyBox %s, under GPL-2.0-only.\n' "$version"
 # The notices refer to these texts.
