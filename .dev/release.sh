@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154  # packages.sh has the lists of packages
 # Releases, and the tests on other systems. Both build the current commit in clean Debian roots.
 
 require_clean_commit() {
@@ -15,9 +15,8 @@ cmd_release() {
   install_missing debootstrap git
   as_root server/deploy/release/make.sh
   (($# > 0)) || return 0
-  install_missing binutils dnsmasq-base iproute2 jq procps python3 runc skopeo \
-    systemd-container umoci
-  build release anchorctl launcher
+  install_missing "${build_packages[@]}" binutils binutils-aarch64-linux-gnu debhelper \
+    dnsmasq-base iproute2 jq procps python3 runc skopeo systemd-container umoci xz-utils
   local released
   released=$(tests/compat/released.sh)
   as_root tests/release/run.sh build/release "$released"
