@@ -4,6 +4,13 @@
 {{- $size := int .Values.size }}
 {{- $replicas := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" $size | int }}
 
+{{- $surplus := printf "data-%s-%d" $name $size }}
+{{- if and .Release.IsInstall (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $surplus) }}
+  {{- fail (print
+    "the claim " $surplus " is left from a larger cluster, whose members would still count towards "
+    "the quorum. Install with the former size. If that member was removed, delete the claim") }}
+{{- end }}
+
 {{- range untilStep $replicas $size 1 }}
   {{- $claim := printf "data-%s-%d" $name . }}
   {{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim }}
@@ -43,8 +50,12 @@ spec:
               {{- if gt $replicas $size }}
               members=$(anchorctl member list --timeout 60s) || exit
               {{- else }}
-              # A cluster that does not answer may need this very upgrade.
-              members=$(anchorctl member list --timeout 15s) || exit 0
+              # A cluster that does not answer may need this very upgrade. But a rollback runs this
+              # script as it was rendered then, and must not delete the pods of members.
+              members=$(anchorctl member list --timeout 15s) || {
+                ! nslookup {{ $name }}-{{ $size }}.{{ include "anchor.peers" . }} | grep '^Name:'
+                exit
+              }
               {{- end }}
               echo "$members" | while read -r id _; do
                 number=${id#{{ $name }}-}
