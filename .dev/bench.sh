@@ -58,6 +58,7 @@ cmd_bench() {
     bucket)
       install_missing python3
       build release "${targets[@]}"
+      install_for_earlier_releases
       RELEASED_ANCHORCTL=$(tests/compat/released.sh "${@:3}")ctl
       export RELEASED_ANCHORCTL
       MINUTES=${2:-80} exec tests/backup/run.sh build bucket_bench.Bench

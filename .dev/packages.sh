@@ -66,6 +66,11 @@ install_missing() {
   as_root .dev/apt_install.sh "${services[*]}" "${missing[@]}"
 }
 
+# The earlier releases build only on Debian 12.
+install_for_earlier_releases() {
+  install_missing "${build_packages[@]}" libsystemd-dev
+}
+
 # Debian's packages of Node.js and kubectl would conflict with those of their makers.
 install_node() {
   command -v npm >/dev/null || install_missing nodejs npm

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154  # packages.sh has the lists of packages
+# shellcheck shell=bash
 # Releases, and the tests on other systems. Both build the current commit in clean Debian roots.
 
 require_clean_commit() {
@@ -15,8 +15,9 @@ cmd_release() {
   install_missing debootstrap git
   as_root server/deploy/release/make.sh
   (($# > 0)) || return 0
-  install_missing "${build_packages[@]}" binutils binutils-aarch64-linux-gnu debhelper \
-    dnsmasq-base iproute2 jq procps python3 runc skopeo systemd-container umoci xz-utils
+  install_missing binutils{,-aarch64-linux-gnu} debhelper dnsmasq-base iproute2 jq procps python3 \
+    runc skopeo systemd-container umoci xz-utils
+  install_for_earlier_releases
   local released
   released=$(tests/compat/released.sh)
   as_root tests/release/run.sh build/release "$released"

@@ -22,6 +22,7 @@ cmd_disks() {
 
 cmd_compat() {
   install_missing python3
+  install_for_earlier_releases
   build release compat anchorctl launcher
   exec tests/compat/run.sh "$@"
 }
@@ -33,6 +34,7 @@ cmd_package() {
   server/deploy/build_deb.sh build
   (($# > 0)) || return 0
   install_missing debootstrap iproute2 jq procps systemd-container
+  install_for_earlier_releases
   build release anchor_client launcher
   local released
   released=$(tests/compat/released.sh "${@:2}")

@@ -77,6 +77,7 @@ subject="the directories have changed places"
 write_some
 for n in 1 2 3; do crash $n; done
 start 1 "$other" && start 2 "$programs" && start 3 "$other"
+check_all
 write_some
 check_all
 ! grep -E '"level":"error"|damaged|repair of' n?.log || fail "a server has found a fault"

@@ -19,3 +19,7 @@ etcd:
 controllerManager:
   extraArgs:
     - {name: flex-volume-plugin-dir, value: /var/lib/kubelet/volume-plugins}
+scheduler:
+  extraArgs:
+    # The scheduler can miss that a claim was bound, and would then wait for five minutes.
+    - {name: pod-max-in-unschedulable-pods-duration, value: 10s}
