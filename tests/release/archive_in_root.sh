@@ -153,8 +153,8 @@ servers=()
 ip link set lo up
 unpack_as_user
 run_each_program
-# The demo needs util-linux. Under qemu, a program cannot start another.
-[[ $architecture != amd64 || ! -x $root/usr/bin/setpriv ]] || run_demo
+# Under qemu, a program cannot start another.
+[[ $architecture != amd64 ]] || run_demo
 start_dns
 start_cluster
 write_keys
