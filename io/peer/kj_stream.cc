@@ -369,6 +369,7 @@ void KjStream::refuse_http_answer() {
   const std::string_view content(tls_ ? decrypted_.data() : buffer_.data(), end_);
   if (!content.substr(begin_).starts_with("HTTP")) return;
   end_ = begin_;
+  if (on_http_answer_) on_http_answer_();
   break_off(disconnected(
       "that is an HTTP port; name the port for other servers (--port, 9001 by default). If it is "
       "the peer port of an etcd: a cluster cannot mix etcd and anchor"));

@@ -75,6 +75,8 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   }
   // Returns why the connection was broken off because of TLS; empty if it was not.
   const std::string& tls_problem() const { return tls_problem_; }
+  // `answered` is called before the connection is broken off because the other side speaks HTTP.
+  void on_http_answer(std::function<void()> answered) { on_http_answer_ = std::move(answered); }
 
   // Breaks the connection off if more than `bytes` arrive before the limit is lifted.
   void limit_input(std::size_t bytes) { input_limit_bytes_ = bytes; }
@@ -127,6 +129,7 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   std::optional<TlsPolicy> undecided_;
   std::function<void()> answered_with_tls_;
   std::function<void()> on_tls_answer_;
+  std::function<void()> on_http_answer_;
   std::unique_ptr<TlsEngine> tls_;
   kj::Own<kj::PromiseFulfiller<bool>> handshake_;  // null unless connect_tls() waits
   bool received_any_ = false;

@@ -61,7 +61,7 @@ class PeerReception::Peer final : public CancellableServer<proto::Peer> {
       reception.take_in(call.getFrames());
       if (waits) return await_replies(reception, context);
     } catch (const kj::Exception& exception) {
-      reception.cut_off("a malformed call: " + describe(exception));
+      reception.cut_off("a malformed call: " + wire::describe_exception(exception));
     }
     return kj::READY_NOW;
   }

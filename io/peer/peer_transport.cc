@@ -233,13 +233,15 @@ void PeerTransport::call(const std::string& address, Bytes message, Duration tim
         if (!context_.closing) answered(std::move(result));
       });
   auto tls_answered = std::make_shared<bool>();
-  auto answer = dial_peer(context_, address, [tls_answered] {
-                  *tls_answered = true;
-                }).then([this, ask, message = std::move(message)](kj::Own<KjStream>&& stream) {
-    auto connection = kj::heap<GateConnection>(kj::mv(stream), context_.options);
-    auto reply = ask(*connection, message);
-    return reply.attach(kj::mv(connection));
-  });
+  auto dialled = dial_peer(context_, address, [tls_answered] { *tls_answered = true; });
+  auto answer = dialled.then(
+      [this, ask, tls_answered, message = std::move(message)](kj::Own<KjStream>&& stream) {
+        // Then TLS has worked, and the port is wrong.
+        stream->on_http_answer([tls_answered] { *tls_answered = false; });
+        auto connection = kj::heap<GateConnection>(kj::mv(stream), context_.options);
+        auto reply = ask(*connection, message);
+        return reply.attach(kj::mv(connection));
+      });
   tasks_->add(
       context_.port.timer()
           .timeoutAfter(to_kj(timeout), kj::mv(answer))

@@ -147,13 +147,9 @@ std::optional<raft::StartRefusal::Kind> read_start_refusal(proto::StartRefusal r
   return std::nullopt;
 }
 
-std::string describe(const kj::Exception& exception) {
-  return wire::describe_exception(exception);
-}
-
 std::string describe(const kj::Exception& exception, const PeerContext& context,
                      const std::string& address) {
-  std::string text = describe(exception);
+  std::string text = wire::describe_exception(exception);
   const std::string dns =
       context.names.trouble(parse_host_port(dialled_address(address)).value_or(HostPort()).host);
   return dns.empty() || text.contains(dns) ? text : text + "; " + dns;

@@ -29,9 +29,7 @@ proto::StartRefusal as_proto(raft::StartRefusal::Kind kind);
 // Returns nullopt for `none` and for kinds that this version does not know.
 std::optional<raft::StartRefusal::Kind> read_start_refusal(proto::StartRefusal refusal);
 
-// Describes an exception of Cap'n Proto or KJ for people.
-std::string describe(const kj::Exception& exception);
-// For an attempt to connect to `address`: also says if DNS has failed.
+// Describes why an attempt to connect to `address` has failed, and says if DNS has failed too.
 std::string describe(const kj::Exception& exception, const PeerContext& context,
                      const std::string& address);
 

@@ -142,10 +142,8 @@ void Founder::take_answer(const Founding::Call& call, const Result<Bytes>& answe
   const std::string& address = call.address;
   tried_.insert(address);
   if (!answer) {
-    const std::string message = "bootstrap: " + missing_at(address) + answer.error().message;
-    if (answer.error().kind == Error::Kind::kTlsFailed)
-      return failures_.warn_once(address, message);
-    return failures_.failed(address, message, boottime_now());
+    return failures_.failed(address, answer.error().prefixed("bootstrap: " + missing_at(address)),
+                            boottime_now());
   }
   const auto reply = codec::decode_founding_reply(*answer);
   if (!reply) {

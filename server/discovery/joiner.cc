@@ -55,18 +55,16 @@ void Joiner::ask(const Joining::Call& call) {
 void Joiner::take_answer(const Result<JoinReply>& reply) {
   if (over_) return;
   Joining::Output output = joining_.replied(reply);
-  if (!reply && reply.error().kind == Error::Kind::kTlsFailed && !output.notes.empty())
-    failures_.end_grace(asked_);
   // Joining reports a failure only if it differs from the previous one at that address.
   if (output.notes.empty() && !output.joined && !output.rejected)
     failures_.failed_again(asked_, boottime_now());
-  carry_out(std::move(output));
+  carry_out(std::move(output), reply ? Error::Kind::kOther : reply.error().kind);
   step();
 }
 
-void Joiner::carry_out(Joining::Output output) {
+void Joiner::carry_out(Joining::Output output, Error::Kind failure_kind) {
   for (const std::string& note : output.notes)
-    failures_.failed(asked_, purpose_ + ": " + note, boottime_now());
+    failures_.failed(asked_, Error{purpose_ + ": " + note, failure_kind}, boottime_now());
   if (output.call) ask(*output.call);
   over_ = over_ || output.joined || output.rejected;
   if (output.joined) handlers_.joined(*output.joined);

@@ -46,7 +46,7 @@ class Joiner {
   void step();
   void ask(const Joining::Call& call);
   void take_answer(const Result<JoinReply>& reply);
-  void carry_out(Joining::Output output);
+  void carry_out(Joining::Output output, Error::Kind failure_kind = Error::Kind::kOther);
 
   PeerNames names_;
   Joining joining_;

@@ -96,9 +96,7 @@ void PeerAdmission::on_message(raft::Message message) {
 }
 
 void PeerAdmission::on_connect_failed(const raft::ServerId& peer, const Error& error) {
-  if (error.kind == Error::Kind::kTlsFailed)
-    return peer_failures_.warn_once(peer.name(), error.message);
-  peer_failures_.failed(peer.name(), error.message, now());
+  peer_failures_.failed(peer.name(), error, now());
 }
 
 void PeerAdmission::on_peer_unreachable(const raft::ServerId& peer) {

@@ -12,9 +12,14 @@ void RetryLog::failed(const std::string& subject, const std::string& message, In
   log_.info(message);
 }
 
+void RetryLog::failed(const std::string& subject, const Error& error, Instant now) {
+  if (error.kind == Error::Kind::kTlsFailed) return warn_once(subject, error.message);
+  failed(subject, error.message, now);
+}
+
 void RetryLog::failed_again(const std::string& subject, Instant now) {
   const auto known = subjects_.find(subject);
-  if (known == subjects_.end() || known->second.message.empty()) return;
+  if (known == subjects_.end() || known->second.message.empty() || known->second.warned) return;
   const std::string message = known->second.message;
   failed(subject, message, now);
 }

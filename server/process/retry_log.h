@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
 #include "server/process/server_log.h"
 
@@ -22,6 +23,8 @@ class RetryLog {
   explicit RetryLog(Log& log) : log_(log) {}
 
   void failed(const std::string& subject, const std::string& message, Instant now);
+  // The same, but a failure of TLS is a warning immediately: waiting mends no certificate.
+  void failed(const std::string& subject, const Error& error, Instant now);
   // Reports the subject's last failure again, if it has one.
   void failed_again(const std::string& subject, Instant now);
   // Reports a failure that is never ordinary, and so is a warning immediately.

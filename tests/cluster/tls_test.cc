@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <sstream>
 #include <string>
 #include <thread>
 #include <vector>
@@ -213,6 +214,18 @@ TEST_F(Tls, PeerPortAcceptsOnlyValidServerCertificates) {
     expect_refused(peer_, version + presenting(authority_.server("n2", days(-1))), "has expired");
     expect_refused(peer_, version + presenting(authority_.client("n2")),
                    "not a server certificate");
+  }
+}
+
+// A failure of TLS would be a warning at once.
+TEST_F(Tls, HttpsPortInPeersIsNoFailureOfTls) {
+  start(node_);
+  second_.start(tls_options(second_, {"--peers", http_, "--log-format", "json"}));
+  ASSERT_TRUE(second_.logs("that is an HTTP port")) << second_.output();
+  std::istringstream lines(second_.output());
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.contains("that is an HTTP port")) continue;
+    EXPECT_EQ(json::parse(line).at("level"), "info") << line;
   }
 }
 
@@ -538,7 +551,8 @@ TEST_F(AgingTls, VerdictNamesExpiryAndRefusedReloadUntilTheyAreMended) {
 TEST_F(AgingTls, ExpiredIntermediateBesideItsRootIsPassedOver) {
   openssl("genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out issuing.key");
   sign_authority("old", "issuing", "ca", 0);
-  std::this_thread::sleep_for(std::chrono::seconds(2));  // until it has expired
+  ASSERT_TRUE(
+      eventually([&] { return openssl("verify -CAfile ca.crt old.crt").contains("has expired"); }));
   sign_authority("new", "issuing", "ca", 90);
   certify_by({pem("new.crt"), pem("issuing.key")});
   replace_file(stem_ + ".ca", pem("old.crt").text + authority_.pem());

@@ -56,5 +56,13 @@ TEST_F(RetriedFailure, IsWarningImmediatelyWithoutGrace) {
   EXPECT_EQ(new_lines(), "info down;warn down;warn invalid;");
 }
 
+TEST_F(RetriedFailure, OfTlsIsOneWarningImmediately) {
+  failures_.failed("a", Error{"down"}, start_);
+  failures_.failed("a", Error{"untrusted", Error::Kind::kTlsFailed}, start_);
+  failures_.failed_again("a", start_);
+  failures_.failed_again("a", late_);
+  EXPECT_EQ(new_lines(), "info down;warn untrusted;");
+}
+
 }  // namespace
 }  // namespace anchor::server::retry_log_test
