@@ -1,13 +1,16 @@
 #include "cli/process/child_process.h"
 
+#include <fcntl.h>
 #include <spawn.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <string_view>
 
 #include "core/base/assert.h"
@@ -81,9 +84,7 @@ Result<ChildProcess> ChildProcess::start(const ChildOptions& options) {
   sigset_t none;
   sigemptyset(&none);
   posix_spawnattr_setsigmask(&attributes, &none);
-  short flags = POSIX_SPAWN_SETSIGMASK;
-  if (options.own_session) flags |= POSIX_SPAWN_SETSID;
-  posix_spawnattr_setflags(&attributes, flags);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
   pid_t pid = 0;
   const int error = posix_spawnp(&pid, words[0].c_str(), &files, &attributes,
                                  pointers_to(words).data(), pointers_to(environment).data());
@@ -91,6 +92,29 @@ Result<ChildProcess> ChildProcess::start(const ChildOptions& options) {
   posix_spawn_file_actions_destroy(&files);
   if (error != 0) return std::unexpected(io::system_error("cannot run '" + words[0] + "'", error));
   return ChildProcess(pid);
+}
+
+// Uses fork(), because posix_spawn() cannot ask for a signal at the parent's end.
+Result<ChildProcess> ChildProcess::start_bound(std::vector<std::string> command, int output) {
+  ANCHOR_ASSERT(!command.empty());
+  const std::vector<char*> words = pointers_to(command);
+  const std::string failed = "cannot run '" + command[0] + "'\n";
+  const pid_t parent = ::getpid();
+  const pid_t pid = ::fork();
+  if (pid < 0) return std::unexpected(io::system_error("cannot start a process", errno));
+  if (pid > 0) return ChildProcess(pid);
+  sigset_t none;
+  ::sigemptyset(&none);
+  ::sigprocmask(SIG_SETMASK, &none, nullptr);
+  ::setsid();
+  ::dup2(::open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
+  ::dup2(output, STDOUT_FILENO);
+  ::dup2(output, STDERR_FILENO);
+  const auto* const no_environment = &words.back();
+  if (::prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && ::getppid() == parent)
+    ::execve(words.front(), words.data(), no_environment);
+  static_cast<void>(!::write(STDERR_FILENO, failed.data(), failed.size()));
+  ::_exit(127);
 }
 
 // Uses syscall(), because glibc 2.36 declares these functions without C linkage in C++.

@@ -25,8 +25,6 @@ struct ChildOptions {
   bool no_input = false;
   // A descriptor for the child's standard output and standard error; nullopt to inherit both.
   std::optional<int> output{};
-  // Starts the child in a session of its own, so that it gets no signals from the terminal's keys.
-  bool own_session = false;
 };
 
 struct ChildEnd {
@@ -38,6 +36,9 @@ struct ChildEnd {
 class ChildProcess {
  public:
   static Result<ChildProcess> start(const ChildOptions& options);
+  // Starts a child that the kernel kills when the calling thread ends. It gets no input, no
+  // environment and no signals from the terminal, and writes to `output`. PATH is not searched.
+  static Result<ChildProcess> start_bound(std::vector<std::string> command, int output);
   // Takes over a process that was forked by this one and has not been waited for.
   explicit ChildProcess(pid_t pid);
 

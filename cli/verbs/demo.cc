@@ -1,6 +1,5 @@
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/prctl.h>
 #include <sys/types.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -16,7 +15,6 @@
 #include <fstream>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -156,30 +154,6 @@ class DemoCluster {
   std::vector<Server> servers_;
 };
 
-// Starts a program that the kernel kills when this process ends, which posix_spawn() cannot ask
-// for. It gets no signals from the terminal, and no environment, which may have another server's
-// options.
-Result<ChildProcess> start_bound_server(std::vector<std::string> command, int output) {
-  std::vector<char*> words(command.size() + 1);
-  std::ranges::transform(command, words.begin(), [](std::string& word) { return word.data(); });
-  const pid_t parent = ::getpid();
-  const pid_t pid = ::fork();
-  if (pid < 0) return std::unexpected(io::system_error("cannot start a server", errno));
-  if (pid > 0) return ChildProcess(pid);
-  sigset_t none;
-  ::sigemptyset(&none);
-  ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  ::setsid();
-  ::dup2(::open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
-  ::dup2(output, STDOUT_FILENO);
-  ::dup2(output, STDERR_FILENO);
-  if (::prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && ::getppid() == parent)
-    ::execve(words.front(), words.data(), &words.back());
-  constexpr std::string_view kFailed = "cannot run the server's program\n";
-  static_cast<void>(!::write(STDERR_FILENO, kFailed.data(), kFailed.size()));
-  ::_exit(127);
-}
-
 Result<DemoCluster> DemoCluster::start(std::size_t size) {
   const auto program = io::find_program("anchor");
   if (!program) return failure("cannot find the program 'anchor' beside anchorctl or in PATH");
@@ -221,7 +195,7 @@ Result<void> DemoCluster::start(const std::string& program, Server& server) {
   }
   const auto log = io::File::open(log_path(server), O_WRONLY | O_CREAT | O_APPEND);
   if (!log) return std::unexpected(log.error());
-  auto process = start_bound_server(std::move(command), log->descriptor());
+  auto process = ChildProcess::start_bound(std::move(command), log->descriptor());
   if (!process) return std::unexpected(process.error());
   server.process.emplace(*std::move(process));
   return {};
