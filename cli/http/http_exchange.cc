@@ -420,14 +420,14 @@ std::expected<HttpReplyIn, NoReply> HttpSender::exchange(const std::string& endp
     addresses = **found;
   }
   if (addresses.size() < 2) return perform(endpoint, addresses, request, left_of(timeouts, began));
-  std::size_t& first = first_address_[endpoint];
+  auto& [first, earliest_change] = rotations_[endpoint];
   std::ranges::rotate(addresses, std::next(addresses.begin(),
                                            static_cast<std::ptrdiff_t>(first % addresses.size())));
   auto reply = perform(endpoint, addresses, request, left_of(timeouts, began));
   // libcurl would stay with this server for as long as it accepts connections. The pause spares an
   // overloaded cluster a handshake for each refusal.
-  if ((!reply || reply->status == 503) && Clock::now() >= next_change_) {
-    next_change_ = Clock::now() + std::chrono::milliseconds(500);
+  if ((!reply || reply->status == 503) && Clock::now() >= earliest_change) {
+    earliest_change = Clock::now() + std::chrono::milliseconds(500);
     ++first;
     curl_easy_cleanup(std::exchange(curl_, curl_easy_init()));
     ANCHOR_ASSERT(curl_ != nullptr);  // out of memory

@@ -124,14 +124,19 @@ class HttpSender {
                                                const HttpTimeouts& timeouts);
 
  private:
+  // For an endpoint whose name has several addresses.
+  struct Rotation {
+    std::size_t first_address = 0;
+    std::chrono::steady_clock::time_point earliest_change{};
+  };
+
   std::expected<HttpReplyIn, NoReply> perform(const std::string& endpoint,
                                               const io::IpAddresses& addresses,
                                               const HttpRequestOut& request, HttpTimeouts timeouts);
 
   const Security security_;
-  void* curl_;                                           // CURL*; libcurl defines CURL as void
-  std::map<std::string, std::size_t> first_address_;     // by endpoint
-  std::chrono::steady_clock::time_point next_change_{};  // of an address, at the earliest
+  void* curl_;                                 // CURL*; libcurl defines CURL as void
+  std::map<std::string, Rotation> rotations_;  // by endpoint
 };
 
 // Runs many requests concurrently on the calling thread, over reused connections. Only wait()
