@@ -178,7 +178,7 @@ void describe_cluster(Lines& lines, const Model& model) {
   for (const auto* findings : {&diagnosis.findings, &diagnosis.backups}) {
     for (const Finding& finding : *findings) {
       lines.add(finding.text, {finding.tone});
-      if (!finding.next.empty()) lines.add("  " + next_step_on_screen(finding), kFaint);
+      if (!finding.next.empty()) lines.add("  " + finding.next_on_screen(), kFaint);
     }
   }
   lines.add("");
@@ -280,10 +280,6 @@ std::vector<Line> page_lines(const Model& model, const Page& page, int columns) 
       show_output(lines, model.view.output);
   }
   return lines.finish();
-}
-
-std::string next_step_on_screen(const Finding& finding) {
-  return finding.catches_up ? "wait until it has caught up" : finding.next;
 }
 
 }  // namespace anchor::cli::top

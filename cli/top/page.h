@@ -21,7 +21,4 @@ std::vector<Line> page_lines(const Model& model, const Page& page, int columns);
 // Returns the size of a page's content on a terminal of this size.
 Size page_size(Size terminal);
 
-// Returns the finding's next step for a user who is already looking at `anchorctl top`.
-std::string next_step_on_screen(const Finding& finding);
-
 }  // namespace anchor::cli::top

@@ -182,7 +182,7 @@ void draw_findings(const Area& area, const Model& model, const Diagnosis& diagno
     column = area.write(0, column, worst.text, {worst.tone});
     const std::size_t more = findings.size() - 1;
     if (more > 0) column = area.write(0, column, "  +" + std::to_string(more) + " more", kFaint);
-    const std::string next = "  next: " + next_step_on_screen(worst);
+    const std::string next = "  next: " + worst.next_on_screen();
     if (!worst.next.empty() && !view.paused && column + width_of(next) < area.columns()) {
       column = area.write(0, column, next, kPlain);
     }

@@ -540,10 +540,10 @@ std::string Diagnosis::verdict() const {
   return findings.empty() ? sentence : sentence + ": " + findings.front().text;
 }
 
-std::string Diagnosis::next_step() const {
+Finding Diagnosis::first_with_next_step() const {
   const auto found =
       std::ranges::find_if(findings, [](const Finding& finding) { return !finding.next.empty(); });
-  return found == findings.end() ? std::string() : found->next;
+  return found == findings.end() ? Finding() : *found;
 }
 
 std::string_view name_of(Health health) {

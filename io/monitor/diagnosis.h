@@ -29,6 +29,9 @@ struct Finding {
   std::string text{};
   std::string next{};       // recommended action; empty if none is needed or it is obvious
   bool catches_up = false;  // the finding is about a node that only needs time
+
+  // Returns `next` for a user of `anchorctl top` or the console, which show the progress.
+  std::string next_on_screen() const { return catches_up ? "wait until it has caught up" : next; }
 };
 
 // The state of the cluster, derived from the replies of all nodes.
@@ -45,8 +48,9 @@ struct Diagnosis {
   // Returns the health and its reason in one sentence: "DEGRADED: n3 does not answer; one more
   // failure stops writes".
   std::string verdict() const;
-  // Returns the first recommended action; empty if there is none.
-  std::string next_step() const;
+  // Returns the first finding that recommends an action; an empty one if there is none.
+  Finding first_with_next_step() const;
+  std::string next_step() const { return first_with_next_step().next; }
 };
 
 Diagnosis diagnose(const Cluster& cluster);

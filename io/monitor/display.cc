@@ -95,6 +95,8 @@ Traffic sum_of(const Cluster& cluster, const char* name, std::optional<double> N
     if (!requests) continue;
     const std::optional<double> per_second = node.*rate;
     if (per_second) sum.per_second = sum.per_second.value_or(0) + *per_second;
+    // A node reports its latencies for a while after its last request.
+    if (per_second == 0.0) continue;
     if (per_second.value_or(0) > busiest) {
       busiest = per_second.value_or(0);
       sum.p50_us = requests->p50_us;

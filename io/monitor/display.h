@@ -40,7 +40,7 @@ struct Traffic {
   const char* name;
   std::optional<double> per_second{};
   std::uint64_t p50_us = 0;  // of the node with the most requests
-  std::uint64_t p99_us = 0;  // of the slowest node
+  std::uint64_t p99_us = 0;  // of the slowest node that has requests
 
   std::string rate() const { return per_second ? short_number(*per_second) + "/s" : "-"; }
 };

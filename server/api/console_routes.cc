@@ -25,8 +25,10 @@ const char* tone_name(monitor::Tone tone) {
 
 io::Json findings_json(const std::vector<monitor::Finding>& findings) {
   io::Json list = io::Json::array();
-  for (const auto& [tone, text, next, catches_up] : findings) {
-    list.push_back({{"tone", tone_name(tone)}, {"text", text}, {"next", next}});
+  for (const monitor::Finding& finding : findings) {
+    list.push_back({{"tone", tone_name(finding.tone)},
+                    {"text", finding.text},
+                    {"next", finding.next_on_screen()}});
   }
   return list;
 }
@@ -152,7 +154,7 @@ io::Json diagnosis_json(const monitor::Diagnosis& diagnosis) {
   io::Json json{{"health", monitor::name_of(diagnosis.health)},
                 {"verdict", diagnosis.verdict()},
                 {"missing", diagnosis.quorum.missing},
-                {"next", diagnosis.next_step()},
+                {"next", diagnosis.first_with_next_step().next_on_screen()},
                 {"findings", findings_json(diagnosis.findings)}};
   if (!diagnosis.backups.empty()) json["backups"] = findings_json(diagnosis.backups);
   return json;

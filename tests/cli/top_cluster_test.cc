@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "io/monitor/diagnosis.h"
+#include "io/monitor/display.h"
 #include "tests/cli/top_cluster_sample.h"
 
 namespace anchor::cli::top::top_cluster_test {
@@ -48,6 +49,15 @@ TEST(TopCluster, ComputesRatesBetweenTwoAnswers) {
   const Model model = cluster.model(3);
   EXPECT_EQ(model.cluster.node("n2")->writes_per_second, 100);
   EXPECT_EQ(model.cluster.node("n2")->reads_per_second, 25);
+}
+
+TEST(TopCluster, ShowsLatenciesOnlyWhileThereAreRequests) {
+  FakeCluster cluster(3);
+  cluster[0].writes = 0;
+  const Traffic idle = traffic_of(cluster.model(3).cluster)[0];
+  EXPECT_EQ(idle.rate() + " " + latency(idle.p50_us) + " " + latency(idle.p99_us), "0/s - -");
+  cluster[1].writes = 100;
+  EXPECT_EQ(traffic_of(cluster.model(3).cluster)[0].p99_us, 4700U);
 }
 
 TEST(TopCluster, ReadsEventsFromBeginningAfterNodeRestart) {
@@ -344,6 +354,8 @@ TEST(Verdict, SaysToWaitForServerThatCatchesUp) {
   EXPECT_EQ(advice(cluster.model(2)),
             (Texts{"DEGRADED: n3 is not ready: catching up with the leader",
                    "wait; 'anchorctl top' shows its progress"}));
+  EXPECT_EQ(diagnose(cluster.model(2).cluster).first_with_next_step().next_on_screen(),
+            "wait until it has caught up");
 }
 
 TEST(Verdict, ReportsServerOfAnotherCluster) {

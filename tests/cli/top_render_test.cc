@@ -37,13 +37,13 @@ void expect_golden(const std::string& name, const std::string& now) {
 
 void add_events(Model& model) {
   const std::string node = model.cluster.nodes().front().endpoint;
-  model.cluster.take(node, *parse_events(R"({"events":[
+  model.cluster.take(node, *parse_events(R"json({"events":[
     {"id":1,"time":"2026-01-01T13:58:02.120Z","level":"info","node":"n1",
-     "message":"elected leader","term":42,"votes":"n1 n2"},
+     "message":"elected leader (votes n1, n2)","term":42,"index":1100000},
     {"id":2,"time":"2026-01-01T13:58:31.007Z","level":"info","node":"n1",
-     "message":"snapshot saved","index":1200000,"bytes":96468992},
+     "message":"has taken a snapshot at index 1200000 of 92 MiB","term":42,"index":1200310},
     {"id":3,"time":"2026-01-01T13:59:55.400Z","level":"warn","node":"n1",
-     "message":"slow request: PUT /kv/{key} took 1310 ms"}]})"));
+     "message":"slow request: PUT /kv/{key} took 1310 ms"}]})json"));
 }
 
 void add_keys(Model& model) {
@@ -151,7 +151,7 @@ TEST(Frames, GiveEventsTheWholeWidth) {
   Scene scene = healthy_scene();
   const std::string picture = scene.picture(kFull);
   for (const char* text :
-       {"snapshot saved index=1200000 bytes=96468992", "92 MiB of 8 GiB", "1d 02h"}) {
+       {"at index 1200000 of 92 MiB term=42 index=1200310", "92 MiB of 8 GiB", "1d 02h"}) {
     EXPECT_TRUE(picture.contains(text)) << picture;
   }
 }
