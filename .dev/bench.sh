@@ -1,7 +1,7 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154  # server_tests.sh has etcd_35
 # ./dev bench: the measurements of docs/reference/performance.md.
 
-readonly bench_packages=(etcd-client etcd-server golang-etcd-server-dev golang-go)
+readonly bench_packages=(golang-etcd-server-dev golang-go)
 
 bench_usage() {
   cat <<'END'
@@ -32,7 +32,16 @@ bench_usage() {
 
 --help after a measurement explains it. For those with servers, anchor's options follow "--",
 BENCH_PROGRAMS names another directory with anchor and anchorctl, and BENCH_LEVEL a feature level.
+etcd is Debian 13's version 3.5, unless BENCH_ETCD names a directory with etcd and etcdctl.
 END
+}
+
+# Puts the etcd to compare with first in PATH.
+choose_bench_etcd() {
+  [[ -n ${BENCH_ETCD:-} ]] || fetch_etcd_35
+  local directory=${BENCH_ETCD:-$etcd_35}
+  [[ -x $directory/etcd && -x $directory/etcdctl ]] || fail "$directory lacks etcd or etcdctl"
+  PATH=$(realpath "$directory"):$PATH
 }
 
 # Succeeds if these arguments of "bench kubernetes" name no recording. Each option has a value.
@@ -67,9 +76,11 @@ cmd_bench() {
       [[ $1 != compare ]] || targets+=(bench_watch_load)
       [[ ${2:-} != --s3 ]] || find_minio
       install_missing "${bench_packages[@]}" time
+      [[ $1 == backup ]] || choose_bench_etcd
       ;;
     kubernetes)
       install_missing "${bench_packages[@]}" iproute2 openssl xz-utils
+      choose_bench_etcd
       ! records_control_plane "${@:2}" || find_kubernetes
       ;;
     cpu) install_missing linux-perf time ;;

@@ -55,6 +55,14 @@ cmd_proxies() {
   exec tests/proxies/run.sh build --long
 }
 
+readonly etcd_35=build/etcd-3.5/usr/bin
+
+fetch_etcd_35() {
+  .dev/fetch_debian_13.sh "${etcd_35%/usr/bin}" etcd-server etcd-client
+  [[ $("$etcd_35/etcd" --version) == 'etcd Version: 3.5.'* ]] ||
+    skip "Debian 13's etcd does not run on this system, or has another version"
+}
+
 cmd_etcd() {
   no_arguments etcd "$@"
   install_missing "${etcd_packages[@]}"
@@ -66,11 +74,9 @@ cmd_etcd() {
   tests/etcd/takeover.sh build
   tests/etcd/tls.sh build
   tests/etcd/go_clients.sh build --long
-  .dev/fetch_debian_13.sh build/etcd-3.5 etcd-server etcd-client
-  build/etcd-3.5/usr/bin/etcd --version | grep '^etcd Version: 3\.5\.' ||
-    skip "Debian 13's etcd does not run on this system, or has another version"
+  fetch_etcd_35
   echo "With etcd 3.5"
-  PATH=$PWD/build/etcd-3.5/usr/bin:$PATH
+  PATH=$PWD/$etcd_35:$PATH
   tests/etcd/etcdctl.sh build
   tests/etcd/gateway.sh build
   tests/etcd/in_place.sh build
