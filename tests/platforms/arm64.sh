@@ -11,8 +11,8 @@ in_builder "$builder" ninja -C build "${programs[@]}"
 native=$builder/anchor/build
 
 prepare_builder trixie arm64
-in_builder "$builder" server/deploy/release/configure_static.sh arm64 -DBUILD_TESTING=ON
-in_builder "$builder" ninja -C build "${programs[@]}" "${unit_tests[@]}"
+in_builder "$builder" server/deploy/release/configure_static.sh arm64
+in_builder "$builder" ninja -C build "${programs[@]}"
 
 emulated=$(mktemp -d)
 trap 'rm -rf "$emulated"' EXIT
@@ -22,7 +22,19 @@ for program in "${programs[@]}"; do
 done
 "$repository/tests/platforms/same_simulations.sh" "$native" "$emulated"
 "$repository/tests/platforms/mixed_cluster.sh" "$native" "$emulated"
+# The log of qemu has the instructions that were run.
+"$builder/usr/bin/qemu-aarch64" -d in_asm -D "$emulated/instructions" \
+  "$builder/anchor/build/anchor-sim" run --time 1s --seed 1 >/dev/null
+grep -qw crc32cx "$emulated/instructions" || { echo "no CRC instruction was run" >&2; exit 1; }
 
+# The tests replace functions of the C library, which a static program does not allow.
+in_builder "$builder" install -D -t build/static build/anchor build/anchorctl
+in_builder "$builder" cmake --preset release --fresh --no-warn-unused-cli \
+  --toolchain /anchor/server/deploy/release/arm64.cmake >/dev/null
+in_builder "$builder" ninja -C build "${unit_tests[@]}"
+in_builder "$builder" tests/platforms/large_pages.sh build/static build/tests_io
 in_builder "$builder" ctest --test-dir build --parallel $((2 * $(nproc))) --output-on-failure \
-  --no-tests=error --tests-regex '^(core|sim|io|server|cli)\.' --label-exclude other_programs |
-  grep -vE '^ +Start|Passed'
+  --no-tests=error --tests-regex '^(core|sim|io|server|cli)\.' --label-exclude other_programs \
+  --output-junit results.xml | grep -vE '^ +Start|Passed'
+python3 "$repository/.dev/test_results.py" "$builder/anchor/build/results.xml" \
+  --allowed "$repository/tests/allowed_skips.txt"

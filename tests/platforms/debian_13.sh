@@ -14,14 +14,14 @@ check_out "$root"
 in_builder "$root" bash -euo pipefail -c '
   ./dev run &>run.log &
   until grep -q "^cluster ready" run.log; do
-    kill -0 $! 2>/dev/null || { tail -n 50 run.log; exit 1; }
+    ((SECONDS < 7200)) && kill -0 $! 2>/dev/null || { tail -n 50 run.log; exit 1; }
     sleep 1
   done
-  ! grep -B 3 -A 10 -E "warning:|CMake Warning" run.log || echo "These warnings are no failure."
+  if grep -B 3 -A 10 -E "warning:|CMake Warning" run.log; then exit 1; fi
   curl --silent --fail -X PUT --data-binary hello localhost:8001/kv/greeting
   [[ $(curl --silent --fail localhost:8002/kv/greeting) == hello ]]
   build/anchorctl status
   kill $!
   wait $!
   rm run.log
-  ./dev test'
+  ./dev test --strict'
