@@ -24,6 +24,7 @@ unpack_container_runtime() {
 cmd_kubelet() {
   (($# <= 1)) || fail_usage "kubelet: the only argument is the directory with the images"
   local images=${1:-build/release} runtime=build/container-runtime image architecture
+  (($# == 1)) || require_current_release
   architecture=$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
   for image in "$images"/anchor{,-etcd}-"$(.dev/version.sh)-image-$architecture.tar"; do
     [[ -f $image ]] || fail "$image is missing; run ./dev release"

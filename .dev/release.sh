@@ -9,6 +9,16 @@ require_clean_commit() {
   mkdir -p build
 }
 
+# Fails unless ./dev release has built build/release from the current commit.
+require_current_release() {
+  local archive commit
+  archive=build/release/anchor-$(.dev/version.sh)-linux-amd64.tar.gz
+  [[ -f $archive ]] || fail "$archive is missing; ./dev release builds it"
+  commit=$(git rev-parse HEAD)
+  grep -qF "${commit:0:12}" <(tar -xOf "$archive" --wildcards '*/bin/anchor') ||
+    fail "build/release is of another commit; run ./dev release"
+}
+
 cmd_release() {
   [[ $* =~ ^(|--test)$ ]] || fail_usage "release: the only option is --test"
   require_clean_commit release
@@ -31,7 +41,7 @@ cmd_platforms() {
       fail_usage "platforms: the parts are debian-13, arm64 and newest-libraries"
   done
   require_clean_commit platforms
-  install_missing debootstrap git
+  install_missing debootstrap git python3
   for part in "${parts[@]}"; do
     case $part in
       debian-13) as_root tests/platforms/debian_13.sh ;;

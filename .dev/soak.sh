@@ -5,8 +5,8 @@ cmd_soak() {
   local minutes=${1:-90} archive
   [[ $# -le 1 && $minutes =~ ^[1-9][0-9]*$ && $minutes -ge 3 ]] ||
     fail_usage "soak: expected at least 3 minutes"
+  require_current_release
   archive=build/release/anchor-$(.dev/version.sh)-linux-amd64.tar.gz
-  [[ -f $archive ]] || fail "$archive is missing; ./dev release builds it"
   find_kubernetes
   install_missing iproute2 openssl python3
   exec tests/soak/run.sh "$archive" "$minutes" build/soak.tsv

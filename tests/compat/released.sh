@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Prints the path of a released server. The argument is a commit, which is built first, or the path
 # of a program. The default is the last release. The tests look for its anchorctl beside it.
+# With --last, prints the last release's commit instead.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
@@ -31,6 +32,7 @@ build_commit() (
 )
 
 (($# <= 1)) || fail "expected at most one argument: a commit or the path of a program"
+[[ ${1:-} != --last ]] || exec echo $last_release
 program=${1:-$last_release}
 if [[ -f $program ]]; then
   program=$(realpath "$program")

@@ -8,7 +8,7 @@ cd "$release"
 expected_files() {
   local architecture name
   printf '%s\n' LIBRARIES.txt "anchor-$version.tgz"
-  basename --multiple "$(package_file 12)" "$(package_file 13)"
+  basename --multiple "$(package_file 12)" "$(package_file 13)" | sed 'p; s/^anchor/&-dbgsym/'
   for architecture in "${architectures[@]}"; do
     printf '%s\n' "$(top_directory "$architecture")"{.tar.gz,-debug.tar.xz}
     for name in "${images[@]}"; do basename "$(image_file "$name" "$architecture")"; done

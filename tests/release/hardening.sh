@@ -66,5 +66,13 @@ done
 for debian in 12 13; do
   step "the programs of the package for Debian $debian"
   dpkg-deb --extract "$(package_file $debian)" "$work/$debian"
-  for name in "${programs[@]}"; do check_headers "$work/$debian/usr/bin/$name"; done
+  dpkg-deb --extract "$(package_file $debian | sed -E 's|(.*/anchor)|\1-dbgsym|')" "$work/$debian"
+  for name in "${programs[@]}"; do
+    program=$work/$debian/usr/bin/$name
+    check_headers "$program"
+    prints '*__stack_chk_fail*' readelf --dyn-syms --wide "$program"
+    prints '*_chk@*' readelf --dyn-syms --wide "$program"
+    id=$(build_id "$program")
+    prints "$id" build_id "$work/$debian/usr/lib/debug/.build-id/${id:0:2}/${id:2}.debug"
+  done
 done

@@ -9,10 +9,11 @@ if (($# == 2)); then
   "$0" "$@" 12
   exec "$0" "$@" 13
 fi
-readonly released=$2 debian=$3 previous_release=1ac75ca way=deb
+readonly released=$2 debian=$3 way=deb
 readonly endpoints=db1:8001,db2:8001,db3:8001
 declare -rA suite_of=([12]=bookworm [13]=trixie)
 package=$(package_file "$debian")
+previous_release=$("$here/../compat/released.sh" --last)
 # shellcheck source=../package/operations.sh
 source "$here/../package/operations.sh"
 
@@ -23,7 +24,7 @@ upgrade_deb() {
 install_previous_release() {
   local package
   unpack amd64 "$work/archive"
-  package=$("$here/../package/released_package.sh" $previous_release "$released" \
+  package=$("$here/../package/released_package.sh" "$previous_release" "$released" \
     "$work/archive/bin/anchor-sim" "$work")
   each run 'rm -r /var/lib/anchor /etc/anchor'
   each install_deb
