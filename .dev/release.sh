@@ -41,7 +41,7 @@ cmd_platforms() {
       fail_usage "platforms: the parts are debian-13, arm64 and newest-libraries"
   done
   require_clean_commit platforms
-  install_missing debootstrap git python3
+  install_missing debootstrap git
   for part in "${parts[@]}"; do
     case $part in
       debian-13) as_root tests/platforms/debian_13.sh ;;

@@ -33,8 +33,4 @@ in_builder "$builder" cmake --preset release --fresh --no-warn-unused-cli \
   --toolchain /anchor/server/deploy/release/arm64.cmake >/dev/null
 in_builder "$builder" ninja -C build "${unit_tests[@]}"
 in_builder "$builder" tests/platforms/large_pages.sh build/static build/tests_io
-in_builder "$builder" ctest --test-dir build --parallel $((2 * $(nproc))) --output-on-failure \
-  --no-tests=error --tests-regex '^(core|sim|io|server|cli)\.' --label-exclude other_programs \
-  --output-junit results.xml | grep -vE '^ +Start|Passed'
-python3 "$repository/.dev/test_results.py" "$builder/anchor/build/results.xml" \
-  --allowed "$repository/tests/allowed_skips.txt"
+in_builder "$builder" tests/platforms/emulated_tests.sh "${unit_tests[@]/#/build/}"

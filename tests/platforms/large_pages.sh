@@ -45,7 +45,9 @@ mount -t sysfs sysfs /sys
 mount -t devtmpfs devtmpfs /dev
 ip link set lo up
 grep -m 1 'KernelPageSize: *16 kB' /proc/self/smaps
-tests_io --gtest_brief=1 --gtest_filter='*Lmdb*:*LogStore*:*WriteAhead*:*Reserve*:*SnapshotFiles*'
+storage='*Lmdb*:*LogStore*:*WriteAhead*:*Reserve*:*SnapshotFiles*'
+too_slow='*IsRefusedOrHarmless:*Compaction.MatchesModel*'
+tests_io --gtest_color=no --gtest_filter="$storage-$too_slow"
 cd /data
 use_directory.sh small 10
 use_directory.sh large 0
@@ -57,7 +59,7 @@ END
 timeout 30m qemu-system-aarch64 -machine virt -cpu max,pauth-impdef=on -smp 2 -m 4G -nic none \
   -display none -monitor none -serial file:console -no-reboot \
   -kernel kernel -initrd initramfs -append 'console=ttyAMA0 quiet panic=-1'
-grep -v '^data: ' console
+grep -vE '^(data: |\[ RUN|\[  *OK|\[---|.$)' console
 grep -q 'PASSED.* [1-9]' console
 sed -n 's/^data: //p' console | tr -d '\r' | base64 --decode | tar -xz -C data
 

@@ -15,10 +15,14 @@ fail() {
 }
 
 log=$1.log
-anchor --dir "$1" --http-port 8001 --disk-reserve 0 --snapshot-bytes 64KiB >"$log" 2>&1 &
+anchor --id n1 --dir "$1" --http-port 8001 --disk-reserve 0 --snapshot-bytes 64KiB >"$log" 2>&1 &
 server=$!
 trap 'kill -KILL $server; wait $server 2>/dev/null || true' EXIT
-[ "$(ctl count)" = "$2" ] || fail "$1 does not have $2 keys"
+for _ in $(seq 120); do
+  count=$(ctl count 2>/dev/null) && break
+  sleep 1
+done
+[ "$count" = "$2" ] || fail "$1 does not have $2 keys"
 for key in $(seq "$2"); do
   [ "$(ctl get "$key")" = "$(value_of "$key")" ] || fail "$1 has a wrong value of the key $key"
 done
