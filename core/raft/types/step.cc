@@ -2,16 +2,8 @@
 
 #include <ranges>
 
-#include "core/base/text.h"
-
 namespace anchor::raft {
 namespace {
-
-std::string rough_size(std::uint64_t bytes) {
-  constexpr std::uint64_t kMebibyte = 1 << 20;
-  if (bytes < 10 * kMebibyte) return grouped(bytes) + " bytes";
-  return grouped((bytes + kMebibyte / 2) / kMebibyte) + " MiB";
-}
 
 struct Describe {
   std::string operator()(const CampaignStarted& event) const {
@@ -52,7 +44,7 @@ struct Describe {
   }
   std::string operator()(const SnapshotTaken& event) const {
     return "has taken a snapshot at index " + std::to_string(event.file.position.index.value()) +
-           " of " + rough_size(event.file.size_bytes);
+           " of " + std::to_string(event.file.size_bytes) + " bytes";
   }
   std::string operator()(const LogCompacted& event) const {
     return "the log begins after index " + std::to_string(event.base.value());
@@ -61,7 +53,7 @@ struct Describe {
     if (event.room == LogRoom::kAmple) return "no longer delaying writes: the log is short enough";
     const std::string kept = names_of(event.kept_for);
     return std::string(event.room == LogRoom::kNone ? "refusing writes" : "delaying writes") +
-           ": the log holds " + rough_size(event.bytes) + ", " +
+           ": the log holds " + std::to_string(event.bytes) + " bytes, " +
            (kept.empty() ? "and the next snapshot is not finished"
                          : "kept until " + kept + (event.kept_for.size() == 1 ? " has" : " have") +
                                " caught up");

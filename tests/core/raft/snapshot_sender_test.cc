@@ -331,14 +331,6 @@ TEST(SnapshotSender, SaysWhyWritesAreDelayed) {
   EXPECT_TRUE(describe(events[0]).starts_with("delaying writes")) << describe(events[0]);
 }
 
-TEST(SnapshotSender, NamesSizeOfLongLogInMebibytes) {
-  const auto said = [](std::uint64_t bytes) {
-    return describe(LogRoomChanged{.term = Term(1), .room = LogRoom::kNone, .bytes = bytes});
-  };
-  EXPECT_TRUE(said(65'536).contains("holds 65,536 bytes,")) << said(65'536);
-  EXPECT_TRUE(said(62'683'936).contains("holds 60 MiB,")) << said(62'683'936);
-}
-
 TEST(SnapshotSender, SaysWhyWritesAreRefusedAndWhenTheyResume) {
   Options options = kSmall;
   options.log_bytes = entry_bytes(entry_at(1, 1));
