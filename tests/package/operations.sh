@@ -7,6 +7,8 @@
 source "$(dirname "${BASH_SOURCE[0]}")/machines.sh"
 work=$(mktemp -d "$repository/build/machines.XXXXXX")
 trap '(($? == 0)) || print_logs_of_machines; power_off_machines; rm -rf "$work"' EXIT
+share=/usr/local/share
+[[ $way != deb ]] || share=/usr/share
 three_commands=$(documented "A cluster in three commands")
 
 # each FUNCTION [ARGUMENTS]: calls it for one machine after another.
@@ -120,7 +122,7 @@ restart_with_all_features() {
   cp "$work"/db1/root/{ca.crt,"db$1".{crt,key}} "$work/db$1/etc/anchor/"
   run "$1" "systemctl stop anchor; mv /var/lib/anchor /srv/; cd /etc/anchor
     sed -E '/^peers/!s/db1/db$1/; s/^#tls/tls/; s|/var/lib|/srv|; \$a io-threads = 2' \
-      /usr/share/anchor/anchor.toml >anchor.toml
+      $share/anchor/anchor.toml >anchor.toml
     echo 'snapshot-bytes = \"8MiB\"' >>anchor.toml
     chgrp anchor *; chmod 640 *; systemctl start anchor"
 }
@@ -149,7 +151,7 @@ check_restrictions() {
 check_backup() {
   local from='--from /var/lib/anchor-backup --key-file /etc/anchor/backup.key'
   run 1 'cd /etc/anchor; head -c 32 /dev/urandom >backup.key; chgrp anchor backup.key
-    chmod 640 backup.key; sed "s/^#BACKUP_KEY/BACKUP_KEY/" /usr/share/anchor/backup.env >backup.env
+    chmod 640 backup.key; sed "s/^#BACKUP_KEY/BACKUP_KEY/" '$share'/anchor/backup.env >backup.env
     chmod 600 backup.env; systemctl enable --now anchor-backup anchor-backup-verify.timer'
   write 1 backed-up
   eventually on 1 sh -c "anchorctl export $from | grep backed-up"

@@ -3,7 +3,11 @@
 set -euo pipefail
 # shellcheck source=../../server/deploy/release/builders.sh
 source "$(dirname "$0")/../../server/deploy/release/builders.sh"
-readonly programs=(anchor anchorctl anchor-sim) unit_tests=(tests_{core,sim,io,server,cli})
+readonly programs=(anchor anchorctl anchor-sim) unit_tests=(tests_{sim,core,io,server,cli})
+# qemu's user mode has no seccomp, hides the errors of posix_spawn(), and prints a line for a crash.
+# So these tests run on an emulated kernel instead.
+need_kernel='DirectoryTarget.*:Watch.ExitsTenIfTheCommandCannotBeRun'
+need_kernel+=':Lock.RepeatsFirstRenewalIfItFails:CrashMessageDeathTest.*'
 
 prepare_builder trixie amd64
 in_builder "$builder" server/deploy/release/configure_static.sh amd64
@@ -32,5 +36,7 @@ in_builder "$builder" install -D -t build/static build/anchor build/anchorctl
 in_builder "$builder" cmake --preset release --fresh --no-warn-unused-cli \
   --toolchain /anchor/server/deploy/release/arm64.cmake >/dev/null
 in_builder "$builder" ninja -C build "${unit_tests[@]}"
-in_builder "$builder" tests/platforms/large_pages.sh build/static build/tests_io
-in_builder "$builder" tests/platforms/emulated_tests.sh "${unit_tests[@]/#/build/}"
+in_builder "$builder" tests/platforms/large_pages.sh build/static build "$need_kernel"
+in_builder "$builder" .dev/apt_install.sh '' zstd >/dev/null
+in_builder "$builder" GTEST_FILTER="-$need_kernel" tests/platforms/emulated_tests.sh \
+  "${unit_tests[@]/#/build/}"

@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
-# large_pages.sh STATIC_PROGRAMS TESTS_IO: boots Debian's arm64 kernel with pages of 16 KiB in qemu,
-# without a network. Runs the tests of storage there, and moves data directories between it and
-# pages of 4 KiB. arm64.sh calls this script in its builder.
+# large_pages.sh STATIC_PROGRAMS TEST_PROGRAMS FILTER: boots Debian's arm64 kernel with pages of
+# 16 KiB in qemu, without a network. Runs the tests of storage there, and those of tests_io and
+# tests_cli that match the filter. Moves data directories between it and pages of 4 KiB. arm64.sh
+# calls this script in its builder.
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
-programs=$(realpath "$1") tests=$(realpath "$2")
+programs=$(realpath "$1") tests=$(realpath "$2") filter=$3
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 
-apt=(apt-get -y -qq --no-install-recommends -o Dpkg::Use-Pty=0 -o APT::Sandbox::User=root)
-"${apt[@]}" install cpio iproute2 qemu-system-arm >/dev/null
+"$here/../../.dev/apt_install.sh" '' cpio iproute2 qemu-system-arm >/dev/null
 kernel=$(apt-cache depends linux-image-arm64-16k:arm64 | awk '$1 == "Depends:" { print $2; exit }')
-"${apt[@]}" download "$kernel"
+apt-get -qq -o APT::Sandbox::User=root download "$kernel"
 dpkg-deb --fsys-tarfile ./*.deb | tar --extract --wildcards --to-stdout '*/vmlinuz-*' >kernel
 
 mkdir -p emulated data root/{bin,data,dev,proc,sys,tmp}
@@ -28,11 +28,14 @@ with_small_pages() {
 
 with_small_pages root/data/small 0
 
-for program in "$programs"/anchor{,ctl} "$tests"; do
+for program in "$programs"/anchor{,ctl} "$tests"/tests_{io,cli}; do
   aarch64-linux-gnu-strip -o "root/bin/${program##*/}" "$program"
 done
-qemu-aarch64 -E LD_TRACE_LOADED_OBJECTS=1 "$tests" | grep -o '/[^ ]*' |
-  xargs cp --dereference --parents -t root
+for program in root/bin/tests_*; do
+  qemu-aarch64 -E LD_TRACE_LOADED_OBJECTS=1 "$program" | grep -o '/[^ ]*' |
+    xargs cp --dereference --parents -t root
+done
+echo "$filter" >root/filter
 cp /usr/bin/busybox "$here/use_directory.sh" root/bin
 install /dev/stdin root/init <<'END'
 #!/bin/busybox sh
@@ -46,8 +49,9 @@ mount -t devtmpfs devtmpfs /dev
 ip link set lo up
 grep -m 1 'KernelPageSize: *16 kB' /proc/self/smaps
 storage='*Lmdb*:*LogStore*:*WriteAhead*:*Reserve*:*SnapshotFiles*'
-too_slow='*IsRefusedOrHarmless:*Compaction.MatchesModel*'
-tests_io --gtest_color=no --gtest_filter="$storage-$too_slow"
+too_slow='*IsRefusedOrHarmless:*.MatchesModel*'
+tests_io --gtest_color=no --gtest_filter="$(cat /filter):$storage-$too_slow"
+tests_cli --gtest_color=no --gtest_filter="$(cat /filter)"
 cd /data
 use_directory.sh small 10
 use_directory.sh large 0
@@ -60,7 +64,8 @@ timeout 30m qemu-system-aarch64 -machine virt -cpu max,pauth-impdef=on -smp 2 -m
   -display none -monitor none -serial file:console -no-reboot \
   -kernel kernel -initrd initramfs -append 'console=ttyAMA0 quiet panic=-1'
 grep -vE '^(data: |\[ RUN|\[  *OK|\[---|.$)' console
-grep -q 'PASSED.* [1-9]' console
+[[ $(grep -c 'PASSED.* [1-9]' console) == 2 ]] && grep -q '^data: ' console || exit 1
+! grep -q SKIPPED console || exit 1
 sed -n 's/^data: //p' console | tr -d '\r' | base64 --decode | tar -xz -C data
 
 with_small_pages data/small 20

@@ -29,5 +29,6 @@ done
 for key in $(seq $(($2 + 1)) $(($2 + 10))); do
   value_of "$key" | ctl put "$key" >/dev/null || fail "$1 has refused a write"
 done
-grep -q 'has taken a snapshot' "$log" || fail "$1 has no new snapshot"
+timeout 60 sh -c "until grep -q 'has taken a snapshot' '$log'; do sleep 1; done" ||
+  fail "$1 has no new snapshot"
 ! grep -E '"level":"error"|damaged|jemalloc' "$log" || fail "the server of $1 has found a fault"

@@ -9,9 +9,16 @@ readonly way=archive
 # shellcheck source=../package/operations.sh
 source "$here/../package/operations.sh"
 
+# follow_in_archive N HEADING
+follow_in_archive() {
+  local commands
+  commands=$(documented "$2")
+  run "$1" "cd /$(top_directory amd64); $commands"
+}
+
 install_archive() {
   tar -xf "$release/$(top_directory amd64).tar.gz" -C "$work/db$1"
-  follow "$1" "The archive as a service"
+  follow_in_archive "$1" "The archive as a service"
 }
 
 upgrade_archive() {
@@ -19,7 +26,7 @@ upgrade_archive() {
 }
 
 remove_archive() {
-  follow "$1" "Removing the archive's files"
+  follow_in_archive "$1" "Removing the archive's files"
 }
 
 step "boot three clean machines"
