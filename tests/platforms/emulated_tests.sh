@@ -5,7 +5,7 @@ set -euo pipefail
 
 run_program() {
   local output status=0
-  output=$(timeout 1h qemu-aarch64 "$1" --gtest_brief=1 2>&1) || status=$?
+  output=$(timeout 2h qemu-aarch64 "$1" --gtest_brief=1 2>&1) || status=$?
   printf '%s, exit code %s:\n%s\n' "$1" "$status" "$output"
   [[ $status == 0 && $output == *'[  PASSED  ] '[1-9]* && $output != *'[  SKIPPED ]'* ]]
 }
