@@ -45,7 +45,8 @@ bool is_expired_intermediate(std::string_view der, std::string_view now) {
   take_der_element(validity);
   std::string end(take_der_element(validity));
   if (end.size() == now.size() - 2) end.insert(0, end < "50" ? "20" : "19");
-  return end.size() == now.size() && end < now;
+  // OpenSSL refuses a certificate already in the second that its validity names as the last.
+  return end.size() == now.size() && end <= now;
 }
 
 std::string filter_authorities(const std::string& path, std::time_t time) {
