@@ -9,10 +9,12 @@ require_clean_commit() {
   mkdir -p build
 }
 
+release_archive() { echo "build/release/anchor-$(.dev/version.sh)-linux-amd64.tar.gz"; }
+
 # Fails unless ./dev release has built build/release from the current commit.
 require_current_release() {
   local archive commit
-  archive=build/release/anchor-$(.dev/version.sh)-linux-amd64.tar.gz
+  archive=$(release_archive)
   [[ -f $archive ]] || fail "$archive is missing; ./dev release builds it"
   commit=$(git rev-parse HEAD)
   grep -qF "${commit:0:12}" <(tar -xOf "$archive" --wildcards '*/bin/anchor') ||

@@ -2,12 +2,11 @@
 # ./dev soak: the released archive for a long time under Kubernetes' load, with faults and a backup.
 
 cmd_soak() {
-  local minutes=${1:-90} archive
+  local minutes=${1:-90}
   [[ $# -le 1 && $minutes =~ ^[1-9][0-9]*$ && $minutes -ge 3 ]] ||
     fail_usage "soak: expected at least 3 minutes"
   require_current_release
-  archive=build/release/anchor-$(.dev/version.sh)-linux-amd64.tar.gz
   find_kubernetes
   install_missing iproute2 openssl python3
-  exec tests/soak/run.sh "$archive" "$minutes" build/soak.tsv
+  exec tests/soak/run.sh "$(release_archive)" "$minutes" build/soak.tsv
 }

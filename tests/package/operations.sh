@@ -21,11 +21,11 @@ run() {
   quietly on "$1" sh -ec "$2"
 }
 
-# follow N HEADING: runs the commands of this section.
+# follow N HEADING [DIRECTORY]: runs the commands of this section.
 follow() {
   local commands
   commands=$(documented "$2")
-  run "$1" "$commands"
+  run "$1" "cd ${3:-.}; $commands"
 }
 
 property() {

@@ -9,16 +9,9 @@ readonly way=archive
 # shellcheck source=../package/operations.sh
 source "$here/../package/operations.sh"
 
-# follow_in_archive N HEADING
-follow_in_archive() {
-  local commands
-  commands=$(documented "$2")
-  run "$1" "cd /$(top_directory amd64); $commands"
-}
-
 install_archive() {
   tar -xf "$release/$(top_directory amd64).tar.gz" -C "$work/db$1"
-  follow_in_archive "$1" "The archive as a service"
+  follow "$1" "The archive as a service" "/$(top_directory amd64)"
 }
 
 upgrade_archive() {
@@ -26,7 +19,7 @@ upgrade_archive() {
 }
 
 remove_archive() {
-  follow_in_archive "$1" "Removing the archive's files"
+  follow "$1" "Removing the archive's files" "/$(top_directory amd64)"
 }
 
 step "boot three clean machines"
