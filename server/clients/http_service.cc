@@ -332,7 +332,7 @@ void HttpService::answer(CompressionRequest /*request*/, io::HttpTicket ticket) 
 void HttpService::answer(const HealthRequest& request, io::HttpTicket ticket) {
   const bool live = request.kind == HealthRequest::Kind::kLive;
   // The answer itself shows that the loop runs.
-  const auto checks = live ? std::vector<HealthCheck>{{.name = "loop"}} : handlers_.health();
+  const auto checks = live ? std::vector(1, HealthCheck{.name = "loop"}) : handlers_.health();
   http_.respond(ticket, render_health(checks, request.excluded));
 }
 

@@ -116,8 +116,8 @@ io::HttpResponse render_probe(const Probe& probe, const Checks& checks, const se
                       {{"health", why ? "false" : "true"}, {"reason", why.value_or("")}});
   }
   // The answer itself shows that the loop runs, and a restart would cure no other check.
-  Checks asked =
-      probe.path.starts_with("/livez") ? Checks{{"serializable_read"}} : readiness(checks, node);
+  Checks asked = probe.path.starts_with("/livez") ? Checks(1, {.name = "serializable_read"})
+                                                  : readiness(checks, node);
   if (const std::size_t slash = probe.path.find('/', 1); slash != std::string::npos) {
     std::erase_if(asked,
                   [&](const auto& each) { return each.name != probe.path.substr(slash + 1); });
