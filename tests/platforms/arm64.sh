@@ -20,10 +20,8 @@ in_builder "$builder" ninja -C build "${programs[@]}"
 
 emulated=$(mktemp -d)
 trap 'rm -rf "$emulated"' EXIT
-for program in "${programs[@]}"; do
-  printf '#!/bin/sh\nexec "%s" "%s" "$@"\n' "$builder/usr/bin/qemu-aarch64" \
-    "$builder/anchor/build/$program" | install /dev/stdin "$emulated/$program"
-done
+"$repository/tests/platforms/wrap_in_qemu.sh" "$builder/usr/bin/qemu-aarch64" "$emulated" \
+  "${programs[@]/#/$builder/anchor/build/}"
 "$repository/tests/platforms/same_simulations.sh" "$native" "$emulated"
 "$repository/tests/platforms/mixed_cluster.sh" "$native" "$emulated"
 # The log of qemu has the instructions that were run.
@@ -36,7 +34,7 @@ in_builder "$builder" install -D -t build/static build/anchor build/anchorctl
 in_builder "$builder" cmake --preset release --fresh --no-warn-unused-cli \
   --toolchain /anchor/server/deploy/release/arm64.cmake >/dev/null
 in_builder "$builder" ninja -C build "${unit_tests[@]}"
+in_builder "$builder" .dev/apt_install.sh '' cpio iproute2 qemu-system-arm zstd >/dev/null
 in_builder "$builder" tests/platforms/large_pages.sh build/static build "$need_kernel"
-in_builder "$builder" .dev/apt_install.sh '' zstd >/dev/null
 in_builder "$builder" GTEST_FILTER="-$need_kernel" tests/platforms/emulated_tests.sh \
   "${unit_tests[@]/#/build/}"

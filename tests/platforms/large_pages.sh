@@ -10,16 +10,12 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 
-"$here/../../.dev/apt_install.sh" '' cpio iproute2 qemu-system-arm >/dev/null
 kernel=$(apt-cache depends linux-image-arm64-16k:arm64 | awk '$1 == "Depends:" { print $2; exit }')
 apt-get -qq -o APT::Sandbox::User=root download "$kernel"
 dpkg-deb --fsys-tarfile ./*.deb | tar --extract --wildcards --to-stdout '*/vmlinuz-*' >kernel
 
 mkdir -p emulated data root/{bin,data,dev,proc,sys,tmp}
-for program in anchor anchorctl; do
-  printf '#!/bin/sh\nexec qemu-aarch64 "%s" "$@"\n' "$programs/$program" |
-    install /dev/stdin "emulated/$program"
-done
+"$here/wrap_in_qemu.sh" qemu-aarch64 emulated "$programs"/anchor{,ctl}
 
 with_small_pages() {
   PATH=$work/emulated:$PATH unshare --net sh -c 'ip link set lo up && exec "$@"' sh \
