@@ -31,3 +31,10 @@ for architecture in "${architectures[@]}"; do
   done
   quietly tar -tf "$top.tar.gz" "$top"/{README.md,LICENSE,LIBRARIES.txt,share/}
 done
+
+step "the list of libraries has a version and the licence of each"
+while read -r package licence _; do
+  quietly awk -v name="${package%-dev}" -v licence="${licence%+*}" '
+    $1 == name { listed = 1; if ($3 !~ /[0-9]\.[0-9]/ || $4 != licence) wrong = 1 }
+    END { exit !listed || wrong }' LIBRARIES.txt
+done < <(grep -v '^#' "$repository/server/deploy/release/libraries.txt")

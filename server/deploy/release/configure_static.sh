@@ -8,5 +8,7 @@ readonly libraries=/opt/static-libraries
 toolchain=()
 [[ $1 == "$(dpkg --print-architecture)" ]] || toolchain=(--toolchain "$here/$1.cmake")
 "$here/static_libraries.sh" $libraries "$triplet" "${toolchain[@]}"
+# A cross compiler would prefer its own copy of glibc, which gets no security updates.
+directories="-L$libraries -B/usr/lib/$triplet/"
 PKG_CONFIG_PATH=$libraries cmake --preset release --fresh --no-warn-unused-cli "${toolchain[@]}" \
-  -DANCHOR_STATIC=ON -DBUILD_TESTING=OFF -DCMAKE_EXE_LINKER_FLAGS=-L$libraries "${@:2}" >/dev/null
+  -DANCHOR_STATIC=ON -DBUILD_TESTING=OFF -DCMAKE_EXE_LINKER_FLAGS="$directories" "${@:2}" >/dev/null

@@ -1,17 +1,22 @@
 #!/usr/bin/env bash
 # list_libraries.sh ARCHITECTURE LICENCE_DIRECTORY: prints the libraries in the static programs of
 # build/, and copies their copyright notices into the directory. Fails if the linker has read an
-# archive that libraries.txt lacks.
+# archive that libraries.txt lacks, or another glibc than the listed one.
 set -euo pipefail
 readonly architecture=$1 licences=$2
 table=$(grep -v '^#' "$(dirname "$0")/libraries.txt")
 
-linked=$(ninja -C build -t deps anchor anchorctl anchor-sim |
-  sed -nE 's|^ */(.*/)?lib([^/]+)\.a$|\2|p' | grep -v '^anchor_' | sort -u)
+archives=$(ninja -C build -t deps anchor anchorctl anchor-sim | sed -nE 's|^ *(/.*\.a)$|\1|p')
+linked=$(sed -nE 's|.*/lib([^/]+)\.a$|\1|p' <<<"$archives" | grep -v '^anchor_' | sort -u)
 unknown=$(comm -23 <(echo "$linked") \
   <(awk '{ for (i = 3; i <= NF; i++) print $i }' <<<"$table" | sort))
 if [[ -n $unknown ]]; then
   echo "add these archives to server/deploy/release/libraries.txt: ${unknown//$'\n'/ }" >&2
+  exit 1
+fi
+glibc=$(grep '/libc\.a$' <<<"$archives" | xargs realpath | sort -u)
+if [[ $glibc != "$(dpkg-query --listfiles "libc6-dev:$architecture" | grep '/libc\.a$')" ]]; then
+  echo "the linker has read $glibc, which is not from libc6-dev:$architecture" >&2
   exit 1
 fi
 
@@ -31,6 +36,8 @@ while read -r package licence _; do
   done
   read -r name version < <(dpkg-query --show --showformat '${source:Package} ${source:Version}\n' \
     "$installed")
+  # The version of a cross compiler's source package counts only its packaging.
+  [[ $name != *-cross ]] || version=$(dpkg-query --show --showformat '${Version}' "$installed")
   cp "/usr/share/doc/${installed%:*}/copyright" "$licences/$name"
   printf '%-21s %-15s %-33s %s\n' "${package%-dev}" "$name" "$version" "${licence/+/ WITH }"
 done <<<"$table"
