@@ -3,7 +3,9 @@
 
 require_clean_commit() {
   local changes
-  changes=$(git status --porcelain) || fail "$1 needs a clone of the repository"
+  # ./dev lint may have rewritten its record, which nothing is built from.
+  changes=$(git status --porcelain -- ':!.dev/clang_tidy_passed.txt') ||
+    fail "$1 needs a clone of the repository"
   [[ -z $changes ]] || fail "$1 builds a commit; commit or remove these first:"$'\n'"$changes"
   # Otherwise root would own the directory.
   mkdir -p build
