@@ -27,10 +27,11 @@ npm install --prefix "$directory" --silent --no-fund --no-audit "${client_packag
 "$directory/node_modules/.bin/openapi-typescript" docs/reference/openapi.yaml -o "$directory/api.ts"
 cp tests/docs/openapi_client.ts "$directory/client.ts"
 
-# Writes the transactions of the manual's successful examples as constants, so that the compiler
+# Writes the transactions of the successful examples as constants, so that the compiler
 # checks their types. Further lines of a command begin with "> ".
-node - docs/reference/http-api.md > "$directory/manual.ts" <<'END'
-const text = require("fs").readFileSync(process.argv[2], "utf8").replace(/\n> /g, "\n");
+node - docs/reference/http-api.md tests/docs/http_api_cases.md > "$directory/manual.ts" <<'END'
+const read = (file) => require("fs").readFileSync(file, "utf8");
+const text = process.argv.slice(2).map(read).join("\n").replace(/\n> /g, "\n");
 const bodies = [];
 for (const [, command, answer] of text.matchAll(/^\$ (curl [^$]*?\/txn[^$]*?)\n(\{.*)$/gm)) {
   const body = command.match(/-d '(\{[^']*\})'/);
