@@ -238,6 +238,8 @@ class SecuredChart(ChartCase):
         self.finish()
         self.release.uninstall()
         kubectl("get", "pvc", "data-anchor-2nd-0")
+        with self.assertRaisesRegex(CommandFailed, "data-anchor-2nd-3 is left from a larger"):
+            self.release.install(backup={})
 
 
 def load_tests(loader, tests, pattern):
