@@ -2,6 +2,8 @@
 # emulated_tests.sh PROGRAM...: runs these programs of GoogleTest under qemu, and fails if a test
 # fails or is skipped. ctest would start an emulator for each test, which doubles the time.
 set -euo pipefail
+# This processor has only ARMv8.0 and CRC. qemu emulates it faster than its default one.
+export QEMU_CPU=cortex-a72
 
 run_program() {
   local output status=0
