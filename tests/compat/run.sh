@@ -5,9 +5,13 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 program=$(tests/compat/released.sh "$@")
+
 # The servers end with the program that started them.
-ANCHOR_RELEASED=$program timeout --foreground --verbose 600 build/compat
-# Earlier releases have no agent.
+run_tests() { ANCHOR_RELEASED=$program timeout --foreground --verbose 600 build/compat "$@"; }
+
+# The tests of a released anchorctl need its backups, which earlier releases lack.
 if [[ $("${program}ctl" --help 2>/dev/null) == *continuously* ]]; then
+  run_tests
   RELEASED_ANCHORCTL=${program}ctl exec tests/backup/run.sh build released_agent
 fi
+run_tests --gtest_filter='-ReleasedAnchorctl.*'
