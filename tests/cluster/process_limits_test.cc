@@ -26,11 +26,13 @@ class ProcessLimits : public testing::Test {
 };
 
 TEST_F(ProcessLimits, DirectoryOpensWithLittleAddressSpace) {
+#ifdef ANCHOR_SANITIZED
+  GTEST_SKIP() << "a sanitizer needs more address space";
+#endif
   ASSERT_TRUE(cluster_.start());
   node_.terminate();
   start_under("-v 4194304");
   ASSERT_TRUE(eventually([&] { return node_.is_ready() || node_.process().wait(0s); }));
-  if (node_.output().contains("Sanitizer")) GTEST_SKIP() << "a sanitizer needs more address space";
   ASSERT_TRUE(node_.is_ready()) << node_.output();
   expect_ok(node_.client(), "PUT /kv/a", "1");
 }
