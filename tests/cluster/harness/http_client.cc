@@ -4,7 +4,19 @@
 #include <utility>
 #include <variant>
 
+#include "tests/cluster/harness/eventually.h"
+
 namespace anchor::cluster {
+namespace {
+
+bool is_from_new_leader(const HttpAnswer& answer) {
+  if (answer.status != 503) return false;
+  const auto error = nlohmann::json::parse(answer.body, nullptr, false);
+  return error.is_object() && error.value("code", "") == "not_ready" &&
+         error.value("leader", nlohmann::json()).is_object();
+}
+
+}  // namespace
 
 std::string HttpAnswer::header(std::string_view name) const {
   for (const auto& [each, value] : headers) {
@@ -108,9 +120,16 @@ Result<std::string> HttpClient::peek_until(std::string_view wanted) {
 }
 
 Result<HttpAnswer> post_json(HttpClient server, std::string_view path, const nlohmann::json& body) {
-  return server.request(
-      io::HttpMethod::kPost, path,
-      {.header_lines = "Content-Type: application/json\r\n", .body = body.dump()});
+  Result<HttpAnswer> answer;
+  eventually(
+      [&] {
+        answer = server.request(
+            io::HttpMethod::kPost, path,
+            {.header_lines = "Content-Type: application/json\r\n", .body = body.dump()});
+        return !answer || !is_from_new_leader(*answer);
+      },
+      5s);
+  return answer;
 }
 
 std::optional<nlohmann::json> status_of(HttpClient server) {

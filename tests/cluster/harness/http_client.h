@@ -86,8 +86,9 @@ class HttpClient {
   std::unique_ptr<Session> session_;
 };
 
-// Requests that do not concern keys. status_of() returns nullopt if the server does not answer.
+// Repeats the request while a new leader refuses it because it has committed nothing yet.
 Result<HttpAnswer> post_json(HttpClient server, std::string_view path, const nlohmann::json& body);
+// Returns nullopt if the server does not answer.
 std::optional<nlohmann::json> status_of(HttpClient server);
 bool is_ready(HttpClient server);
 
