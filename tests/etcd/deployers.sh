@@ -170,6 +170,8 @@ peer_sockets() {
       --initial-cluster "$cluster"
   done
   await OK ctl 1 put key value
+  # Until m1 has registered its URL, m2 knows it only from --initial-cluster.
+  await '.*m1, unix://member.invalid:21001.*' ctl 2 member list
   kill_server 2
   start_member 2 http --{listen,initial-advertise}-peer-urls=unix://member.invalid:21002
   await value ctl 2 get key --print-value-only
