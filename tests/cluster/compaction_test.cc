@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "tests/cluster/harness/membership_changes.h"
+#include "tests/cluster/harness/test_users.h"
 
 namespace anchor::cluster::compaction_test {
 namespace {
@@ -98,11 +99,14 @@ TEST_F(Compaction, ServerThatWasDownForLongGetsSnapshot) {
 TEST_F(Compaction, WholeClusterRestartsFromSnapshots) {
   grow(3);
   write(300);
-  const auto before = cluster_[0].status();
+  const auto revision = [](const Node& node) {
+    return expect_ok(node.client(), "GET /kv/?prefix=&count=true").at("revision");
+  };
+  const auto before = revision(cluster_[0]);
   for (std::size_t i = 0; i < 3; ++i) cluster_[i].kill();
   for (std::size_t i = 0; i < 3; ++i) cluster_[i].start(kOptions);
   for (std::size_t i = 0; i < 3; ++i) ASSERT_TRUE(becomes_ready(cluster_[i]));
-  EXPECT_EQ(cluster_[1].status()->at("revision"), before->at("revision"));
+  EXPECT_EQ(revision(cluster_[1]), before);
   EXPECT_EQ(cluster_[1].get("/kv/key7")->body.size(), 1024U);
 }
 

@@ -56,8 +56,15 @@ class CompressingCluster : public testing::Test {
     ASSERT_TRUE(cluster_.start(options));
     for (std::uint64_t i = 0; i < kKeys; ++i) put(i % 3, "k/" + std::to_string(i), i);
   }
+  // Repeats the write, since a slow machine may change its leader meanwhile.
   void put(std::size_t node, const std::string& key, std::uint64_t seed) {
-    expect_ok(cluster_[node].client(), "PUT /kv/" + key, values_[key] = json_value(kSize, seed));
+    const std::string& value = values_[key] = json_value(kSize, seed);
+    HttpAnswer answer;
+    eventually([&] {
+      answer = answer_to(cluster_[node].client(), "PUT /kv/" + key, value);
+      return answer.status != 503 && answer.status != 504;
+    });
+    EXPECT_EQ(answer.status, 200) << key << ": " << answer.body;
   }
   static bool compresses(const Node& node, std::uint64_t count) {
     return compression_becomes(node, [&](const auto& state) { return state.items() == count; });
