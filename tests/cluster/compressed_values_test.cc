@@ -62,7 +62,7 @@ class CompressingCluster : public testing::Test {
     HttpAnswer answer;
     eventually([&] {
       answer = answer_to(cluster_[node].client(), "PUT /kv/" + key, value);
-      return answer.status != 503 && answer.status != 504;
+      return verdict(answer) != "503 no_leader" && verdict(answer) != "504 unknown_outcome";
     });
     EXPECT_EQ(answer.status, 200) << key << ": " << answer.body;
   }
@@ -199,13 +199,15 @@ TEST_F(CompressingCluster, SwitchingOffExpandsValuesAndSwitchingOnCompressesThem
   const std::uint64_t before = revision();
   expect_ok(cluster_[0].client(), "PUT /settings", R"({"compression": 0})");
   ASSERT_TRUE(all_compress(0));
+  EXPECT_EQ(revision(), before);
   put(2, "k/plain", 1000);
+  const std::uint64_t written = revision();
   EXPECT_TRUE(all_compress(0));
   expect_values(cluster_[1], values_);
   expect_ok(cluster_[0].client(), "PUT /settings", R"({"compression": 1})");
   EXPECT_TRUE(all_compress(kKeys + 1));
   expect_values(cluster_[1], values_);
-  EXPECT_EQ(revision(), before + 1);
+  EXPECT_EQ(revision(), written);
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks that docs/reference/openapi.yaml is a valid OpenAPI document, according to a validator from
 # npm. Then generates a client from it, and checks that the client accepts the transactions of
-# docs/reference/http-api.md and works with a server.
+# docs/reference/http-api.md and tests/docs/http_api_cases.md, and works with a server.
 #
 #   tests/docs/openapi.sh [BUILD_DIRECTORY]
 #

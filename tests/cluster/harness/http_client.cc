@@ -9,7 +9,7 @@
 namespace anchor::cluster {
 namespace {
 
-bool is_from_new_leader(const HttpAnswer& answer) {
+bool leader_is_not_ready(const HttpAnswer& answer) {
   if (answer.status != 503) return false;
   const auto error = nlohmann::json::parse(answer.body, nullptr, false);
   return error.is_object() && error.value("code", "") == "not_ready" &&
@@ -126,7 +126,7 @@ Result<HttpAnswer> post_json(HttpClient server, std::string_view path, const nlo
         answer = server.request(
             io::HttpMethod::kPost, path,
             {.header_lines = "Content-Type: application/json\r\n", .body = body.dump()});
-        return !answer || !is_from_new_leader(*answer);
+        return !answer || !leader_is_not_ready(*answer);
       },
       5s);
   return answer;

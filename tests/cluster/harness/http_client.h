@@ -86,7 +86,7 @@ class HttpClient {
   std::unique_ptr<Session> session_;
 };
 
-// Repeats the request while a new leader refuses it because it has committed nothing yet.
+// Repeats the request for some seconds while the leader is not ready, as right after its election.
 Result<HttpAnswer> post_json(HttpClient server, std::string_view path, const nlohmann::json& body);
 // Returns nullopt if the server does not answer.
 std::optional<nlohmann::json> status_of(HttpClient server);
