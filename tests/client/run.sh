@@ -83,7 +83,7 @@ if [[ -n $root ]]; then
 else
   quietly cmake --install "$build" --component development --prefix "$work/prefix"
 fi
-# A project that was written for the first release asks for 0.1, and must still find the library.
+# A project that was written for an earlier release asks for 0.1, and must still find the library.
 manual cmake | sed -e 's/^include(FetchContent)/find_package(anchor 0.1 REQUIRED)/' -e /^Fetch/d |
   build_example installed -DCMAKE_PREFIX_PATH="$work/prefix"
 
