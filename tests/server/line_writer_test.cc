@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <atomic>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -118,12 +119,19 @@ TEST(LineWriter, ContinuesWithoutReader) {
 TEST(LineWriter, ReportsLinesLostToFullDisk) {
   const int place = ::open("/dev/full", O_WRONLY);
   const Pipe pipe;
-  LineWriter writer(place, 1000, lost);
+  std::atomic<bool> full = true;
+  // Space returns only after a write has failed, however late the writer's thread runs.
+  LineWriter writer(place, 1000, [&](std::uint64_t count) {
+    if (!full) ::dup2(pipe.writer(), place);
+    return lost(count);
+  });
   writer.write("one");
   writer.write("two");
   EXPECT_FALSE(writer.flush(100ms));
-  ::dup2(pipe.writer(), place);
-  EXPECT_EQ(pipe.read_until("lost"), lost(2));
+  full = false;
+  // The second line survives if it was queued while the first one was being written.
+  const std::string written = pipe.read_until("lost");
+  EXPECT_TRUE(written == lost(2) || written == "two\n" + lost(1)) << written;
   writer.write("three");
   EXPECT_EQ(pipe.read_until("three"), "three\n");
   ::close(place);
