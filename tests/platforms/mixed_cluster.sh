@@ -49,7 +49,10 @@ check_all() {
   anchorctl --timeout 60s cluster digest >/dev/null || fail "the digests differ"
 }
 
-compactions_of() { grep -c 'the log begins after' "n$1.log" || true; }
+commit_index_of() { ask_server "$1" /status | grep -oP '"commit_index": *\K\d+'; }
+
+# Prints the index after which the server's log begins.
+log_base_of() { sed -n 's/.*the log begins after index \([0-9]*\).*/\1/p' "n$1.log" | tail -n 1; }
 
 lead() { anchorctl --timeout 60s cluster transfer "n$1" >/dev/null; }
 
@@ -62,10 +65,11 @@ for leader in 1 2; do
   subject="n$leader leads, and n$((3 - leader)) catches up"
   lead $leader
   crash $((3 - leader))
+  write_some
   # A leader keeps entries for a while for a follower that has just failed.
-  before=$(compactions_of $leader)
-  until (($(compactions_of $leader) >= before + 2)); do
-    ((written < 2000)) || fail "the leader does not shorten its log"
+  missed=$(commit_index_of $leader) deadline=$((SECONDS + 300))
+  until [[ $(log_base_of $leader) -ge $missed ]]; do
+    ((SECONDS < deadline)) || fail "the leader does not shorten its log"
     write_some
   done
   if ((leader == 1)); then start 2 "$other"; else start 1 "$programs"; fi
