@@ -32,8 +32,10 @@ void check_command_line(const std::string& text) {
                 options->tls.for_peers());
   ANCHOR_ASSERT(is("enable-grpc-gateway", "false") == options->no_etcd_gateway);
   ANCHOR_ASSERT(io::check_server_id(options->id).has_value());
-  ANCHOR_ASSERT(!is("initial-cluster-state", "existing") ||
-                (!options->bootstrap_expect && !options->peers.empty()));
+  // A member that has data needs no valid --initial-cluster, so only an empty one refuses to start.
+  const bool joins = !options->bootstrap_expect && !options->peers.empty();
+  const bool refuses = !options->first_start_error.empty();
+  ANCHOR_ASSERT(!is("initial-cluster-state", "existing") || joins || refuses);
 }
 
 void check_file(const std::string& text) {

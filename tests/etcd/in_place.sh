@@ -163,6 +163,17 @@ strangers() {
   expect '.*names only this server.*' refused_start 4 existing 4
 }
 
+# With such a list, an empty server would create a cluster that nobody has asked for.
+wrong_lists() {
+  local state
+  for state in new existing; do
+    expect ".*'m1' is not NAME=URL.*" refused_start 4 "$state" '' --initial-cluster m1
+    expect '.*the value is empty.*' refused_start 4 "$state" ''
+    expect '.*lacks this member.*' refused_start 4 "$state" '1 2'
+  done
+  expect '.*make them the same.*' refused_start 4 new '' --initial-cluster "m4=$(peer_url 3)"
+}
+
 loss_of_quorum() {
   kill_server 4
   await '\{"health":"false","reason":"RAFT NO LEADER"\} 503' probe 3 /health
@@ -308,8 +319,8 @@ for n in 1 2 3; do
     --max-request-bytes 50000 --max-txn-ops 500 --auto-compaction-retention 1s
 done
 await_ready 1 2 3
-for part in probes_and_metrics limits growth strangers missed_replacement loss_of_quorum \
-  fill_etcd way_in way_back only_backup no_self_addition; do
+for part in probes_and_metrics limits growth strangers wrong_lists missed_replacement \
+  loss_of_quorum fill_etcd way_in way_back only_backup no_self_addition; do
   subject=$part "$part"
   echo "$part passed after $SECONDS s"
 done
