@@ -163,7 +163,7 @@ strangers() {
   expect '.*names only this server.*' refused_start 4 existing 4
 }
 
-# With such a list, an empty server would create a cluster that nobody has asked for.
+# A server with an empty directory must refuse to start if --initial-cluster is invalid.
 wrong_lists() {
   local state
   for state in new existing; do
