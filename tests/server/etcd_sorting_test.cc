@@ -21,7 +21,10 @@ TEST(EtcdSorting, MergedRunsHaveTheOrderOfPlainValues) {
   std::vector<const kv::Item*> items;
   for (auto at = store.tree().begin(); at.valid(); at.next()) items.push_back(at.item().get());
 
-  for (const ItemOrder order : {ItemOrder{false}, {true}, {false, 1}, {true, 7}}) {
+  std::vector<ItemOrder> orders{{false}, {true}};
+  for (std::size_t limit = 1; limit <= items.size() + 1; ++limit)
+    orders.insert(orders.end(), {{false, limit}, {true, limit}});
+  for (const ItemOrder& order : orders) {
     std::vector<const kv::Item*> expected = items;
     std::ranges::stable_sort(expected, [&order](const kv::Item* a, const kv::Item* b) {
       return order.descends ? a->copy_of_value() > b->copy_of_value()
@@ -29,7 +32,8 @@ TEST(EtcdSorting, MergedRunsHaveTheOrderOfPlainValues) {
     });
     expected.resize(std::min(expected.size(), order.limit));
     for (const std::size_t run_bytes : {1U, 5'000U, 1'000'000U})
-      EXPECT_EQ(first_by_value(items, order, run_bytes), expected) << run_bytes;
+      EXPECT_EQ(first_by_value(items, order, run_bytes), expected)
+          << "limit " << order.limit << ", runs of " << run_bytes << " bytes";
   }
   EXPECT_TRUE(first_by_value({}, {}).empty());
 }

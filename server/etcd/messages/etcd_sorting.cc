@@ -23,20 +23,32 @@ struct ExpandedItem {
   }
 };
 
-std::vector<ItemList> sorted_runs(const ItemList& items, const ItemOrder& order,
-                                  std::size_t run_bytes) {
-  std::vector<ItemList> runs;
-  for (auto next = items.begin(); next != items.end();) {
-    std::vector<ExpandedItem> run;
-    for (std::size_t bytes = 0; next != items.end() && bytes < run_bytes; ++next)
-      bytes += sizeof(ExpandedItem) + run.emplace_back(*next).expanded.size();
-    keep_first(run, order.limit, [&order](const ExpandedItem& a, const ExpandedItem& b) {
-      return a.precedes(b, order);
-    });
-    ItemList& sorted = runs.emplace_back();
-    for (const ExpandedItem& each : run) sorted.push_back(each.item);
+// Returns the first items of the run that begins at `next`, and moves `next` behind that run.
+ItemList sort_run(ItemList::const_iterator& next, ItemList::const_iterator end,
+                  const ItemOrder& order, std::size_t run_bytes) {
+  const auto before = [&order](const ExpandedItem& a, const ExpandedItem& b) {
+    return a.precedes(b, order);
+  };
+  // At the limit, this becomes a heap with the last item on top. One comparison then rules out most
+  // other items.
+  std::vector<ExpandedItem> first;
+  for (std::size_t bytes = 0; next != end && bytes < run_bytes; ++next) {
+    ExpandedItem item(*next);
+    bytes += sizeof(ExpandedItem) + item.expanded.size();
+    if (first.size() < order.limit) {
+      first.push_back(std::move(item));
+      if (first.size() == order.limit) std::ranges::make_heap(first, before);
+    } else if (before(item, first.front())) {
+      std::ranges::pop_heap(first, before);
+      first.back() = std::move(item);
+      std::ranges::push_heap(first, before);
+    }
   }
-  return runs;
+  std::ranges::sort(first, before);
+  ItemList sorted;
+  sorted.reserve(first.size());
+  for (const ExpandedItem& each : first) sorted.push_back(each.item);
+  return sorted;
 }
 
 }  // namespace
@@ -47,7 +59,9 @@ ItemList first_by_value(const ItemList& items, const ItemOrder& order, std::size
     ItemList::const_iterator next;
     ItemList::const_iterator end;
   };
-  std::vector<ItemList> runs = sorted_runs(items, order, run_bytes);
+  std::vector<ItemList> runs;
+  for (auto next = items.begin(); next != items.end();)
+    runs.push_back(sort_run(next, items.end(), order, run_bytes));
   if (runs.size() == 1) return std::move(runs.front());
   std::vector<Head> heads;
   for (const ItemList& run : runs)

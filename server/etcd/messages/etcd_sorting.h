@@ -12,7 +12,7 @@ namespace anchor::etcd {
 
 struct ItemOrder {
   bool descends = false;
-  std::size_t limit = SIZE_MAX;
+  std::size_t limit = SIZE_MAX;  // at least 1
 
   // Returns whether `a` comes first, given how it compares with `b`. Ties are in the order of keys.
   bool precedes(std::strong_ordering order, const kv::Item& a, const kv::Item& b) const {
@@ -21,8 +21,8 @@ struct ItemOrder {
 };
 
 // Sorts the first `limit` elements, and drops the others.
-template <typename Element, typename Before>
-void keep_first(std::vector<Element>& elements, std::size_t limit, const Before& before) {
+template <typename Before>
+void keep_first(std::vector<const kv::Item*>& elements, std::size_t limit, const Before& before) {
   if (elements.size() > limit) {
     const auto end = elements.begin() + static_cast<std::ptrdiff_t>(limit);
     std::nth_element(elements.begin(), end, elements.end(), before);
