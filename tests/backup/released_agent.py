@@ -11,7 +11,29 @@ from harness import eventually
 RELEASED = os.environ["RELEASED_ANCHORCTL"]
 
 
-class BesideReleased(BucketCase):
+class BesideLaterAgent(BucketCase):
+    """The released agent is of version 0.4.0 or later."""
+
+    def test_agents_of_both_versions_take_turns(self):
+        old = self.start_agent(interval="200ms", program=RELEASED)
+        self.write_segments(old, 2)
+        new = self.start_agent(interval="200ms")
+        new.says("backing up cluster")
+        self.put("a", "1")
+        old.says("another agent has taken over")
+        self.write_segments(new, 2)
+        new.kill()
+        self.put("a", "2")
+        self.write_segments(old, 2)
+        self.assertEqual(old.stop(), 0)
+        self.assertEqual((len(self.spans()), self.exported("a")), (1, {"a": "2"}))
+        self.from_backup("backup", "verify")
+        self.from_backup("backup", "verify", program=RELEASED)
+
+
+class BesideFirstAgent(BucketCase):
+    """The agent of release 1ac75ca renews its claim even while idle, and expects that of others."""
+
     level = 5
 
     def setUp(self):

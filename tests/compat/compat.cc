@@ -252,8 +252,8 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
 class ReleasedAnchorctl : public testing::Test {
  protected:
   void SetUp() override {
-    if (released_level() != 5 || !std::filesystem::exists(program_))
-      GTEST_SKIP() << "needs the anchorctl of a release with level 5 at " << program_;
+    if (released_level() < 5 || !std::filesystem::exists(program_))
+      GTEST_SKIP() << "needs the anchorctl of a release with level 5 or later at " << program_;
     ASSERT_TRUE(cluster_.start());
     write_compressed_sample(cluster_[0]);
   }
@@ -277,7 +277,7 @@ class ReleasedAnchorctl : public testing::Test {
   const std::string output_path_ = cluster_.path_of("anchorctl.log");
 };
 
-TEST_F(ReleasedAnchorctl, SavesAndRestoresPlainValues) {
+TEST_F(ReleasedAnchorctl, SavesAndRestoresAllValues) {
   const std::string keys = run({"export"});
   ASSERT_TRUE(keys.contains("the same in every object"));
   const std::string file = cluster_.path_of("saved");
@@ -287,12 +287,20 @@ TEST_F(ReleasedAnchorctl, SavesAndRestoresPlainValues) {
   EXPECT_EQ(run({"-q", "export", "--from", restored}), keys);
 }
 
-TEST_F(ReleasedAnchorctl, AgentSaysThatItIsTooOldAndStoresNothing) {
+TEST_F(ReleasedAnchorctl, AgentStoresAllValuesOrSaysThatItIsTooOld) {
+  const std::string keys = run({"export"});
   const std::string url = cluster_.path_of("backup");
   const auto agent = start({"backup", "run", "--to", url});
-  EXPECT_TRUE(cluster::eventually([&] { return output().contains("upgrade anchorctl"); }))
-      << output();
-  EXPECT_FALSE(std::filesystem::exists(url));
+  if (released_level() < kNewestLevel) {
+    EXPECT_TRUE(cluster::eventually([&] { return output().contains("upgrade anchorctl"); }))
+        << output();
+    EXPECT_FALSE(std::filesystem::exists(url));
+    return;
+  }
+  EXPECT_TRUE(cluster::eventually([&] {
+    return start({"-q", "export", "--from", url})->wait() == Ended{.exit_code = 0} &&
+           output() == keys;
+  })) << output();
 }
 
 // --- Feature levels -----------------------------------------------------------------------------

@@ -5,11 +5,16 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-readonly last_release=1ac75ca
+readonly last_release=1ac75ca first_release_with_backups=1ac75ca
 
 fail() {
   echo "compat: $1" >&2
   exit 2
+}
+
+# needs_anchorctl COMMIT: the tests of a released anchorctl need its backups.
+needs_anchorctl() {
+  git merge-base --is-ancestor $first_release_with_backups "$1"
 }
 
 # build_commit COMMIT PROGRAM
@@ -24,7 +29,7 @@ build_commit() (
   export CCACHE_BASEDIR=$sources
   cmake -S "$sources" -B "$sources/build" -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo >/dev/null
   ninja -C "$sources/build" -j "$(.dev/jobs.sh)" anchor
-  if [[ $1 == "$last_release"* ]]; then
+  if needs_anchorctl "$1"; then
     ninja -C "$sources/build" -j "$(.dev/jobs.sh)" anchorctl
     mv "$sources/build/anchorctl" "$directory"
   fi
@@ -41,7 +46,7 @@ else
     fail "$program is neither a program nor a commit of this clone (try git fetch --unshallow)"
   program=$PWD/build/released/$commit/anchor
   needed=$program
-  [[ $commit != "$last_release"* ]] || needed=${program}ctl
+  ! needs_anchorctl "$commit" || needed=${program}ctl
   [[ -x $program && -x $needed ]] || build_commit "$commit" "$program" >&2
 fi
 echo "$program"

@@ -12,6 +12,8 @@ run_tests() { ANCHOR_RELEASED=$program timeout --foreground --verbose 600 build/
 # The tests of a released anchorctl need its backups, which earlier releases lack.
 if [[ $("${program}ctl" --help 2>/dev/null) == *continuously* ]]; then
   run_tests
-  RELEASED_ANCHORCTL=${program}ctl exec tests/backup/run.sh build released_agent
+  suite=BesideLaterAgent
+  [[ $("${program}ctl" --version) != 'anchorctl 0.1.0'* ]] || suite=BesideFirstAgent
+  RELEASED_ANCHORCTL=${program}ctl exec tests/backup/run.sh build released_agent.$suite
 fi
 run_tests --gtest_filter='-ReleasedAnchorctl.*'
