@@ -11,11 +11,12 @@ readonly bucket="s3://bucket/backup?endpoint=https://s3.$domain:9000"
 # Server N is started in the Nth of these ways: as unpacked, through a link, and as a single file.
 readonly ways=("$(top_directory "$architecture")/bin" links copies)
 readonly as_user=(
-  env --ignore-environment HOME=/home/user ANCHOR_TLS_CA=ca.crt
+  env --ignore-environment HOME=/home/user
   "ANCHOR_ENDPOINTS=db1.$domain:8001,db2.$domain:8001,db3.$domain:8001"
   AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=secret
   "$(command -v unshare)" --mount-proc --root "$root" --wd /home/user --setuid 1000 --setgid 1000
 )
+readonly trust=(--tls-ca ca.crt)
 emulator=()
 [[ $architecture == amd64 ]] || emulator=(/qemu)
 trap '(($? == 0)) || tail -n 5 "$home"/*.log | cut -c -400 >&2' EXIT
@@ -40,7 +41,7 @@ stop() {
 }
 
 ctl() {
-  run copies/anchorctl/anchorctl --quiet --timeout 60s "$@"
+  run copies/anchorctl/anchorctl "${trust[@]}" --quiet --timeout 60s "$@"
 }
 
 # path WAY NAME
@@ -80,7 +81,7 @@ run_demo() {
 
 start_dns() {
   local n records=("--host-record=s3.$domain,127.0.0.9")
-  for n in 1 2 3 4; do records+=("--host-record=db$n.$domain,127.0.1.$n"); done
+  for n in 1 2 3 4 5; do records+=("--host-record=db$n.$domain,127.0.1.$n"); done
   for n in 1 2 3; do records+=("--srv-host=_peer._tcp.$domain,db$n.$domain,9001"); done
   echo 'nameserver 127.0.0.53' >"$root/etc/resolv.conf"
   dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --bind-interfaces \
@@ -92,8 +93,8 @@ start_dns() {
 start_server() {
   quietly ctl cert server "db$1" --host "db$1.$domain"
   start "db$1" "$(path "$2" anchor)" --id "db$1" --dir "db$1" --listen "127.0.1.$1" \
-    --advertise "db$1.$domain:9001" --http-port 8001 --tls-ca ca.crt --tls-cert "db$1.crt" \
-    --tls-key "db$1.key" --election-timeout 3s --disk-reserve 0 "${@:3}"
+    --advertise "db$1.$domain:9001" --http-port 8001 --tls-cert "db$1.crt" --tls-key "db$1.key" \
+    --election-timeout 3s --disk-reserve 0 "${@:3}"
   servers+=($!)
 }
 
@@ -102,7 +103,7 @@ start_cluster() {
   build=$version+$(ctl --version | sed -En 's/^commit (.{7}).*/\1/p')
   quietly ctl cert ca
   for n in 1 2 3; do
-    start_server $n "${ways[n - 1]}" --peers "_peer._tcp.$domain" --bootstrap-expect 3
+    start_server $n "${ways[n - 1]}" "${trust[@]}" --peers "_peer._tcp.$domain" --bootstrap-expect 3
   done
   eventually matches '*db1*db2*db3*' ctl member list
   eventually matches "*$build*$build*$build*" ctl status
@@ -111,7 +112,7 @@ start_cluster() {
 write_keys() {
   local way
   for way in "${ways[@]}"; do
-    quietly run "$(path "$way" anchorctl)" --timeout 60s put "$way" written
+    quietly run "$(path "$way" anchorctl)" "${trust[@]}" --timeout 60s put "$way" written
   done
   printf '\xef\xbb\xbfkey,value\r\ngreeting,Grüße 🌍\r\n' |
     iconv -f UTF-8 -t UTF-16LE >"$home/keys.csv"
@@ -135,7 +136,8 @@ start_s3() {
 back_up_and_restore() {
   local agent from=(--from "$bucket" --key-file backup.key)
   head -c 32 /dev/urandom >"$home/backup.key"
-  start agent links/anchorctl backup run --to "$bucket" --key-file backup.key --interval 200ms
+  start agent links/anchorctl "${trust[@]}" backup run --to "$bucket" --key-file backup.key \
+    --interval 200ms
   agent=$!
   eventually matches '*greeting*' ctl export "${from[@]}"
   quietly ctl put later 'in the log'
@@ -144,9 +146,25 @@ back_up_and_restore() {
   quietly ctl backup verify "${from[@]}"
   quietly ctl backup restore "${from[@]}" --dir db4 --id db4 --advertise "db4.$domain:9001" \
     --http-advertise "db4.$domain:8001"
-  start_server 4 copies
+  start_server 4 copies "${trust[@]}"
   eventually ctl --endpoints "db4.$domain:8001" status
   prints "$(ctl export)" ctl --endpoints "db4.$domain:8001" export
+}
+
+# as_client_of CA_DIRECTORY ARGUMENTS...: asks db5 with a certificate from this CA.
+as_client_of() {
+  ctl --endpoints "db5.$domain:8001" --tls-cert "$1/anna.crt" --tls-key "$1/anna.key" "${@:2}"
+}
+
+# The server has no file of CAs. The system's bundle has the CA in s3/, but not that in other/.
+verify_clients_by_system_bundle() {
+  quietly ctl cert ca --dir other
+  quietly ctl cert client anna --dir other
+  quietly ctl cert client anna --dir s3
+  start_server 5 copies --bootstrap-expect 1 --tls-system-ca --tls-client-auth verify
+  eventually as_client_of s3 put greeting hello
+  ! as_client_of other get greeting &>/dev/null || fail "the server accepts an unknown CA"
+  eventually grep 'is not signed by a trusted CA' "$home/db5.log"
 }
 
 servers=()
@@ -160,4 +178,5 @@ start_cluster
 write_keys
 start_s3
 back_up_and_restore
+verify_clients_by_system_bundle
 for server in "${servers[@]}"; do stop "$server"; done
