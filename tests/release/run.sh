@@ -2,7 +2,9 @@
 # run.sh RELEASE_DIRECTORY RELEASED_SERVER [PART...]: tests the files of a release as users get
 # them. A part is a script in this folder; the default is all. Needs root.
 set -euo pipefail
-readonly all_parts=(checksums versions hardening archives images packages service dockerfiles)
+readonly all_parts=(
+  checksums versions hardening archives images docker packages service dockerfiles
+)
 usage() {
   echo "usage: $0 RELEASE_DIRECTORY RELEASED_SERVER [PART...]; parts: ${all_parts[*]}" >&2
   exit 2
