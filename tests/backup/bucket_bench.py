@@ -15,7 +15,7 @@ DELAY_S = 0.04
 
 
 class Bench(BucketCase):
-    # The released anchorctl reads no later level.
+    # The anchorctl of 1ac75ca reads no later level.
     level = 5
 
     def test_restore(self):

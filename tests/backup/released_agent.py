@@ -22,6 +22,7 @@ class BesideLaterAgent(BucketCase):
         self.put("a", "1")
         old.says("another agent has taken over")
         self.write_segments(new, 2)
+        self.assertEqual((old.metric("working"), new.metric("working")), (0, 1))
         new.kill()
         self.put("a", "2")
         self.write_segments(old, 2)

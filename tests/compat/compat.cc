@@ -258,17 +258,26 @@ class ReleasedAnchorctl : public testing::Test {
     write_compressed_sample(cluster_[0]);
   }
 
-  std::unique_ptr<cluster::Process> start(const std::vector<std::string>& arguments) const {
-    std::filesystem::remove(output_path_);
+  std::unique_ptr<cluster::Process> start(const std::vector<std::string>& arguments,
+                                          const std::string& output_path) const {
+    std::filesystem::remove(output_path);
     return std::make_unique<cluster::Process>(
-        arguments, output_path_,
+        arguments, output_path,
         cluster::Surroundings{.program = program_,
                               .environment = {"ANCHOR_ENDPOINTS=" + cluster_[0].http_address()}});
   }
   std::string output() const { return cluster::contents_of_file(output_path_); }
   std::string run(const std::vector<std::string>& arguments) const {
-    EXPECT_EQ(start(arguments)->wait(), Ended{.exit_code = 0}) << output();
+    EXPECT_EQ(start(arguments, output_path_)->wait(), Ended{.exit_code = 0}) << output();
     return output();
+  }
+  // Returns whether the backup comes to have the server's keys.
+  bool backup_catches_up(const std::string& url) const {
+    const std::string keys = run({"export"});
+    return cluster::eventually([&] {
+      const auto ended = start({"-q", "export", "--from", url}, output_path_)->wait();
+      return ended == Ended{.exit_code = 0} && output() == keys;
+    });
   }
 
   const std::string program_ =
@@ -288,19 +297,21 @@ TEST_F(ReleasedAnchorctl, SavesAndRestoresAllValues) {
 }
 
 TEST_F(ReleasedAnchorctl, AgentStoresAllValuesOrSaysThatItIsTooOld) {
-  const std::string keys = run({"export"});
   const std::string url = cluster_.path_of("backup");
-  const auto agent = start({"backup", "run", "--to", url});
+  const std::string log = cluster_.path_of("agent.log");
+  const auto agent = start({"backup", "run", "--to", url}, log);
+  const auto logged = [&] { return cluster::contents_of_file(log); };
   if (released_level() < kNewestLevel) {
-    EXPECT_TRUE(cluster::eventually([&] { return output().contains("upgrade anchorctl"); }))
-        << output();
+    EXPECT_TRUE(cluster::eventually([&] { return logged().contains("upgrade anchorctl"); }))
+        << logged();
     EXPECT_FALSE(std::filesystem::exists(url));
     return;
   }
-  EXPECT_TRUE(cluster::eventually([&] {
-    return start({"-q", "export", "--from", url})->wait() == Ended{.exit_code = 0} &&
-           output() == keys;
-  })) << output();
+  ASSERT_TRUE(backup_catches_up(url)) << logged() << output();
+  // The agent gets these values in log entries.
+  write_compressed_sample(cluster_[0]);
+  expect_ok(cluster_[0].client(), "PUT /kv/last", "1");
+  EXPECT_TRUE(backup_catches_up(url)) << logged() << output();
 }
 
 // --- Feature levels -----------------------------------------------------------------------------

@@ -5,14 +5,15 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-readonly last_release=1ac75ca first_release_with_backups=1ac75ca
+readonly last_release=1ac75ca
+readonly first_release_with_backups=1ac75ca
 
 fail() {
   echo "compat: $1" >&2
   exit 2
 }
 
-# needs_anchorctl COMMIT: the tests of a released anchorctl need its backups.
+# needs_anchorctl COMMIT: returns whether its anchorctl has backups, which the tests of it need.
 needs_anchorctl() {
   git merge-base --is-ancestor $first_release_with_backups "$1"
 }

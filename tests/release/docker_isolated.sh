@@ -13,7 +13,9 @@ trap '(($? == 0)) || tail -n 5 /run/*.log | cut -c -400 >&2' EXIT
 # Hides the machine's own Docker, with its socket, settings and images.
 create_file_systems() {
   local directory
-  for directory in /run /var/lib /opt; do mount -t tmpfs -o mode=755 tmpfs $directory; done
+  for directory in /run /var/lib /var/tmp /opt; do mount -t tmpfs -o mode=755 tmpfs $directory; done
+  # Docker then finds no AppArmor, whose profiles a user namespace cannot load.
+  [[ ! -d /sys/kernel/security ]] || mount -t tmpfs tmpfs /sys/kernel/security
   mkdir /run/etc
   cp -r /etc/{alternatives,containers,group,ld.so.cache,os-release,passwd} /run/etc
   printf '%s\n' '127.0.0.1 localhost' "$registry_address ${registry%:*}" >/run/etc/hosts

@@ -10,7 +10,7 @@ usage() {
   exit 2
 }
 [[ $# -ge 2 && -f $1/SHA256SUMS && -x $2 ]] || usage
-parts=("${@:3}") failed=()
+parts=("${@:3}") failed=() skipped=()
 ((${#parts[@]} > 0)) || parts=("${all_parts[@]}")
 for part in "${parts[@]}"; do
   [[ " ${all_parts[*]} " == *" $part "* ]] || usage
@@ -19,11 +19,14 @@ done
 for part in "${parts[@]}"; do
   echo "=== $part"
   "$(dirname "${BASH_SOURCE[0]}")/$part.sh" "$1" "$2" && continue
-  (($? != 77)) || exit 77
-  failed+=("$part")
+  if (($? == 77)); then skipped+=("$part"); else failed+=("$part"); fi
 done
 if ((${#failed[@]} > 0)); then
   echo "FAILED: ${failed[*]}" >&2
   exit 1
+fi
+if ((${#skipped[@]} > 0)); then
+  echo "skipped: ${skipped[*]}; the reasons are above" >&2
+  exit 77
 fi
 echo "passed in $SECONDS s: ${parts[*]}"

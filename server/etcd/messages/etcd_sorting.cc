@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/assert.h"
+
 namespace anchor::etcd {
 namespace {
 
@@ -29,8 +31,8 @@ ItemList sort_run(ItemList::const_iterator& next, ItemList::const_iterator end,
   const auto before = [&order](const ExpandedItem& a, const ExpandedItem& b) {
     return a.precedes(b, order);
   };
-  // At the limit, this becomes a heap with the last item on top. One comparison then rules out most
-  // other items.
+  // Once `first` has reached the limit, it is a heap whose top sorts last. One comparison then
+  // rules out most other items.
   std::vector<ExpandedItem> first;
   for (std::size_t bytes = 0; next != end && bytes < run_bytes; ++next) {
     ExpandedItem item(*next);
@@ -54,6 +56,7 @@ ItemList sort_run(ItemList::const_iterator& next, ItemList::const_iterator end,
 }  // namespace
 
 ItemList first_by_value(const ItemList& items, const ItemOrder& order, std::size_t run_bytes) {
+  ANCHOR_ASSERT(order.limit > 0);
   struct Head {
     ExpandedItem first;
     ItemList::const_iterator next;
