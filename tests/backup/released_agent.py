@@ -21,7 +21,10 @@ class BesideLaterAgent(BucketCase):
         new.says("backing up cluster")
         self.put("a", "1")
         old.says("another agent has taken over")
-        self.write_segments(new, 2)
+        # This takes longer than a claim lasts, so the released agent has to notice its renewals.
+        until = time.monotonic() + 3
+        while time.monotonic() < until:
+            self.write_segments(new, 1)
         self.assertEqual((old.metric("working"), new.metric("working")), (0, 1))
         new.kill()
         self.put("a", "2")
