@@ -7,6 +7,7 @@ kv::Right right_for(Needs needs) {
     case Needs::kNothing:
     case Needs::kAnyone:
     case Needs::kUser:
+    case Needs::kLogin:
     case Needs::kKeys:
     case Needs::kOwner:
     case Needs::kUserEvenIfOff:

@@ -58,6 +58,7 @@ Authenticator::Verdict Authenticator::judge(Attempt& attempt) {
   const bool open = needs == Needs::kMonitorUnlessEtcd && node_->settings().follows_etcd();
   attempt.strict = (node_->access().enabled() && !open) || needs == Needs::kRootEvenIfOff ||
                    needs == Needs::kUserEvenIfOff;
+  if (needs == Needs::kLogin && !attempt.strict) return judge_early_login(attempt);
   Verdict verdict = identify(attempt);
   if (!attempt.strict && std::holds_alternative<ApiError>(verdict)) return kUnrecognisedCaller;
   const auto* caller = std::get_if<Caller>(&verdict);
@@ -66,6 +67,25 @@ Authenticator::Verdict Authenticator::judge(Attempt& attempt) {
   if (!denied) return verdict;
   if (catches_up(attempt)) return Wait();
   return access_denied(*denied);
+}
+
+// Go's client 3.4 never sends a token unless its first login succeeds. So a correct password gets
+// one even before access control is switched on, and the client is told to try again while this
+// server cannot tell. But for etcd's scripts, a successful login means that access control is on.
+Authenticator::Verdict Authenticator::judge_early_login(Attempt& attempt) {
+  const kv::Settings& settings = node_->settings();
+  if (settings.has(kv::Capability::kRenewedLogins) && !settings.follows_etcd()) {
+    Verdict verdict = identify(attempt);
+    const auto* error = std::get_if<ApiError>(&verdict);
+    const auto* caller = std::get_if<Caller>(&verdict);
+    if (error != nullptr && (error->status == 429 || error->code == "overloaded")) return verdict;
+    if (caller != nullptr && *caller != kUnrecognisedCaller) return verdict;
+    if (std::holds_alternative<Wait>(verdict)) return verdict;
+  }
+  if (catches_up(attempt)) return Wait();
+  // During an outage, a client with a needless password must get on to its serializable reads.
+  if (attempt.caught_up == true || node_->no_leader()) return kUnrecognisedCaller;
+  return credentials_unconfirmed("access control seems to be off");
 }
 
 // --- Credentials --------------------------------------------------------------------------------
@@ -229,9 +249,11 @@ Authenticator::Verdict Authenticator::reject(const std::string& why, Attempt& at
 // --- Waiting ------------------------------------------------------------------------------------
 
 bool Authenticator::catches_up(Attempt& attempt) {
-  if (!attempt.strict || attempt.caught_up.has_value()) return false;
+  const bool early_login = !attempt.strict && attempt.needs == Needs::kLogin;
+  if ((!attempt.strict && !early_login) || attempt.caught_up.has_value()) return false;
   attempt.caught_up = false;
-  if (!node_->leader()) return false;
+  // Such a login also waits for an election, since its client may not need the token at all.
+  if (early_login ? node_->no_leader().has_value() : !node_->leader()) return false;
   awaiting_next_read_.push_back(attempt);
   begin_catching_up();
   return true;

@@ -87,6 +87,9 @@ class Authenticator {
 
   void decide(Attempt attempt);
   Verdict judge(Attempt& attempt);
+  // Judges etcd's Authenticate while access control seems to be off. The client gets a token if the
+  // result is a user, and is told that access control is off if it is kUnrecognisedCaller.
+  Verdict judge_early_login(Attempt& attempt);
   Verdict identify(Attempt& attempt);
   Verdict by_certificate(Attempt& attempt);
   Verdict by_password(const UserPassword& given, Attempt& attempt);

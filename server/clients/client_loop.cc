@@ -101,7 +101,7 @@ bool ClientLoop::admit(const io::HttpRequest& request, std::uint64_t connection)
     return true;
   }
   const bool uses_pass = right_for(needs) == kv::Right::kUser && needs != Needs::kAnyone &&
-                         needs != Needs::kUserEvenIfOff;
+                         needs != Needs::kLogin && needs != Needs::kUserEvenIfOff;
   if (!admission_) {
     const std::uint64_t epoch = context_.admission_epoch;
     if (uses_pass && client.pass.epoch == epoch && client.pass.fits(request)) {
@@ -144,6 +144,7 @@ bool ClientLoop::enter_window(const io::HttpRequest& request, std::uint64_t conn
   const Needs needs = needs_of(request);
   const bool is_cheap =
       needs == Needs::kKeys || needs == Needs::kOwner || needs == Needs::kUser ||
+      needs == Needs::kLogin ||
       (needs == Needs::kNothing && etcd_method_of(request) != etcd::Method::kMetrics);
   const std::size_t cost =
       (is_cheap ? kRequestCost : kReportCost) + request.target.size() + request.body.size();

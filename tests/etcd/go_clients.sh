@@ -87,6 +87,17 @@ run_access_tests() {
   run_tests TestAccess
 }
 
+# node2 never leads, and does not notice within a test that its leader has stopped.
+run_early_login_tests() {
+  open_cluster "$scratch" --network "$network" -- --disk-reserve 0
+  cluster start 1 --election-timeout 1s
+  cluster start 2 --election-timeout 1m
+  cluster start 3 --election-timeout 1s
+  cluster up
+  ANCHOR_PIDS=$(cluster pids)
+  run_tests TestEarlyLogin
+}
+
 run_fleet_tests() {
   local -x ANCHOR_TOKEN=
   local fleet n status
@@ -142,6 +153,9 @@ echo "At feature level 1"
 start_both --feature-level 1
 run_tests TestDifferential -old-level
 run_tests TestOldLevel
+
+echo "Logins while access control is off"
+run_early_login_tests
 
 echo "A fleet with passwords"
 run_fleet_tests

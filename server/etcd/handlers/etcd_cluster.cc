@@ -31,18 +31,6 @@ class HealthStream final : public Stream {
   bool sent_ = false;
 };
 
-// Says that access control is off. The client then goes on without a token, so this server must not
-// just be behind.
-void refuse_login(Calls& calls, const Call& call) {
-  const auto answer = [&calls, call](bool /*caught_up*/) {
-    calls.fail(call,
-               calls.store().access().enabled()
-                   ? Status{Code::kUnavailable, "access control was just switched on; try again"}
-                   : etcd_error(Code::kFailedPrecondition, "authentication is not enabled"));
-  };
-  calls.node().leader() ? calls.backend().catch_up({}, answer) : answer(false);
-}
-
 }  // namespace
 
 void status(Calls& calls, const Call& call) {
@@ -96,14 +84,10 @@ void alarm(Calls& calls, const Call& call, const Request& request) {
 
 void authenticate(Calls& calls, const Call& call,
                   const std::function<void(const std::string&)>& limit_reached) {
-  // Go's client 3.4 never sends a token unless its first login succeeds. So a correct password gets
-  // one even before access control is switched on. But for etcd's scripts, a successful login
-  // means that it is on.
-  const kv::Store& store = calls.store();
-  const bool early = store.settings().has(kv::Capability::kRenewedLogins) &&
-                     !store.settings().follows_etcd() &&
-                     store.access().user_of(call.caller) != nullptr;
-  if (!store.access().enabled() && !early) return refuse_login(calls, call);
+  const kv::Access& access = calls.store().access();
+  if (!access.enabled() && access.user_of(call.caller) == nullptr) {
+    return calls.fail(call, etcd_error(Code::kFailedPrecondition, "authentication is not enabled"));
+  }
   const std::string secret = io::new_token();
   const std::uint64_t now = server::unix_seconds();
   const kv::LogIn login{io::sha256(secret), now, server::LoginTimes(calls.limits()).end(now)};

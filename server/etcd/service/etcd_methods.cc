@@ -87,7 +87,7 @@ constexpr auto kRows = std::to_array<MethodRow>({
      by<alarm>, takes<pb::AlarmRequest>},
     {kDefragment, "/etcdserverpb.Maintenance/Defragment", "/v3/maintenance/defragment", kOperate,
      kNoAudit, kUnary, by<defragment>},
-    {kAuthenticate, "/etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate", kUser, kNoAudit,
+    {kAuthenticate, "/etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate", kLogin, kNoAudit,
      kUnary, by<authenticate>},
     {kAuthStatus, "/etcdserverpb.Auth/AuthStatus", "/v3/auth/status", kUser, kNoAudit, kUnary,
      by<auth_status>},

@@ -63,6 +63,7 @@ func TestFailureOfQuorumEndsOnlyRequestsThatNeedLeader(t *testing.T) {
 	equal(t, "serializable read", pairs(key, c.get(stale).Kvs), "[=1]")
 	equal(t, "leader in the status", c.status().Leader, 0)
 	c.must(&pb.MemberListRequest{})
+	c.expect(&pb.AuthenticateRequest{Name: "a", Password: "b"}, rpctypes.ErrGRPCAuthNotEnabled)
 	if *long {
 		c.expectCode(get(key), codes.Unavailable)
 		c.expectCode(put(key+"/other", ""), codes.Unavailable)
@@ -76,20 +77,26 @@ func TestFailureOfQuorumEndsOnlyRequestsThatNeedLeader(t *testing.T) {
 	equal(t, "next event", changes(key, patient.next().Events[:1]), "[PUT =3]")
 }
 
-func TestFailureOfFollowerGivesNoOldRevision(t *testing.T) {
+// Stops the server of `lagging`, and writes so much through `c` that the server will need a while to
+// catch up. Returns the last revision.
+func (c client) outrun(lagging client) (written int64) {
 	// The follower would catch up too soon with values that compress.
 	random := make([]byte, 300_000)
 	rand.Read(random)
-	all, value := dialAll(t), string(random)
+	check(c.t, lagging.signal(syscall.SIGSTOP))
+	for i := 0; i < 50; i++ {
+		written = c.put(c.t.Name(), string(random))
+	}
+	return written
+}
+
+func TestFailureOfFollowerGivesNoOldRevision(t *testing.T) {
+	all := dialAll(t)
 	c, lagging := all[0], all[1]
 	lease := c.grant(600)
 	defer func() { check(t, lagging.signal(syscall.SIGCONT)) }()
 	for _, request := range []any{&pb.LeaseGrantRequest{TTL: 600}, &pb.LeaseTimeToLiveRequest{ID: lease}} {
-		check(t, lagging.signal(syscall.SIGSTOP))
-		var written int64
-		for i := 0; i < 50; i++ {
-			written = c.put(t.Name(), value)
-		}
+		written := c.outrun(lagging)
 		check(t, lagging.signal(syscall.SIGCONT))
 		eventually(t, "the follower answers", func() bool {
 			answer, err := lagging.call(request)
