@@ -70,7 +70,7 @@ Authenticator::Verdict Authenticator::judge(Attempt& attempt) {
 }
 
 // Go's client 3.4 never sends a token unless its first login succeeds. So a correct password gets
-// one even before access control is switched on, and the client is told to try again while this
+// one even before access control is switched on, and a login fails for the time being if this
 // server cannot tell. But for etcd's scripts, a successful login means that access control is on.
 Authenticator::Verdict Authenticator::judge_early_login(Attempt& attempt) {
   const kv::Settings& settings = node_->settings();
@@ -199,9 +199,12 @@ Authenticator::Verdict Authenticator::by_password(const UserPassword& given, Att
   const std::optional<bool> correct = passwords_.known().recall(given.password, stored);
   if (correct == true) return accept(caller, "password", attempt);
   if (!attempt.counted && guesses_.has_failed(guess)) return reject(kWrongPassword, attempt);
-  // A client learns from the delay alone that its guess is wrong, so that is counted now.
-  attempt.counted |= correct == false;
-  if (attempt.counted) guesses_.count_failure(guess, now);
+  // A client learns from the delay alone that its guess is wrong, so that is counted now. After
+  // catching up, the same password may be a guess at a newer one, and correct.
+  if (correct == false) {
+    attempt.counted = true;
+    guesses_.count_failure(guess, now);
+  }
   if (catches_up(attempt)) return Wait();
   return verify(guess, given.password, caller, stored, attempt);
 }

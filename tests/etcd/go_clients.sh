@@ -87,7 +87,7 @@ run_access_tests() {
   run_tests TestAccess
 }
 
-# node2 never leads, and does not notice within a test that its leader has stopped.
+# node2 starts no election, and so does not notice within a test that its leader has stopped.
 run_early_login_tests() {
   open_cluster "$scratch" --network "$network" -- --disk-reserve 0
   cluster start 1 --election-timeout 1s

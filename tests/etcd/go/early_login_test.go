@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"syscall"
 	"testing"
+	"time"
 
 	"go.etcd.io/etcd/etcdserver/api/v3rpc/rpctypes"
 	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
@@ -14,29 +15,42 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Checks that the first answer other than Unavailable is a token.
-func (c client) expectToken(name, password string) {
-	c.t.Helper()
-	var err error
-	eventually(c.t, "the login is judged", func() bool {
-		_, err = c.call(&pb.AuthenticateRequest{Name: name, Password: password})
-		return status.Code(err) != codes.Unavailable
-	})
-	check(c.t, err)
+// Repeats the login while it gets Unavailable. Returns nil if it gets a token.
+func (c client) logInPatiently(name, password string) error {
+	for {
+		_, err := c.call(&pb.AuthenticateRequest{Name: name, Password: password})
+		if status.Code(err) != codes.Unavailable {
+			return err
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
 }
 
+// The first login with a new password must not make it a wrong guess for the other clients.
 func TestEarlyLoginOnLaggingServer(t *testing.T) {
-	for password, change := range []any{
+	for round, change := range []any{
 		&pb.AuthUserAddRequest{Name: "late", Password: "0"},
 		&pb.AuthUserChangePasswordRequest{Name: "late", Password: "1"},
 	} {
-		all := dialAll(t)
-		c, lagging := all[0], all[1]
-		t.Cleanup(func() { check(t, lagging.signal(syscall.SIGCONT)) })
-		c.outrun(lagging)
+		c, lagging := dial(t, endpoints[0]), make([]client, 4)
+		for i := range lagging {
+			lagging[i] = dial(t, endpoints[1])
+			lagging[i].revision()
+		}
+		resume := func() { check(t, lagging[0].signal(syscall.SIGCONT)) }
+		t.Cleanup(resume)
+		c.outrun(lagging[0])
 		c.must(change)
-		check(t, lagging.signal(syscall.SIGCONT))
-		lagging.expectToken("late", fmt.Sprint(password))
+		resume()
+		results := make(chan error, len(lagging))
+		for _, each := range lagging {
+			go func(c client, password string) {
+				results <- c.logInPatiently("late", password)
+			}(each, fmt.Sprint(round))
+		}
+		for range lagging {
+			check(t, <-results)
+		}
 	}
 }
 
@@ -49,7 +63,7 @@ func TestEarlyLoginAfterWrongGuesses(t *testing.T) {
 		_, err := c.call(&pb.AuthenticateRequest{Name: "guessed", Password: fmt.Sprint(guesses)})
 		return status.Code(err) == codes.Unavailable
 	})
-	c.expectToken("guessed", password)
+	check(t, c.logInPatiently("guessed", password))
 }
 
 // Requires: the election timeout of the second server is so long that it keeps its leader.
