@@ -56,7 +56,7 @@ class Compaction : public Membership {
 TEST_F(Compaction, LogAndSnapshotsStayBounded) {
   grow(3);
   // The file keeps its largest size, which must not depend on how long a snapshot takes.
-  for (int written = 200; written <= 2000; written += 200) {
+  for (int written = 200; written <= 4000; written += 200) {
     write(200);
     for (std::size_t i = 0; i < 3; ++i) {
       ASSERT_TRUE(eventually([&] { return log_base(cluster_[i]) > written - 150; }));
@@ -64,8 +64,8 @@ TEST_F(Compaction, LogAndSnapshotsStayBounded) {
   }
   for (std::size_t i = 0; i < 3; ++i) {
     EXPECT_TRUE(eventually([&] { return snapshot_count(cluster_[i]) == 2; }));
-    // Two megabytes were written, but the log is compacted every 64 KiB.
-    EXPECT_LT(std::filesystem::file_size(cluster_[i].database_path()), 1U << 20);
+    // Four megabytes were written. With its free pages, the file needs about one.
+    EXPECT_LT(std::filesystem::file_size(cluster_[i].database_path()), 2U << 20);
   }
 }
 

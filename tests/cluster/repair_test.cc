@@ -71,6 +71,14 @@ TEST_F(Repair, ThreeServersWithOneDamagedRecordEachFormCluster) {
 
 TEST_F(Repair, RecordsInWriteAheadFilesAreFetchedBelowLevel5Too) {
   start({"--feature-level", "4"});
+  // Damage to the last commit counts as a torn write, and a slow server has many values in one.
+  for (const std::string text : {"<with or after the values>", "<in the last commit>"}) {
+    expect_ok(cluster_[0].client(), "PUT /kv/later", text);
+    for (const auto& node : cluster_.nodes()) {
+      ASSERT_TRUE(eventually(
+          [&] { return contents_of_file(node->data_directory() + "/raft.wal").contains(text); }));
+    }
+  }
   for (const auto& node : cluster_.nodes()) node->kill();
   start_with_one_damaged_record_each();
 }
