@@ -27,4 +27,26 @@ kv::Right right_for(Needs needs) {
   return kv::Right::kRoot;
 }
 
+bool may_reuse_admission(Needs needs) {
+  switch (needs) {
+    case Needs::kUser:
+    case Needs::kKeys:
+    case Needs::kOwner:
+      return true;
+    case Needs::kUnspecified:
+    case Needs::kNothing:
+    case Needs::kAnyone:
+    case Needs::kLogin:
+    case Needs::kMonitor:
+    case Needs::kMonitorUnlessEtcd:
+    case Needs::kOperate:
+    case Needs::kBackup:
+    case Needs::kRoot:
+    case Needs::kUserEvenIfOff:
+    case Needs::kRootEvenIfOff:
+      break;
+  }
+  return false;
+}
+
 }  // namespace anchor::server

@@ -31,6 +31,8 @@ enum class Needs : std::uint8_t {
 };
 // Returns the right that is checked when the request arrives.
 kv::Right right_for(Needs needs);
+// Returns whether the admission of an earlier request with the same credentials holds for this one.
+bool may_reuse_admission(Needs needs);
 
 // What authentication needs to know about the next request of a connection.
 struct AdmissionRequest {

@@ -252,11 +252,11 @@ Authenticator::Verdict Authenticator::reject(const std::string& why, Attempt& at
 // --- Waiting ------------------------------------------------------------------------------------
 
 bool Authenticator::catches_up(Attempt& attempt) {
-  const bool early_login = !attempt.strict && attempt.needs == Needs::kLogin;
-  if ((!attempt.strict && !early_login) || attempt.caught_up.has_value()) return false;
+  if (!attempt.strict && attempt.needs != Needs::kLogin) return false;
+  if (attempt.caught_up.has_value()) return false;
   attempt.caught_up = false;
-  // Such a login also waits for an election, since its client may not need the token at all.
-  if (early_login ? node_->no_leader().has_value() : !node_->leader()) return false;
+  // An early login also waits for an election, because Go's client takes the answer as final.
+  if (attempt.strict ? !node_->leader() : node_->no_leader().has_value()) return false;
   awaiting_next_read_.push_back(attempt);
   begin_catching_up();
   return true;

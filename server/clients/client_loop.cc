@@ -100,8 +100,7 @@ bool ClientLoop::admit(const io::HttpRequest& request, std::uint64_t connection)
     admission_ = Caller();
     return true;
   }
-  const bool uses_pass = right_for(needs) == kv::Right::kUser && needs != Needs::kAnyone &&
-                         needs != Needs::kLogin && needs != Needs::kUserEvenIfOff;
+  const bool uses_pass = may_reuse_admission(needs);
   if (!admission_) {
     const std::uint64_t epoch = context_.admission_epoch;
     if (uses_pass && client.pass.epoch == epoch && client.pass.fits(request)) {

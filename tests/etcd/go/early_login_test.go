@@ -72,11 +72,7 @@ func TestEarlyLoginWhileLeaderIsSilent(t *testing.T) {
 	c := all[1]
 	login := &pb.AuthenticateRequest{Name: "nemo", Password: password}
 	c.expect(login, rpctypes.ErrGRPCAuthNotEnabled)
-	others := func(signal syscall.Signal) {
-		check(t, all[0].signal(signal))
-		check(t, all[2].signal(signal))
-	}
-	others(syscall.SIGSTOP)
-	defer others(syscall.SIGCONT)
+	signalEach(syscall.SIGSTOP, all[0], all[2])
+	defer signalEach(syscall.SIGCONT, all[0], all[2])
 	c.expectCode(login, codes.Unavailable)
 }

@@ -26,6 +26,12 @@ func (c client) signal(signal syscall.Signal) error {
 	panic("ANCHOR_PIDS lacks the server " + c.address)
 }
 
+func signalEach(signal syscall.Signal, clients ...client) {
+	for _, c := range clients {
+		check(c.t, c.signal(signal))
+	}
+}
+
 // Reads a stream until it fails, and returns the error.
 func (s watchStream) end() error {
 	for {
@@ -45,12 +51,8 @@ func TestFailureOfQuorumEndsOnlyRequestsThatNeedLeader(t *testing.T) {
 		strict.keepAliveStream()
 	_, err := renew(keepAlive, lease)
 	check(t, err)
-	others := func(signal syscall.Signal) {
-		check(t, all[0].signal(signal))
-		check(t, all[2].signal(signal))
-	}
-	others(syscall.SIGSTOP)
-	defer others(syscall.SIGCONT)
+	signalEach(syscall.SIGSTOP, all[0], all[2])
+	defer signalEach(syscall.SIGCONT, all[0], all[2])
 
 	equal(t, "end of the watch", watch.end(), rpctypes.ErrGRPCNoLeader)
 	_, err = keepAlive.Recv()
@@ -69,7 +71,7 @@ func TestFailureOfQuorumEndsOnlyRequestsThatNeedLeader(t *testing.T) {
 		c.expectCode(put(key+"/other", ""), codes.Unavailable)
 	}
 
-	others(syscall.SIGCONT)
+	signalEach(syscall.SIGCONT, all[0], all[2])
 	eventually(t, "a write succeeds", func() bool {
 		_, err := strict.call(put(key, "3"))
 		return err == nil
