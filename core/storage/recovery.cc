@@ -129,6 +129,7 @@ void begin_with(Snapshot snapshot, RecoveredMember& member) {
   raft.base = snapshot.meta.position;
   raft.base_configuration = snapshot.meta.configuration;
   raft.base_configuration_index = snapshot.meta.configuration_index;
+  raft.commit_index = std::max(raft.commit_index, raft.base.index);
   member.store = std::move(snapshot.store);
   // The snapshot came in a term that was not durable yet. So this server has not voted in that
   // term, nor told other servers of it.

@@ -75,7 +75,8 @@ struct RecoveredMember {
 
 // Restores the member for its next boot. An error says what is damaged or missing and what the
 // operator can do: a member that may have lost entries or a vote must not continue, unless it can
-// be repaired (core/repair/damage.h).
+// be repaired (core/repair/damage.h). The returned commit index covers the snapshot. The caller
+// must store it together with the boot, because an empty log would not show that snapshot's loss.
 Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snapshots,
                                 const LogReplay::Options& replay = {});
 

@@ -319,6 +319,12 @@ Result<void> put_features(const LmdbTransaction& transaction, const raft::Persis
                     to_big_endian(batch.features->access_index.value()));
 }
 
+Result<void> put_commit_index(const LmdbTransaction& transaction, raft::ClusterId cluster_id,
+                              raft::Index index) {
+  const Bytes record = storage::encode_commit_index(cluster_id, index);
+  return transaction.bucket(kStable).put(as_bytes(kCommitIndexKey), record.view());
+}
+
 Result<void> put_member_records(const LmdbTransaction& transaction, raft::ClusterId cluster_id,
                                 std::span<const raft::PersistBatch> batches) {
   for (auto batch = batches.rbegin(); batch != batches.rend(); ++batch) {

@@ -91,6 +91,8 @@ Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const std::filesyst
 Result<void> put_stable_state(const LmdbTransaction& transaction, const codec::StableState& state);
 Result<void> put_contradicted(const LmdbTransaction& transaction, const raft::PersistBatch& batch);
 Result<void> put_features(const LmdbTransaction& transaction, const raft::PersistBatch& batch);
+Result<void> put_commit_index(const LmdbTransaction& transaction, raft::ClusterId cluster_id,
+                              raft::Index index);
 // Writes the newest member records of the batches, if there are any.
 Result<void> put_member_records(const LmdbTransaction& transaction, raft::ClusterId cluster_id,
                                 std::span<const raft::PersistBatch> batches);

@@ -76,6 +76,8 @@ Result<void> put_recovered(const LmdbTransaction& transaction,
   if (done && member.records_obsolete)
     done = obsolete.add_all(transaction, member.raft.base.index, format);
   if (done && member.records_obsolete) done = obsolete.remove_some(transaction, format, {});
+  if (done && member.raft.commit_index > raft::Index())
+    done = db::put_commit_index(transaction, stable.cluster_id, member.raft.commit_index);
   // These values have no checksum, and the notes were read in their place.
   if (done && stable.notes.kept())
     done = db::put_features(transaction, {.id = {}, .features = stable.notes.features});
@@ -377,9 +379,7 @@ Result<void> LogStore::put_commit_index(const LmdbTransaction& transaction,
   for (const raft::PersistBatch& batch : batches) newest = std::max(newest, batch.commit_index);
   if (!newest) return {};
   ANCHOR_ASSERT(*newest <= last_index_);
-  return transaction.bucket(db::kStable)
-      .put(as_bytes(db::kCommitIndexKey),
-           storage::encode_commit_index(cluster_id_, *newest).view());
+  return db::put_commit_index(transaction, cluster_id_, *newest);
 }
 
 Result<void> LogStore::write_batch(const LmdbTransaction& transaction,

@@ -9,6 +9,15 @@
 #include "sim/world/violation.h"
 
 namespace anchor::sim {
+namespace {
+
+// An empty log says nothing about the snapshot that it continues.
+void check_lost_snapshot_would_show(const Node& node) {
+  const DiskImage& image = node.disk->image();
+  check(image.commit_index >= image.base, "lost-snapshot-shows", node.id.name());
+}
+
+}  // namespace
 
 bool can_be_repaired(const Node& node) {
   const DiskImage& image = node.disk->image();
@@ -77,6 +86,7 @@ void AllChecks::booted(const Node& node, const codec::StableState& stored) {
   check(state.commit_index == std::max(image.snapshot.index, image.commit_index) &&
             state.commit_index <= checker_.commit_index(),
         "recovers-commit-index", node.id.name());
+  check_lost_snapshot_would_show(node);
   if (node.is_copy) return;
   images_[node.number] = &image;
   checker_.booted(node.number, *node.replica);
@@ -173,6 +183,7 @@ void AllChecks::stepped(const Node& node, const std::vector<Input>& inputs, cons
 }
 
 void AllChecks::writing(const Node& node, const raft::PersistBatch& batch) {
+  check_lost_snapshot_would_show(node);
   if (!node.is_copy) checker_.writing(node.number, batch);
 }
 

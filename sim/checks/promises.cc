@@ -37,6 +37,10 @@ constexpr auto kPromises = std::to_array<Promise>({
      "A server starts with the term, vote, log and commit index that its disk holds.", "3.8"},
     {"stores-what-is-committed", "A server stores only a committed index as its commit index.",
      "3.8"},
+    {"lost-snapshot-shows",
+     "The stored commit index covers the entries that only a snapshot holds, so that a start "
+     "notices its loss.",
+     "3.8"},
     {"applies-what-is-committed",
      "A server applies the entries that it knows to be committed, without waiting for a leader.",
      "3.5"},

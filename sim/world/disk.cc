@@ -267,6 +267,8 @@ Result<storage::RecoveredMember> Disk::boot(std::uint64_t tail_bytes,
   if (mends) write({.id = {}, .compact_to = mends->discarded});
   remove_obsolete(image_.records.size());
   if (mends) append_fetched(*mends);
+  if (recovered->raft.commit_index > raft::Index())
+    store_commit_index(recovered->raft.commit_index);
   if (recovered->records_obsolete || image_.records.empty()) {
     image_.records.clear();
     image_.base = recovered->raft.base.index;
@@ -341,11 +343,7 @@ void Disk::write(const raft::PersistBatch& batch) {
   if (batch.features) image_.features = *batch.features;
   if (kv::level_has(image_.features.level, kv::Capability::kLongLog))
     image_.discarded = compact_to_;
-  if (batch.commit_index) {
-    image_.commit_index = *batch.commit_index;
-    image_.commit_index_bytes =
-        storage::encode_commit_index(image_.stable.cluster_id, image_.commit_index);
-  }
+  if (batch.commit_index) store_commit_index(*batch.commit_index);
   if (may_change_stable_state(batch)) {
     image_.stable.update(batch);
     store_stable();
@@ -359,6 +357,11 @@ void Disk::remove_obsolete(std::size_t most) {
   image_.records.erase(image_.records.begin(),
                        image_.records.begin() + static_cast<std::ptrdiff_t>(gone));
   image_.base = image_.base + gone;
+}
+
+void Disk::store_commit_index(raft::Index index) {
+  image_.commit_index = index;
+  image_.commit_index_bytes = storage::encode_commit_index(image_.stable.cluster_id, index);
 }
 
 void Disk::store_stable() {

@@ -160,6 +160,7 @@ class Disk {
   void write(const raft::PersistBatch& batch);
   void renew_second_copy();
   void remove_obsolete(std::size_t most);
+  void store_commit_index(raft::Index index);
   void store_stable();
   void store_second_copy();
 

@@ -53,11 +53,18 @@ class Member {
     return opened_->store->commit(std::span(&batch, 1)).has_value();
   }
   LogStore& store() { return *opened_->store; }
-  void restart() {
+  void restart(const LogStoreOpening& opening = {}) {
     opened_.reset();
-    auto opened = LogStore::open(directory_);
+    auto opened = LogStore::open(directory_, opening);
     if (!opened) throw std::runtime_error(opened.error().message);
     take(**std::move(opened));
+  }
+  // Returns whether a start after the loss of all snapshots reports damage.
+  bool misses_snapshots() {
+    opened_.reset();
+    std::filesystem::remove_all(path_of("snapshots"));
+    const auto opened = LogStore::open(directory_);
+    return !opened && opened.error().is_damage();
   }
   // Leaves the files as a killed process does. Requires: no move to the database is in progress.
   void kill() {
@@ -170,6 +177,38 @@ TEST(LogStoreCompaction, LongLogIsRemovedInStepsWhenSnapshotReplacesIt) {
   ASSERT_TRUE(
       member.commit({.id = {}, .hard_state = term_of(7), .entries = entries_of(4011, 6000, 7)}));
   EXPECT_TRUE(member.read(3000, 3000).empty());
+}
+
+// After such a start the log is empty, and would look like that of a server that has just joined.
+TEST(LogStoreCompaction, NoticesLossOfSnapshotThatReplacedLogAtStart) {
+  struct Case {
+    const char* name;
+    std::uint64_t records;
+    LogStoreOpening opening;
+  };
+  const std::vector<Case> cases{
+      {"a repair", 7, {.mends = repair::Mends{.discarded = raft::Index(7)}}},
+      {"a log that ends before the snapshot", 5, {}},
+      {"no log", 0, {}}};
+  for (std::uint64_t level = 1; level <= kv::kFeatureLevel; ++level) {
+    for (const Case& each : cases) {
+      Member member;
+      ASSERT_TRUE(member.commit({.id = {},
+                                 .entries = entries_of(1, each.records, 1),
+                                 .features = raft::FeatureNote{level}}));
+      member.save_snapshot(position(7, 1));
+      member.restart(each.opening);
+      EXPECT_TRUE(member.misses_snapshots()) << each.name << ", level " << level;
+    }
+  }
+}
+
+TEST(LogStoreCompaction, StartsWithoutSnapshotThatLogCovers) {
+  Member member;
+  ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(1, 7, 1)}));
+  member.save_snapshot(position(7, 1));
+  member.restart();
+  EXPECT_FALSE(member.misses_snapshots());
 }
 
 // Batches of every size, so that some go to the write-ahead file and some past it.
