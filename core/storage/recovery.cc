@@ -113,7 +113,7 @@ Result<void> recover_entries(const StoredMember& stored, const codec::StableStat
     return {};
   });
   if (!read) return read;
-  member.records_obsolete = !continues;
+  member.records_obsolete = !continues || (!previous && snapshot.index > raft::Index());
   if (continues) {
     replay.finish();
     member.stopped_at = replay.stopped_at();

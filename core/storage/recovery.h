@@ -65,8 +65,8 @@ struct RecoveredMember {
   raft::Recovered raft{};
   // The state after the newest snapshot and the released entries.
   kv::Store store{};
-  // The log does not continue the newest snapshot, which came from a leader. All records must be
-  // removed durably before another is written.
+  // The newest snapshot replaces the log, which is empty or does not continue it. All records up to
+  // it must be given up, and later ones removed, before another is written.
   bool records_obsolete = false;
   std::vector<DamagedSnapshot> damaged_snapshots{};
   std::string copy_damage{};                // as in NewestState

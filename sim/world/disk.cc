@@ -269,10 +269,8 @@ Result<storage::RecoveredMember> Disk::boot(std::uint64_t tail_bytes,
   if (mends) append_fetched(*mends);
   if (recovered->raft.commit_index > raft::Index())
     store_commit_index(recovered->raft.commit_index);
-  if (recovered->records_obsolete || image_.records.empty()) {
-    image_.records.clear();
-    image_.base = recovered->raft.base.index;
-  }
+  if (recovered->records_obsolete)
+    write({.id = {}, .compact_to = recovered->raft.base.index, .resets_log = true});
   const std::vector<raft::SnapshotFile>& files = recovered->raft.snapshots;
   image_.snapshot = files.empty() ? raft::LogPosition() : files.back().position;
   snapshots_.found(image_.snapshot);

@@ -97,7 +97,7 @@ class RealDisk final : public AnyDisk {
     storage::SnapshotSave save(opened_.value().snapshots, meta, {});
     while (!save.step().value()) {
     }
-    newest_snapshot_ = "snapshots/" + storage::snapshot_name(meta.position);
+    newest_snapshot_ = meta.position;
   }
   // The store does not read from the write-ahead file, which a restart empties.
   std::vector<raft::Entry> read(raft::Index first, raft::Index last) override {
@@ -107,7 +107,8 @@ class RealDisk final : public AnyDisk {
   void rot(const sim::Decay& decay, const std::string& text) override {
     namespace fs = std::filesystem;
     opened_.reset();
-    const std::string name = decay.part == sim::Decay::Part::kSnapshot    ? newest_snapshot_
+    const std::string snapshot = "snapshots/" + storage::snapshot_name(newest_snapshot_);
+    const std::string name = decay.part == sim::Decay::Part::kSnapshot    ? snapshot
                              : decay.part == sim::Decay::Part::kHardState ? "hardstate"
                                                                           : "raft.db";
     const std::string path = directory_.path_of(name);
@@ -136,7 +137,9 @@ class RealDisk final : public AnyDisk {
     return &damaged_->repair();
   }
   raft::Recovered finish_repair() override {
-    return opened_.emplace(damaged_->finish(directory_).value()).recovered;
+    const raft::Recovered& found = opened_.emplace(damaged_->finish(directory_).value()).recovered;
+    if (!found.snapshots.empty()) newest_snapshot_ = found.snapshots.back().position;
+    return found;
   }
 
  private:
@@ -145,7 +148,7 @@ class RealDisk final : public AnyDisk {
   DataDirectory directory_ = DataDirectory::open(temporary_.path_of("own")).value();
   std::optional<OpenedLogStore> opened_;
   std::unique_ptr<DamagedDirectory> damaged_;
-  std::string newest_snapshot_;
+  raft::LogPosition newest_snapshot_;
 };
 
 }  // namespace anchor::io

@@ -200,6 +200,17 @@ TEST_P(DiskContract, SnapshotOfPeerReplacesDamagedOne) {
   }
 }
 
+TEST_P(DiskContract, SnapshotOfEmptyLogIsFetchedAgainWithoutLeader) {
+  rot_record(kLast);
+  peer_.runs = {{Index(31), Index(31), Term(2)}};
+  give_peer_snapshot(30);
+  ASSERT_TRUE(ends_as<repair::Mended>());
+  ASSERT_TRUE(disk_->finish_repair().entries.empty());
+  disk_->rot({Part::kSnapshot, Harm::kDeleted}, "");
+  ASSERT_TRUE(ends_as<repair::Mended>());
+  EXPECT_EQ(disk_->finish_repair().last_index(), Index(30));
+}
+
 TEST_P(DiskContract, LostDatabaseWaitsForLeaderAndKeepsVoteAndNotes) {
   for (const Harm harm : {Harm::kFlipped, Harm::kCut, Harm::kDeleted, Harm::kSwapped}) {
     begin();

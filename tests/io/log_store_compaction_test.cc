@@ -59,12 +59,11 @@ class Member {
     if (!opened) throw std::runtime_error(opened.error().message);
     take(**std::move(opened));
   }
-  // Returns whether a start after the loss of all snapshots reports damage.
-  bool misses_snapshots() {
+  // Stops the member, deletes the snapshot, and returns the result of a start.
+  Result<std::optional<OpenedLogStore>> start_without(raft::LogPosition snapshot) {
     opened_.reset();
-    std::filesystem::remove_all(path_of("snapshots"));
-    const auto opened = LogStore::open(directory_);
-    return !opened && opened.error().is_damage();
+    EXPECT_TRUE(std::filesystem::remove(path_of("snapshots/" + storage::snapshot_name(snapshot))));
+    return LogStore::open(directory_);
   }
   // Leaves the files as a killed process does. Requires: no move to the database is in progress.
   void kill() {
@@ -196,9 +195,13 @@ TEST(LogStoreCompaction, NoticesLossOfSnapshotThatReplacedLogAtStart) {
       ASSERT_TRUE(member.commit({.id = {},
                                  .entries = entries_of(1, each.records, 1),
                                  .features = raft::FeatureNote{level}}));
+      member.save_snapshot(position(3, 1));
       member.save_snapshot(position(7, 1));
       member.restart(each.opening);
-      EXPECT_TRUE(member.misses_snapshots()) << each.name << ", level " << level;
+      const auto opened = member.start_without(position(7, 1));
+      ASSERT_FALSE(opened) << each.name << ", level " << level;
+      EXPECT_TRUE(opened.error().message.contains("entries 4 to 7 are missing"))
+          << opened.error().message;
     }
   }
 }
@@ -208,7 +211,9 @@ TEST(LogStoreCompaction, StartsWithoutSnapshotThatLogCovers) {
   ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(1, 7, 1)}));
   member.save_snapshot(position(7, 1));
   member.restart();
-  EXPECT_FALSE(member.misses_snapshots());
+  const auto opened = member.start_without(position(7, 1));
+  ASSERT_TRUE(opened) << opened.error().message;
+  EXPECT_EQ(opened->value().recovered.entries, entries_of(1, 7, 1));
 }
 
 // Batches of every size, so that some go to the write-ahead file and some past it.
