@@ -133,7 +133,7 @@ bool Obstacles::is_in_touch(const Node& node, const Node& leads) const {
 
 bool Obstacles::all_is_well() const {
   const auto leader = state_.leader();
-  if (!leader || transport_.disturbed() || desk_.last_change() ||
+  if (!leader || transport_.disturbed() || desk_.last_change() || desk_.may_transfer() ||
       state_.setup.background != Background() ||
       state_.disks_busy_until > state_.now() + Background().disk_most)
     return false;

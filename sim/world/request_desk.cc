@@ -42,7 +42,9 @@ void RequestDesk::submit(Node& node, const Request& request) {
       changes_.insert(each.id);
       last_change_ = state_.now();
     }
-    const auto* add = std::get_if<raft::AddServer>(std::get_if<raft::AdminRequest>(&each.body));
+    const auto* admin = std::get_if<raft::AdminRequest>(&each.body);
+    if (std::get_if<raft::TransferLeadership>(admin) != nullptr) transfers_.insert(each.id);
+    const auto* add = std::get_if<raft::AddServer>(admin);
     if (add != nullptr && add->number == 0 && !request.never_starts)
       joiners_.emplace(each.id, *add);
     node.requests.insert(each.id);
@@ -72,6 +74,7 @@ void RequestDesk::answer(Node& node, const Reply& reply) {
       changed(reply.id, *made->configuration);
   }
   joiners_.erase(reply.id);
+  if (!std::holds_alternative<OutcomeUnknown>(reply.outcome)) transfers_.erase(reply.id);
 }
 
 void RequestDesk::note_outcome(const Outcome& outcome) {

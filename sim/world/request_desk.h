@@ -30,6 +30,8 @@ class RequestDesk {
   // Returns when the members were last asked to change, or such a request was answered.
   std::optional<Instant> last_change() const { return last_change_; }
   bool awaits_change() const { return !changes_.empty(); }
+  // Returns whether a request to transfer leadership has no known outcome, and so may take effect.
+  bool may_transfer() const { return !transfers_.empty(); }
 
  private:
   void note_outcome(const Outcome& outcome);
@@ -40,6 +42,7 @@ class RequestDesk {
   Instant last_deadline_{};
   std::optional<Instant> last_change_;
   std::set<RequestId> changes_;
+  std::set<RequestId> transfers_;
   std::map<RequestId, raft::AddServer> joiners_;
   // The join token of each member that has started; zero for founders.
   std::map<raft::Peer, std::uint64_t> started_;

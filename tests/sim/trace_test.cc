@@ -223,6 +223,15 @@ TEST(Trace, StepWithoutSubjectOrPromiseIsSkipped) {
                   .starts_with("2 skipped: lease reads need"));
 }
 
+TEST(Trace, CloneIsSkippedWhileTransferIsOnItsWayToLeader) {
+  for (const std::string way :
+       {"at leader\n2s", "at follower\n2s", "at follower timeout 1us\n2.0001s"}) {
+    const std::string verdict =
+        verdict_of(trace_of("2s transfer " + way + " clone leader\n4s end"));
+    EXPECT_TRUE(verdict.contains("skipped: a clone is harmless only")) << way << ": " << verdict;
+  }
+}
+
 TEST(Trace, CloneIsSkippedWhileEarlierFaultStillHasEffect) {
   for (const std::string fault : {"slow-disk n1 500ms for 5ms\nput k v timeout 1ms\nwait 10ms",
                                   "wipe n2\nwipe n3", "reset n2 to n1"}) {
