@@ -28,7 +28,8 @@ mapfile -t commands < <(sed -n 's/^\$ //p' "$docs/internals/replaying.md")
 exits 2 '*violated*invariant=promise-broken*' sh -c "${commands[0]}"
 hash=$(sh -c "${commands[0]}" 2>/dev/null | grep -o 'hash=.*' || true)
 exits 2 "*$hash*" anchor-sim replay run.trace
-exits 0 'events * -> * invariant=promise-broken *' sh -c "${commands[1]}"
+# The default budget would make the result depend on the machine's speed.
+exits 0 'events * -> * invariant=promise-broken *' sh -c "${commands[1]} --budget 1000s"
 (($(wc -l <short.trace) <= 40)) || fail "the trace is still long: $(<short.trace)"
 exits 0 'promise-broken is violated*section 6.4.1*clocks drift*led in term*' sh -c "${commands[2]}"
 exits 0 'report.html: promise-broken is violated*' sh -c "${commands[3]}"
