@@ -201,9 +201,9 @@ std::uint64_t RecoveryCheck::snapshots_installed() const {
 template <typename Done>
 void RecoveryCheck::wait_until(const Done& done, Duration longest) {
   const Instant end = driver_.now() + longest;
-  while (driver_.now() < end && !done()) {
-    driver_.run_until(std::min(end, driver_.now() + setup_.raft.election_timeout));
-  }
+  // With a round step, every look could fall on a periodic entry that is just being replicated.
+  const Duration step = setup_.raft.election_timeout * 97 / 101;
+  while (driver_.now() < end && !done()) driver_.run_until(std::min(end, driver_.now() + step));
 }
 
 // Returns whether all members in the core follow one leader in its term and have applied its whole

@@ -26,7 +26,7 @@ std::string what(const SimulationResult& result) {
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
   constexpr std::array<std::uint64_t, 5> kHashes = {0xd8be0e1e6bf4ba97, 0x103f3da9e5a26e28,
-                                                    0x5efb8b679bfc31bb, 0x0e18ffc13418a8cb,
+                                                    0x5efb8b679bfc31bb, 0x6afe5ca97f756ee9,
                                                     0xa5c11c1c9cd9beec};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
