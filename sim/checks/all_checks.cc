@@ -83,8 +83,7 @@ void AllChecks::booted(const Node& node, const codec::StableState& stored) {
   check(state.hard_state.longest_promise == stored.hard_state.longest_promise && same_state &&
             state.boot == stored.boot.next() && state.log.last().index == image.last(),
         "recovers-what-was-stored", node.id.name());
-  check(state.commit_index == std::max(image.snapshot.index, image.commit_index) &&
-            state.commit_index <= checker_.commit_index(),
+  check(state.commit_index == image.commit_index && state.commit_index <= checker_.commit_index(),
         "recovers-commit-index", node.id.name());
   check_lost_snapshot_would_show(node);
   if (node.is_copy) return;
