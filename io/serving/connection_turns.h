@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -14,7 +15,10 @@ namespace anchor::io {
 // of 30 bytes may take a millisecond, and thousands of connections may be ready at once.
 //
 // Connections are served as they come, until the time for that is up. The others wait for a round,
-// in which they get short slices. Clients share the rounds by the time that their slices take.
+// in which they get short slices. Clients share the rounds by the cost of their slices.
+//
+// The cost is processor time. Elapsed time would include pauses of the thread, as under a CPU
+// quota. A connection that met one would wait until each of the others had been served for as long.
 class ConnectionTurns {
  public:
   // A round ends after `time`, or when its slices have moved `bytes`.
@@ -28,14 +32,16 @@ class ConnectionTurns {
   // Resets the time limit. Call when the loop stops serving connections.
   void pause() { until_.reset(); }
 
-  // `expected` is the time of the connection's last slice. Requires: it does not wait already.
+  // `expected` is the cost of the connection's last slice. Requires: it does not wait already.
   void wait(const Sender& connection, Duration expected) {
     waiting_.push(connection, cost_of(expected), {connection, expected});
   }
   bool empty() const { return waiting_.empty(); }
 
-  void begin_round(Instant now) {
+  // `used` is the processor time that the thread has used so far.
+  void begin_round(Instant now, Duration used) {
     slice_begun_ = now;
+    used_before_slice_ = used;
     round_ends_ = now + (is_contested_ ? time_ / 4 : time_);
     if (waiting_.client_count() > 1) shared_until_ = now + 1s;
     round_bytes_ = 0;
@@ -50,9 +56,12 @@ class ConnectionTurns {
     served_ = waiting_.pop();
     return served_.sender.connection;
   }
-  // Returns the time that the slice has taken.
-  Duration end_slice(Instant now, std::size_t bytes) {
-    const Duration took = now - std::exchange(slice_begun_, now);
+  // Returns the cost of the slice.
+  Duration end_slice(Instant now, Duration used, std::size_t bytes) {
+    const Duration elapsed = now - std::exchange(slice_begun_, now);
+    const Duration ran = used - std::exchange(used_before_slice_, used);
+    // Where processor time is counted in ticks, a slice has none or too much of it.
+    const Duration took = ran == Duration() ? elapsed : std::min(ran, elapsed);
     round_bytes_ += bytes;
     // Or a client could make each costly request on a new connection.
     if (took > served_.expected)
@@ -84,6 +93,7 @@ class ConnectionTurns {
   FairQueue<Waiting> waiting_;
   Waiting served_;
   Instant slice_begun_{};
+  Duration used_before_slice_{};
   Instant round_ends_{};
   std::size_t round_bytes_ = 0;
 };

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
+#include <ctime>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -17,6 +19,14 @@ namespace {
 constexpr std::uint64_t kSweepIntervalMs = 500;
 // Each connection is checked for a vanished client once in this many sweeps.
 constexpr std::uint64_t kSweepsPerCheck = 4;
+
+// Returns the time for which this thread has run.
+Duration processor_time() {
+  timespec used{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  return std::chrono::floor<Duration>(std::chrono::seconds(used.tv_sec) +
+                                      std::chrono::nanoseconds(used.tv_nsec));
+}
 
 }  // namespace
 
@@ -368,12 +378,12 @@ void HttpServer::await_turn(Connection& connection) {
 
 void HttpServer::serve_round() {
   if (turns_.empty()) return;
-  turns_.begin_round(exact_now());
+  turns_.begin_round(exact_now(), processor_time());
   while (const auto id = turns_.begin_slice()) {
     Connection* connection = find({*id});
     if (connection == nullptr) continue;
     const std::size_t bytes = serve_slice(*connection);
-    connection->last_slice = turns_.end_slice(exact_now(), bytes);
+    connection->last_slice = turns_.end_slice(exact_now(), processor_time(), bytes);
     connection->awaits_turn = false;
     if (connection->needs_turn()) await_turn(*connection);
   }

@@ -20,8 +20,10 @@ TEST(ConnectionTurns, RoundEndsAfterItsTimeOrItsBytes) {
     turns.wait({1, connection}, {});
   const auto slices_of = [&](Duration time, std::size_t bytes) {
     int count = 0;
-    for (turns.begin_round({}); turns.begin_slice();)
-      turns.end_slice(Instant(++count * time), bytes);
+    for (turns.begin_round({}, {}); turns.begin_slice();) {
+      ++count;
+      turns.end_slice(Instant(count * time), count * time, bytes);
+    }
     return count;
   };
   EXPECT_EQ(slices_of(3ms, 0), 4);
@@ -39,10 +41,11 @@ TEST(ConnectionTurns, CostlyRequestsOnNewConnectionsGetOnlyTheirClientsShare) {
   for (std::uint64_t connection = 1; connection < 1000; ++connection)
     turns.wait({1, connection}, {});
   turns.wait({2, 0}, {});
-  Instant now{};
+  Duration used{};
   Duration quiet{};
-  for (turns.begin_round(now); const auto connection = turns.begin_slice();) {
-    const Duration took = turns.end_slice(now += *connection == 0 ? 100us : 2000us, 0);
+  for (turns.begin_round({}, {}); const auto connection = turns.begin_slice();) {
+    used += *connection == 0 ? 100us : 2000us;
+    const Duration took = turns.end_slice(Instant(used), used, 0);
     if (*connection != 0) continue;
     quiet += took;
     turns.wait({2, 0}, took);
@@ -56,11 +59,30 @@ TEST(ConnectionTurns, NewConnectionsDoNotStarveOlderOneOfTheirClient) {
   turns.wait({1, 0}, 200us);
   std::uint64_t opened = 0;
   while (opened < 1000) turns.wait({1, ++opened}, {});
-  Instant now{};
-  for (turns.begin_round(now); opened < 5000 && turns.begin_slice() != 0;
-       turns.wait({1, ++opened}, {}))
-    turns.end_slice(now += 100us, 0);
+  Duration used{};
+  for (turns.begin_round({}, {}); opened < 5000 && turns.begin_slice() != 0;
+       turns.wait({1, ++opened}, {})) {
+    used += 100us;
+    turns.end_slice(Instant(used), used, 0);
+  }
   EXPECT_LT(opened, 5000U);
+}
+
+Duration cost_of_slice(Duration elapsed, Duration processor_time) {
+  ConnectionTurns turns(10ms, 1000);
+  turns.wait({1, 0}, {});
+  turns.begin_round(Instant(7s), 3s);
+  turns.begin_slice();
+  return turns.end_slice(Instant(7s) + elapsed, 3s + processor_time, 0);
+}
+
+TEST(ConnectionTurns, PauseOfThreadCostsNothing) {
+  EXPECT_EQ(cost_of_slice(100ms, 30us), 30us);
+}
+
+TEST(ConnectionTurns, CostIsElapsedTimeIfProcessorTimeComesInTicks) {
+  EXPECT_EQ(cost_of_slice(30us, 0ms), 30us);
+  EXPECT_EQ(cost_of_slice(30us, 10ms), 30us);
 }
 
 }  // namespace

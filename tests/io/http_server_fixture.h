@@ -98,6 +98,8 @@ class Echo : public HttpHandler {
   void handle(const HttpRequest& request, HttpTicket ticket) override {
     ++handled;
     if (request.target == "/large") return server.respond(ticket, {.body = large});
+    if (request.target == "/count") return answer(ticket, "count " + std::to_string(handled));
+    if (request.target == "/pause") std::this_thread::sleep_for(500ms);
     if (request.target == "/parts") return server.respond(ticket, {.body = parts()});
     if (!request.target.starts_with("/later")) return answer(ticket, std::string(request.target));
     waiting.push_back({ticket, std::string(request.target)});

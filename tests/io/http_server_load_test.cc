@@ -195,6 +195,27 @@ TEST_F(HttpServerLoad, ServesEverythingInSlicesIfThereIsNoOtherTime) {
   EXPECT_EQ(handled_, 1003U);
 }
 
+TEST_F(HttpServerLoad, PauseOfServerIsNotChargedToConnection) {
+  run(
+      [](std::uint16_t port) {
+        constexpr int kRequests = 5000;
+        std::string requests;
+        for (int i = 0; i < kRequests; ++i) requests += get("/");
+        Client unlucky(port);
+        Client busy(port);
+        unlucky.send(get("/pause") + get("/count") + get("/end"));
+        std::thread sender([&] { busy.send(requests + get("/end")); });
+        busy.receive_until("</end>");
+        sender.join();
+        const std::string answers = unlucky.receive_until("</end>");
+        const std::string_view label = "<count ";
+        ASSERT_TRUE(answers.contains(label));
+        const int handled = std::stoi(answers.substr(answers.find(label) + label.size()));
+        EXPECT_LT(handled, kRequests / 2);
+      },
+      {.turn_time = 0ms});
+}
+
 TEST_F(HttpServerLoad, CutsOffClientThatNeverReadsWhenMemoryLimitIsExceeded) {
   HttpServerOptions options;
   options.held_bytes = 1 << 20;
