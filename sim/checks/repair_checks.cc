@@ -19,6 +19,15 @@ void RepairChecks::follow_help(const Node& node, const Node* asked,
   if (answer == nullptr) return;
   help.by_leader |= asked->leads();
   if (!answer->entries.empty()) help.offers.clear();
+  if (question.tail && answer->tail) {
+    const auto reach = [&](raft::LogPosition end) {
+      if (raft::at_least_as_up_to_date(end, help.tail_end)) help.tail_end = end;
+    };
+    reach(question.tail->after);
+    for (const raft::Entry& entry : answer->entries) reach({entry.index, entry.term});
+    // A snapshot is no help if other members have given all that its owner has.
+    if (raft::at_least_as_up_to_date(help.tail_end, answer->tail->end)) return;
+  }
   if (!question.hole || !answer->snapshot || help.fetches) return;
   check(help.offers.insert(asked->number).second, "repair-takes-help",
         node.id.name() + " asks again, instead of fetching the snapshot of " + asked->id.name());

@@ -46,6 +46,7 @@ class RepairChecks final : public Witness {
     bool fetches = false;  // it has asked for a part of a snapshot
     // The nodes that have offered a snapshot for its current hole.
     std::set<std::size_t> offers{};
+    raft::LogPosition tail_end{};  // the latest end that it has found for an incomplete commit
   };
 
   void follow_help(const Node& node, const Node* asked, const repair::Question& question,
