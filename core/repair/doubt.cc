@@ -103,9 +103,20 @@ void Doubt::end_visit() {
   wanted_.reset();
 }
 
+// The entries that follow the snapshot stay, because those who gave them may not answer again.
 void Doubt::continue_from(raft::LogPosition snapshot) {
+  Continuation rest;
+  bool follows = false;
+  for (const raft::Entry& entry : best_.entries) {
+    if (follows) {
+      rest.bytes += raft::entry_bytes(entry);
+      rest.entries.push_back(entry);
+    }
+    follows |= snapshot == raft::LogPosition{entry.index, entry.term};
+  }
   stored_end_ = certain_end_ = snapshot;
-  best_ = visited_ = {};
+  best_ = visited_ = std::move(rest);
+  end_visit();  // the next member need not continue what may be a dead end
 }
 
 // Only a round that began after the grace period ends the doubt, so that every member that has

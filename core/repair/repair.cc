@@ -99,12 +99,13 @@ void Repair::take(const Answer& answer) {
   if (!answer.snapshot || (damage_.holes.empty() && !doubt_)) return;
   const Offer offer{round_.addresses.front(), *answer.snapshot};
   const raft::Index index = offer.file.position.index;
-  const bool best = !round_.offer || index > round_.offer->file.position.index;
   const raft::Index needed =
       doubt_ ? damage_.doubted_end->index.next() : damage_.holes.front().snapshot_needed();
-  if (!best || index < needed || std::ranges::count(damaged_offers_, offer) > 0) return;
-  round_.offer = offer;
-  round_.offered_end = answer.tail ? answer.tail->end : offer.file.position;
+  if (index < needed || std::ranges::count(damaged_offers_, offer) > 0) return;
+  if (!round_.offer || index > round_.offer->file.position.index) round_.offer = offer;
+  // Snapshots are committed, so the newest one serves for a log behind an older one too.
+  const raft::LogPosition end = answer.tail ? answer.tail->end : offer.file.position;
+  if (raft::at_least_as_up_to_date(end, round_.offered_end)) round_.offered_end = end;
 }
 
 // Returns whether the entries were a part of the first hole.

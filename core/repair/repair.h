@@ -82,7 +82,7 @@ class Repair {
   struct Round {
     std::vector<std::string> addresses{};  // yet to be asked, the next one first
     std::optional<Offer> offer{};
-    raft::LogPosition offered_end{};  // of the tail that begins with this snapshot
+    raft::LogPosition offered_end{};  // the most up to date among all offers
     raft::SharedConfiguration of_leader{};
     bool saves_snapshot = false;  // the leader
   };

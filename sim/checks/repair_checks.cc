@@ -25,7 +25,7 @@ void RepairChecks::follow_help(const Node& node, const Node* asked,
     };
     reach(question.tail->after);
     for (const raft::Entry& entry : answer->entries) reach({entry.index, entry.term});
-    // A snapshot is no help if other members have given all that its owner has.
+    // A snapshot is no help if the repair has found a log as up to date as its owner's.
     if (raft::at_least_as_up_to_date(help.tail_end, answer->tail->end)) return;
   }
   if (!question.hole || !answer->snapshot || help.fetches) return;

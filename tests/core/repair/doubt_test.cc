@@ -4,11 +4,13 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/repair/repair.h"
 #include "sim/world/virtual_files.h"
+#include "tests/core/storage/snapshots.h"
 
 namespace anchor::repair::doubt_test {
 namespace {
@@ -37,6 +39,7 @@ struct Other {
   std::uint64_t acknowledged = 0;
   std::uint64_t committed = 0;
   bool released = false;
+  std::optional<raft::SnapshotFile> snapshot{};  // replaces the entries that it covers
 };
 
 // n1 is in term 3, and has two intact entries of term 1.
@@ -62,17 +65,23 @@ class IncompleteCommit : public testing::Test {
                       .members = three_members(),
                       .leads = other.leads,
                       .acknowledged = {{peer("n1"), {}, 0, {}, Index(other.acknowledged)}},
-                      .commit_index = Index(other.committed)};
+                      .commit_index = Index(other.committed),
+                      .snapshot = other.snapshot};
+    if (other.snapshot) holdings.base = other.snapshot->position;
     Index index;
     for (const std::uint64_t term : other.log) {
-      holdings.in_memory.push_back({++index, Term(term), raft::NoOp()});
+      if (++index <= holdings.base.index) continue;
+      holdings.in_memory.push_back({index, Term(term), raft::NoOp()});
       if (holdings.runs.empty() || holdings.runs.back().term != Term(term))
         holdings.runs.push_back({index, index, Term(term)});
       holdings.runs.back().last = index;
     }
     if (other.released) call.question.tail.reset();
     return answer(holdings, decode_question(encode_question(call.question)).value(), nullptr,
-                  files_);
+                  files_of_others_);
+  }
+  raft::SnapshotFile snapshot_at(std::uint64_t index, std::uint64_t term) {
+    return storage::save(files_of_others_, storage::meta_at(index, term, kCluster), kv::Store());
   }
 
   // Returns whether the repair is over by then.
@@ -92,6 +101,7 @@ class IncompleteCommit : public testing::Test {
 
   std::map<std::string, Other> others_;
   std::function<void(const std::string&)> before_question_ = [](const std::string&) {};
+  sim::VirtualFiles files_of_others_;
   sim::VirtualFiles files_;
   Repair repair_{damage(), files_};
   Instant now_{};
@@ -118,6 +128,35 @@ TEST_F(IncompleteCommit, KeepsEntriesOfMemberThatAnswersOnlyForMoment) {
   ASSERT_TRUE(run_until(31s));
   EXPECT_EQ(fetched(), Terms{3});
   EXPECT_TRUE(describe(*mended().doubt).contains("without a full answer from n3;"));
+}
+
+TEST_F(IncompleteCommit, NeedlessSnapshotDoesNotHideLongerLogBehindOlderOne) {
+  others_["n2"].log = {1, 1, 2, 2};
+  EXPECT_FALSE(run_until(1s));
+  others_["n2"].snapshot = snapshot_at(4, 2);
+  others_["n3"] = {.log = {1, 1, 2, 2, 3}, .snapshot = snapshot_at(3, 2)};
+  ASSERT_TRUE(run_until(60s));
+  EXPECT_EQ(fetched(), Terms{3});
+  EXPECT_FALSE(mended().doubt->timed_out);
+}
+
+TEST_F(IncompleteCommit, KeepsFetchedEntriesThatFollowFetchedSnapshot) {
+  others_["n2"] = {.log = {1, 1, 3, 3, 3}, .snapshot = snapshot_at(3, 3)};
+  others_["n3"].log = {1, 1, 3, 3};
+  before_question_ = [&](const std::string&) {
+    if (repair_.damage().snapshot_index != Index()) others_.clear();
+  };
+  ASSERT_TRUE(run_until(60s));
+  EXPECT_EQ(fetched(), Terms{3});
+  EXPECT_TRUE(mended().mends.records.contains(Index(4)));
+}
+
+TEST_F(IncompleteCommit, DropsFetchedEntriesThatFetchedSnapshotContradicts) {
+  others_["n2"] = {.log = {1, 1, 3}, .snapshot = snapshot_at(3, 3)};
+  others_["n3"].log = {1, 1, 2, 2};
+  ASSERT_TRUE(run_until(60s));
+  EXPECT_EQ(repair_.damage().snapshot_index, Index(3));
+  EXPECT_EQ(fetched(), Terms());
 }
 
 TEST_F(IncompleteCommit, OnlyLeaderOfOwnTermOrLaterSpeaksForAll) {
