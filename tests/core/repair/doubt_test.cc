@@ -83,6 +83,11 @@ class IncompleteCommit : public testing::Test {
   raft::SnapshotFile snapshot_at(std::uint64_t index, std::uint64_t term) {
     return storage::save(files_of_others_, storage::meta_at(index, term, kCluster), kv::Store());
   }
+  void stop_others_after_snapshot() {
+    before_question_ = [this](const std::string&) {
+      if (repair_.damage().snapshot_index != Index()) others_.clear();
+    };
+  }
 
   // Returns whether the repair is over by then.
   bool run_until(Duration end) {
@@ -143,17 +148,16 @@ TEST_F(IncompleteCommit, NeedlessSnapshotDoesNotHideLongerLogBehindOlderOne) {
 TEST_F(IncompleteCommit, KeepsFetchedEntriesThatFollowFetchedSnapshot) {
   others_["n2"] = {.log = {1, 1, 3, 3, 3}, .snapshot = snapshot_at(3, 3)};
   others_["n3"].log = {1, 1, 3, 3};
-  before_question_ = [&](const std::string&) {
-    if (repair_.damage().snapshot_index != Index()) others_.clear();
-  };
+  stop_others_after_snapshot();
   ASSERT_TRUE(run_until(60s));
   EXPECT_EQ(fetched(), Terms{3});
   EXPECT_TRUE(mended().mends.records.contains(Index(4)));
 }
 
 TEST_F(IncompleteCommit, DropsFetchedEntriesThatFetchedSnapshotContradicts) {
-  others_["n2"] = {.log = {1, 1, 3}, .snapshot = snapshot_at(3, 3)};
+  others_["n2"] = {.log = {1, 1, 1, 3, 3}, .snapshot = snapshot_at(3, 1)};
   others_["n3"].log = {1, 1, 2, 2};
+  stop_others_after_snapshot();
   ASSERT_TRUE(run_until(60s));
   EXPECT_EQ(repair_.damage().snapshot_index, Index(3));
   EXPECT_EQ(fetched(), Terms());
