@@ -26,7 +26,6 @@ readonly timing=(--election-timeout 200 --heartbeat-interval 20)
 readonly client_tls=(--cert-file own.crt --key-file own.key --trusted-ca-file ca.crt)
 readonly peer_tls=(--peer-cert-file own.crt --peer-key-file own.key --peer-trusted-ca-file ca.crt)
 readonly as_client=(--cacert ca.crt --cert own.crt --key own.key)
-server_pids=()
 
 # certify NAME [OPENSSL_OPTION...]
 certify() {
@@ -43,29 +42,14 @@ peer_url() { echo "${2:-http}://$network.$1:$peer_port"; }
 client_url() { echo "${2:-http}://$network.$1:$etcd_port"; }
 
 # start N [FLAG...]
-start() {
-  anchor etcd --data-dir "m$1" "${timing[@]}" "${@:2}" 2>"m$1.log" &
-  server_pids[$1]=$!
-}
+start() { start_server "$1" anchor etcd --data-dir "m$1" "${timing[@]}" "${@:2}"; }
 # start_member N SCHEME [FLAG...]: the scheme is that of the peer URL.
 start_member() {
   start "$1" --name "m$1" --{listen,initial-advertise}-peer-urls="$(peer_url "$1" "$2")" \
     --{listen,advertise}-client-urls="$(client_url "$1")" "${@:3}"
 }
-kill_server() {
-  { kill -KILL "${server_pids[$1]}" && wait "${server_pids[$1]}"; } 2>/dev/null || true
-  unset "server_pids[$1]"
-}
-# expect_exit N CODE
-expect_exit() {
-  local code=0
-  wait "${server_pids[$1]}" || code=$?
-  unset "server_pids[$1]"
-  ((code == $2)) || fail "m$1 has ended with code $code instead of $2"
-}
 
 ctl() { etcdctl --endpoints "$(client_url "$1")" "${@:2}" 2>&1; }
-await_log() { await '[1-9][0-9]*' grep -c "$2" "m$1.log"; }
 await_health() { await '.*"true".*' curl -sS --max-time 60 "${@:2}" "$1/health"; }
 
 # k0s, Talos, OpenShift: hardened flags, and a log file.
@@ -144,8 +128,7 @@ test_frameworks() {
   port=$(grep -oP 'listening on [0-9.]+:\K[0-9]+' m1.log)
   expect value curl -sS "http://$network.1:$port/kv/key"
   start 2 "${flags[@]}"
-  expect_exit 2 1
-  await_log 2 'etcd.sock: address already in use'
+  expect_exit 2 1 'etcd.sock: address already in use'
   kill_server 1
   [[ -S etcd.sock ]] || fail "the killed server has left no socket"
   start 1 "${flags[@]}"

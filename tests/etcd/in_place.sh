@@ -49,19 +49,16 @@ run_member() {
     --peer-cert-file "peer$n.crt" --peer-key-file "peer$n.key" --peer-trusted-ca-file ca.crt \
     --peer-client-cert-auth --election-timeout 500 --heartbeat-interval 50 "${@:4}"
 }
-start_member() {
-  run_member "$@" 2>>"m$1.log" &
-  server_pids[$1]=$!
+start_member() { start_server "$1" run_member "$@"; }
+# expect_refusal MESSAGE N STATE "MEMBER..." [FLAG...]
+expect_refusal() {
+  start_member "${@:2}"
+  expect_exit "$2" '[1-9][0-9]?' "$1"
 }
-kill_server() {
-  { kill -KILL "${server_pids[$1]}" && wait "${server_pids[$1]}"; } 2>/dev/null || true
-}
-refused_start() { (run_member "$@") 2>&1; }
 
 ctl() { etcdctl --endpoints "https://$network.$1:$etcd_port" "${@:2}" 2>&1; }
 probe() { curl -sS --max-time 60 -w ' %{http_code}' "http://$network.$1:$metrics_port$2"; }
 await_ready() { for n; do await 'ok. 200' probe "$n" /readyz; done; }
-await_log() { await '[1-9][0-9]*' grep -c "$2" "m$1.log"; }
 id_of() { ctl 1 member list | awk -F', ' -v url="$(peer_url "$1")" '$4 == url { print $1 }'; }
 series() {
   probe "$1" /metrics | awk -v name="$2" 'index($1, name) == 1 { sum += $2 } END { print sum }'
@@ -123,7 +120,7 @@ growth() {
   await_log 3 'anchorctl settings quota_bytes=5000000'
   await 'Member .* removed.*' ctl 4 member remove "$id"
   await_log 4 'was removed.*empty the whole directory m4'
-  wait "${server_pids[4]}" || fail "the removed member has ended with code $?"
+  expect_exit 4 0
 }
 unsent() { echo $(($(series 1 "$failures") + $(series 2 "$failures"))); }
 member() { ctl 1 member list | grep "m$1,"; }
@@ -158,20 +155,20 @@ strangers() {
   call_peer_port_as peer2
   await_log 1 'cannot mix etcd and anchor'
   rm -r m4
-  expect '.*wrong key usage.*' \
-    refused_start 4 existing '1 4' --peer-cert-file client.crt --peer-key-file client.key
-  expect '.*names only this server.*' refused_start 4 existing 4
+  expect_refusal 'wrong key usage' \
+    4 existing '1 4' --peer-cert-file client.crt --peer-key-file client.key
+  expect_refusal 'names only this server' 4 existing 4
 }
 
 # A server with an empty directory must refuse to start if --initial-cluster is invalid.
 wrong_lists() {
   local state
   for state in new existing; do
-    expect ".*'m1' is not NAME=URL.*" refused_start 4 "$state" '' --initial-cluster m1
-    expect '.*the value is empty.*' refused_start 4 "$state" ''
-    expect '.*lacks this member.*' refused_start 4 "$state" '1 2'
+    expect_refusal "'m1' is not NAME=URL" 4 "$state" '' --initial-cluster m1
+    expect_refusal 'the value is empty' 4 "$state" ''
+    expect_refusal 'lacks this member' 4 "$state" '1 2'
   done
-  expect '.*make them the same.*' refused_start 4 new '' --initial-cluster "m4=$(peer_url 3)"
+  expect_refusal 'make them the same' 4 new '' --initial-cluster "m4=$(peer_url 3)"
 }
 
 loss_of_quorum() {
@@ -208,7 +205,7 @@ fill_etcd() {
   } >>etcdctl.log
   stored >before
   kill -TERM "${server_pids[1]}"
-  wait "${server_pids[1]}" 2>/dev/null || true
+  expect_exit 1 '0|143'
 }
 
 expect_same_store() {
@@ -302,12 +299,10 @@ only_backup() {
 no_self_addition() {
   local n
   for n in 2 3; do
-    anchor etcd --name "m$n" --data-dir "plain$n" \
+    start_server "$n" anchor etcd --name "m$n" --data-dir "plain$n" \
       --listen-client-urls "http://$network.$n:$etcd_port" \
       --{listen,initial-advertise}-peer-urls="http://$network.$n:$peer_port" \
-      --initial-cluster "$(seq -s, 2 "$n" | sed -E "s|[23]|m&=http://$network.&:$peer_port|g")" \
-      2>"m$n.log" &
-    server_pids[n]=$!
+      --initial-cluster "$(seq -s, 2 "$n" | sed -E "s|[23]|m&=http://$network.&:$peer_port|g")"
   done
   await_log 3 'may not add itself'
 }

@@ -13,6 +13,7 @@ readonly http_port=8001 peer_port=9001 etcd_port=23379
 export REFERENCE_ENDPOINT=$network.7:$http_port
 scheme=http
 etcd_pid=
+server_pids=()
 long=false
 # shellcheck disable=SC2034
 [[ ${2:-} != --long ]] || long=true
@@ -40,6 +41,36 @@ start_both() {
   etcd_pid=$!
   start_anchor "$@"
   await '.*"true".*' curl -sS --max-time 60 "http://$REFERENCE_ENDPOINT/health"
+}
+
+# start_server N COMMAND...: runs the server in the background, with an empty log mN.log. If the
+# command is a function, it must exec the server.
+start_server() {
+  # The job may open the log late. Until then await_log must not find the previous server's lines.
+  : >"m$1.log"
+  "${@:2}" 2>>"m$1.log" &
+  server_pids[$1]=$!
+}
+
+await_log() { await '[1-9][0-9]*' grep -c "$2" "m$1.log"; }
+
+kill_server() {
+  local pid=${server_pids[$1]}
+  unset "server_pids[$1]"
+  { kill -KILL "$pid" && wait "$pid"; } 2>/dev/null || true
+}
+
+state_of_server() { kill -0 "${server_pids[$1]}" 2>/dev/null && echo running || echo gone; }
+
+# expect_exit N CODE [MESSAGE]: the server must end within a minute with this exit code, and its log
+# must contain the message. Both are regular expressions.
+expect_exit() {
+  local code=0
+  await gone state_of_server "$1"
+  wait "${server_pids[$1]}" || code=$?
+  unset "server_pids[$1]"
+  [[ $code =~ ^($2)$ ]] || fail "m$1 has ended with code $code instead of $2"
+  expect ".*${3:-}.*" cat "m$1.log"
 }
 
 # side_by_side FUNCTION: calls the function with $endpoint set to etcd, and meanwhile with $endpoint

@@ -30,26 +30,18 @@ run() {
     --{listen,advertise}-client-urls="http://$network.$2:$etcd_port" \
     --election-timeout 300 --heartbeat-interval 30 "${@:3}"
 }
-start() {
-  run "$@" 2>"m$2.log" &
-  server_pids[$2]=$!
-}
+start() { start_server "$2" run "$@"; }
 start_all() { for n in "${@:2}"; do start "$1" "$n"; done; }
 # stop SIGNAL N...
 stop() {
   local n
   for n in "${@:2}"; do kill "-$1" "${server_pids[n]}" 2>/dev/null || true; done
-  for n in "${@:2}"; do wait "${server_pids[n]}" 2>/dev/null || true; done
-}
-# Runs a server that must end by itself, and prints its output and exit code.
-ended() {
-  local code=0
-  (run "$@") 2>&1 || code=$?
-  echo "exit $code"
+  for n in "${@:2}"; do
+    if [[ $1 == KILL ]]; then kill_server "$n"; else expect_exit "$n" '[0-9]+'; fi
+  done
 }
 
 ctl() { etcdctl --endpoints "$network.$1:$etcd_port" "${@:2}" 2>&1; }
-await_log() { await '[1-9][0-9]*' grep -c "$2" "m$1.log"; }
 await_serving() { for n; do await '' ctl "$n" get absent; done; }
 stored() {
   ctl "$1" get '' --prefix -w json | jq -c '.header.revision, .kvs[]'
@@ -64,14 +56,10 @@ expect_unchanged() { diff listing <(files "$@") >&2 || fail "a file was changed"
 
 # expect_refusal PATTERN N...: each of these members must end with code 10, and change nothing.
 expect_refusal() {
-  local n code
+  local n
   files m? >listing
   start_all anchor "${@:2}"
-  for n in "${@:2}"; do
-    code=0
-    wait "${server_pids[n]}" || code=$?
-    expect "10 .*$1.*" echo "$code $(cat "m$n.log")"
-  done
+  for n in "${@:2}"; do expect_exit "$n" 10 "$1"; done
   expect_unchanged m?
 }
 
@@ -119,7 +107,8 @@ one_member_waits() {
   await_log 1 "nothing changes until all voters run anchor: [^ ]* at .* does not run anchor yet"
   stop TERM 1
   expect_unchanged m1
-  expect '.*holds the data of an etcd.*' cat <(anchor --dir m1 2>&1)
+  start_server 1 anchor --dir m1
+  expect_exit 1 10 'holds the data of an etcd'
 }
 
 # A byte in the log's first record.
@@ -129,7 +118,8 @@ damaged_log() {
   cp -a "$log" saved.wal
   printf X | dd of="$log" bs=1 seek=40 conv=notrunc status=none
   expect_refusal "$log: byte [0-9]+: .*Nothing was changed" 3
-  expect '.*Nothing was changed.*exit 10' ended anchor 3 --print-config
+  start anchor 3 --print-config
+  expect_exit 3 10 'Nothing was changed'
   mv saved.wal "$log"
 }
 
@@ -145,8 +135,10 @@ switch() {
   stored 1 >backed_up
   stop KILL 1 2 3 4
   for n in 1 2 3 4; do [[ -f m$n/$mark ]] || fail "m$n has no mark"; done
-  expect '.*exit [1-9]' ended etcd 2
-  expect '.*exit [1-9]' ended etcd 2 --force-new-cluster
+  start etcd 2
+  expect_exit 2 '[1-9]'
+  start etcd 2 --force-new-cluster
+  expect_exit 2 '[1-9]'
   start_all anchor 2 3
   expect_stored backed_up 2 3
   expect OK ctl 2 put after mistake
@@ -182,12 +174,15 @@ force() {
   local id
   id=$(ctl 1 member list | grep m1,)
   stop KILL 1
-  expect '.*knows the leader m[23].*exit 11' ended anchor 1 --force-new-cluster
+  # m1 gives the others four of its own election timeouts to elect a leader.
+  start anchor 1 --force-new-cluster --election-timeout 10000
+  expect_exit 1 11 'knows the leader m[23]'
   stop KILL 2 3
   start anchor 1 --force-new-cluster
   await after.restore ctl 1 get after
   expect "$id" ctl 1 member list
-  expect '.*recovered or restored from this one.*exit 11' ended anchor 2 --force-new-cluster
+  start anchor 2 --force-new-cluster
+  expect_exit 2 11 'recovered or restored from this one'
   rm -r m2 m3
   for n in 2 3; do
     await '.*added.*' ctl 1 member add "m$n" --peer-urls "$(peer_url "$n")"

@@ -25,7 +25,6 @@ readonly metrics_port=23003 suite=TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
 readonly secure=(--listen-client-urls "https://$network.1:$etcd_port,http://$network.1:$http_port"
   --cert-file peer1.crt --key-file peer1.key --trusted-ca-file ca.crt)
 export ETCDCTL_COMMAND_TIMEOUT=60s ETCDCTL_DIAL_TIMEOUT=60s
-server_pids=()
 
 # certify NAME USAGES [ALTERNATIVE_NAME]
 certify() {
@@ -69,16 +68,11 @@ new_cluster() {
 
 # start_member N SCHEME CERTIFICATE [FLAG...]: the certificate for peers may be empty.
 start_member() {
-  anchor etcd --name "m$1" --data-dir "m$1" --initial-cluster "$members" \
+  start_server "$1" anchor etcd --name "m$1" --data-dir "m$1" --initial-cluster "$members" \
     --{listen,initial-advertise}-peer-urls="$(peer_url "$1" "$2")" \
     --{listen,advertise}-client-urls="http://$network.$1:$http_port" \
     ${3:+--peer-cert-file "$3.crt" --peer-key-file "$3.key" --peer-trusted-ca-file ca.crt} \
-    --election-timeout 300 --heartbeat-interval 30 "${@:4}" 2>"m$1.log" &
-  server_pids[$1]=$!
-}
-kill_server() {
-  { kill -KILL "${server_pids[$1]}" && wait "${server_pids[$1]}"; } 2>/dev/null || true
-  unset "server_pids[$1]"
+    --election-timeout 300 --heartbeat-interval 30 "${@:4}"
 }
 restart_member() {
   kill_server "$1"
@@ -91,7 +85,6 @@ status_of() { curl -s --max-time 60 --cacert ca.crt -o /dev/null -w '%{http_code
 # status_as NAME URL
 status_as() { status_of --cert "$1.crt" --key "$1.key" "$2"; }
 await_ready() { for n; do await 200 status_of "http://$network.$n:$http_port/readyz"; done; }
-await_log() { await '[1-9][0-9]*' grep -c "$2" "m$1.log"; }
 reload() {
   kill -HUP "${server_pids[$1]}"
   await_log "$1" 'loaded new certificates'
@@ -137,10 +130,9 @@ names_and_revocation_of_clients() {
   local version watch url=https://$network.1:$http_port
   new_cluster https 1
   revoke PEM
-  anchor --id m1 --dir m1 --listen "$network.1" --port "$peer_port" --http-port "$http_port" \
-    --tls-cert peer1.crt --tls-key peer1.key --tls-ca ca.crt --tls-client-auth require \
-    --tls-client-crl crl --tls-client-allowed-host anna.test,bert.test 2>m1.log &
-  server_pids[1]=$!
+  start_server 1 anchor --id m1 --dir m1 --listen "$network.1" --port "$peer_port" \
+    --http-port "$http_port" --tls-cert peer1.crt --tls-key peer1.key --tls-ca ca.crt \
+    --tls-client-auth require --tls-client-crl crl --tls-client-allowed-host anna.test,bert.test
   await 200 status_as bert "$url/readyz"
   expect 000 status_as carl "$url/members"
   await_log 1 "'carl' has none of the allowed names"
@@ -307,8 +299,7 @@ client-transport-security:
   {cert-file: peer1.crt, key-file: peer1.key, trusted-ca-file: ca.crt, crl-file: crl,
    allowed-cn: [anna, bert, peer2], client-cert-file: anna.crt, client-key-file: anna.key}
 END
-  anchor etcd --config-file etcd.yml 2>m1.log &
-  server_pids[1]=$!
+  start_server 1 anchor etcd --config-file etcd.yml
   await 200 status_as anna "$url"
   for n in bert carl; do expect 000 status_as "$n" "$url"; done
   expect 'New, TLSv1.2, .*-AES256-GCM-SHA384' handshake "$etcd_port"
