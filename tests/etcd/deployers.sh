@@ -266,7 +266,7 @@ certify ca
 certify_member own ca
 for part in "${@:2}"; do
   subject=$part "$part"
-  for n in "${!server_pids[@]}"; do kill_server "$n"; done
+  kill_server "${!server_pids[@]}"
   rm -rf m[12] m[12].log
   echo "$part passed after $SECONDS s"
 done

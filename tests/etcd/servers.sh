@@ -3,7 +3,8 @@
 # programs as $1, and optionally --long as $2. script_setup.sh provides the temporary directory, the
 # script's own part of the loopback network, and the assertions.
 #
-# anchor's server N is at $network.N, and etcd, a single server, at $network.7.
+# start_anchor puts anchor's server N at $network.N, and start_both adds a single etcd at $network.7.
+# start_server runs one server with a command line of the test's choice.
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=../cluster/harness/script_setup.sh
@@ -18,6 +19,14 @@ long=false
 # shellcheck disable=SC2034
 [[ ${2:-} != --long ]] || long=true
 
+state_of_process() { kill -0 "$1" 2>/dev/null && echo running || echo gone; }
+
+# kill_processes PID...: kills these background jobs together, and waits for their end.
+kill_processes() {
+  kill -KILL "$@" || true
+  wait "$@" || true
+} 2>/dev/null
+
 # start_anchor [OPTION...]: replaces the cluster by an empty one, and waits until it is ready. The
 # servers use TLS if $scheme is https.
 start_anchor() {
@@ -31,7 +40,7 @@ start_anchor() {
 
 # start_both [OPTION...]: replaces anchor and etcd by empty ones, so that their revisions agree.
 start_both() {
-  [[ -z $etcd_pid ]] || { kill -KILL "$etcd_pid" && wait "$etcd_pid"; } 2>/dev/null || true
+  [[ -z $etcd_pid ]] || kill_processes "$etcd_pid"
   rm -rf etcd
   local peer=http://$network.7:$peer_port
   etcd --name node1 --data-dir etcd --unsafe-no-fsync --initial-cluster "node1=$peer" \
@@ -54,23 +63,25 @@ start_server() {
 
 await_log() { await '[1-9][0-9]*' grep -c "$2" "m$1.log"; }
 
+# kill_server [N...]
 kill_server() {
-  local pid=${server_pids[$1]}
-  unset "server_pids[$1]"
-  { kill -KILL "$pid" && wait "$pid"; } 2>/dev/null || true
+  local n pids=()
+  for n; do
+    pids+=("${server_pids[n]}")
+    unset "server_pids[n]"
+  done
+  (($# == 0)) || kill_processes "${pids[@]}"
 }
-
-state_of_server() { kill -0 "${server_pids[$1]}" 2>/dev/null && echo running || echo gone; }
 
 # expect_exit N CODE [MESSAGE]: the server must end within a minute with this exit code, and its log
 # must contain the message. Both are regular expressions.
 expect_exit() {
-  local code=0
-  await gone state_of_server "$1"
-  wait "${server_pids[$1]}" || code=$?
+  local code=0 pid=${server_pids[$1]:?m$1 was not started}
+  subject=${subject:+$subject: }m$1 await gone state_of_process "$pid"
+  wait "$pid" || code=$?
   unset "server_pids[$1]"
   [[ $code =~ ^($2)$ ]] || fail "m$1 has ended with code $code instead of $2"
-  expect ".*${3:-}.*" cat "m$1.log"
+  (($# < 3)) || expect ".*$3.*" cat "m$1.log"
 }
 
 # side_by_side FUNCTION: calls the function with $endpoint set to etcd, and meanwhile with $endpoint

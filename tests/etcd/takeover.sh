@@ -32,13 +32,11 @@ run() {
 }
 start() { start_server "$2" run "$@"; }
 start_all() { for n in "${@:2}"; do start "$1" "$n"; done; }
-# stop SIGNAL N...
+# stop N...
 stop() {
   local n
-  for n in "${@:2}"; do kill "-$1" "${server_pids[n]}" 2>/dev/null || true; done
-  for n in "${@:2}"; do
-    if [[ $1 == KILL ]]; then kill_server "$n"; else expect_exit "$n" '[0-9]+'; fi
-  done
+  for n; do kill -TERM "${server_pids[n]}" 2>/dev/null || true; done
+  for n; do expect_exit "$n" '[0-9]+'; done
 }
 
 ctl() { etcdctl --endpoints "$network.$1:$etcd_port" "${@:2}" 2>&1; }
@@ -97,7 +95,7 @@ fill_etcd() {
   await_serving 1 2 3
   stored 1 >before
   ctl 1 member list >members
-  stop TERM 1 2 3 4
+  stop 1 2 3 4
   cp -a m3 old3
 }
 
@@ -105,7 +103,7 @@ one_member_waits() {
   files m1 >listing
   start anchor 1
   await_log 1 "nothing changes until all voters run anchor: [^ ]* at .* does not run anchor yet"
-  stop TERM 1
+  stop 1
   expect_unchanged m1
   start_server 1 anchor --dir m1
   expect_exit 1 10 'holds the data of an etcd'
@@ -133,7 +131,7 @@ switch() {
   expect OK ctl 2 put after switch
   ctl 1 snapshot save backup.db >/dev/null
   stored 1 >backed_up
-  stop KILL 1 2 3 4
+  kill_server 1 2 3 4
   for n in 1 2 3 4; do [[ -f m$n/$mark ]] || fail "m$n has no mark"; done
   start etcd 2
   expect_exit 2 '[1-9]'
@@ -142,7 +140,7 @@ switch() {
   start_all anchor 2 3
   expect_stored backed_up 2 3
   expect OK ctl 2 put after mistake
-  stop KILL 2 3
+  kill_server 2 3
   rm -r m4
 }
 sorted_members() { ctl 1 member list | sort; }
@@ -173,11 +171,11 @@ restores() {
 force() {
   local id
   id=$(ctl 1 member list | grep m1,)
-  stop KILL 1
+  kill_server 1
   # m1 gives the others four of its own election timeouts to elect a leader.
   start anchor 1 --force-new-cluster --election-timeout 10000
   expect_exit 1 11 'knows the leader m[23]'
-  stop KILL 2 3
+  kill_server 2 3
   start anchor 1 --force-new-cluster
   await after.restore ctl 1 get after
   expect "$id" ctl 1 member list
@@ -189,27 +187,27 @@ force() {
     start anchor "$n" --initial-cluster-state existing --force-new-cluster
     await_serving "$n"
   done
-  stop KILL 1 2 3
+  kill_server 1 2 3
   for n in 1 2 3; do start anchor "$n" --force-new-cluster; done
   await_serving 1 2 3
   expect 3 grep -c started <(ctl 1 member list)
   # After a start without the flag, it acts again. The name is only a label.
-  stop KILL 1
+  kill_server 1
   start anchor 1 --name renamed --initial-cluster ''
   await_serving 1
   await_log 1 'this member keeps the name m1'
-  stop KILL 1 2 3
+  kill_server 1 2 3
   start anchor 1 --force-new-cluster
   await "$id" ctl 1 member list
   # A sole member is told how to add the others, and the flag changes nothing there.
-  stop KILL 1
+  kill_server 1
   start anchor 1 --initial-cluster "m1=$(peer_url 1),m2=http://$network.2:1"
   await_log 1 "alone in its cluster.*'etcdctl member add"
-  stop KILL 1
+  kill_server 1
   start anchor 1 --force-new-cluster
   await_serving 1
   expect m1/before-recovery-1.m1/before-recovery-2 ls -d m1/before-recovery-*
-  stop KILL 1
+  kill_server 1
 }
 
 different_restores() {
@@ -226,14 +224,14 @@ killed_etcd() {
   for n in 1 2; do restore "$n" backup.db; done
   for n in 1 2; do start etcd "$n" --backend-batch-interval 1h --snapshot-count 1000; done
   await OK ctl 1 put after kill
-  stop KILL 1 2
+  kill_server 1 2
   expect_refusal 'an acknowledged write may be lost.*Start etcd again' 1 2
   start_all etcd 1 2
   await OK ctl 1 put flush 1
   expect 1 ctl 1 del flush
   await_serving 1 2
   stored 1 >before
-  stop TERM 1 2
+  stop 1 2
   start_all anchor 1 2
   expect_stored before 1 2
   expect after.kill ctl 2 get after

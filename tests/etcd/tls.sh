@@ -60,7 +60,7 @@ peer_url() { echo "$2://$network.$1:$peer_port"; }
 # new_cluster SCHEME MEMBER...: ends all servers, and sets --initial-cluster for the next ones.
 new_cluster() {
   local n
-  for n in "${!server_pids[@]}"; do kill_server "$n"; done
+  kill_server "${!server_pids[@]}"
   rm -rf m[123] m[123].log
   members=
   for n in "${@:2}"; do members+=${members:+,}m$n=$(peer_url "$n" "$1"); done
@@ -151,7 +151,7 @@ names_and_revocation_of_clients() {
   for version in -tls1_2 -tls1_3; do
     expect 'New HTTP/1.1 401' request_as_anna "$version" -sess_in "session$version"
   done
-  await ended eval "kill -0 $watch || echo ended"
+  await gone state_of_process "$watch"
   truncate -s -1 crl
   kill -HUP "${server_pids[1]}"
   await_log 1 'crl is not a complete revocation list'
