@@ -25,9 +25,7 @@ ask_apiserver() {
 
 # start_apiserver ENDPOINTS [OPTION...]: replaces kube-apiserver, and waits until it is ready.
 start_apiserver() {
-  if [[ -n $apiserver_pid ]]; then
-    { kill -KILL "$apiserver_pid" && wait "$apiserver_pid"; } 2>/dev/null || true
-  fi
+  [[ -z $apiserver_pid ]] || kill_processes "$apiserver_pid"
   # The endpoint reconciler would refuse a loopback address.
   kube-apiserver --etcd-servers "http://${1//,/,http://}" --cert-dir certificates \
     --bind-address "$api_host" --advertise-address "$api_host" --secure-port "$api_port" \

@@ -3,8 +3,8 @@
 # programs as $1, and optionally --long as $2. script_setup.sh provides the temporary directory, the
 # script's own part of the loopback network, and the assertions.
 #
-# start_anchor puts anchor's server N at $network.N, and start_both adds a single etcd at $network.7.
-# start_server runs one server with a command line of the test's choice.
+# start_anchor puts anchor's server N at $network.N, and start_both adds a single etcd at
+# $network.7. start_server runs one server with a command line of the test's choice.
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=../cluster/harness/script_setup.sh
