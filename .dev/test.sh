@@ -56,14 +56,23 @@ run_ctest() {
   return $status
 }
 
+require_regular_expression() {
+  grep -qE -- "$1" </dev/null || (($? == 1)) || fail "'$1' is not a regular expression"
+}
+
 cmd_test() {
   local preset='' pattern='' allowed_skips='' all=false matching=all targets=(all) directory
-  local selection=(--label-exclude other_programs)
+  local selection=(--label-exclude other_programs) except=''
   while (($# > 0)); do
     case $1 in
       --all) all=true selection=() preset=${preset:-release} ;;
       --release) preset=${preset:-release} ;;
       --strict) allowed_skips=tests/allowed_skips.txt ;;
+      --except)
+        [[ ${2:--} != -* && -z $except ]] || fail_usage "test: give --except once, with a pattern"
+        except=$2
+        shift
+        ;;
       --sanitize)
         case ${2:-} in
           address,undefined) preset=asan ;;
@@ -75,7 +84,7 @@ cmd_test() {
         esac
         shift
         ;;
-      -*) fail_usage "test: the options are --all, --release, --sanitize LIST and --strict" ;;
+      -*) fail_usage "test: unknown option '$1'" ;;
       *)
         [[ -z $pattern ]] || fail_usage "test: give one pattern, such as '$pattern|$1'"
         pattern=$1
@@ -83,7 +92,8 @@ cmd_test() {
     esac
     shift
   done
-  grep -qE -- "$pattern" </dev/null || (($? == 1)) || fail "'$pattern' is not a regular expression"
+  require_regular_expression "$pattern"
+  require_regular_expression "$except"
   if [[ -n $pattern ]]; then preset=${preset:-dev}; else preset=${preset:-release}; fi
   directory=$(directory_of "$preset")
   configure "$preset"
@@ -106,5 +116,5 @@ cmd_test() {
       fail "no test matches '$pattern'"
     fail "the tests that match '$pattern' need other programs: add --all"
   fi
-  run_ctest "$preset" "$allowed_skips" "${selection[@]}"
+  run_ctest "$preset" "$allowed_skips" "${selection[@]}" ${except:+--exclude-regex "$except"}
 }

@@ -190,7 +190,7 @@ set(here ${CMAKE_CURRENT_SOURCE_DIR})
 anchor_command_test(mutants.fit COMMAND ${here}/mutants/run.sh --check)
 set(unittest env --chdir=${here}/dev python3 -B -m unittest --verbose)
 anchor_command_test(dev.scripts
-  COMMAND ${unittest} jobs_test results_test steps_test without_apt_test)
+  COMMAND ${unittest} jobs_test results_test selection_test steps_test without_apt_test)
 anchor_command_test(dev.clang_tidy OTHER_PROGRAMS COMMAND ${unittest} clang_tidy_test)
 anchor_command_test(docs.links COMMAND ${here}/docs/links.sh)
 anchor_command_test(docs.paper COMMAND ${here}/paper.sh)
