@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: anchor
-  version: 0.4.0
+  version: 0.5.0
   summary: A distributed key-value store on Raft.
   description: |
     Every server of a cluster accepts these requests. A follower forwards to the leader what only
