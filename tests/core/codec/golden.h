@@ -32,7 +32,7 @@ inline std::string hex_of(std::string_view bytes) {
 // Returns the bytes of each released version that wrote others than this version does.
 inline std::vector<Bytes> released_bytes(const std::string& target, const std::string& name) {
   std::vector<Bytes> all;
-  for (const char* release : {"b692051-", "1642853-", "1ac75ca-"}) {
+  for (const char* release : {"b692051-", "1642853-", "1ac75ca-", "904213af-"}) {
     std::ifstream file(golden_path(target, release + name), std::ios::binary);
     if (file) all.push_back(Bytes::copy_of(std::string(std::istreambuf_iterator<char>(file), {})));
   }
@@ -40,13 +40,13 @@ inline std::vector<Bytes> released_bytes(const std::string& target, const std::s
 }
 
 // Checks that the bytes equal the golden file: earlier versions store and send these bytes, and
-// must be able to read them. After an intended change of the format, run the tests with
-// ANCHOR_WRITE_GOLDEN=1 to rewrite the golden files.
+// must be able to read them. ANCHOR_WRITE_GOLDEN=1 creates a missing file, but never rewrites one,
+// since it may hold the bytes of a release (docs/reference/data-format.md#tests).
 inline void expect_golden(const std::string& target, const std::string& name, const Bytes& bytes) {
   const std::filesystem::path path = golden_path(target, name);
-  if (std::getenv("ANCHOR_WRITE_GOLDEN") != nullptr) {
+  if (std::getenv("ANCHOR_WRITE_GOLDEN") != nullptr && !std::filesystem::exists(path)) {
     std::filesystem::create_directories(path.parent_path());
-    std::ofstream(path, std::ios::binary | std::ios::trunc) << bytes.text();
+    std::ofstream(path, std::ios::binary) << bytes.text();
   }
   std::ifstream file(path, std::ios::binary);
   ASSERT_TRUE(file) << path;

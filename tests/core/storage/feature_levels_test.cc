@@ -251,6 +251,7 @@ std::vector<kv::Command> level_six_commands(kv::Revision revision) {
       kv::by(kv::kAdmin, kv::ChangeSettings{{{"compression", 0}}})};
 }
 
+// The numbers and files of this test are those of the release 904213af (0.4.0).
 TEST(FeatureLevels, LevelSixHasRecordedCommandsResultsDigestAndSnapshot) {
   Outcome outcome(6);
   int number = 0;
