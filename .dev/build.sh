@@ -2,7 +2,7 @@
 # Building with the presets of CMakePresets.json.
 
 directory_of() {
-  if [[ $1 == release ]]; then echo build; else echo "build-$1"; fi
+  if [[ $1 == release || $1 == ci ]]; then echo build; else echo "build-$1"; fi
 }
 
 # configure PRESET: options that were set by hand stay until CMakePresets.json changes.
@@ -26,10 +26,15 @@ configure() {
   fi
 }
 
+# compile PRESET TARGET...: requires that the preset is configured.
+compile() {
+  build_with_progress "$(directory_of "$1")/build.log" cmake --build --preset "$1" --target "${@:2}"
+}
+
 # build PRESET TARGET...
 build() {
   configure "$1"
-  cmake --build --preset "$1" --target "${@:2}"
+  compile "$@"
 }
 
 cmd_build() {
@@ -39,7 +44,7 @@ cmd_build() {
       # Warnings stay errors in build/ afterwards, so that other commands compile nothing again.
       configure release
       cmake --preset ci >/dev/null
-      cmake --build --preset ci
+      compile ci all
       ;;
     *) fail_usage "build: the presets are release, ci, dev, asan and tsan" ;;
   esac

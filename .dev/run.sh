@@ -152,6 +152,8 @@ cmd_run() {
     esac
   done
   require_free_ports
+  [[ -x build/anchor && -x build/anchorctl ]] ||
+    echo "The first build takes some minutes. The cluster then starts by itself."
   # Users also need anchorctl to try the cluster.
   build release anchor anchorctl
   [[ $fresh == false ]] || rm -rf "$run_directory"

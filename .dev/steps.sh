@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # Runs the named steps of .ci/run and ./dev check, records their results, and prints them.
 
+# shellcheck source=progress.sh
+source "$(dirname "${BASH_SOURCE[0]}")/progress.sh"
+
 # How GoogleTest, Go, Python and scripts say that they have skipped a test or run none, even with
 # exit code 0. ./dev test hides these lines, and has its own list of allowed skips.
 incomplete='^(\[  SKIPPED \]|\[  PASSED  \] 0 | *--- SKIP|testing: warning: no tests'
@@ -87,20 +90,9 @@ repeat_failures() {
 
 has_passed() { [[ $(result_of "$1" "$(sources_hash)") == passed* ]]; }
 
-# Prints this process id and those of its descendants.
-process_tree() {
-  local child
-  echo "$1"
-  grep -lsx "PPid:.$1" /proc/[0-9]*/status | cut -d / -f 3 |
-    while read -r child; do process_tree "$child"; done
-}
-
 interrupt_steps() {
   local job
-  for job in $(jobs -pr); do
-    # shellcheck disable=SC2046
-    kill $(process_tree "$job") 2>/dev/null || true
-  done
+  for job in $(jobs -pr); do end_process_tree "$job"; done
   wait
   print_steps "$1"
   exit 130

@@ -31,21 +31,50 @@ tests_matching() {
   done <"$1/test_needs.tsv"
 }
 
+# Follows which tests run, and names those that fail. Their output is printed at the end.
+read_ctest_line() {
+  local started='^ +Start +([0-9]+): ([^ ]+)' ended='^ *([0-9]+/[0-9]+) Test +#([0-9]+): '
+  if [[ $1 =~ $started ]]; then
+    running_tests[BASH_REMATCH[1]]=${BASH_REMATCH[2]}
+  elif [[ $1 =~ $ended ]]; then
+    finished_tests=${BASH_REMATCH[1]}
+    local number=${BASH_REMATCH[2]} result=${1##*'***'}
+    if [[ $1 == *'***'* && $result != Skipped* && $result != *Disabled* ]]; then
+      ((++failed_tests))
+      # The result tells a timeout or a crash from an exit code, which the test's output does not.
+      print_line "FAILED ${running_tests[number]:-} ($(tr -s ' ' <<<"$result"))"
+    fi
+    unset 'running_tests[number]'
+  fi
+}
+
+describe_tests() {
+  local names=${running_tests[*]} failures=''
+  ((failed_tests == 0)) || failures=", $failed_tests failed"
+  echo "testing${finished_tests:+ [$finished_tests$failures]} ${names// /, }"
+}
+
 # run_ctest PRESET ALLOWED_SKIPS CTEST_OPTION...: an empty ALLOWED_SKIPS allows all.
 run_ctest() {
-  local results reports report status=0
-  results=$PWD/$(directory_of "$1")/test_results.xml
-  reports=${results%/*}/sanitizer_reports
+  local directory report status=0 running_tests=() finished_tests='' failed_tests=0
+  directory=$(directory_of "$1")
+  local results=$PWD/$directory/test_results.xml reports=$PWD/$directory/sanitizer_reports
   rm -rf "$results" "$reports"
   mkdir "$reports"
   # A test may miss a report of a server, such as one that it kills anyway. So all go into files.
-  local log="log_path='$reports/report':log_exe_name=1"
-  ASAN_OPTIONS=${ASAN_OPTIONS:-}:$log UBSAN_OPTIONS=${UBSAN_OPTIONS:-}:$log \
-    TSAN_OPTIONS=${TSAN_OPTIONS:-}:$log \
-    env --default-signal=INT,QUIT ctest --preset "$1" -j $((2 * $(nproc))) \
-    --output-junit "$results" --test-output-size-passed 100000000 "${@:3}" &
-  trap 'kill $! 2>/dev/null || true; wait; exit 130' INT TERM HUP
-  wait $! || status=1
+  local to_files="log_path='$reports/report':log_exe_name=1"
+  echo "testing; the complete log is $directory/test.log"
+  trap 'exit 130' INT TERM HUP
+  run_with_progress "$directory/test.log" read_ctest_line describe_tests \
+    env "ASAN_OPTIONS=${ASAN_OPTIONS:-}:$to_files" "UBSAN_OPTIONS=${UBSAN_OPTIONS:-}:$to_files" \
+    "TSAN_OPTIONS=${TSAN_OPTIONS:-}:$to_files" \
+    ctest --preset "$1" -j $((2 * $(nproc))) --output-on-failure --output-junit "$results" \
+    --test-output-size-passed 100000000 --test-output-size-failed 100000000 "${@:3}" || status=1
+  if ((status != 0 && failed_tests == 0)); then
+    echo "ctest has failed. Its output ended with:"
+    tail -n 20 "$directory/test.log"
+  fi
+  [[ -f $results ]] || return 1
   python3 .dev/test_results.py "$results" ${2:+--allowed "$2"} || status=1
   for report in "$reports"/*; do
     grep -qsE 'Sanitizer|runtime error' "$report" || continue
@@ -110,7 +139,7 @@ cmd_test() {
   else
     install_missing python3
   fi
-  ((${#targets[@]} == 0)) || cmake --build --preset "$preset" --target "${targets[@]}"
+  ((${#targets[@]} == 0)) || compile "$preset" "${targets[@]}"
   if [[ -z $(known_tests "$directory" "${selection[@]}") ]]; then
     [[ -n $(known_tests "$directory" --tests-regex "$pattern") ]] ||
       fail "no test matches '$pattern'"

@@ -1,4 +1,4 @@
-"""Lists the skipped tests in a JUnit file of ctest with their reasons, and counts the results."""
+"""Sums up a JUnit file of ctest: the slowest tests, the skips, the failures and the counts."""
 
 import argparse
 import re
@@ -18,6 +18,10 @@ SKIPS = [
     r"^ *\N{SMALL HYPHEN-MINUS} (.*)",  # Node.js, as text
 ]
 
+# Lines that are printed from the beginning and from the end of a failed test's output.
+FIRST_LINES = 100
+LAST_LINES = 300
+
 
 def reasons_in(output: str) -> list[str]:
     found = [text for skip in SKIPS for text in re.findall(skip, output, re.MULTILINE)]
@@ -33,29 +37,57 @@ def result_of(case: ElementTree.Element) -> str:
     return "skipped" if asked or case.get("status") == "disabled" else "failed"
 
 
+def seconds_of(case: ElementTree.Element) -> float:
+    return float(case.get("time", "0"))
+
+
+def print_slowest(cases: list[ElementTree.Element]) -> None:
+    print("slowest tests:")
+    for case in sorted(cases, key=seconds_of, reverse=True)[:10]:
+        print(f"{seconds_of(case):7.1f} s  {case.get('name')}")
+
+
+def print_failure(case: ElementTree.Element) -> None:
+    lines = case.findtext("system-out", "").splitlines()
+    hidden = len(lines) - FIRST_LINES - LAST_LINES
+    if hidden > 0:
+        lines[FIRST_LINES:-LAST_LINES] = [f"[{hidden} more lines are in the complete log]"]
+    print(f"failed {case.get('name')}:", *lines, sep="\n  ")
+
+
+def print_skips(case: ElementTree.Element, allowed: Path | None) -> bool:
+    """Returns whether the file allows all skips of this test. Without a file, all are allowed."""
+    reasons = reasons_in(case.findtext("system-out", ""))
+    if result_of(case) == "skipped" and not reasons:
+        reasons = ["disabled, or no reason given"]
+    all_allowed = True
+    for reason in reasons:
+        skip = f"{case.get('name')}: {reason}"
+        print(f"skipped {skip}")
+        if allowed and not any(fnmatchcase(skip, p) for p in allowed.read_text().splitlines()):
+            print(f"  FAILED: this skip is not in {allowed}")
+            all_allowed = False
+    return all_allowed
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("junit", type=Path)
     parser.add_argument("--allowed", type=Path, help="fail for a skip that this file does not list")
     options = parser.parse_args()
-    allowed = options.allowed.read_text().splitlines() if options.allowed else ["*"]
+    cases = list(ElementTree.parse(options.junit).iter("testcase"))
 
-    counts: Counter[str] = Counter()
-    for case in ElementTree.parse(options.junit).iter("testcase"):
-        result = result_of(case)
-        reasons = reasons_in(case.findtext("system-out", ""))
-        if result == "failed":
-            last_lines = case.findtext("system-out", "").splitlines()[-30:]
-            print(f"failed {case.get('name')}:", *last_lines, sep="\n  ")
-        if result == "skipped" and not reasons:
-            reasons = ["disabled, or no reason given"]
-        for reason in reasons:
-            skip = f"{case.get('name')}: {reason}"
-            print(f"skipped {skip}")
-            if not any(fnmatchcase(skip, pattern) for pattern in allowed):
-                print(f"  FAILED: this skip is not in {options.allowed}")
-                result = "failed"
-        counts[result] += 1
+    if len(cases) > 1:
+        print_slowest(cases)
+    results = [result_of(c) if print_skips(c, options.allowed) else "failed" for c in cases]
+    for case in cases:
+        if result_of(case) == "failed":
+            print_failure(case)
+    counts = Counter(results)
+    # The output of one failure may have pushed the others out of sight.
+    if counts["failed"] > 1:
+        failed = [case.get("name") for case, result in zip(cases, results) if result == "failed"]
+        print("failed tests:", *failed, sep="\n  ")
     print(f"{counts['passed']} passed, {counts['failed']} failed, {counts['skipped']} skipped")
     return 1 if counts["failed"] or not counts else 0
 
