@@ -26,6 +26,7 @@ cmd_check() {
   step kubelet ./dev kubelet
   step compat-b692051 ./dev compat b692051
   step compat-1642853 ./dev compat 1642853
+  step compat-1ac75ca ./dev compat 1ac75ca
   step dev-build ./dev build dev
   step benchmarks ./dev bench build
   step lint ./dev lint --all

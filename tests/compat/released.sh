@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
 # Prints the path of a released server. The argument is a commit, which is built first, or the path
 # of a program. The default is the last release. The tests look for its anchorctl beside it.
-# With --last, prints the last release's commit instead.
+#   --unoptimised   as the first argument: builds as quickly as possible, for tests of behaviour
+#   --last          prints the last release's commit instead
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+source .dev/progress.sh
 
-readonly last_release=1ac75ca
+readonly last_release=904213af
 readonly first_release_with_backups=1ac75ca
 
 fail() {
@@ -18,25 +20,36 @@ needs_anchorctl() {
   git merge-base --is-ancestor $first_release_with_backups "$1"
 }
 
-# build_commit COMMIT PROGRAM
+# build_commit COMMIT DIRECTORY
 build_commit() (
-  directory=$(dirname "$2")
+  directory=$2
   sources=$directory/sources
   # Removes the files of an earlier build that was interrupted.
   rm -rf "$sources"
   mkdir -p "$sources"
   trap 'rm -rf "$sources"' EXIT
   git archive "$1" | tar --extract --directory "$sources"
+  # With the base directory, all clones on a machine share ccache's results.
   export CCACHE_BASEDIR=$sources
-  cmake -S "$sources" -B "$sources/build" -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo >/dev/null
-  ninja -C "$sources/build" -j "$(.dev/jobs.sh)" anchor
-  if needs_anchorctl "$1"; then
-    ninja -C "$sources/build" -j "$(.dev/jobs.sh)" anchorctl
-    mv "$sources/build/anchorctl" "$directory"
-  fi
-  mv "$sources/build/anchor" "$2"
+  cmake -S "$sources" -B "$sources/build" -G Ninja --no-warn-unused-cli -DBUILD_TESTING=OFF \
+    "${options[@]}" >/dev/null
+  targets=(anchor)
+  ! needs_anchorctl "$1" || targets+=(anchorctl)
+  echo "building the release ${1::8}"
+  build_with_progress "$directory/build.log" \
+    ninja -C "$sources/build" -j "$(.dev/jobs.sh)" "${targets[@]}"
+  mv "${targets[@]/#/$sources/build/}" "$directory"
 )
 
+programs=build/released options=(-DCMAKE_BUILD_TYPE=RelWithDebInfo)
+if [[ ${1:-} == --unoptimised ]]; then
+  shift
+  # Debug has no hardening, and is the type whose flags the releases leave alone. -w takes the place
+  # of -g, and silences warnings, which are errors in older releases.
+  programs+=/unoptimised options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_{C,CXX}_FLAGS_DEBUG=-w)
+  # ccache does not keep what the linker writes, and gold is quicker.
+  ! command -v ld.gold >/dev/null || options+=(-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=gold)
+fi
 (($# <= 1)) || fail "expected at most one argument: a commit or the path of a program"
 [[ ${1:-} != --last ]] || exec echo $last_release
 program=${1:-$last_release}
@@ -45,9 +58,9 @@ if [[ -f $program ]]; then
 else
   commit=$(git rev-parse --verify --quiet "$program^{commit}") ||
     fail "$program is neither a program nor a commit of this clone (try git fetch --unshallow)"
-  program=$PWD/build/released/$commit/anchor
+  program=$PWD/$programs/$commit/anchor
   needed=$program
   ! needs_anchorctl "$commit" || needed=${program}ctl
-  [[ -x $program && -x $needed ]] || build_commit "$commit" "$program" >&2
+  [[ -x $program && -x $needed ]] || build_commit "$commit" "${program%/*}" >&2
 fi
 echo "$program"

@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-program=$(tests/compat/released.sh "$@")
+program=$(tests/compat/released.sh --unoptimised "$@")
 
 # The servers end with the program that started them.
 run_tests() { ANCHOR_RELEASED=$program timeout --foreground --verbose 600 build/compat "$@"; }
