@@ -46,7 +46,8 @@ cmd_build() {
       cmake --preset ci >/dev/null
       compile ci all
       ;;
-    *) fail_usage "build: the presets are release, ci, dev, asan and tsan" ;;
+    --list-packages) echo "${build_packages[@]}" "${test_packages[@]}" ;;
+    *) fail_usage "build: expected release, ci, dev, asan, tsan or --list-packages" ;;
   esac
 }
 

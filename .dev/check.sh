@@ -1,40 +1,152 @@
 # shellcheck shell=bash
 # ./dev check: the checks that take too long for CI.
 
-cmd_check() {
-  local results=build/check
-  step asan ./dev test --all --strict --sanitize address,undefined
-  step tsan ./dev test --all --strict --sanitize thread
-  step fuzz ./dev fuzz
-  step seeds ./dev sim --budget 600s
-  step profiles ./dev sim --profiles "$SRANDOM"
-  step compilers ./dev compilers
-  step properties env "RC_PARAMS=seed=$SRANDOM" \
-    ./dev test --strict '^(core|sim|io|server|cli)\.'
-  step crash ./dev crash 2
-  step disks ./dev disks
-  step chaos ./dev chaos 5
-  step etcd ./dev etcd
-  step proxies ./dev proxies
-  step kube ./dev kube
-  step apiserver ./dev apiserver
-  step s3 ./dev s3
-  step openapi ./dev openapi
-  step package ./dev package --test
-  step platforms ./dev platforms
-  step release ./dev release --test
-  step kubelet ./dev kubelet
-  step compat-b692051 ./dev compat b692051
-  step compat-1642853 ./dev compat 1642853
-  step compat-1ac75ca ./dev compat 1ac75ca
-  step dev-build ./dev build dev
-  step benchmarks ./dev bench build
-  step lint ./dev lint --all
+declare -A part_command=() part_synopsis=() part_description=()
+readonly -A old_part_names=(
+  [apiserver]=apiserver-load [crash]=power-loss [disks]=disk-damage [kube]=kubeadm
+  [kubelet]=helm-chart [kubernetes]=manifests
+)
 
+# part 'NAME [ARGUMENTS]' COMMAND DEFAULTS DESCRIPTION: adds a part. COMMAND is a function, perhaps
+# with options. It gets the user's arguments, or else the DEFAULTS. A part takes arguments only if
+# they are named here.
+part() {
+  local name=${1%% *}
+  part_command[$name]=$2
+  part_synopsis[$name]=$1
+  part_description[$name]=$4
+  step "$name" ./dev check "$name" -- $3
+}
+
+# The parts of a whole run, in their order.
+define_regular_parts() {
+  local commit
+  part 'asan [PATTERN]' 'cmd_test --all --strict --sanitize address,undefined' '' \
+    'all tests with AddressSanitizer and UndefinedBehaviorSanitizer (R)'
+  part 'tsan [PATTERN]' 'cmd_test --all --strict --sanitize thread' '' \
+    'all tests with ThreadSanitizer (R)'
+  part 'fuzz [TARGET] [SECONDS]' check_fuzz '' 'fuzz each target for a minute'
+  part 'seeds [ARGUMENTS]' cmd_sim '--budget 600s' 'simulate new seeds for ten minutes, as sim does'
+  part 'profiles [SEED]' 'cmd_sim --profiles' $SRANDOM 'simulate new seeds in each profile'
+  part 'compilers [SEEDS]' check_compilers '' 'compare 100 simulations built with g++ and clang'
+  part 'properties [SEED]' check_properties $SRANDOM 'the property tests with new cases'
+  part 'power-loss [MINUTES]' check_power_loss 2 \
+    'open what a power loss could leave on disk, for two minutes'
+  part 'disk-damage [ROUNDS]' check_disk_damage '' \
+    'damage 200 data directories; let file operations fail and stall'
+  part 'chaos [MINUTES]' check_chaos 5 \
+    'crashes, pauses, partitions and slow disks, for five minutes (N)'
+  part etcd check_etcd '' "etcd's API with etcd's clients, compared with 3.4 and 3.5"
+  part proxies check_proxies '' 'nginx, HAProxy and Caddy, including their timeouts'
+  part 'manifests [PATTERN]' check_manifests '' \
+    "the kustomize manifests: schemas, and pods' lives in namespaces (R)"
+  part kubeadm check_kubeadm '' "anchor in etcd's place under kubeadm and kube-apiserver (N, K)"
+  part 'apiserver-load [MEGABYTES]' check_apiserver_load '' \
+    "1000 MB of objects through Kubernetes' API server (K)"
+  part s3 check_s3 '' 'backups into MinIO, SeaweedFS and rclone (S)'
+  part openapi check_openapi '' 'validate openapi.yaml, and run a generated client (needs npm)'
+  part 'package [RELEASED]' 'cmd_package --test' '' \
+    'install, upgrade and remove the package in clean systems (R)'
+  part 'platforms [PLATFORM...]' check_platforms '' \
+    'debian-13, arm64 and newest-libraries (R, C; needs micromamba)'
+  part release 'cmd_release --test' '' 'build a release; install and run each of its files (R, C)'
+  part 'helm-chart [DIRECTORY]' check_helm_chart '' \
+    "the chart and the release's images on a real kubelet (R, K, B)"
+  for commit in b692051 1642853 1ac75ca; do
+    part "compat-$commit" "check_compat $commit" '' 'upgrade from this release (needs Debian 12)'
+  done
+  part dev-build 'cmd_build dev' '' 'compile the preset dev'
+  part benchmarks 'cmd_bench build' '' 'compile the benchmarks'
+  part lint 'cmd_lint --all' '' 'the linters, with clang-tidy on all files'
+}
+
+# These run only if they are named.
+define_optional_parts() {
+  part 'compat [RELEASED]' check_compat '' \
+    "upgrade from the last release, a commit or a server's path"
+  part 'mutants [OPTIONS]' check_mutants '' 'insert known bugs, which the simulator must find'
+  part 'soak [MINUTES]' check_soak '' \
+    "90 minutes of Kubernetes' load and faults on the release (N, K, B)"
+}
+
+describe_parts() {
+  local name step_names=()
+  "$1"
+  for name in "${step_names[@]}"; do
+    printf '  %-27s %s\n' "${part_synopsis[$name]}" "${part_description[$name]}"
+  done
+}
+
+check_usage() {
+  cat <<END
+usage: ./dev check [--fresh]         run the parts that have not passed yet; --fresh: all again
+       ./dev check PART...           run these parts, and record their results
+       ./dev check PART ARGUMENT...  run one part with these arguments, and record nothing
+       ./dev check --list            show the results
+
+$(describe_parts define_regular_parts)
+
+Only if they are named:
+$(describe_parts define_optional_parts)
+
+What the parts need:
+  R  root
+  N  root or a user namespace; chaos also /dev/net/tun
+  K  Kubernetes' programs in KUBE_BIN, and for helm-chart the path HELM; or else micromamba
+  S  the paths MINIO, MINIO_CLIENT, SEAWEEDFS and RCLONE; or else micromamba
+  C  a clone without changes
+  B  build/release/ of this commit, which ./dev release builds
+END
+}
+
+# Prints the present name of a part. Fails if there is no such part.
+part_named() {
+  [[ -n $1 ]] || return 1
+  local name=${old_part_names[$1]:-$1}
+  [[ -n ${part_command[$name]:-} ]] && echo "$name"
+}
+
+# run_part NAME [ARGUMENT...]
+run_part() {
+  [[ $# == 1 || ${part_synopsis[$1]} != "$1" ]] ||
+    fail_usage "check: '$2' is not a part, and $1 takes no arguments"
+  ${part_command[$1]} "${@:2}"
+}
+
+cmd_check() {
+  local results=build/check word name names=()
+  usage_of_command=check_usage
+  define_regular_parts
+  [[ $* =~ ^(|--fresh)$ ]] || define_optional_parts
   case $* in
+    help | --help | -h) check_usage ;;
     --list) print_steps "$results" ;;
+    '') run_steps "$results" ;;
     --fresh) rm -rf "$results" && run_steps "$results" ;;
-    -*) fail_usage "check: expected --list, --fresh, or the names of parts" ;;
-    *) run_steps "$results" "$@" ;;
+    *)
+      for word; do
+        name=$(part_named "$word") || break
+        names+=("$name")
+      done
+      if ((${#names[@]} == $#)); then
+        run_steps "$results" "${names[@]}"
+      elif ((${#names[@]} != 1)); then
+        fail_usage "check: '$word' is not a part, and only a single part takes arguments"
+      elif [[ $2 == -- ]]; then  # arguments follow, even none or names of parts
+        run_part "${names[0]}" "${@:3}"
+      else
+        run_part "${names[0]}" "${@:2}"
+      fi
+      ;;
   esac
+}
+
+# The long tests were commands of their own, so "./dev PART ARGUMENT..." runs a part too.
+run_part_as_command() {
+  define_regular_parts
+  define_optional_parts
+  local name
+  name=$(part_named "$1") || fail_usage "unknown command '$1'"
+  usage_of_command=check_usage
+  run_part "$name" "${@:2}"
 }

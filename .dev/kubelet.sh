@@ -1,10 +1,5 @@
 # shellcheck shell=bash
-# The Helm chart, and the tests on a real kubelet.
-
-cmd_chart() {
-  no_arguments chart "$@"
-  server/deploy/helm/package.sh build
-}
+# The tests of the Helm chart and the images on a real kubelet.
 
 # Unpacks Debian's container runtime into the directory. Installed, it would run as a service.
 unpack_container_runtime() {
@@ -21,8 +16,8 @@ unpack_container_runtime() {
   rm -r "$target.part"
 }
 
-cmd_kubelet() {
-  (($# <= 1)) || fail_usage "kubelet: the only argument is the directory with the images"
+check_helm_chart() {
+  (($# <= 1)) || fail_usage "helm-chart: the only argument is the directory with the images"
   local images=${1:-build/release} runtime=build/container-runtime image architecture
   (($# == 1)) || require_current_release
   architecture=$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')

@@ -25,11 +25,6 @@ declare -rA service_of=(
   [caddy]=caddy [etcd-server]=etcd [haproxy]=haproxy [nginx]=nginx [prometheus]=prometheus
 )
 
-cmd_dependencies() {
-  no_arguments dependencies "$@"
-  echo "${build_packages[@]}" "${test_packages[@]}"
-}
-
 as_root() {
   if ((EUID == 0)); then
     "$@"
@@ -66,7 +61,7 @@ install_missing() {
   as_root .dev/apt_install.sh "${services[*]}" "${missing[@]}"
 }
 
-# The earlier releases build only on Debian 12.
+# The releases before 0.4.0 build only on Debian 12.
 install_for_earlier_releases() {
   install_missing "${build_packages[@]}" libsystemd-dev
 }

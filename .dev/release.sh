@@ -1,5 +1,23 @@
 # shellcheck shell=bash
-# Releases, and the tests on other systems. Both build the current commit in clean Debian roots.
+# Packages, releases, and the tests on other systems. The last two build the current commit in clean
+# Debian roots.
+
+# --test is for ./dev check, here and in cmd_release.
+cmd_package() {
+  [[ $* != --chart ]] || exec server/deploy/helm/package.sh build
+  [[ $# == 0 || ($1 == --test && $# -le 2) ]] || fail_usage "package: unexpected arguments '$*'"
+  install_missing debhelper
+  build release anchor_manuals
+  server/deploy/build_deb.sh build
+  (($# > 0)) || return 0
+  install_missing debootstrap iproute2 jq procps systemd-container
+  install_for_earlier_releases
+  build release anchor_client launcher
+  local released
+  released=$(tests/compat/released.sh "${@:2}")
+  as_root tests/package/run.sh build "$released"
+  as_root tests/client/run.sh build --clean-root "$released"
+}
 
 require_clean_commit() {
   local changes
@@ -24,7 +42,7 @@ require_current_release() {
 }
 
 cmd_release() {
-  [[ $* =~ ^(|--test)$ ]] || fail_usage "release: the only option is --test"
+  [[ $* =~ ^(|--test)$ ]] || fail_usage "release: unexpected arguments '$*'"
   require_clean_commit release
   install_missing debootstrap git
   as_root server/deploy/release/make.sh
@@ -37,12 +55,12 @@ cmd_release() {
   as_root tests/release/run.sh build/release "$released"
 }
 
-cmd_platforms() {
+check_platforms() {
   local part parts=("$@")
   (($# > 0)) || parts=(debian-13 arm64 newest-libraries)
   for part in "${parts[@]}"; do
     [[ $part =~ ^(debian-13|arm64|newest-libraries)$ ]] ||
-      fail_usage "platforms: the parts are debian-13, arm64 and newest-libraries"
+      fail_usage "platforms: expected debian-13, arm64 or newest-libraries"
   done
   require_clean_commit platforms
   install_missing debootstrap git

@@ -1,55 +1,39 @@
 # shellcheck shell=bash disable=SC2154  # packages.sh has the lists of packages
-# The longer tests with real servers: under faults, with other programs, and as a package.
+# The longer tests with real servers: under faults, and with other programs.
 
-cmd_chaos() {
+check_chaos() {
   build release chaos
   exec build/chaos "$@"
 }
 
-cmd_crash() {
+check_power_loss() {
   build release crash
   exec build/crash "$@"
 }
 
-cmd_disks() {
+check_disk_damage() {
   local rounds=${1:-200}
-  [[ $# -le 1 && $rounds =~ ^[1-9][0-9]*$ ]] || fail_usage "disks: expected a number of rounds"
+  [[ $# -le 1 && $rounds =~ ^[1-9][0-9]*$ ]] || fail_usage "disk-damage: expected a number"
   build release tests_cluster
   export ANCHOR_DISK_ROUNDS=$rounds SEED=${SEED:-$SRANDOM}
   echo "SEED=$SEED repeats the choice of damage"
   exec build/tests_cluster --gtest_filter='DamagedDirectories.*:DiskErrors.*'
 }
 
-cmd_compat() {
+check_compat() {
   install_missing python3
   install_for_earlier_releases
   build release compat anchorctl launcher
   exec tests/compat/run.sh "$@"
 }
 
-cmd_package() {
-  [[ $# == 0 || ($1 == --test && $# -le 2) ]] || fail_usage "package: the only option is --test"
-  install_missing debhelper
-  build release anchor_manuals
-  server/deploy/build_deb.sh build
-  (($# > 0)) || return 0
-  install_missing debootstrap iproute2 jq procps systemd-container
-  install_for_earlier_releases
-  build release anchor_client launcher
-  local released
-  released=$(tests/compat/released.sh "${@:2}")
-  as_root tests/package/run.sh build "$released"
-  as_root tests/client/run.sh build --clean-root "$released"
-}
-
-cmd_kubernetes() {
+check_manifests() {
   install_other_programs
   build release anchor anchorctl
   exec tests/kubernetes/run.sh build "$@"
 }
 
-cmd_proxies() {
-  no_arguments proxies "$@"
+check_proxies() {
   install_other_programs
   build release anchorctl launcher
   exec tests/proxies/run.sh build --long
@@ -63,8 +47,7 @@ fetch_etcd_35() {
     skip "Debian 13's etcd does not run on this system, or has another version"
 }
 
-cmd_etcd() {
-  no_arguments etcd "$@"
+check_etcd() {
   install_missing "${etcd_packages[@]}"
   build release anchorctl launcher
   tests/etcd/etcdctl.sh build --long
@@ -84,25 +67,23 @@ cmd_etcd() {
   tests/etcd/go_clients.sh build --long --only-comparison
 }
 
-cmd_apiserver() {
+check_apiserver_load() {
   local megabytes=${1:-1000}
-  [[ $# -le 1 && $megabytes =~ ^[1-9][0-9]*$ ]] || fail_usage "apiserver: expected megabytes"
+  [[ $# -le 1 && $megabytes =~ ^[1-9][0-9]*$ ]] || fail_usage "apiserver-load: expected megabytes"
   find_kubernetes
   install_missing golang-go openssl
   build release anchorctl launcher
   PATH=$KUBE_BIN:$PATH exec tests/etcd/apiserver.sh build "$megabytes"
 }
 
-cmd_kube() {
-  no_arguments kube "$@"
+check_kubeadm() {
   find_kubernetes
   install_missing etcd-client etcd-server iproute2 jq yq
   build release anchor anchorctl
   exec tests/etcd/kube.sh build
 }
 
-cmd_s3() {
-  no_arguments s3 "$@"
+check_s3() {
   find_minio
   find_conda_program MINIO_CLIENT minio-client mc
   find_conda_program SEAWEEDFS seaweedfs weed
@@ -112,8 +93,7 @@ cmd_s3() {
   exec tests/backup/run.sh build real_s3_test faults_test.Faults.test_real_s3
 }
 
-cmd_openapi() {
-  no_arguments openapi "$@"
+check_openapi() {
   install_node
   build release launcher
   exec tests/docs/openapi.sh

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154  # packages.sh has the lists of packages
-# Searches for bugs with the simulator and the fuzzers.
+# Searches for bugs with the simulator, the property tests and the fuzzers.
 
 # simulate_profiles FIRST_SEED: gives each profile other seeds, since a seed also selects the
 # cluster's size and options.
@@ -32,7 +32,7 @@ run_seeds() {
   seq "$2" | xargs -P "$(nproc)" -I{} "$1/anchor-sim" run --time 20s --seed {} | sort
 }
 
-cmd_compilers() {
+check_compilers() {
   local seeds=${1:-100}
   [[ $# -le 1 && $seeds =~ ^[1-9][0-9]*$ ]] || fail_usage "compilers: expected a number of seeds"
   build release anchor-sim
@@ -43,7 +43,13 @@ cmd_compilers() {
   echo "$seeds seeds give the same results with g++ and clang"
 }
 
-cmd_fuzz() {
+check_properties() {
+  [[ $* =~ ^[0-9]+$ ]] || fail_usage "properties: expected a seed"
+  export RC_PARAMS=seed=$1
+  cmd_test --strict '^(core|sim|io|server|cli)\.'
+}
+
+check_fuzz() {
   local targets=() seconds=60 argument source
   for argument in "$@"; do
     if [[ $argument =~ ^[1-9][0-9]*$ ]]; then
@@ -65,7 +71,7 @@ cmd_fuzz() {
     fail "a fuzz target has failed; its input is in build-fuzz/artifacts/"
 }
 
-cmd_mutants() {
+check_mutants() {
   install_missing "${build_packages[@]}"
   [[ " $* " != *' --fuzz '* ]] || install_missing clang-19 libclang-rt-19-dev
   exec tests/mutants/run.sh "$@"

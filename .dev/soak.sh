@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# ./dev soak: the released archive for a long time under Kubernetes' load, with faults and a backup.
+# Runs the released archive for a long time under Kubernetes' load, with faults and a backup.
 
-cmd_soak() {
+check_soak() {
   local minutes=${1:-90}
   [[ $# -le 1 && $minutes =~ ^[1-9][0-9]*$ && $minutes -ge 3 ]] ||
     fail_usage "soak: expected at least 3 minutes"

@@ -398,7 +398,7 @@ GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(FeatureLevel);
 
 int main(int argc, char** argv) {
   if (!std::filesystem::is_regular_file(anchor::compat::released_program())) {
-    std::cerr << "ANCHOR_RELEASED is not the path of a program; use ./dev compat\n";
+    std::cerr << "ANCHOR_RELEASED is not the path of a program; use ./dev check compat\n";
     return 2;
   }
   testing::InitGoogleTest(&argc, argv);

@@ -14,7 +14,7 @@ for tool in kubectl:kubernetes-client dnsmasq:dnsmasq-base ip:iproute2 node:node
     { echo "${tool%:*} is missing: install the package ${tool#*:}" >&2; exit 1; }
 done
 [[ -d node_modules ]] ||
-  { echo "npm's packages are missing; ./dev kubernetes installs them" >&2; exit 1; }
+  { echo "npm's packages are missing; ./dev check manifests installs them" >&2; exit 1; }
 
 # All processes, mounts and networks of the test end with these namespaces.
 isolated=(unshare --net --mount --pid --mount-proc --kill-child)

@@ -2,7 +2,7 @@
 # run.sh BUILD_DIRECTORY RELEASED_SERVER: tests each way to install anchor in clean Debian roots.
 set -euo pipefail
 if (($# != 2)) || [[ ! -x $2 ]]; then
-  echo "usage: $0 BUILD_DIRECTORY RELEASED_SERVER; ./dev package --test builds both" >&2
+  echo "usage: $0 BUILD_DIRECTORY RELEASED_SERVER; ./dev check package builds both" >&2
   exit 2
 fi
 here=$(dirname "${BASH_SOURCE[0]}")

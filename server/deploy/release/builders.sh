@@ -13,7 +13,7 @@ require_root
 mkdir -p "$roots"
 exec {builders_lock}>"$roots/builders.lock"
 if ! flock --nonblock "$builders_lock"; then
-  echo "waiting for another ./dev release or ./dev platforms"
+  echo "waiting for another ./dev release or ./dev check platforms"
   flock "$builders_lock"
 fi
 # All builders get this commit, even if the clone moves on meanwhile.
