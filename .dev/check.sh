@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034  # dev reads usage_of_command
 # ./dev check: the checks that take too long for CI.
 
 declare -A part_command=() part_synopsis=() part_description=()
