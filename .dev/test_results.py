@@ -52,7 +52,7 @@ def print_failure(case: ElementTree.Element) -> None:
     hidden = len(lines) - FIRST_LINES - LAST_LINES
     if hidden > 0:
         lines[FIRST_LINES:-LAST_LINES] = [f"[{hidden} more lines are in the complete log]"]
-    print(f"failed {case.get('name')}:", *lines, sep="\n  ")
+    print(f"failed {case.get('name')} after {seconds_of(case):.0f} s:", *lines, sep="\n  ")
 
 
 def print_skips(case: ElementTree.Element, allowed: Path | None) -> bool:

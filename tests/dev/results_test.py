@@ -17,7 +17,9 @@ class Results(ScratchCase):
     def test_counts_pass_and_failure(self):
         self.assertEqual(self.judge("true", 0), "1 passed, 0 failed, 0 skipped\n")
         said = self.judge('sh -c "echo cause; false"', 1)
-        self.assertEqual(said, "failed one:\n  cause\n0 passed, 1 failed, 0 skipped\n")
+        self.assertRegex(
+            said, r"^failed one after .* s:\n  cause\n0 passed, 1 failed, 0 skipped\n$"
+        )
 
     def test_skip_needs_listed_name_and_reason(self):
         skip = 'sh -c "echo skipped: needs root && exit 77"'
