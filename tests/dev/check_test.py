@@ -10,8 +10,7 @@ do eval "$f() { echo ran $f \"\$@\"; }"; done"""
 class Check(ProjectCase):
     def setUp(self):
         super().setUp()
-        self.call("git", "init")
-        self.write(".gitignore", "build\n")
+        self.override("sources_hash() { echo same; }")
         self.override(PARTS)
 
     def ran(self, words, code=0):
