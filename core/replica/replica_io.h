@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/large_variant.h"
 #include "core/base/strong.h"
 #include "core/base/time.h"
 #include "core/kv/commands/command.h"
@@ -61,7 +62,7 @@ struct Read {
 };
 
 using RequestBody =
-    std::variant<kv::Command, Read, kv::LeaseQuery, AcquireLock, ReleaseLock, raft::AdminRequest>;
+    LargeVariant<kv::Command, Read, kv::LeaseQuery, AcquireLock, ReleaseLock, raft::AdminRequest>;
 
 // A request from a client of this node. It is answered exactly once, at the latest when `deadline`
 // has passed.
@@ -171,7 +172,7 @@ struct CompressionJobDone {
 };
 
 using Input =
-    std::variant<PeerMessage, ClientRequest, ClientGone, Persisted, PeerUnreachable, PeerConnected,
+    LargeVariant<PeerMessage, ClientRequest, ClientGone, Persisted, PeerUnreachable, PeerConnected,
                  PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom, EntriesRead, Stopping,
                  SnapshotAsked, SnapshotSaved, SnapshotWritten, SnapshotReceived, ClusterReplaced,
                  SnapshotRetry, raft::DiskDamage, PeerDamaged, WallClock, CompressionJobDone>;
@@ -247,7 +248,7 @@ struct LeaseQueryDone {
 struct AdminDone {
   raft::AdminAnswer answer;
 };
-using Outcome = std::variant<WriteApplied, ReadDone, RangeRead, LeasesRead, RevisionCompacted,
+using Outcome = LargeVariant<WriteApplied, ReadDone, RangeRead, LeasesRead, RevisionCompacted,
                              RevisionInFuture, LeaseQueryDone, LockAnswer, NotApplied,
                              OutcomeUnknown, AdminDone, AccessRead, kv::Denied>;
 

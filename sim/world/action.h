@@ -5,6 +5,7 @@
 #include <optional>
 #include <variant>
 
+#include "core/base/large_variant.h"
 #include "core/replica/replica_io.h"
 #include "sim/world/disk.h"
 #include "sim/world/etcd_action.h"
@@ -256,7 +257,7 @@ struct EtcdCall {
 
 // Everything that can be done to a world. Actors decide on actions, and traces list them.
 using Action =
-    std::variant<Crash, Restart, Configure, Pause, Resume, JumpClock, Move, SlowDisk, SetRoom, Wipe,
+    LargeVariant<Crash, Restart, Configure, Pause, Resume, JumpClock, Move, SlowDisk, SetRoom, Wipe,
                  Damage, CopyDisk, StartCopy, Clone, Cut, Heal, Reset, Connect, Intercept, Calm,
                  Request, Abandon, Watch, Rot, EtcdCall, Vanish>;
 

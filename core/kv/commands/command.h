@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/large_variant.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/kv/commands/transaction.h"
@@ -194,7 +195,7 @@ struct Recompress {
 };
 
 using CommandBody =
-    std::variant<Put, Delete, DeleteRange, Transaction, OpenSession, CloseSession, ExpireSessions,
+    LargeVariant<Put, Delete, DeleteRange, Transaction, OpenSession, CloseSession, ExpireSessions,
                  ChangeSettings, CheckDigest, JudgeDigest, GrantLease, RevokeLease, ExpireLeases,
                  ChangeAccess, Compact, LogIn, ChangeCompression, AddDictionary, DropDictionary,
                  Recompress>;
@@ -366,7 +367,7 @@ struct LeasesFull {};
 struct InvalidCommand {};
 
 using CommandResult =
-    std::variant<PutDone, DeleteDone, RangeDeleted, TransactionDone, ConditionFailed, SessionOpened,
+    LargeVariant<PutDone, DeleteDone, RangeDeleted, TransactionDone, ConditionFailed, SessionOpened,
                  SessionClosed, SessionsExpired, SettingsChanged, DigestNoted, DigestJudged,
                  OverQuota, SessionUnknown, SessionExpired, SessionOutOfOrder, SessionsFull,
                  ResultTooLarge, InvalidCommand, LeaseGranted, LeaseRevoked, LeasesExpired,

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/large_variant.h"
 #include "core/kv/keys/range_view.h"
 #include "core/kv/types/capabilities.h"
 #include "core/kv/types/item.h"
@@ -88,7 +89,7 @@ struct ViewOperation {
 };
 struct Transaction;  // as an operation: extended
 using Operation =
-    std::variant<PutOperation, DeleteOperation, GetOperation, ViewOperation, Transaction>;
+    LargeVariant<PutOperation, DeleteOperation, GetOperation, ViewOperation, Transaction>;
 
 struct Transaction {
   std::vector<Compare> compare;
@@ -148,7 +149,7 @@ struct ViewResult {
 struct NestedResult {
   bool succeeded = false;
 };
-using OperationResult = std::variant<PutResult, DeleteResult, GetResult, ViewResult, NestedResult>;
+using OperationResult = LargeVariant<PutResult, DeleteResult, GetResult, ViewResult, NestedResult>;
 
 // Returns what is wrong with the transaction, for the client; empty if it is valid at this level.
 // Capability::kExtendedCommands also allows larger values and deletes that overlap.

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/base/caller.h"
+#include "core/base/large_variant.h"
 #include "core/base/result.h"
 #include "core/kv/keys/tree.h"
 #include "core/kv/types/key_range.h"
@@ -205,10 +206,10 @@ struct ChangeAccess {
     return add != nullptr && add->name.contains(':');
   }
 
-  std::variant<SetRole, RemoveRole, AddUser, ChangeUser, RemoveUser, AddToken, RevokeToken,
-               RecoverRoot, SwitchAccess, ChangeOwnPassword, ReplaceOwnToken, AddRole, GrantRole,
-               GrantKeys, EnableForRoot>
-      change;
+  using Change = LargeVariant<SetRole, RemoveRole, AddUser, ChangeUser, RemoveUser, AddToken,
+                              RevokeToken, RecoverRoot, SwitchAccess, ChangeOwnPassword,
+                              ReplaceOwnToken, AddRole, GrantRole, GrantKeys, EnableForRoot>;
+  Change change;
   // The change comes from etcd. If Settings::follows_etcd(), it then follows etcd's rules:
   // - New users and roles may have any valid_etcd_name().
   // - The role root is added, granted keys and removed like others, but always has its right.

@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/large_variant.h"
 #include "core/raft/types/raft_types.h"
 
 namespace anchor::raft {
@@ -75,7 +76,7 @@ struct TransferLeadership {
 };
 
 using AdminRequest =
-    std::variant<AddServer, MoveServer, RemoveServer, PromoteServer, TransferLeadership>;
+    LargeVariant<AddServer, MoveServer, RemoveServer, PromoteServer, TransferLeadership>;
 
 // The change is committed, and the configuration is not joint.
 struct ConfigurationChanged {
@@ -107,6 +108,6 @@ struct AdminRefused {
 inline std::unexpected<AdminRefused> refused(AdminRefusal reason, std::string message) {
   return std::unexpected(AdminRefused{reason, std::move(message)});
 }
-using AdminAnswer = std::variant<ConfigurationChanged, LeadershipTransferred, AdminRefused>;
+using AdminAnswer = LargeVariant<ConfigurationChanged, LeadershipTransferred, AdminRefused>;
 
 }  // namespace anchor::raft

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/caller.h"
+#include "core/base/large_variant.h"
 #include "core/base/time.h"
 #include "core/raft/types/admin.h"
 #include "core/raft/types/configuration.h"
@@ -204,7 +205,7 @@ inline constexpr std::size_t kQueryBytesMost = 256;
 
 // A request that only the leader can carry out: a client's command or query, or an administrator's
 // request.
-using Proposal = std::variant<Command, Query, AdminRequest>;
+using Proposal = LargeVariant<Command, Query, AdminRequest>;
 // Returns the size of the command's payload; zero if the proposal is not a command.
 std::size_t command_bytes(const Proposal& proposal);
 
@@ -258,7 +259,7 @@ struct ForwardReply {
 };
 
 using MessageBody =
-    std::variant<RequestVote, VoteReply, AppendEntries, AppendAccepted, AppendRejected,
+    LargeVariant<RequestVote, VoteReply, AppendEntries, AppendAccepted, AppendRejected,
                  InstallSnapshot, SnapshotAccepted, ReadIndexRequest, ReadIndexReply, TimeoutNow,
                  MembershipQuery, NotMember, ForwardRequest, ForwardReply, DigestReport>;
 

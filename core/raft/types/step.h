@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/large_variant.h"
 #include "core/raft/types/log_outline.h"
 #include "core/raft/types/message.h"
 #include "core/raft/types/raft_types.h"
@@ -205,7 +206,7 @@ inline constexpr std::string_view kMajorityDamagedAdvice =
     "If a majority is damaged or lost, stop all servers and run 'anchorctl recover'";
 
 using Event =
-    std::variant<CampaignStarted, BecameLeader, LostLeadership, FollowsLeader, LeaderLost,
+    LargeVariant<CampaignStarted, BecameLeader, LostLeadership, FollowsLeader, LeaderLost,
                  ConfigurationAppended, TransferStarted, TransferFailed, Removed, SnapshotSent,
                  SnapshotDistrusted, SnapshotInstalled, SnapshotTaken, LogCompacted, LogRoomChanged,
                  LogDamaged, DiskRoomChanged, MemoryRoomChanged, StateDropped, StateDistrusted,
