@@ -132,9 +132,9 @@ const std::vector<Part> kLayers{
       "server/options", "server/process", "server/requests", "server/routes", "server/streams"}},
 };
 // The only files outside of those folders. They may include all of them.
-const std::vector<std::string_view> kWiring{"cli/main.cc",          "server/main.cc",
-                                            "server/server.cc",     "server/server.h",
-                                            "server/server_tls.cc", "server/server_tls.h"};
+const std::vector<std::string_view> kWiring{
+    "cli/main.cc",      "server/main.cc",  "server/program.cc",    "server/program.h",
+    "server/server.cc", "server/server.h", "server/server_tls.cc", "server/server_tls.h"};
 // The protocols of clients, which the folders below server/requests do not know.
 const Folders kClientProtocols{"io/grpc", "io/http", "io/serving"};
 const Folders kWithoutClients{"server/node", "server/options", "server/process"};

@@ -1,0 +1,107 @@
+#include "server/program.h"
+
+#include <unistd.h>
+#ifdef ANCHOR_JEMALLOC
+#include <jemalloc/jemalloc.h>
+#endif
+
+#include <iostream>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "io/storage/file.h"
+#include "io/system/crash_message.h"
+#include "server/discovery/start_up.h"
+#include "server/node/replica_sizes.h"
+#include "server/options/options.h"
+#include "server/process/memory_watch.h"
+#include "server/process/server_log.h"
+#include "server/process/signals.h"
+#include "server/process/tui.h"
+#include "server/server.h"
+
+namespace anchor::server {
+namespace {
+
+Environment process_environment() {
+  Environment variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string text = *entry;
+    const std::size_t equals = text.find('=');
+    if (equals != std::string::npos) variables[text.substr(0, equals)] = text.substr(equals + 1);
+  }
+  return variables;
+}
+
+int report_exit(const Exit& exit) {
+  (exit.code == 0 ? std::cout : std::cerr) << exit.text << std::flush;
+  return exit.code;
+}
+
+// Prints why the process ends: as a line of the log if that is JSON, or has files.
+int report_exit(const Exit& exit, const Options& options) {
+  Log log(options.log_level, options.log_format, options.id);
+  // The cause may be one of these files.
+  const bool has_files = !options.log_files.empty() && log.open_files(options);
+  if (!has_files && log.format() != LogFormat::kJson) return report_exit(exit);
+  std::string_view text = exit.text;
+  text.remove_prefix(text.starts_with("anchor: ") ? 8 : 0);
+  text.remove_suffix(text.ends_with('\n') ? 1 : 0);
+  log.error(text);
+  return exit.code;
+}
+
+// Starts the thread that returns memory while the server is idle. It would not survive the fork for
+// --tui. If it cannot start, memory returns with later allocations.
+void start_allocator_thread() {
+#ifdef ANCHOR_JEMALLOC
+  bool enabled = true;
+  ::mallctl("background_thread", nullptr, nullptr, &enabled, sizeof(enabled));
+#endif
+}
+
+int run_server(Options options, const RunHooks& hooks) {
+  hold_back_hangups();
+  explain_failed_reads();
+  io::report_crashing_entries("anchor");
+  start_allocator_thread();
+  options.ends_with_terminal = ends_with_terminal();
+  MemoryWatch memory([&options](const std::string& message) {
+    const std::string entry = io::describe_unfinished_entry();
+    const std::string text = entry.empty() ? message : message + ". The memory ran out " + entry;
+    ::_exit(report_exit({kExitOutOfMemory, "anchor: " + text + "\n"}, options));
+  });
+  memory.expect(stored_state_bytes(options.dir));
+  auto begun = start_up(options);
+  if (!begun) return report_exit(begun.error(), options);
+  if (hooks.begun) hooks.begun();
+  Log log(options.log_level, options.log_format, begun->id);
+  if (const auto opened = log.open_files(options); !opened) log.warn(opened.error().message);
+  for (const std::string& name : options.unknown_variables) {
+    log.warn(name + " in the environment is not an option: see anchor --help");
+  }
+  for (const std::string& note : options.notes) log.info(note);
+  for (const std::string& limit : options.lowered_limits) log.warn(limit);
+  if (options.as_etcd && options.id != begun->id) {
+    log.warn("--name is " + options.id + ", but this member keeps the name " + begun->id);
+    options.id = begun->id;
+  }
+  const bool ran = Server(options, std::move(*begun), memory, log).run(hooks.listening);
+  if (!ran) return kExitFailed;
+  log.info("stopped");
+  return 0;
+}
+
+}  // namespace
+
+int run_program(int argc, char** argv) {
+  io::occupy_standard_streams();
+  const auto options = parse_options({argv, argv + argc}, process_environment(), check_start);
+  if (!options) return report_exit(options.error());
+  if (!options->tui) return run_server(*options, {});
+  return run_with_tui(*options, [&](const RunHooks& hooks) { return run_server(*options, hooks); });
+}
+
+}  // namespace anchor::server
