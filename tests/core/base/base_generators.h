@@ -2,82 +2,117 @@
 
 #include <rapidcheck.h>
 
+#include <algorithm>
+#include <concepts>
+#include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <string>
-#include <utility>
+#include <variant>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/caller.h"
 #include "core/base/strong.h"
 #include "core/base/time.h"
 
-// Arbitrary values of the basic types, for rapidcheck.
-
+// Arbitrary values for property tests. Call these functions within a property.
+//
+// A generator of rapidcheck takes long to compile, for each type again. So only numbers and text
+// come from generators. Any other type has an overload of randomise(), in its own namespace.
 namespace anchor {
 
-// Generates a value of one of `Kinds`, all equally likely, as a `Variant`.
-template <typename Variant, typename... Kinds>
-rc::Gen<Variant> any_of_kinds() {
-  return rc::gen::oneOf(rc::gen::map(rc::gen::arbitrary<Kinds>(),
-                                     [](Kinds kind) { return Variant(std::move(kind)); })...);
+inline std::uint64_t draw_below(std::uint64_t bound) {
+  return *rc::gen::resize(rc::kNominalSize, rc::gen::inRange<std::uint64_t>(0, bound));
+}
+inline bool draw_flag() {
+  return draw_below(2) == 1;
+}
+template <typename T>
+T draw_one_of(std::initializer_list<T> values) {
+  return values.begin()[draw_below(values.size())];
 }
 
-// Generates an object of type T: build<Point>(field(&Point::x), field(&Point::y, small_number())).
-// rapidcheck's own gen::build does the same, but takes several times as long to compile.
-template <typename T, typename... Fields>
-rc::Gen<T> build(const Fields&... fields) {
-  return rc::gen::exec([=] {
-    T value{};
-    (fields(value), ...);
-    return value;
-  });
+template <std::integral T>
+void randomise(T& number) {
+  number = *rc::gen::arbitrary<T>();
 }
-template <typename T, typename Value>
-auto field(Value T::* member, const rc::Gen<Value>& values = rc::gen::arbitrary<Value>()) {
-  return [=](T& value) { value.*member = *values; };
+inline void randomise(std::string& text) {
+  text = *rc::gen::arbitrary<std::string>();
+}
+inline void randomise(Bytes& bytes) {
+  bytes = Bytes::copy_of(*rc::gen::arbitrary<std::string>());
+}
+// Half of the numbers are small, so that equal ones occur.
+template <typename Tag>
+void randomise(Strong<Tag>& number) {
+  number = Strong<Tag>(draw_flag() ? *rc::gen::arbitrary<std::uint64_t>() : draw_below(5));
+}
+inline void randomise(Duration& duration, Duration longest = Duration::max()) {
+  duration = Duration(*rc::gen::inRange<Duration::rep>(0, longest.count()));
+}
+inline void randomise(Instant& instant) {
+  Duration since{};
+  randomise(since);
+  instant = Instant(since + Duration(1));
+}
+inline void randomise(Caller& caller) {
+  caller = draw_one_of({Caller(), Caller::server(), Caller{UserId(3), UINT64_MAX},
+                        Caller{UserId(UINT64_MAX), 4, Caller::Kind::kLock}});
 }
 
 template <typename T>
-rc::Gen<std::optional<T>> any_optional() {
-  return rc::gen::oneOf(rc::gen::just(std::optional<T>()),
-                        rc::gen::map(rc::gen::arbitrary<T>(),
-                                     [](T value) { return std::optional(std::move(value)); }));
+void randomise(std::optional<T>& value) {
+  value.reset();
+  if (draw_flag()) randomise(value.emplace());
+}
+// Lists get longer from case to case, as rapidcheck's do.
+template <typename T>
+void randomise(std::vector<T>& list) {
+  list.resize(*rc::gen::inRange<std::uint64_t>(0, rc::kNominalSize + 1));
+  for (T& element : list) randomise(element);
+}
+// All alternatives are equally likely.
+template <typename... Kinds>
+void randomise(std::variant<Kinds...>& value) {
+  const std::uint64_t chosen = draw_below(sizeof...(Kinds));
+  std::uint64_t index = 0;
+  ((index++ == chosen ? randomise(value.template emplace<Kinds>()) : void()), ...);
 }
 
-inline rc::Gen<Duration> any_duration(Duration longest = Duration::max()) {
-  return rc::gen::map(rc::gen::inRange<Duration::rep>(0, longest.count()),
-                      [](Duration::rep count) { return Duration(count); });
+template <typename... Fields>
+void randomise_all(Fields&... fields) {
+  (randomise(fields), ...);
 }
 
-inline rc::Gen<Instant> any_instant() {
-  return rc::gen::map(any_duration(), [](Duration since) { return Instant(since + Duration(1)); });
+// Returns at least one element. The elements are sorted by their ids, which differ.
+template <typename T>
+std::vector<T> draw_sorted_by_id() {
+  std::vector<T> list;
+  randomise(list);
+  if (list.empty()) randomise(list.emplace_back());
+  std::ranges::stable_sort(list, {}, &T::id);
+  const auto repeated = std::ranges::unique(list, {}, &T::id);
+  list.erase(repeated.begin(), repeated.end());
+  return list;
 }
 
-inline rc::Gen<Caller> any_caller() {
-  return rc::gen::element(Caller(), Caller::server(), Caller{UserId(3), UINT64_MAX},
-                          Caller{UserId(UINT64_MAX), 4, Caller::Kind::kLock});
-}
+// A base for rc::Arbitrary<T>, which makes T usable as the parameter of a property.
+template <typename T>
+struct Randomised {
+  static rc::Gen<T> arbitrary() {
+    return rc::gen::exec([] {
+      T value{};
+      randomise(value);
+      return value;
+    });
+  }
+};
 
 }  // namespace anchor
 
-namespace rc {
-
 template <typename Tag>
-struct Arbitrary<anchor::Strong<Tag>> {
-  static Gen<anchor::Strong<Tag>> arbitrary() {
-    // Half of the numbers are small, so that equal ones occur.
-    return gen::map(gen::oneOf(gen::inRange<std::uint64_t>(0, 5), gen::arbitrary<std::uint64_t>()),
-                    [](std::uint64_t value) { return anchor::Strong<Tag>(value); });
-  }
-};
-
+struct rc::Arbitrary<anchor::Strong<Tag>> : anchor::Randomised<anchor::Strong<Tag>> {};
 template <>
-struct Arbitrary<anchor::Bytes> {
-  static Gen<anchor::Bytes> arbitrary() {
-    return gen::map(gen::arbitrary<std::string>(),
-                    [](const std::string& text) { return anchor::Bytes::copy_of(text); });
-  }
-};
-
-}  // namespace rc
+struct rc::Arbitrary<anchor::Bytes> : anchor::Randomised<anchor::Bytes> {};

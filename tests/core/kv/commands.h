@@ -1,7 +1,5 @@
 #pragma once
 
-#include <rapidcheck.h>
-
 #include <cstdint>
 #include <initializer_list>
 #include <optional>
@@ -10,22 +8,11 @@
 #include <vector>
 
 #include "core/kv/commands/command.h"
+#include "tests/core/base/base_generators.h"
 
 // Draws commands that affect each other: they use few keys and few sessions, and limits that are
-// soon reached. Call these functions within a property. They draw nothing but numbers, since each
-// of rapidcheck's combinators takes long to compile.
+// soon reached. Call these functions within a property.
 namespace anchor::kv {
-
-inline std::uint64_t draw_below(std::uint64_t bound) {
-  return *rc::gen::resize(rc::kNominalSize, rc::gen::inRange<std::uint64_t>(0, bound));
-}
-inline bool draw_flag() {
-  return draw_below(2) == 1;
-}
-template <typename T>
-T draw_one_of(std::initializer_list<T> values) {
-  return values.begin()[draw_below(values.size())];
-}
 
 inline std::string draw_key() {
   return draw_one_of({"a", "ab", "b", "c"});

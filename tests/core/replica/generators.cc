@@ -2,8 +2,6 @@
 
 #include "tests/core/kv/commands.h"
 
-// These functions draw only numbers and text, since a generator for each type takes long to
-// compile.
 namespace anchor::kv::generators {
 namespace {
 
@@ -105,7 +103,7 @@ CommandBody any_body() {
 Command any_command() {
   Command command(any_body());
   if (draw_flag()) command.session = SessionWrite{any_number<SessionId>(), any_number()};
-  command.caller = *any_caller();
+  anchor::randomise(command.caller);
   const auto* transaction = std::get_if<Transaction>(&command.body);
   if (transaction != nullptr && is_extended(*transaction)) {
     command.origin = {any_number(), any_number()};
@@ -167,62 +165,36 @@ CommandResult any_result() {
 }  // namespace
 }  // namespace anchor::kv::generators
 
-namespace rc {
+namespace anchor {
 
-Gen<anchor::codec::StableState> Arbitrary<anchor::codec::StableState>::arbitrary() {
-  using anchor::codec::StableState;
-  return anchor::build<StableState>(
-      anchor::field(&StableState::cluster_id), anchor::field(&StableState::self),
-      anchor::field(&StableState::boot), anchor::field(&StableState::hard_state));
+void randomise(Founder& founder) {
+  randomise_all(founder.id, founder.address, founder.http_address);
+}
+void randomise(FoundingProposal& proposal) {
+  proposal.cluster_id = raft::ClusterId(*rc::gen::positive<std::uint64_t>());
+  proposal.founders = draw_sorted_by_id<Founder>();
+}
+void randomise(FoundingHello& hello) {
+  randomise_all(hello.founder, hello.nonce, hello.expect, hello.seen, hello.prepared);
 }
 
-Gen<anchor::Founder> Arbitrary<anchor::Founder>::arbitrary() {
-  using anchor::Founder;
-  return anchor::build<Founder>(anchor::field(&Founder::id), anchor::field(&Founder::address),
-                                anchor::field(&Founder::http_address));
+void codec::randomise(StableState& state) {
+  randomise_all(state.cluster_id, state.self, state.boot, state.hard_state);
 }
 
-Gen<anchor::FoundingProposal> Arbitrary<anchor::FoundingProposal>::arbitrary() {
-  using anchor::Founder;
-  using anchor::FoundingProposal;
-  const auto founders =
-      gen::map(gen::nonEmpty(gen::uniqueBy<std::vector<Founder>>(
-                   gen::arbitrary<Founder>(), [](const Founder& founder) { return founder.id; })),
-               [](std::vector<Founder> unsorted) {
-                 std::ranges::sort(unsorted, {}, &Founder::id);
-                 return unsorted;
-               });
-  const auto cluster_id = gen::map(gen::positive<std::uint64_t>(),
-                                   [](std::uint64_t id) { return anchor::raft::ClusterId(id); });
-  return anchor::build<FoundingProposal>(anchor::field(&FoundingProposal::cluster_id, cluster_id),
-                                         anchor::field(&FoundingProposal::founders, founders));
+void kv::randomise(LeaseStatus& status) {
+  status.ttl = Duration(*rc::gen::arbitrary<Duration::rep>());
+  status.remaining = Duration(*rc::gen::arbitrary<Duration::rep>());
+  randomise_all(status.keys, status.more_keys);
+}
+void kv::randomise(ChangeAccess& change) {
+  change = generators::any_change();
+}
+void kv::randomise(Command& command) {
+  command = generators::any_command();
+}
+void kv::randomise(CommandResult& result) {
+  result = generators::any_result();
 }
 
-Gen<anchor::FoundingHello> Arbitrary<anchor::FoundingHello>::arbitrary() {
-  using anchor::FoundingHello;
-  return anchor::build<FoundingHello>(
-      anchor::field(&FoundingHello::founder), anchor::field(&FoundingHello::nonce),
-      anchor::field(&FoundingHello::expect), anchor::field(&FoundingHello::seen),
-      anchor::field(&FoundingHello::prepared));
-}
-
-Gen<anchor::kv::LeaseStatus> Arbitrary<anchor::kv::LeaseStatus>::arbitrary() {
-  using anchor::kv::LeaseStatus;
-  return anchor::build<LeaseStatus>(
-      anchor::field(&LeaseStatus::ttl), anchor::field(&LeaseStatus::remaining),
-      anchor::field(&LeaseStatus::keys), anchor::field(&LeaseStatus::more_keys));
-}
-
-Gen<anchor::kv::ChangeAccess> Arbitrary<anchor::kv::ChangeAccess>::arbitrary() {
-  return gen::exec([] { return anchor::kv::generators::any_change(); });
-}
-
-Gen<anchor::kv::Command> Arbitrary<anchor::kv::Command>::arbitrary() {
-  return gen::exec([] { return anchor::kv::generators::any_command(); });
-}
-
-Gen<anchor::kv::CommandResult> Arbitrary<anchor::kv::CommandResult>::arbitrary() {
-  return gen::exec([] { return anchor::kv::generators::any_result(); });
-}
-
-}  // namespace rc
+}  // namespace anchor

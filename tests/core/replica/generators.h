@@ -1,66 +1,46 @@
 #pragma once
 
-#include <rapidcheck.h>
-
-#include <algorithm>
-#include <cstdint>
-#include <string>
-#include <utility>
-#include <vector>
-
 #include "core/codec/record_codec.h"
 #include "core/discovery/founding.h"
 #include "core/kv/commands/command.h"
 #include "core/kv/commands/lease_query.h"
 #include "tests/core/raft/raft_generators.h"
 
-// Arbitrary values of the core's types, for rapidcheck. They are well-formed, so that codecs accept
-// them, but otherwise as large and unusual as possible.
+// Arbitrary values of the core's types. They are well-formed, so that codecs accept them, but
+// otherwise as large and unusual as possible.
+namespace anchor {
+
+void randomise(FoundingProposal& proposal);
+void randomise(FoundingHello& hello);
+
+namespace codec {
+void randomise(StableState& state);
+}
+
+namespace kv {
+void randomise(LeaseStatus& status);
+void randomise(ChangeAccess& change);
+void randomise(Command& command);
+void randomise(CommandResult& result);
+}  // namespace kv
+
+}  // namespace anchor
 
 namespace rc {
 
 template <>
-struct Arbitrary<anchor::codec::StableState> {
-  static Gen<anchor::codec::StableState> arbitrary();
-};
-
-// --- Founding -----------------------------------------------------------------------------------
-
+struct Arbitrary<anchor::FoundingProposal> : anchor::Randomised<anchor::FoundingProposal> {};
 template <>
-struct Arbitrary<anchor::Founder> {
-  static Gen<anchor::Founder> arbitrary();
-};
-
+struct Arbitrary<anchor::FoundingHello> : anchor::Randomised<anchor::FoundingHello> {};
 template <>
-struct Arbitrary<anchor::FoundingProposal> {
-  static Gen<anchor::FoundingProposal> arbitrary();
-};
-
+struct Arbitrary<anchor::codec::StableState> : anchor::Randomised<anchor::codec::StableState> {};
 template <>
-struct Arbitrary<anchor::FoundingHello> {
-  static Gen<anchor::FoundingHello> arbitrary();
-};
-
-// --- Key-value ----------------------------------------------------------------------------------
-
+struct Arbitrary<anchor::kv::LeaseStatus> : anchor::Randomised<anchor::kv::LeaseStatus> {};
 template <>
-struct Arbitrary<anchor::kv::LeaseStatus> {
-  static Gen<anchor::kv::LeaseStatus> arbitrary();
-};
-
+struct Arbitrary<anchor::kv::ChangeAccess> : anchor::Randomised<anchor::kv::ChangeAccess> {};
 template <>
-struct Arbitrary<anchor::kv::ChangeAccess> {
-  static Gen<anchor::kv::ChangeAccess> arbitrary();
-};
-
+struct Arbitrary<anchor::kv::Command> : anchor::Randomised<anchor::kv::Command> {};
 template <>
-struct Arbitrary<anchor::kv::Command> {
-  static Gen<anchor::kv::Command> arbitrary();
-};
-
-template <>
-struct Arbitrary<anchor::kv::CommandResult> {
-  static Gen<anchor::kv::CommandResult> arbitrary();
-};
+struct Arbitrary<anchor::kv::CommandResult> : anchor::Randomised<anchor::kv::CommandResult> {};
 
 }  // namespace rc
