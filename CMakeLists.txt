@@ -19,8 +19,12 @@ if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "build type" FORCE)
 endif()
 # Release with assertions: ANCHOR_ASSERT is always on, and NDEBUG is never defined.
-set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
-set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
+set(CMAKE_CXX_FLAGS_RELWITHDEBINFO -O2)
+option(ANCHOR_LINE_NUMBERS "give optimised programs line numbers; they take longer to compile" ON)
+if(ANCHOR_LINE_NUMBERS)
+  string(APPEND CMAKE_CXX_FLAGS_RELWITHDEBINFO " -g1")
+endif()
+set(CMAKE_C_FLAGS_RELWITHDEBINFO ${CMAKE_CXX_FLAGS_RELWITHDEBINFO})
 
 option(ANCHOR_CLIENT_ONLY "build and install only the client library" OFF)
 if(ANCHOR_CLIENT_ONLY)
@@ -36,7 +40,7 @@ option(ANCHOR_FUZZ "build the libFuzzer targets (needs clang)" OFF)
 option(ANCHOR_TEST_OTHER_PROGRAMS "add the tests that need etcd, proxies or a browser" OFF)
 option(ANCHOR_UNITY "compile several files of a target as one batch" ON)
 option(ANCHOR_PRECOMPILE "precompile the slowest headers, and do not use ccache" OFF)
-set(ANCHOR_BATCH_FILES "" CACHE STRING "maximum files in a batch; empty: few large batches")
+set(ANCHOR_BATCH_FILES "" CACHE STRING "maximum files in a batch; empty: by cores and memory")
 set(ANCHOR_OPTIMISED "" CACHE STRING "targets that get -O1 in an unoptimised build")
 set(ANCHOR_SANITIZE "" CACHE STRING "sanitizers to build with: address,undefined or thread")
 
@@ -46,6 +50,11 @@ execute_process(COMMAND ${PROJECT_SOURCE_DIR}/.dev/jobs.sh
 set_property(GLOBAL PROPERTY JOB_POOLS memory=${jobs})
 set(CMAKE_JOB_POOL_COMPILE memory)
 set(CMAKE_JOB_POOL_LINK memory)
+set(batch_files ${ANCHOR_BATCH_FILES})
+if(NOT batch_files)
+  execute_process(COMMAND ${PROJECT_SOURCE_DIR}/.dev/jobs.sh --batch-files
+    OUTPUT_VARIABLE batch_files OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+endif()
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT ANCHOR_PRECOMPILE)
@@ -74,14 +83,13 @@ if(ANCHOR_SANITIZE)
   # The vptr check opens pipes, and reports false errors if no file descriptor is free.
   add_compile_options(-fno-sanitize=vptr)
   add_link_options(-fsanitize=${ANCHOR_SANITIZE})
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # g++ 12 with sanitizers wrongly reports members of a variant as uninitialised.
-    add_compile_options(-Wno-maybe-uninitialized)
-  endif()
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # The compiler collects no garbage until it uses 1 GiB.
   add_compile_options(--param=ggc-min-heapsize=1048576)
+  # g++ 12 wrongly reports members of a variant as uninitialised. Which ones depends on the batches,
+  # and so on the machine.
+  add_compile_options(-Wno-maybe-uninitialized)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # Cap'n Proto 0.9's headers are ambiguous under C++20's rewritten operators; see the header.
@@ -152,36 +160,48 @@ if(NOT ANCHOR_SANITIZE)
   target_compile_definitions(anchor_allocator INTERFACE ANCHOR_JEMALLOC)
 endif()
 
-# Gives each folder of the target its own batches, so that a new file changes no other folder's.
-function(anchor_batch_by_folder target)
+# Most of the time to compile a file goes into headers and templates that other files use too. So
+# several files are compiled as one batch, and names in their unnamed namespaces must differ within
+# a target. The files with a line that matches APART get batches of their own.
+function(anchor_compile_together target)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" APART "")
   get_target_property(files ${target} SOURCES)
+  set(groups)
   foreach(file ${files})
     cmake_path(ABSOLUTE_PATH file)
-    cmake_path(RELATIVE_PATH file BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE folder)
-    cmake_path(GET folder PARENT_PATH folder)
-    string(MAKE_C_IDENTIFIER ${folder} folder)
-    list(LENGTH files_of_${folder} earlier)
-    list(APPEND files_of_${folder} ${file})
-    math(EXPR batch "${earlier} / ${ANCHOR_BATCH_FILES}")
-    set_source_files_properties(${file} PROPERTIES UNITY_GROUP ${folder}_${batch})
+    set(group batch)
+    if(ANCHOR_BATCH_FILES)
+      # Each folder has its own batches, so that a new file changes no other folder's.
+      cmake_path(RELATIVE_PATH file BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE group)
+      cmake_path(GET group PARENT_PATH group)
+      string(MAKE_C_IDENTIFIER ${group} group)
+    elseif(arg_APART)
+      file(STRINGS ${file} lines REGEX ${arg_APART} LIMIT_COUNT 1)
+      if(lines)
+        set(group apart)
+      endif()
+    endif()
+    list(APPEND groups ${group})
+    list(APPEND files_of_${group} ${file})
   endforeach()
-  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+  list(REMOVE_DUPLICATES groups)
+  foreach(group ${groups})
+    list(LENGTH files_of_${group} count)
+    math(EXPR batches "(${count} + ${batch_files} - 1) / ${batch_files}")
+    set(earlier 0)
+    foreach(file ${files_of_${group}})
+      math(EXPR batch "${earlier} * ${batches} / ${count}")
+      math(EXPR earlier "${earlier} + 1")
+      set_source_files_properties(${file} PROPERTIES UNITY_GROUP ${group}_${batch})
+    endforeach()
+  endforeach()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ${ANCHOR_UNITY} UNITY_BUILD_MODE GROUP)
 endfunction()
 
-# Most of the time to compile a file goes into headers that the whole folder includes. So several
-# files are compiled as one, and names in their unnamed namespaces must differ within a target.
-# A second argument is the number of large batches.
-function(anchor_compile_together target)
-  set(size 26)
-  if(ARGC GREATER 1)
-    get_target_property(files ${target} SOURCES)
-    list(LENGTH files count)
-    math(EXPR size "(${count} + ${ARGV1} - 1) / ${ARGV1}")
-  endif()
-  set_target_properties(${target} PROPERTIES
-    UNITY_BUILD ${ANCHOR_UNITY} UNITY_BUILD_BATCH_SIZE ${size})
-  if(ANCHOR_BATCH_FILES)
-    anchor_batch_by_folder(${target})
+# For code that takes little of its program's time. -O1 compiles faster than -O2.
+function(anchor_optimise_less target)
+  if(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
+    target_compile_options(${target} PRIVATE -O1)
   endif()
 endfunction()
 
@@ -223,7 +243,7 @@ if(ANCHOR_PRECOMPILE)
   anchor_precompile("tests_core;tests_sim;tests_io;tests_server;tests_cli" <gtest/gtest.h>)
   anchor_precompile("anchor_core;anchor_sim_lib;anchor_io;tests_core;tests_sim;tests_io"
     core/replica/replica.h)
-  anchor_precompile("anchor_server;anchor_etcd;tests_server"
+  anchor_precompile("anchor_server;tests_server"
     server/node/node.h server/requests/request_parts.h)
   anchor_precompile("anchor_cli;tests_cli"
     cli/verbs/verbs.h cli/http/answer.h core/kv/store/store.h)

@@ -90,11 +90,12 @@ require_regular_expression() {
 }
 
 cmd_test() {
-  local preset='' pattern='' allowed_skips='' all=false matching=all targets=(all) directory
+  local preset='' pattern='' allowed_skips='' all=false matching=all targets=(test_programs)
+  local directory
   local selection=(--label-exclude other_programs) except=''
   while (($# > 0)); do
     case $1 in
-      --all) all=true selection=() preset=${preset:-release} ;;
+      --all) all=true selection=() targets=(all) preset=${preset:-release} ;;
       --release) preset=${preset:-release} ;;
       --strict) allowed_skips=tests/allowed_skips.txt ;;
       --except)

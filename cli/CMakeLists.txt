@@ -16,7 +16,9 @@ target_link_libraries(anchor_cli
   PRIVATE CLI11::CLI11 PkgConfig::OPENSSL PkgConfig::NCURSESW anchor_toml Plain::unistring
     PkgConfig::ZSTD PkgConfig::SODIUM PkgConfig::PUGIXML PkgConfig::EXPOSER PkgConfig::ZLIB
     anchor_version anchor_warnings)
-anchor_compile_together(anchor_cli 2)
+anchor_compile_together(anchor_cli)
+# Benchmarks and backups spend their time in the kernel, in libraries, and in core and io.
+anchor_optimise_less(anchor_cli)
 
 add_executable(anchorctl main.cc)
 target_link_libraries(anchorctl PRIVATE anchor_cli anchor_warnings)

@@ -4,7 +4,7 @@ target_link_libraries(anchor_core PUBLIC anchor_proto_data PkgConfig::ZSTD PRIVA
 target_include_directories(anchor_core PUBLIC ${PROJECT_SOURCE_DIR})
 option(ANCHOR_CORE_APART "compile each file of the core alone, for patches of single files" OFF)
 if(NOT ANCHOR_CORE_APART)
-  anchor_compile_together(anchor_core 2)
+  anchor_compile_together(anchor_core)
 endif()
 
 # The commit is asked at each build. A new one changes only this small library.

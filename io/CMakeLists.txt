@@ -30,4 +30,4 @@ target_link_libraries(anchor_io
   PRIVATE PkgConfig::OPENSSL PkgConfig::CRYPT
     PkgConfig::NGHTTP2 PkgConfig::SIMDJSON anchor_warnings)
 target_include_directories(anchor_io SYSTEM PUBLIC ${PROTOZERO})
-anchor_compile_together(anchor_io 1)
+anchor_compile_together(anchor_io)

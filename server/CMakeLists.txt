@@ -6,22 +6,15 @@ anchor_find_library(PROMETHEUS prometheus-cpp-core)
 
 add_subdirectory(console)
 
-# A batch of its own, so that only these files read protobuf's headers.
-file(GLOB sources CONFIGURE_DEPENDS etcd/*/*.cc)
-add_library(anchor_etcd OBJECT ${sources})
-target_link_libraries(anchor_etcd
-  PUBLIC anchor_proto_etcd PRIVATE anchor_io PkgConfig::PROMETHEUS anchor_warnings)
-anchor_compile_together(anchor_etcd)
-
 # A library with everything except main(), which the program and its tests link.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
-list(FILTER sources EXCLUDE REGEX "/main\\.cc$|/server/etcd/[^/]*/[^/]*$")
+list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
 add_library(anchor_server STATIC ${sources})
 target_link_libraries(anchor_server
   PUBLIC anchor_io nlohmann_json::nlohmann_json PkgConfig::PROMETHEUS
-  PRIVATE anchor_etcd anchor_console anchor_allocator anchor_version
+  PRIVATE anchor_proto_etcd anchor_console anchor_allocator anchor_version
     PkgConfig::SPDLOG CLI11::CLI11 anchor_toml PkgConfig::YAML_CPP anchor_warnings)
-anchor_compile_together(anchor_server 2)
+anchor_compile_together(anchor_server)
 target_link_libraries(anchor_server PRIVATE resolv)
 # The resolver's headers define macros such as DELETE and STATUS.
 set_source_files_properties(discovery/dns_lookup.cc PROPERTIES

@@ -23,16 +23,18 @@ add_library(anchor_sim_page STATIC ${CMAKE_CURRENT_BINARY_DIR}/page_files.c++)
 file(GLOB sources CONFIGURE_DEPENDS world/*.cc model/*.cc checks/*.cc actors/*.cc)
 add_library(anchor_sim_lib STATIC ${sources})
 target_link_libraries(anchor_sim_lib PUBLIC anchor_core PRIVATE anchor_warnings)
-anchor_compile_together(anchor_sim_lib 2)
+anchor_compile_together(anchor_sim_lib)
 
 file(GLOB sources CONFIGURE_DEPENDS trace/*.cc report/*.cc)
 add_library(anchor_sim_tools STATIC ${sources})
 target_link_libraries(anchor_sim_tools
   PUBLIC anchor_sim_lib PRIVATE anchor_sim_page nlohmann_json::nlohmann_json anchor_warnings)
 anchor_compile_together(anchor_sim_tools)
+anchor_optimise_less(anchor_sim_tools)
 
 file(GLOB sources CONFIGURE_DEPENDS program/*.cc)
 add_executable(anchor-sim ${sources})
 target_link_libraries(anchor-sim PRIVATE anchor_version
   anchor_sim_tools anchor_allocator CLI11::CLI11 nlohmann_json::nlohmann_json anchor_warnings)
 anchor_compile_together(anchor-sim)
+anchor_optimise_less(anchor-sim)

@@ -11,6 +11,9 @@ get_directory_property(options COMPILE_OPTIONS)
 list(TRANSFORM options REPLACE " -D_FORTIFY_SOURCE=2" "")
 set_directory_properties(PROPERTIES COMPILE_OPTIONS "${options}")
 
+# What `./dev test` builds without --all or a pattern.
+add_custom_target(test_programs)
+
 add_library(anchor_test_paths STATIC paths.cc)
 target_compile_definitions(anchor_test_paths PRIVATE
   ANCHOR_SOURCES="${PROJECT_SOURCE_DIR}" ANCHOR_PROGRAMS="${PROJECT_BINARY_DIR}")
@@ -85,6 +88,7 @@ function(anchor_discover_tests target prefix)
   list(FILTER sources INCLUDE REGEX "_test\\.cc$")
   list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]")
   anchor_test_needs(${prefix} ${target} ${sources})
+  add_dependencies(test_programs ${target})
 endfunction()
 
 # Registers a command as a test that NEEDS these targets. No other test runs beside a SERIAL one.
@@ -113,6 +117,8 @@ function(anchor_command_test name)
     PROCESSORS ${slots} RUN_SERIAL ${arg_SERIAL} COST 100)
   if(arg_OTHER_PROGRAMS)
     set_tests_properties(${name} PROPERTIES LABELS other_programs)
+  elseif(arg_NEEDS)
+    add_dependencies(test_programs ${arg_NEEDS})
   endif()
   anchor_test_needs(${name} "${arg_NEEDS}")
 endfunction()
@@ -137,6 +143,8 @@ endfunction()
 anchor_tests(core FOLDERS core/base core/raft core/kv core/replica core/discovery core/codec
   core/storage core/repair LIBRARIES anchor_sim_lib)
 target_sources(tests_core PRIVATE core/raft/raft_generators.cc core/replica/generators.cc)
+# rapidcheck's templates are as many as all others, and only the property tests need them.
+anchor_compile_together(tests_core APART "rc::|RC_")
 anchor_tests(sim FOLDERS sim LIBRARIES anchor_sim_tools)
 # The linker keeps the first copy of an inline function. With the tests' copies, which are not
 # optimised, simulations would take twice as long.
@@ -175,7 +183,6 @@ target_link_libraries(anchor_harness
 anchor_compile_together(anchor_harness)
 anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*:*/Disaster.*
   LIBRARIES anchor_client_api anchor_cli anchor_harness)
-anchor_compile_together(tests_cluster 2)
 foreach(name slow_disk slept_clock stop_after_fork name_server crashing_put)
   anchor_preloaded_library(${name} cluster/harness/${name}_preload.cc)
 endforeach()
@@ -190,7 +197,8 @@ set(here ${CMAKE_CURRENT_SOURCE_DIR})
 anchor_command_test(mutants.fit COMMAND ${here}/mutants/run.sh --check)
 set(unittest env --chdir=${here}/dev python3 -B -m unittest --verbose)
 anchor_command_test(dev.scripts
-  COMMAND ${unittest} jobs_test results_test selection_test steps_test without_apt_test)
+  COMMAND ${unittest} check_test jobs_test progress_test results_test selection_test steps_test
+    without_apt_test)
 anchor_command_test(dev.clang_tidy OTHER_PROGRAMS COMMAND ${unittest} clang_tidy_test)
 anchor_command_test(docs.links COMMAND ${here}/docs/links.sh)
 anchor_command_test(docs.paper COMMAND ${here}/paper.sh)

@@ -2,13 +2,21 @@ from scratch import SCRIPTS, ScratchCase
 
 
 class Jobs(ScratchCase):
-    def jobs(self, gibibytes):
+    def jobs(self, gibibytes, *options, cores=16):
         self.write("proc/meminfo", f"MemTotal: {gibibytes << 20} kB\n")
         # nproc prints the value of this variable.
-        return int(self.call("env", "OMP_NUM_THREADS=16", SCRIPTS / "jobs.sh", self.root))
+        variable = f"OMP_NUM_THREADS={cores}"
+        return int(self.call("env", variable, SCRIPTS / "jobs.sh", *options, self.root))
 
     def test_follow_memory_and_cores(self):
         self.assertEqual([self.jobs(size) for size in (1, 8, 16, 256)], [1, 3, 6, 16])
+
+    def test_batches_shrink_with_more_cores_and_less_memory(self):
+        def files(cores, gibibytes):
+            return self.jobs(gibibytes, "--batch-files", cores=cores)
+
+        self.assertEqual([files(n, 256) for n in (1, 2, 4, 8, 64)], [160, 160, 80, 40, 20])
+        self.assertEqual([files(2, size) for size in (2, 4, 8, 16)], [80, 80, 80, 160])
 
     def test_follow_lowest_limit_of_control_groups(self):
         self.write("proc/self/cgroup", "4:memory:/old\n0::/a/b\n")
