@@ -1,13 +1,11 @@
 """Where the credentials and the endpoint for S3 come from. All services are local mocks."""
 
 import json
-import threading
 import time
 from datetime import datetime, timedelta, timezone
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl
 
-from failing_s3 import FailingS3, error, xml
+from failing_s3 import FailingS3, MockHandler, MockServer, error, xml
 from harness import BackupCase, eventually
 
 ROLES = "/latest/meta-data/iam/security-credentials/"
@@ -15,17 +13,15 @@ ARN = "arn:aws:iam::123456789012:role/backup"
 NO_BACKUP = 3
 
 
-class Issuer(ThreadingHTTPServer):
+class Issuer(MockServer):
     """Plays STS, the agent of a container, and the metadata service of an instance."""
 
     def __init__(self):
-        super().__init__(("127.0.0.1", 0), IssuerHandler)
-        self.url = f"http://127.0.0.1:{self.server_port}"
+        super().__init__(IssuerHandler)
         self.life_s = 3600
         self.refusal = None  # a status and a body
         self.asked = []  # the service, and what the client has shown to it
         self.issued = []
-        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
 
     def issue(self, token_name):
         self.issued.append(key := f"key{len(self.issued)}")
@@ -38,10 +34,7 @@ class Issuer(ThreadingHTTPServer):
         }
 
 
-class IssuerHandler(BaseHTTPRequestHandler):
-    def log_message(self, *arguments):
-        pass
-
+class IssuerHandler(MockHandler):
     def answer(self):
         issuer = self.server
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
@@ -78,14 +71,10 @@ class IssuerHandler(BaseHTTPRequestHandler):
 class Credentials(BackupCase):
     def setUp(self):
         super().setUp()
-        self.s3, self.issuer = FailingS3(), Issuer()
-        for server in (self.s3, self.issuer):
-            self.addCleanup(server.server_close)
-            self.addCleanup(server.shutdown)
+        self.s3, self.issuer = self.enterContext(FailingS3()), self.enterContext(Issuer())
         self.s3.spoil = self.check_signer
         self.signers, self.revoked = [], set()
-        self.s3_url = f"http://127.0.0.1:{self.s3.server_port}"
-        self.url = f"s3://bucket/anchor?endpoint={self.s3_url}"
+        self.url = f"s3://bucket/anchor?endpoint={self.s3.url}"
         self.token = self.path("token")
         self.token.write_text("hidden-token\n")
         # All services are mocks on the loopback.
@@ -98,7 +87,7 @@ class Credentials(BackupCase):
         self.container = {"AWS_CONTAINER_CREDENTIALS_FULL_URI": self.issuer.url + "/container"}
 
     def check_signer(self, request, carry_out):
-        key = request.headers["Authorization"].split("=")[1].split("/")[0]
+        key = request.signer
         self.signers.append(key)
         if key in self.issuer.issued and request.headers["x-amz-security-token"] != f"hidden-{key}":
             return error(403, "InvalidToken")
@@ -142,7 +131,7 @@ class Credentials(BackupCase):
     def test_container_gets_its_token_without_a_proxy(self):
         self.container |= {"AWS_CONTAINER_AUTHORIZATION_TOKEN": "Basic hidden"}
         # As a proxy, this mock of S3 passes only requests for itself.
-        self.listed(self.container | {"http_proxy": self.s3_url})
+        self.listed(self.container | {"http_proxy": self.s3.url})
         self.assertEqual(self.issuer.asked, [("container", "Basic hidden")])
         self.container |= {"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": str(self.token)}
         self.token.write_text("hidden-token\r\n", encoding="utf-16")
@@ -160,7 +149,7 @@ class Credentials(BackupCase):
             f"[profile  backup] ; for anchor\r\nweb_identity_token_file = ~/token\r\n"
             f"role_arn = {ARN} # production\r\nrole_session_name = nightly\r\nservices = local\r\n"
             f"[services local]\r\nsts =\r\n  endpoint_url = {self.issuer.url}\r\n"
-            f"s3 =\r\n\tendpoint_url = {self.s3_url}\r\n",
+            f"s3 =\r\n\tendpoint_url = {self.s3.url}\r\n",
             encoding="utf-8-sig",
         )
         del self.environment["AWS_ENDPOINT_URL_STS"]

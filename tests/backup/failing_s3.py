@@ -18,12 +18,36 @@ def error(status, code):
     return status, xml("Error", xml("Code", code), xml("Message", "as the test wants")).encode()
 
 
-class FailingS3(ThreadingHTTPServer):
+class MockServer(ThreadingHTTPServer):
+    """Serves on the loopback until the end of a `with` block."""
+
     # A reader opens 32 connections at once. One that the queue drops waits for a second.
     request_queue_size = 128
 
+    def __init__(self, handler):
+        super().__init__(("127.0.0.1", 0), handler)
+        self.url = f"http://127.0.0.1:{self.server_address[1]}"
+        # shutdown() takes up to this interval of polling.
+        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
+
+    def __exit__(self, *exception):
+        self.shutdown()
+        self.server_close()
+
+    def handle_error(self, request, client_address):
+        """Clients are killed in the middle of requests."""
+
+
+class MockHandler(BaseHTTPRequestHandler):
+    disable_nagle_algorithm = True
+
+    def log_message(self, *arguments):
+        pass
+
+
+class FailingS3(MockServer):
     def __init__(self):
-        super().__init__(("127.0.0.1", 0), Handler)
+        super().__init__(Handler)
         self.objects = {}
         self.uploads = {}
         self.page = 3  # names in a page of a listing
@@ -32,24 +56,18 @@ class FailingS3(ThreadingHTTPServer):
         self.lock = threading.Lock()
         # Takes the request and a function that carries it out. Returns the status and the body.
         self.spoil = lambda request, carry_out: carry_out()
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def handle_error(self, request, client_address):
-        """Clients are killed in the middle of requests."""
 
 
-class Handler(BaseHTTPRequestHandler):
+class Handler(MockHandler):
     protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
-
-    def log_message(self, *arguments):
-        pass
 
     def handle_request(self):
         url = urlsplit(self.path)
         self.key = unquote(url.path).removeprefix("/bucket/")
         self.query = dict(parse_qsl(url.query, keep_blank_values=True))
         self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        authorization = self.headers.get("Authorization", "=")
+        self.signer = authorization.split("=")[1].split("/")[0]  # the id of the access key
         self.cut_at = None  # bytes of the body after which the connection is closed
         self.pause_after_head = 0
         self.answer_headers = {"ETag": f'"{hashlib.md5(self.body).hexdigest()}"'}

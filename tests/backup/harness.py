@@ -209,13 +209,11 @@ class BackupCase(unittest.TestCase):
         self.path(name).write_text(base64.b64encode(os.urandom(32)).decode() + "\n")
         self.key_options = ["--key-file", self.path(name)]
 
-    def use_bucket(self):
+    def use_bucket(self, folder="anchor"):
         """Makes a FailingS3 the target, and returns it."""
-        s3 = FailingS3()
+        s3 = self.enterContext(FailingS3())
         s3.page = 1000
-        self.addCleanup(s3.server_close)
-        self.addCleanup(s3.shutdown)
-        self.url = f"s3://bucket/anchor?endpoint=http://127.0.0.1:{s3.server_port}"
+        self.url = f"s3://bucket/{folder}?endpoint={s3.url}"
         self.environment |= {"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret"}
         return s3
 

@@ -3,31 +3,25 @@
 import http.client
 import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from failing_s3 import MockHandler, MockServer
 
 
-class Proxy(ThreadingHTTPServer):
+class Proxy(MockServer):
     def __init__(self, test, port):
-        super().__init__(("127.0.0.1", 0), Handler)
+        super().__init__(Handler)
         self.port = port
         self.clock_offset = 0
         self.passes_level = True  # False: the server takes its clients for older programs
         self.snapshot_requested = threading.Event()
         self.passes_snapshots = threading.Event()
         self.passes_snapshots.set()
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-        for cleanup in (self.server_close, self.shutdown, self.passes_snapshots.set):
-            test.addCleanup(cleanup)
+        test.enterContext(self)
+        test.addCleanup(self.passes_snapshots.set)
         test.environment["ANCHOR_ENDPOINTS"] = f"127.0.0.1:{self.server_port}"
 
-    def handle_error(self, request, client_address):
-        """Clients are killed in the middle of requests."""
 
-
-class Handler(BaseHTTPRequestHandler):
-    def log_message(self, *arguments):
-        pass
-
+class Handler(MockHandler):
     def date_time_string(self, timestamp=None):
         return super().date_time_string(time.time() + self.server.clock_offset)
 

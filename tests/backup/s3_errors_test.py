@@ -7,18 +7,15 @@ import threading
 import time
 from urllib.parse import quote_plus
 
-from failing_s3 import FailingS3, error, xml
+from failing_s3 import error, xml
 from harness import BackupCase, eventually
 
 
 class S3Errors(BackupCase):
     def setUp(self):
         super().setUp()
-        self.s3 = FailingS3()
-        self.addCleanup(self.s3.server_close)
-        self.addCleanup(self.s3.shutdown)
-        self.url = f"s3://bucket/a & ä?endpoint=http://127.0.0.1:{self.s3.server_port}"
-        self.environment |= {"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret"}
+        self.s3 = self.use_bucket("a & ä")
+        self.s3.page = 3
         self.start_cluster()
 
     def fill(self, megabytes):
@@ -190,9 +187,8 @@ class S3Errors(BackupCase):
         self.addCleanup(released.set)
 
         def hold(request, carry_out):
-            is_former = "=former/" in request.headers["Authorization"]
             is_kind = request.command == method and f"/{folder}/" in request.key
-            if not (is_former and is_kind):
+            if not (request.signer == "former" and is_kind):
                 return carry_out()
             held.set()
             released.wait(100)
@@ -253,8 +249,7 @@ class S3Errors(BackupCase):
         seen = set()
 
         def note(request, carry_out):
-            signer = request.headers["Authorization"].split("=")[1].split("/")[0]
-            seen.add((signer, request.headers["x-amz-security-token"]))
+            seen.add((request.signer, request.headers["x-amz-security-token"]))
             return carry_out()
 
         self.s3.spoil = note
