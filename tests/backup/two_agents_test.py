@@ -1,43 +1,64 @@
 """Two agents are killed and paused, and their requests fail, wait and arrive twice.
 
-Afterwards, every revision that the backup offers must restore to what a model has. SEED chooses the
-faults, and ROUNDS their number.
+Afterwards, every revision that the backup offers must restore to what a model has.
+
+ROUNDS is the number of kills, pauses and resumptions. SEED repeats these, the writes, and the fault
+of each request, such as the first agent's third PUT of a segment. It does not repeat the timing of
+the agents: which revisions that segment holds, how many requests there are, and their order. So a
+failure may need several runs with its seed.
 """
 
+import collections
 import os
 import random
+import re
 import signal
 import time
 
 from failing_s3 import error
 from harness import BackupCase, ask, eventually
 
+REPEAT_ROUNDS = 8  # a repeated request arrives within this number of rounds
+
 
 class TwoAgents(BackupCase):
     def setUp(self):
         super().setUp()
-        seed = int(os.environ.get("SEED", 1))
-        print(f"SEED={seed}")
-        self.random = random.Random(seed)
-        self.of_requests = random.Random(seed)
+        self.seed = int(os.environ.get("SEED", 1))
+        print(f"SEED={self.seed}")
+        self.random = random.Random(self.seed)
+        self.counts = collections.Counter()
         self.s3 = self.use_bucket()
         self.start_cluster()
         self.encrypt()
         self.model = {1: {}}
-        self.repeats = []
+        self.round = 0
+        self.repeats = collections.defaultdict(list)  # by the round after which they arrive
+
+    def choices_for(self, request):
+        """Returns a generator that depends on the seed, the request's kind, and its count."""
+        name = request.key or request.query.get("prefix", "")
+        folder = re.findall("/(agent|kept|log|reserve|snapshots)", name)
+        kind = f"{request.signer} {request.command} {folder} {sorted(request.query)}"
+        with self.s3.lock:
+            self.counts[kind] += 1
+            return random.Random(f"{self.seed} {kind} {self.counts[kind]}")
 
     def spoil(self, request, carry_out):
         """A repeated request is carried out again later, when its agent may have been replaced."""
-        fault = self.of_requests.randrange(25)
+        choices = self.choices_for(request)
+        fault = choices.randrange(25)
         if fault == 0:
             return error(503, "SlowDown")
         if fault == 1:
             return error(400, "BadDigest")
         if fault in (2, 3):
-            time.sleep(self.of_requests.random() / 3)
+            time.sleep(choices.random() / 3)
         answer = carry_out()
         if fault in (4, 5) and request.command != "GET":
-            self.repeats.append(self.repeat_of(request))
+            with self.s3.lock:
+                due = self.round + choices.randrange(REPEAT_ROUNDS)
+                self.repeats[due].append(self.repeat_of(request))
         return error(500, "InternalError") if fault == 6 else answer
 
     def repeat_of(self, request):
@@ -45,6 +66,13 @@ class TwoAgents(BackupCase):
         if request.command == "DELETE":
             return lambda: objects.pop(key, None)
         return lambda: objects.setdefault(key, body)
+
+    def carry_out_repeats(self, rounds):
+        with self.s3.lock:
+            for _ in range(rounds):
+                for repeat in self.repeats.pop(self.round, []):
+                    repeat()
+                self.round += 1
 
     def write(self):
         revision = max(self.model)
@@ -68,7 +96,10 @@ class TwoAgents(BackupCase):
             agent.child.send_signal(signal.SIGSTOP if fault == 1 else signal.SIGCONT)
 
     def run_faults(self, *options):
-        agents = [self.start_agent("--snapshot-every", "700ms", *options) for _ in range(2)]
+        agents = [
+            self.start_agent("--snapshot-every", "700ms", *options, environment=signer)
+            for signer in ({"AWS_ACCESS_KEY_ID": "first"}, {"AWS_ACCESS_KEY_ID": "second"})
+        ]
         eventually(lambda: any("stored a snapshot" in agent.output() for agent in agents))
         self.s3.spoil = self.spoil
         for _ in range(int(os.environ.get("ROUNDS", 20))):
@@ -76,18 +107,14 @@ class TwoAgents(BackupCase):
             for _ in range(self.random.randrange(6)):
                 self.write()
                 time.sleep(self.random.random() / 6)
-            while self.repeats and self.random.randrange(3) > 0:
-                with self.s3.lock:
-                    self.repeats.pop(0)()
+            self.carry_out_repeats(1)
         self.s3.spoil = lambda request, carry_out: carry_out()
         for agent in agents:
             agent.child.send_signal(signal.SIGCONT)
         for agent in agents:
             agent.catch_up()
         self.assertEqual([agent.stop() for agent in agents], [0, 0])
-        with self.s3.lock:
-            for repeat in self.repeats:
-                repeat()
+        self.carry_out_repeats(REPEAT_ROUNDS)
         self.from_backup("backup", "verify")
         spans = self.spans()
         self.assertEqual(spans[-1]["last_revision"], max(self.model))
