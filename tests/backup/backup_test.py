@@ -98,7 +98,7 @@ class Agents(BackupCase):
         agent = self.start_agent(environment={"ANCHOR_TOKEN": token})
         agent.catch_up()
         self.ctl("role", "set", "saver", "--monitor")
-        self.assertEqual(agent.child.wait(60), 8)
+        self.assertEqual(agent.wait(), 8)
         self.assertIn("valid again", self.restore()[0]["error"])
 
     def test_one_of_several_works_and_a_paused_one_harms_nothing(self):
@@ -174,14 +174,14 @@ class Agents(BackupCase):
         written = []
         while agent.output().count("has expired") < 3:
             written.append((time.time(), self.put("a", str(len(written)))))
-        ended = time.time()
         self.assertEqual(agent.stop(), 0)
+        ended = time.time()
         self.assertTrue(foreign.exists() and (own / "notes.txt").exists())
         self.assertEqual(list(own.glob("*.part-7")), [])
         shutil.rmtree(foreign.parents[2])
         (span,) = self.spans()
         self.assertGreater(span["first_revision"], written[0][1])
-        in_window = [revision for at, revision in written if at > ended + 0.5 - 2]
+        in_window = [revision for at, revision in written if at > ended - 2]
         self.assertLessEqual(span["first_revision"], min(in_window, default=written[-1][1]))
         self.assertEqual(span["last_revision"], written[-1][1])
         self.from_backup("backup", "verify")

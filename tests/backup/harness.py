@@ -25,14 +25,18 @@ ENVIRONMENT = {
 _used_ports = set()
 
 
+def is_open(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
 def free_port():
     """Returns a port below those that the kernel assigns."""
     while True:
         port = random.SystemRandom().randrange(12000, 19000)
-        with socket.socket() as probe:
-            if port not in _used_ports and probe.connect_ex(("127.0.0.1", port)) != 0:
-                _used_ports.add(port)
-                return port
+        if port not in _used_ports and not is_open(port):
+            _used_ports.add(port)
+            return port
 
 
 def eventually(condition, seconds=90):
@@ -85,6 +89,9 @@ class Process:
 
     def stop(self):
         self.child.send_signal(signal.SIGTERM)
+        return self.wait()
+
+    def wait(self):
         return self.child.wait(60)
 
     def output(self):
@@ -154,6 +161,16 @@ class Agent(Process):
             *test.key_options,
             "--metrics-listen", f"127.0.0.1:{self.port}", *options,
         ], environment)
+
+    def wait(self):
+        """Returns the exit code. Without a connection, the server of metrics lingers for 2 s."""
+
+        def has_ended():
+            is_open(self.port)
+            return self.child.poll() is not None
+
+        eventually(has_ended)
+        return self.child.returncode
 
     def metric(self, name):
         for line in ask(self.port, "GET", "/metrics")[1].decode().splitlines():
