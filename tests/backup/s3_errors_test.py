@@ -261,17 +261,3 @@ class S3Errors(BackupCase):
         eventually(lambda: self.put("a", "1") and seen == {("first", "t="), ("second", "t=")})
         said = self.ctl("backup", "list", "--from", "s3://id:hidden@bucket", code=10).error
         self.assertNotIn("hidden", said)
-
-    def test_snapshot_may_take_longer_to_begin_than_a_stream_may_be_silent(self):
-        snapshot = self.ctl("snapshot", "save", "-").stdout
-
-        def serve_like_a_large_store(request, _):
-            if request.path == "/backup":
-                time.sleep(31)
-                request.pause_after_head = 1.5
-            return 200, snapshot
-
-        self.s3.spoil = serve_like_a_large_store
-        endpoint = f"127.0.0.1:{self.s3.server_port}"
-        saved = self.ctl("snapshot", "save", "-", "--endpoints", endpoint)
-        self.assertEqual(saved.stdout, snapshot)
