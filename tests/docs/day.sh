@@ -46,6 +46,8 @@ run() {
       command=${BASH_REMATCH[2]}
     fi
     printf '$ %s\n' "$command"
+    # The test compares no numbers, and so needs only a short measurement.
+    [[ -z ${QUICK:-} ]] || command=${command/--duration 3s/--duration 300ms --warmup 0s}
     status=0
     { eval "$command"; } 2>&1 || status=$?
     ((status == 0)) || printf '[exit code %d]\n' "$status"

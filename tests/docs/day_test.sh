@@ -18,7 +18,7 @@ mask() {
   }'
 }
 
-page=$("$here/day.sh" "$1") || { status=$?; tail -n 20 <<<"$page"; exit $status; }
+page=$(QUICK=1 "$here/day.sh" "$1") || { status=$?; tail -n 20 <<<"$page"; exit $status; }
 diff -u <(mask <"$here/../../docs/operate/operators-day.md") <(mask <<<"$page") || {
   echo "the page is outdated: run tests/docs/day.sh build >docs/operate/operators-day.md" >&2
   exit 1

@@ -2,12 +2,15 @@
 # Runs the commands that move a cluster's data, from three pages in docs/operate/, as they are
 # printed, and checks the data afterwards. Each machine is an address of the loopback interface.
 #
-#   tests/docs/moving_data.sh BUILD_DIRECTORY
+#   tests/docs/moving_data.sh BUILD_DIRECTORY [THOUSANDS]
+#
+# THOUSANDS is the number of keys; anchorctl reads 1,000 in a request. The default is 10.
 set -euo pipefail
 export XDG_CONFIG_HOME=/dev/null  # ignores the user's configuration of anchorctl
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
 PATH=$(cd "$1" && pwd):$PATH
+thousands=${2:-10}
 scratch=$(mktemp -d)
 network=127.$((1 + $$ / 256 % 250)).$(($$ % 256))
 for i in 1 2 3 4 5 6; do export "DB$i=$network.$i"; done
@@ -20,10 +23,10 @@ stop_servers() {
 trap 'stop_servers; rm -rf "$scratch"' EXIT
 trap 'exit 130' INT TERM
 
-# Ends the manual's waiting loops if their condition never holds.
+# Speeds up the manual's waiting loops, and ends them if their condition never holds.
 sleep() {
   ((SECONDS < 280)) || { echo "timed out" >&2; exit 1; }
-  command sleep "$@"
+  command sleep 0.1
 }
 
 consul() { cat "$root/tests/samples/consul.json"; }
@@ -52,19 +55,19 @@ change_etcd() {
     etcdctl --endpoints "$ETCD" --command-timeout 60s txn >/dev/null
 }
 
-# Leaves 100,000 keys in etcd, after overwrites, deletions and a compaction.
+# Leaves the keys in etcd, after overwrites, deletions and a compaction.
 fill_etcd() {
-  local first lease
+  local first lease last=$((1010 * thousands))
   etcd --data-dir etcd --max-txn-ops 10000 --listen-client-urls "http://$ETCD" \
     --advertise-client-urls "http://$ETCD" --listen-peer-urls "http://$network.7:22380" 2>etcd.log &
   etcd=$!
   until etcdctl --endpoints "$ETCD" endpoint health 2>/dev/null; do sleep 0.2; done
-  for first in $(seq 1 1000 101000); do change_etcd "$first" 1 $((first + 999)) 'put /k/& v&'; done
-  change_etcd 1 50 101000 'put /k/& again&'
-  etcdctl --endpoints "$ETCD" compact 103
+  for first in $(seq 1 1010 $last); do change_etcd "$first" 1 $((first + 1009)) 'put /k/& v&'; done
+  change_etcd 1 50 $last 'put /k/& again&'
+  etcdctl --endpoints "$ETCD" compact $((thousands + 2))
   lease=$(etcdctl --endpoints "$ETCD" lease grant 3600 | cut -d' ' -f2)
-  change_etcd 2 500 101000 "put --lease=$lease /k/& leased&"
-  change_etcd 1 101 101000 'del /k/&'
+  change_etcd 2 505 $last "put --lease=$lease /k/& leased&"
+  change_etcd 1 101 $last 'del /k/&'
 }
 
 compare_with_etcd() {
@@ -73,10 +76,10 @@ compare_with_etcd() {
     jq -c ".kvs[] | [.key, .value, $numbers]" >etcd.keys
   anchorctl get / --prefix -o json |
     jq -c ".kvs[] | [(.key, .value | @base64), $numbers]" | cmp - etcd.keys
-  [[ $(wc -l <etcd.keys) == 100000 && $(grep -c true etcd.keys) == 200 ]]
+  [[ $(wc -l <etcd.keys) == "${thousands}000" && $(grep -c true etcd.keys) == $((2 * thousands)) ]]
   kill "$etcd"
   wait "$etcd" || true
-  [[ $(anchorctl import etcd) == '0 created, 0 changed, 100,000 unchanged' ]]
+  [[ $(anchorctl import etcd) == "0 created, 0 changed, $thousands,000 unchanged" ]]
 }
 
 expect_all_keys() { anchorctl export --timeout 30s | cmp - "$scratch/keys"; }

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# simulator.sh ANCHOR_SIM: runs what the manual's pages on the simulator show.
+# simulator.sh ANCHOR_SIM [--long]: runs what the manual's pages on the simulator show. --long runs
+# the two examples that compute for seconds instead: a whole seed, and shrinking a violation.
 set -euo pipefail
 PATH=$(dirname "$(realpath "$1")"):$PATH
 docs=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../docs")
@@ -12,32 +13,36 @@ fail() {
   exit 1
 }
 
-# exits CODE PATTERN COMMAND...: checks the exit code, and that the output matches.
+# exits CODE PATTERN COMMAND...: checks the exit code, and that the output matches. Sets `printed`.
 exits() {
-  local code=0 printed
+  local code=0
   printed=$("${@:3}" 2>&1) || code=$?
   # shellcheck disable=SC2053 # a pattern
   [[ $code == "$1" && $printed == $2 ]] || fail "${*:3}: exit code $code, and: $printed"
 }
 
-printed=$(anchor-sim run --seed 7)
-grep -qxF "$printed" "$docs/internals/simulator.md" || fail "the manual lacks: $printed"
+if [[ ${2:-} == --long ]]; then
+  printed=$(anchor-sim run --seed 7)
+  grep -qxF "$printed" "$docs/internals/simulator.md" || fail "the manual lacks: $printed"
 
-mapfile -t commands < <(sed -n 's/^\$ //p' "$docs/internals/replaying.md")
-((${#commands[@]} == 4)) || fail "the way to the picture has ${#commands[@]} commands"
-exits 2 '*violated*invariant=promise-broken*' sh -c "${commands[0]}"
-hash=$(sh -c "${commands[0]}" 2>/dev/null | grep -o 'hash=.*' || true)
-exits 2 "*$hash*" anchor-sim replay run.trace
-# The default budget would make the result depend on the machine's speed.
-exits 0 'events * -> * invariant=promise-broken *' sh -c "${commands[1]} --budget 1000s"
-(($(wc -l <short.trace) <= 40)) || fail "the trace is still long: $(<short.trace)"
-exits 0 'promise-broken is violated*section 6.4.1*clocks drift*led in term*' sh -c "${commands[2]}"
-exits 0 'report.html: promise-broken is violated*' sh -c "${commands[3]}"
-grep -q '<canvas' report.html || fail "the report has no diagram"
+  mapfile -t commands < <(sed -n 's/^\$ //p' "$docs/internals/replaying.md")
+  ((${#commands[@]} == 4)) || fail "the way to the picture has ${#commands[@]} commands"
+  exits 2 '*violated*invariant=promise-broken*hash=*' sh -c "${commands[0]}"
+  exits 2 "*$(grep -o 'hash=.*' <<<"$printed")*" anchor-sim replay run.trace
+  # The default budget would make the result depend on the machine's speed.
+  exits 0 'events * -> * invariant=promise-broken *' sh -c "${commands[1]} --budget 1000s"
+  (($(wc -l <short.trace) <= 40)) || fail "the trace is still long: $(<short.trace)"
+  exits 0 'promise-broken is violated*section 6.4.1*clocks drift*led in term*' \
+    sh -c "${commands[2]}"
+  exits 0 'report.html: promise-broken is violated*' sh -c "${commands[3]}"
+  grep -q '<canvas' report.html || fail "the report has no diagram"
+  exit
+fi
 
 sed -n '/^```trace$/,/^```$/{/^```/!p}' "$docs/internals/traces.md" >example.trace
 exits 0 'held *' anchor-sim replay example.trace
 exits 0 'held in 20 of 20 seeds' anchor-sim replay example.trace --seeds 20
+exits 0 'report.html: *' anchor-sim report example.trace -o report.html
 exits 1 '*nothing to shrink' anchor-sim shrink example.trace -o other.trace
 exits 1 '*names the trace itself*' anchor-sim report example.trace -o ./example.trace
 exits 1 '*cannot write missing/report.html: No such file*' \
