@@ -23,6 +23,7 @@ done
 programs=$(realpath "${1:?usage: tests/docs/day.sh DIRECTORY_OF_THE_PROGRAMS}")
 export PATH=$programs:$PATH
 unset "${!ANCHOR_@}"
+export ANCHOR_ELECTION_TIMEOUT=1s  # a busy machine must not depose the leader
 directory=$(mktemp -d)
 cd "$directory"
 trap 'kill $(jobs -p) 2>/dev/null || true; wait; rm -rf "$directory"' EXIT
@@ -126,9 +127,17 @@ run "anchorctl cluster transfer" "anchorctl status"
 say "## Save and inspect a snapshot"
 run "anchorctl snapshot save today.snapshot" "anchorctl snapshot inspect today.snapshot"
 
+# n1 will refuse a write after four election timeouts. anchorctl waits only for the default ones.
+unset ANCHOR_ELECTION_TIMEOUT
+# shellcheck disable=SC2154  # run() sets n1 to n4
+kill "$n1"
+wait "$n1"
+eval "$(start n1)"
+until_true anchorctl cluster health
+
 say "## One of three servers fails" \
   "The other two continue to serve. \`cluster health\` names the problem and the next step."
-# shellcheck disable=SC2154  # run() sets n1 to n4
+# shellcheck disable=SC2154
 disown "$n3"  # so that bash does not report its end
 run "kill -9 \$n3"
 until_true bash -c 'anchorctl cluster health | grep -q "^DEGRADED: n3 does not answer"'

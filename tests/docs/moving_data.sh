@@ -15,6 +15,7 @@ scratch=$(mktemp -d)
 network=127.$((1 + $$ / 256 % 250)).$(($$ % 256))
 for i in 1 2 3 4 5 6; do export "DB$i=$network.$i"; done
 export ETCD=$network.7:22379 ETCDCTL_API=3
+export ANCHOR_ELECTION_TIMEOUT=1s  # a busy machine must not depose the leader
 
 stop_servers() {
   jobs -p | xargs -r kill -KILL 2>/dev/null || true
