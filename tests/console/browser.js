@@ -1,5 +1,6 @@
 // Opens the console in Chromium, and checks what must hold on every page.
 import assert from 'node:assert/strict';
+import { fileURLToPath } from 'node:url';
 import axe from 'axe-core';
 import { chromium } from 'playwright-core';
 import { eventually, PATIENCE_MS, run } from './servers.js';
@@ -7,11 +8,11 @@ import { eventually, PATIENCE_MS, run } from './servers.js';
 /** @import {Page} from 'playwright-core' */
 /** @import {Server} from './servers.js' */
 
-const found = await run('which', ['chromium']).catch(() => {
+await run('which', ['chromium']).catch(() => {
   throw new Error('chromium is not in PATH; install the Debian package chromium');
 });
 export const browser = await chromium.launch({
-  executablePath: found.stdout.trim(),
+  executablePath: fileURLToPath(new URL('chromium.sh', import.meta.url)),
   args: ['--disable-gpu', '--disable-lcd-text', '--no-proxy-server'],
 });
 

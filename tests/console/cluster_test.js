@@ -108,7 +108,7 @@ test('names columns and states in words', async (t) => {
 });
 
 test('shows a warning before any number of snapshots, and their sizes with units', async (t) => {
-  const [n1, , n3] = await startCluster(t, 3);
+  const [n1, n2, n3] = await startCluster(t, 3);
   await eventually(() => n1.ctl('cluster', 'transfer', 'n1'));
   const report = async () => JSON.parse(await n1.request('GET', 'cluster'));
   /** @param {{message: string}[]} events */
@@ -116,8 +116,10 @@ test('shows a warning before any number of snapshots, and their sizes with units
   await n3.kill();
   await eventually(async () => assert.ok(tellLoss((await report()).warnings)));
   while (tellLoss((await report()).events)) {
-    await n1.put('a', 'x'.repeat(4000));
-    await eventually(() => n1.request('POST', 'snapshot'));
+    for (let count = 0; count < 10; ++count) {
+      await n1.put('a', 'x'.repeat(4000));
+      await Promise.all([n1, n2].map((each) => eventually(() => each.request('POST', 'snapshot'))));
+    }
   }
 
   const page = await openConsole(t, n1);
