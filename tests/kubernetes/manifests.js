@@ -24,10 +24,15 @@ export function required(value) {
   return value;
 }
 
+/** The output of kubectl, by path. @type {Map<string, string>} */
+const rendered = new Map();
+
 /** @param {string} path of a kustomization @returns {object[]} */
 export function objectsIn(path) {
-  const text = execFileSync("kubectl", ["kustomize", path], { stdio: "pipe" });
-  return parseAllDocuments(text.toString()).map((document) => document.toJS());
+  const text =
+    rendered.get(path) ?? String(execFileSync("kubectl", ["kustomize", path], { stdio: "pipe" }));
+  rendered.set(path, text);
+  return parseAllDocuments(text).map((document) => document.toJS());
 }
 
 /** @param {string} overlay */
