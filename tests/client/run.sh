@@ -75,6 +75,11 @@ if [[ ${1:-} == --clean-root ]]; then
   quietly install_in_root "$root" "${packages[@]}"
 fi
 
+# The library is compiled again only if its sources have changed.
+if [[ -z $root ]] && type -P ccache >/dev/null; then
+  export CCACHE_BASEDIR=$work CXX="ccache ${CXX:-c++} -ffile-prefix-map=$work=."
+fi
+
 publish_sources
 manual cmake | sed "s|ANCHOR_URL|file://$work/anchor|" | build_example fetched
 
