@@ -70,7 +70,8 @@ class Buckets(BucketCase):
     def test_shorter_retention_frees_a_full_target(self):
         agent = self.start_agent("--snapshot-every", "100ms")
         self.write_segments(agent, 8, 50_000)
-        agent.says("stored a snapshot", 3)
+        # A snapshot needs a change, and a slow one delays the next.
+        eventually(lambda: self.put("a", "before") and len(self.names("snapshots")) >= 3)
         agent.kill()
 
         def used():
@@ -147,11 +148,13 @@ class Buckets(BucketCase):
         self.assertEqual(agent.stop(), 0)
 
         def refusal(request):
-            if "/snapshots/" in request.key:
-                self.refusal = lambda request: None
-                self.start_agent("--keep", "1s", "--snapshot-every", "100ms")
+            # On a slow machine, the reader repeats its request.
+            if request.signer == "reader" and "/snapshots/" in request.key:
+                if self.processes == [agent]:
+                    self.start_agent("--keep", "1s", "--snapshot-every", "100ms")
                 eventually(lambda: self.put("a", "2") and request.key not in self.s3.objects)
 
         self.refusal = refusal
-        said = self.from_backup("export", "--rev", early, code=10).error
+        reader = {"AWS_ACCESS_KEY_ID": "reader"}
+        said = self.from_backup("export", "--rev", early, code=10, environment=reader).error
         self.assertIn("expire meanwhile", said)

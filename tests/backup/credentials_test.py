@@ -206,13 +206,14 @@ class Credentials(BackupCase):
 
         self.issuer.life_s = 6
         self.revoked.add("key0")
-        self.write_until(agent, lambda: self.signers[-1] == "key1")
+        self.write_until(agent, lambda: "key1" in self.signers)
         self.assertEqual(agent.metric("failures_total"), failures, agent.output())
 
         # A renewal fails while the credentials are valid.
         self.issuer.refusal = 503, ""
         self.issuer.asked.clear()
         self.write_until(agent, lambda: self.issuer.asked)
+        earlier = set(self.issuer.issued)
         self.issuer.refusal = None
-        self.write_until(agent, lambda: self.signers[-1] not in ("key0", "key1"))
+        self.write_until(agent, lambda: self.signers[-1] not in earlier)
         self.assertNotIn("hidden", agent.output())

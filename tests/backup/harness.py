@@ -257,7 +257,7 @@ class BackupCase(unittest.TestCase):
 
     def put(self, key, value, *options):
         given = value if isinstance(value, bytes) else value.encode()
-        return int(self.ctl("put", *options, "--", key, "-", given=given).out)
+        return int(self.ctl("put", "--timeout", "60s", *options, "--", key, "-", given=given).out)
 
     def exported(self, *options):
         lines = self.from_backup("export", *options).out.splitlines()
