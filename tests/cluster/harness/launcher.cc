@@ -8,7 +8,9 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <csignal>
+#include <cstdlib>
 #include <fstream>
+#include <functional>
 #include <iostream>
 #include <sstream>
 
@@ -27,10 +29,23 @@ struct Options {
   std::string program = program_path("anchor");
   std::string prefix = "node";
   std::string network;
+  std::string etcd_scheme;  // of the peer URLs; empty: the servers get anchor's own command line
+  bool steady = false;
   bool tls = false;
   bool slow_disk = false;
   Words of_servers;
 };
+
+// How a server is started.
+struct Launch {
+  Words discovery;       // the options with which it finds the others
+  Words variables{};     // "NAME=value"
+  bool is_etcd = false;  // the program is the real etcd
+};
+
+void append(Words& words, const Words& more) {
+  words.insert(words.end(), more.begin(), more.end());
+}
 
 std::string pid_of(Node& node) {
   return node.runs() ? std::to_string(node.process().pid()) : "none";
@@ -51,7 +66,7 @@ class Launcher {
   explicit Launcher(const Options& options) : options_(options), cluster_(options.directory) {
     if (options.tls) run_cert({"ca"});
     while (cluster_.size() < options.size) add();
-    discovery_.assign(options.size, options.size == 1 ? Words() : cluster_.founding_options());
+    for (Launch& launch : launches_) launch.discovery = founding_options();
   }
 
   Result<std::string> run(const Words& words) {
@@ -96,9 +111,11 @@ class Launcher {
     if (command == "http") return node.http_address();
     if (command == "peer") return node.peer_address();
     if (command == "pid") return pid_of(node);
-    if (command == "stop") {
-      const auto ended = is_alive(node) ? node.terminate() : std::nullopt;
-      if (!ended) return failure("the server does not run, or does not end");
+    if (command == "stop" || command == "wait") {
+      if (command == "stop" ? !is_alive(node) : !node.runs())
+        return failure("the server does not run");
+      const auto ended = command == "stop" ? node.terminate() : node.wait();
+      if (!ended) return failure("the server does not end");
       return exit_code_of(*ended);
     }
     if (command.starts_with("start") && node.runs())
@@ -106,7 +123,11 @@ class Launcher {
     if (command == "start") {
       start(i, more);
     } else if (command == "start-with") {
-      node.start_with(more);
+      with_variables(i, [&] { node.start_with(more); });
+    } else if (command == "program" && more.size() == 1) {
+      set_program(i, more[0]);
+    } else if (command == "env") {
+      launches_[i].variables = more;
     } else if (command == "kill") {
       node.kill();
     } else if (command == "delay-syncs" && more.size() == 1 && options_.slow_disk) {
@@ -119,13 +140,13 @@ class Launcher {
 
   std::string add() {
     std::string number = std::to_string(cluster_.size() + 1);
-    discovery_.push_back({"--peers", cluster_.peers()});
+    launches_.push_back({as_etcd() ? Words() : Words{"--peers", cluster_.peers()}});
     Node& node =
         cluster_.add(options_.prefix + number,
                      {.host = options_.network.empty() ? "" : options_.network + "." + number,
                       .test_options = false,
                       .slow_disk = options_.slow_disk});
-    node.set_program(options_.program);
+    set_program(cluster_.size() - 1, options_.program);
     node.wipe();
     if (options_.tls) certify(node);
     return number;
@@ -149,10 +170,60 @@ class Launcher {
     node.access().tls = client_context(authority.str());
   }
 
-  void start(std::size_t i, Words all) {
-    all.insert(all.end(), discovery_[i].begin(), discovery_[i].end());
-    all.insert(all.end(), options_.of_servers.begin(), options_.of_servers.end());
-    cluster_[i].start(options_.tls ? tls_options(cluster_[i], all) : all);
+  void set_program(std::size_t i, const std::string& path) {
+    cluster_[i].set_program(path);
+    launches_[i].is_etcd = path.ends_with("/etcd");
+  }
+
+  bool as_etcd() const { return !options_.etcd_scheme.empty(); }
+
+  std::string peer_url(const Node& node) const {
+    return options_.etcd_scheme + "://" + node.peer_address();
+  }
+
+  Words founding_options() const {
+    if (cluster_.size() == 1) return {};
+    if (!as_etcd()) return cluster_.founding_options();
+    return {"--initial-cluster",
+            list(",", [&](const Node& node) { return node.id() + "=" + peer_url(node); })};
+  }
+
+  void start(std::size_t i, const Words& more) {
+    Node& node = cluster_[i];
+    Words all = launches_[i].discovery;
+    append(all, options_.of_servers);
+    append(all, more);
+    const auto sets_timeout = [](const auto& word) {
+      return word.starts_with("--election-timeout");
+    };
+    if (options_.steady && std::ranges::none_of(all, sets_timeout))
+      append(all, {"--election-timeout", as_etcd() ? "1000" : "1s"});
+    with_variables(i, [&] {
+      if (as_etcd()) return node.start_with(etcd_arguments(i, all));
+      node.start(options_.tls ? tls_options(node, all) : all);
+    });
+  }
+
+  // A flag in `more` replaces an earlier one of the same name.
+  Words etcd_arguments(std::size_t i, const Words& more) const {
+    const Node& node = cluster_[i];
+    Words all = launches_[i].is_etcd ? Words() : Words{"etcd"};
+    append(all, {"--name", node.id(), "--data-dir", node.data_directory()});
+    for (const char* flag : {"--listen-peer-urls", "--initial-advertise-peer-urls"})
+      append(all, {flag, peer_url(node)});
+    for (const char* flag : {"--listen-client-urls", "--advertise-client-urls"})
+      append(all, {flag, "http://" + node.http_address()});
+    append(all, more);
+    return all;
+  }
+
+  // The server inherits the launcher's environment, which has its variables during the call.
+  void with_variables(std::size_t i, const std::function<void()>& start_server) {
+    Words& variables = launches_[i].variables;
+    for (std::string& variable : variables) ::putenv(variable.data());
+    start_server();
+    for (const std::string& variable : variables)
+      ::unsetenv(variable.substr(0, variable.find('=')).c_str());
   }
 
   bool any_has_ended() const {
@@ -185,7 +256,7 @@ class Launcher {
     return "";
   }
 
-  std::string list(const char* separator, std::string (*describe)(Node&)) const {
+  std::string list(const char* separator, const std::function<std::string(Node&)>& describe) const {
     std::string text;
     for (const auto& node : cluster_.nodes())
       text += (text.empty() ? "" : separator) + describe(*node);
@@ -196,7 +267,7 @@ class Launcher {
 
   const Options options_;
   Cluster cluster_;
-  std::vector<Words> discovery_;  // the options with which each server finds the others
+  std::vector<Launch> launches_;  // of each server
 };
 
 }  // namespace
@@ -212,10 +283,14 @@ int main(int argc, char** argv) {
       ->required();
   app.add_option("options", options.of_servers, "options for all servers, after --");
   app.add_option("--size", options.size, "number of servers")->capture_default_str();
-  app.add_option("--program", options.program, "another anchor than the one that was built");
+  app.add_option("--program", options.program, "the path of another anchor, or of etcd");
   app.add_option("--prefix", options.prefix, "server N has the id PREFIXN")->capture_default_str();
   app.add_option("--network", options.network, "server N is at NETWORK.N, ports 8001 and 9001");
-  app.add_flag("--tls", options.tls, "create ca.crt, ID.crt and their keys, and use them");
+  app.add_option("--etcd-flags", options.etcd_scheme,
+                 "use etcd's command line, and this scheme for peers");
+  app.add_flag("--steady", options.steady, "election timeout of 1 s, unless a server gets another");
+  app.add_flag("--tls", options.tls, "create ca.crt, ID.crt and their keys, and use them")
+      ->excludes("--etcd-flags");
   app.add_flag("--slow-disk", options.slow_disk, "enable the command delay-syncs");
   CLI11_PARSE(app, argc, argv);
 

@@ -70,10 +70,13 @@ matches() {
 # ask_server N PATH [CURL_OPTION...]
 ask_server() { curl -sS --max-time 60 --cacert ca.crt "https://$network.$1:8001$2" "${@:3}"; }
 
-# start_tls_cluster [OPTION...]: server N is "nodeN" at $network.N, with the ports of the manual.
+# new_cluster [LAUNCHER_OPTION...]: like open_cluster. Server N is at $network.N, with the ports of
+# the manual, and a busy machine does not depose the leader.
+new_cluster() { open_cluster "$scratch" --network "$network" --steady "$@"; }
+
+# start_tls_cluster [OPTION...]: server N is "nodeN".
 start_tls_cluster() {
   export ANCHOR_TLS_CA=$scratch/ca.crt
-  open_cluster "$scratch" --network "$network" --tls --slow-disk -- \
-    --election-timeout 1s --disk-reserve 16MiB "$@"
+  new_cluster --tls --slow-disk -- --disk-reserve 16MiB "$@"
   cluster up
 }
