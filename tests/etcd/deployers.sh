@@ -1,62 +1,28 @@
 #!/usr/bin/env bash
 # Starts anchor with a command line for each family of etcd's deployers, and checks its lifecycle.
 #
-#   tests/etcd/deployers.sh BUILD_DIRECTORY [PART...]
-#
-# Member N is at $network.N, and has the directory mN and the log mN.log.
+#   tests/etcd/deployers.sh BUILD_DIRECTORY [PART]
 set -euo pipefail
 
-# The parts mostly wait, so three processes share them.
-if (($# == 1)); then
-  trap 'jobs -p | xargs -r kill' EXIT
-  "$0" "$1" distributions charts operators &
-  pids=($!)
-  "$0" "$1" test_frameworks sockets_with_tls checks_before_start https_only_in_name &
-  pids+=($!)
-  "$0" "$1" service_managers peer_sockets several_peer_urls force_with_refused_certificate &
-  for pid in "${pids[@]}" $!; do wait "$pid"; done
-  exit
-fi
-
-# shellcheck source=servers.sh
-source "$(dirname "$0")/servers.sh"
-unset ANCHOR_ENDPOINTS
-export ETCDCTL_COMMAND_TIMEOUT=60s ETCDCTL_DIAL_TIMEOUT=60s
-readonly timing=(--election-timeout 200 --heartbeat-interval 20)
+# shellcheck source=members.sh
+source "$(dirname "$0")/members.sh"
 readonly client_tls=(--cert-file own.crt --key-file own.key --trusted-ca-file ca.crt)
 readonly peer_tls=(--peer-cert-file own.crt --peer-key-file own.key --peer-trusted-ca-file ca.crt)
 readonly as_client=(--cacert ca.crt --cert own.crt --key own.key)
 
-# certify NAME [OPENSSL_OPTION...]
-certify() {
-  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" -days 365 \
-    -keyout "$1.key" -out "$1.crt" "${@:2}" 2>>openssl.log
-}
 certify_member() {
-  certify "$1" -CA "$2.crt" -CAkey "$2.key" -addext basicConstraints=CA:FALSE \
-    -addext extendedKeyUsage=serverAuth,clientAuth \
-    -addext "subjectAltName=DNS:localhost,IP:$network.1,IP:$network.2"
+  certify "$1" "$2" serverAuth,clientAuth "DNS:localhost,IP:$network.1,IP:$network.2"
 }
-
-peer_url() { echo "${2:-http}://$network.$1:$peer_port"; }
-client_url() { echo "${2:-http}://$network.$1:$etcd_port"; }
-
-# start N [FLAG...]
-start() { start_server "$1" anchor etcd --data-dir "m$1" "${timing[@]}" "${@:2}"; }
-# start_member N SCHEME [FLAG...]: the scheme is that of the peer URL.
-start_member() {
-  start "$1" --name "m$1" --{listen,initial-advertise}-peer-urls="$(peer_url "$1" "$2")" \
-    --{listen,advertise}-client-urls="$(client_url "$1")" "${@:3}"
-}
-
-ctl() { etcdctl --endpoints "$(client_url "$1")" "${@:2}" 2>&1; }
+# start N [FLAG...]: the member gets no other flags than these and its directory.
+start() { start_with "$1" etcd --data-dir "m$1" "${@:2}"; }
 await_health() { await '.*"true".*' curl -sS --max-time 60 "${@:2}" "$1/health"; }
 
 # k0s, Talos, OpenShift: hardened flags, and a log file.
 distributions() {
   local url
   url=$(client_url 1 https)
-  start_member 1 https --{listen,advertise}-client-urls="$url" "${client_tls[@]}" "${peer_tls[@]}" \
+  new_members https 1
+  start_member 1 --{listen,advertise}-client-urls="$url" "${client_tls[@]}" "${peer_tls[@]}" \
     --client-cert-auth --peer-client-cert-auth --tls-min-version TLS1.3 \
     --feature-gates InitialCorruptCheck=true,FastLeaseKeepAlive=true --socket-reuse-address \
     --log-outputs stderr,logs/etcd.log --enable-log-rotation \
@@ -64,9 +30,9 @@ distributions() {
   await_health "$url" "${as_client[@]}"
   expect OK etcdctl --endpoints "$url" "${as_client[@]}" put key value
   await 1 grep -c '"started"' logs/etcd.log
-  kill_server 1
+  kill_members 1
   head -c 1048576 /dev/zero >>logs/etcd.log
-  start_member 1 https "${peer_tls[@]}" --log-outputs logs/etcd.log --enable-log-rotation \
+  start_member 1 "${peer_tls[@]}" --log-outputs logs/etcd.log --enable-log-rotation \
     --log-rotation-config-json '{"maxsize": 1}'
   await 'etcd.1.log.etcd.log' ls logs
 }
@@ -75,10 +41,11 @@ distributions() {
 charts() {
   local token url name
   url=$(client_url 1) name=$(printf 'pod:%070d' 0)
-  ETCD_NAME=$name ETCD_INITIAL_CLUSTER=$name=$(peer_url 1) ETCD_BCRYPT_COST=4 \
-    ETCD_LISTEN_PEER_URLS=$(peer_url 1) ETCD_INITIAL_ADVERTISE_PEER_URLS=$(peer_url 1) \
-    ETCD_LISTEN_CLIENT_URLS=$url ETCD_ADVERTISE_CLIENT_URLS=$url ETCD_ON_K8S=yes \
-    ETCD_AUTH_TOKEN=jwt,priv-key=own.key,sign-method=ES256,ttl=2s start 1
+  cluster env 1 ETCD_NAME="$name" ETCD_INITIAL_CLUSTER="$name=$(peer_url 1)" ETCD_BCRYPT_COST=4 \
+    ETCD_{LISTEN,INITIAL_ADVERTISE}_PEER_URLS="$(peer_url 1)" ETCD_ON_K8S=yes \
+    ETCD_{LISTEN,ADVERTISE}_CLIENT_URLS="$url" \
+    ETCD_AUTH_TOKEN=jwt,priv-key=own.key,sign-method=ES256,ttl=2s
+  start 1
   await_health "$url"
   expect '[0-9a-f]+, started, pod-0+-[0-9a-f]{16}, .*' ctl 1 member list
   { ctl 1 user add root:secret && ctl 1 user grant-role root root && ctl 1 auth enable; } >ctl.log
@@ -98,8 +65,8 @@ data-dir: m1
 listen-client-urls: $url
 advertise-client-urls: $url
 listen-peer-urls: $(peer_url 1)
-election-timeout: 200
-heartbeat-interval: 20
+election-timeout: 2000
+heartbeat-interval: 200
 enable-grpc-gateway: false
 next-cluster-version-compatible: true
 experimental-snapshot-catch-up-entries: 5000
@@ -129,12 +96,11 @@ test_frameworks() {
   expect value curl -sS "http://$network.1:$port/kv/key"
   start 2 "${flags[@]}"
   expect_exit 2 1 'etcd.sock: address already in use'
-  kill_server 1
+  kill_members 1
   [[ -S etcd.sock ]] || fail "the killed server has left no socket"
   start 1 "${flags[@]}"
   await value curl -sS --unix-socket etcd.sock http://localhost/kv/key
-  kill -TERM "${server_pids[1]}"
-  expect_exit 1 0
+  expect 0 cluster stop 1
   [[ ! -e etcd.sock ]] || fail "the stopped server has left its socket"
 }
 
@@ -149,14 +115,14 @@ sockets_with_tls() {
 peer_sockets() {
   local n cluster=m1=unix://member.invalid:21001,m2=unix://member.invalid:21002
   for n in 1 2; do
-    start_member "$n" http --{listen,initial-advertise}-peer-urls="unix://member.invalid:2100$n" \
+    start_member "$n" --{listen,initial-advertise}-peer-urls="unix://member.invalid:2100$n" \
       --initial-cluster "$cluster"
   done
   await OK ctl 1 put key value
   # Until m1 has registered its URL, m2 knows it only from --initial-cluster.
   await '.*m1, unix://member.invalid:21001.*' ctl 2 member list
-  kill_server 2
-  start_member 2 http --{listen,initial-advertise}-peer-urls=unix://member.invalid:21002
+  kill_members 2
+  start_member 2 --{listen,initial-advertise}-peer-urls=unix://member.invalid:21002
   await value ctl 2 get key --print-value-only
   [[ -S member.invalid:21002 ]] || fail "m2 has no socket"
 }
@@ -166,14 +132,13 @@ several_peer_urls() {
   local n cluster
   cluster=m1=$(peer_url 1),m1=$(peer_url 3),m2=$(peer_url 2),m2=$(peer_url 4)
   for n in 1 2; do
-    start_member "$n" http --listen-peer-urls "$(peer_url $((n + 2)))" \
-      --initial-cluster "$cluster" \
+    start_member "$n" --listen-peer-urls "$(peer_url $((n + 2)))" --initial-cluster "$cluster" \
       --initial-advertise-peer-urls "$(peer_url "$n"),$(peer_url $((n + 2)))"
   done
   await OK ctl 1 put key value
   await ".*m1, $(peer_url 1),$(peer_url 3).*" ctl 2 member list
-  kill_server 2
-  start_member 2 http --listen-peer-urls "$(peer_url 4)"
+  kill_members 2
+  start_member 2 --listen-peer-urls "$(peer_url 4)"
   await value ctl 2 get key --print-value-only
 }
 
@@ -191,7 +156,7 @@ checks_before_start() {
   # An address for documentation, which no machine has. It is only bound, never dialled.
   expect '.*--listen-client-urls: cannot listen on 192.0.2.1:12379.*' \
     print_config --listen-client-urls http://192.0.2.1:12379
-  start_member 1 http
+  start_member 1
   await_health "$(client_url 1)"
   expect 'id = "default".*' print_config
   mkdir m2 && echo damaged >m2/founding
@@ -200,73 +165,72 @@ checks_before_start() {
 
 # Both members' recorded URLs become https, but they have no certificates.
 https_only_in_name() {
-  local n id cluster
-  cluster=m1=$(peer_url 1),m2=$(peer_url 2)
-  for n in 1 2; do start_member "$n" http --initial-cluster "$cluster"; done
+  local n
+  new_members http 2
+  for n in 1 2; do start_member "$n"; done
   for n in 1 2; do
     await ".*, m$n, $(peer_url "$n"), .*" ctl 1 member list
-    id=$(ctl 1 member list | awk -F', ' -v name="m$n" '$3 == name { print $1 }')
-    await 'Member .* updated.*' ctl 1 member update "$id" --peer-urls "$(peer_url "$n" https)"
+    await 'Member .* updated.*' \
+      ctl 1 member update "$(id_of "$n")" --peer-urls "$(peer_url "$n" https)"
   done
-  kill_server 2
-  start_member 2 http --initial-cluster "$cluster"
+  kill_members 2
+  start_member 2
   await_health "$(client_url 2)"
   await_log 2 'connects without TLS to m1'
 }
 
 # Debian's unit, k0s: the readiness for systemd, and the end of a removed member.
 service_managers() {
-  local id cluster
-  cluster=m1=$(peer_url 1),m2=$(peer_url 2)
+  new_members http 2
   python3 -uc 'import socket
 listener = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 listener.bind("notify")
 while True: print(listener.recv(4096).decode())' >notified &
   await notify ls notify
-  NOTIFY_SOCKET=$PWD/notify start_member 1 http --initial-cluster "$cluster"
+  cluster env 1 NOTIFY_SOCKET="$PWD/notify"
+  start_member 1
   await_log 1 'm2 is missing'
   await 'STATUS=waiting to create a cluster' cat notified
-  start_member 2 http --initial-cluster "$cluster"
+  start_member 2
   await 1 grep -c READY=1 notified
   expect '.*"true".*' curl -sS "$(client_url 1)/health"
-  id=$(ctl 1 member list | awk -F', ' '$3 == "m2" { print $1 }')
-  await 'Member .* removed.*' ctl 1 member remove "$id"
-  await_log 2 'empty the whole directory m2'
+  await 'Member .* removed.*' ctl 1 member remove "$(id_of 2)"
+  await_log 2 "empty the whole directory $PWD/m2"
   expect_exit 2 0
 }
 
 # m2 trusts m1, which refuses m2's certificate only after the handshake of TLS 1.3.
 force_with_refused_certificate() {
-  local n flags
-  flags=("${peer_tls[@]}" --initial-cluster "m1=$(peer_url 1 https),m2=$(peer_url 2 https)")
-  for n in 1 2; do start_member "$n" https "${flags[@]}"; done
+  local n flags=("${peer_tls[@]}")
+  new_members https 2
+  for n in 1 2; do start_member "$n" "${flags[@]}"; done
   await_health "$(client_url 2)"
-  kill_server 2
+  kill_members 2
   certify other
   certify_member stranger other
   cat ca.crt other.crt >both.crt
   flags+=(--peer-cert-file stranger.crt --peer-key-file stranger.key)
   flags+=(--peer-trusted-ca-file both.crt)
-  start_member 2 https "${flags[@]}" --force-new-cluster
+  start_member 2 "${flags[@]}" --force-new-cluster
   await_log 2 'TLS has failed.*anchorctl recover'
   expect_exit 2 11
   # A member with a plain port closes the connection without an answer.
-  kill_server 1
-  start_member 1 http
+  kill_members 1
+  start_member 1 --{listen,initial-advertise}-peer-urls="$(peer_url 1 http)" \
+    --initial-cluster "m1=$(peer_url 1 http)"
   await_log 1 'member of a cluster'
-  start_member 2 https "${flags[@]}" --force-new-cluster
+  start_member 2 "${flags[@]}" --force-new-cluster
   expect_exit 2 11
-  kill_server 1
-  start_member 2 https "${flags[@]}" --force-new-cluster
+  kill_members 1
+  start_member 2 "${flags[@]}" --force-new-cluster
   await_log 2 'only member of a new cluster'
 }
 
 require etcdctl jq openssl python3
+(($# > 1)) || run_in_processes peer_sockets several_peer_urls https_only_in_name service_managers \
+  force_with_refused_certificate charts distributions operators test_frameworks sockets_with_tls \
+  checks_before_start
 certify ca
 certify_member own ca
-for part in "${@:2}"; do
-  subject=$part "$part"
-  kill_server "${!server_pids[@]}"
-  rm -rf m[12] m[12].log
-  echo "$part passed after $SECONDS s"
-done
+new_members http 1
+run_parts "$2"

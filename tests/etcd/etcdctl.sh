@@ -461,9 +461,9 @@ unusual_names_in_own_api() {
 
 # A cluster that is founded with etcd's command line has the setting from its first request on.
 warnings_of_etcd_rules() {
-  local endpoint=$network.9:$etcd_port part
-  anchor etcd --data-dir founded --listen-client-urls "http://$endpoint" \
-    --listen-peer-urls "http://$network.9:$peer_port" 2>founded.log &
+  local endpoint=$network.1:$http_port part
+  new_cluster --size 1 --prefix founded --etcd-flags http
+  cluster start 1
   await 'User root created' ctl user add root --no-password
   expect '.*"header".*' curl -sS "http://$endpoint/v3/auth/user/add" -d '{"name":"a/b"}'
   expect '.*"header".*' ctl user grant-role a/b root -w json
@@ -474,14 +474,14 @@ warnings_of_etcd_rules() {
   curl -fsS -u a/b: "http://$endpoint/status" >status.json
   for part in 'anyone who reaches' '/metrics on the client URLs' 'password is empty: a/b'; do
     expect 1 grep -ci "$part" status.json
-    await '[1-9]' grep -ci "warn.*$part" founded.log
+    await '[1-9]' grep -ci "warn.*$part" founded1.log
   done
   curl -fsS -u a/b: -X PUT -d '{"etcd_rules":0}' "http://$endpoint/settings" >/dev/null
   expect 401 curl -sS -w '%{http_code}' -o /dev/null "http://$endpoint/metrics"
   curl -fsS -u a/b: -X PUT -d '{"etcd_rules":1}' "http://$endpoint/settings" >/dev/null
   curl -fsS -u a/b: -X POST "http://$endpoint/auth/disable" >/dev/null
   ctl user delete a/b >/dev/null && ctl auth enable &>/dev/null
-  await 1 grep -c 'warn.*only a client certificate' founded.log
+  await 1 grep -c 'warn.*only a client certificate' founded1.log
   echo "etcd's rules apply to a new cluster, with warnings"
 }
 
@@ -521,9 +521,9 @@ check_perf() {
   expect 1 grep -c Throughput perf.log
   expect 0 grep -ci error perf.log
   # This check reads the server's memory from etcd's series.
-  endpoint=$network.8:$etcd_port
-  anchor etcd --data-dir alone --listen-client-urls "http://$endpoint" \
-    --listen-peer-urls "http://$network.8:$peer_port" 2>alone.log &
+  endpoint=$network.1:$http_port
+  new_cluster --size 1 --etcd-flags http
+  cluster start 1
   await OK ctl put key value
   expect '.*PASS: Approximate system memory used.*' ctl check datascale --load s
 }

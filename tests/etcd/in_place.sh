@@ -2,70 +2,55 @@
 # Runs anchor with etcd's command line, and with certificates as kubeadm makes them. Moves a
 # protected store from Debian's etcd to anchor and back.
 #
-#   tests/etcd/in_place.sh BUILD_DIRECTORY
+#   tests/etcd/in_place.sh BUILD_DIRECTORY [PART...]
 #
-# Member N is "mN" at $network.N.
+# Each member also has a plain client URL, at $etcd_port.
 set -euo pipefail
 
-# shellcheck source=servers.sh
-source "$(dirname "$0")/servers.sh"
-unset ANCHOR_ENDPOINTS
+# shellcheck source=members.sh
+source "$(dirname "$0")/members.sh"
 readonly metrics_port=23003 failures=etcd_network_peer_sent_failures_total
 export ETCDCTL_CACERT=ca.crt ETCDCTL_CERT=client.crt ETCDCTL_KEY=client.key
-export ETCDCTL_COMMAND_TIMEOUT=60s ETCDCTL_DIAL_TIMEOUT=60s
-program=(anchor etcd)
-
-# certify NAME [OPENSSL_OPTION...]
-certify() {
-  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" \
-    -keyout "$1.key" -out "$1.crt" -days 365 "${@:2}" 2>>openssl.log
-}
+scheme=https
 
 create_certificates() {
-  local n name signed=(-CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE)
+  local n name
   certify ca
-  certify client "${signed[@]}" -addext extendedKeyUsage=clientAuth
+  certify client ca clientAuth
   for n in 1 2 3 4; do
-    for name in "server$n" "peer$n"; do
-      certify "$name" "${signed[@]}" -addext extendedKeyUsage=serverAuth,clientAuth \
-        -addext "subjectAltName=IP:$network.$n"
-    done
+    for name in {server,peer}$n; do certify "$name" ca serverAuth,clientAuth "IP:$network.$n"; done
   done
 }
 
-peer_url() { echo "https://$network.$1:$peer_port"; }
-
-# run_member N STATE "MEMBER..." [FLAG...]: replaces this shell by the server.
-run_member() {
-  local n=$1 cluster='' each host=$network.$1
-  for each in $3; do cluster+=${cluster:+,}m$each=$(peer_url "$each"); done
-  exec "${program[@]}" --name "m$n" --data-dir "m$n" --initial-cluster "$cluster" \
-    --initial-cluster-state "$2" --{listen,initial-advertise}-peer-urls="$(peer_url "$n")" \
-    --listen-client-urls "https://$host:$etcd_port,http://$host:$http_port" \
-    --advertise-client-urls "https://$host:$etcd_port" \
-    --listen-metrics-urls "http://$host:$metrics_port" \
-    --cert-file "server$n.crt" --key-file "server$n.key" --trusted-ca-file ca.crt \
-    --client-cert-auth \
-    --peer-cert-file "peer$n.crt" --peer-key-file "peer$n.key" --peer-trusted-ca-file ca.crt \
-    --peer-client-cert-auth --election-timeout 500 --heartbeat-interval 50 "${@:4}"
+# start N STATE "MEMBER..." [FLAG...]
+start() {
+  start_member "$1" --initial-cluster-state "$2" "$(listing $3)" \
+    --listen-client-urls "$(client_url "$1"),http://$network.$1:$etcd_port" \
+    --advertise-client-urls "$(client_url "$1")" \
+    --listen-metrics-urls "http://$network.$1:$metrics_port" \
+    --cert-file "server$1.crt" --key-file "server$1.key" --{,peer-}trusted-ca-file=ca.crt \
+    --peer-cert-file "peer$1.crt" --peer-key-file "peer$1.key" --{,peer-}client-cert-auth "${@:4}"
 }
-start_member() { start_server "$1" run_member "$@"; }
 # expect_refusal MESSAGE N STATE "MEMBER..." [FLAG...]
 expect_refusal() {
-  start_member "${@:2}"
+  start "${@:2}"
   expect_exit "$2" '[1-9][0-9]?' "$1"
 }
 
-ctl() { etcdctl --endpoints "https://$network.$1:$etcd_port" "${@:2}" 2>&1; }
 probe() { curl -sS --max-time 60 -w ' %{http_code}' "http://$network.$1:$metrics_port$2"; }
 await_ready() { for n; do await 'ok. 200' probe "$n" /readyz; done; }
-id_of() { ctl 1 member list | awk -F', ' -v url="$(peer_url "$1")" '$4 == url { print $1 }'; }
 series() {
   probe "$1" /metrics | awk -v name="$2" 'index($1, name) == 1 { sum += $2 } END { print sum }'
 }
 
+founding() {
+  local n limits=(--max-request-bytes 50000 --max-txn-ops 500 --auto-compaction-retention 1s)
+  for n in 1 2 3; do start "$n" new '1 2 3' "${limits[@]}"; done
+  await_ready 1 2 3
+}
+
 probes_and_metrics() {
-  local name plain=http://$network.1:$http_port secure=https://$network.1:$etcd_port
+  local name plain=http://$network.1:$etcd_port secure=https://$network.1:$http_port
   expect '\[\+\]serializable_read ok.ok. 200' probe 1 '/livez?verbose'
   expect '\[\+\]data_corruption ok.\[\+\]non_learner ok.ok. 200' \
     probe 1 '/readyz?verbose&exclude=linearizable_read&exclude=serializable_read'
@@ -101,25 +86,24 @@ limits() {
 # m3 misses the entries that add m4, which then leads.
 growth() {
   local id
-  start_member 4 existing '1 4'
+  start 4 existing '1 4'
   await_log 4 "run 'etcdctl member add m4"
-  kill_server 4
-  kill_server 3
+  kill_members 4 3
   ctl 1 member add m4 --learner --peer-urls "$(peer_url 4)" >/dev/null
-  id=$(id_of 4)
-  start_member 4 existing '1 4'
-  await "$id, started, m4, $(peer_url 4), https://$network.4:$etcd_port, true" member 4
+  id=$(ctl 1 member list | awk -F', ' -v url="$(peer_url 4)" '$4 == url { print $1 }')
+  start 4 existing '1 4'
+  await "$id, started, m4, $(peer_url 4), $(client_url 4), true" member 4
   await '.*\[-\]non_learner failed.* 503' probe 4 /readyz
   await '[1-9][0-9]*' unsent
   await 'Member .* promoted.*' ctl 1 member promote "$id"
   await 'Leadership transferred.*' etcdctl move-leader "$id" --endpoints \
-    "https://$network.1:$etcd_port,https://$network.2:$etcd_port"
-  start_member 3 new '1 2 3' --quota-backend-bytes 5000000
+    "$(client_url 1),$(client_url 2)"
+  start 3 new '1 2 3' --quota-backend-bytes 5000000
   await_ready 3
   expect "[^,]*, $id, .*, true, false, .*" ctl 4 endpoint status
   await_log 3 'anchorctl settings quota_bytes=5000000'
   await 'Member .* removed.*' ctl 4 member remove "$id"
-  await_log 4 'was removed.*empty the whole directory m4'
+  await_log 4 "was removed.*empty the whole directory $PWD/m4"
   expect_exit 4 0
 }
 unsent() { echo $(($(series 1 "$failures") + $(series 2 "$failures"))); }
@@ -129,18 +113,17 @@ member() { ctl 1 member list | grep "m$1,"; }
 missed_replacement() {
   local old
   old=$(id_of 1)
-  kill_server 3
+  kill_members 3
   ctl 1 member add m4 --peer-urls "$(peer_url 4)" >/dev/null
-  start_member 4 existing '1 4'
+  start 4 existing '1 4'
   await_ready 4
   await 'Member .* removed.*' ctl 2 member remove "$old"
   await OK ctl 4 put key replaced
-  kill_server 1
-  kill_server 2
-  start_member 3 existing '1 2 3'
+  kill_members 1 2
+  start 3 existing '1 2 3'
   await_log 3 'restart the receiver with it in --initial-cluster'
-  kill_server 3
-  start_member 3 existing '2 3 4'
+  kill_members 3
+  start 3 existing '2 3 4'
   await 'key.replaced' ctl 3 get key
 }
 
@@ -172,27 +155,27 @@ wrong_lists() {
 }
 
 loss_of_quorum() {
-  kill_server 4
+  kill_members 4
   await '\{"health":"false","reason":"RAFT NO LEADER"\} 503' probe 3 /health
   expect '.*"true".* 200' probe 3 '/health?exclude=NOSPACE&serializable=true'
   expect '.*\[-\]linearizable_read failed.* 503' probe 3 /readyz
   expect 'ok. 200' probe 3 '/readyz?exclude=linearizable_read'
   expect 'ok. 200' probe 3 /livez
   expect '.*Snapshot saved.*' ctl 3 snapshot save alone.db
-  kill_server 3
-  rm -r m[1234]
 }
 
 # etcdctl 3.4 must not present a certificate together with a password.
 as() {
   env -u ETCDCTL_CACERT -u ETCDCTL_CERT -u ETCDCTL_KEY \
-    etcdctl --endpoints "$network.1:$http_port" --user "$@" 2>&1
+    etcdctl --endpoints "$network.1:$etcd_port" --user "$@" 2>&1
 }
 stored() { as root:secret get '' --prefix -w json | jq -c '.header.revision, .kvs[]'; }
 
+discard_m1() { cluster kill 1; rm -r m1; }
+
 fill_etcd() {
   program=(etcd --unsafe-no-fsync)
-  start_member 1 new 1
+  start 1 new 1
   await '.*"true".* 200' probe 1 /health
   {
     ctl 1 user add root:secret && ctl 1 user grant-role root root && ctl 1 role add app
@@ -204,8 +187,7 @@ fill_etcd() {
     as root:secret del gone && as root:secret snapshot save etcd.db
   } >>etcdctl.log
   stored >before
-  kill -TERM "${server_pids[1]}"
-  expect_exit 1 '0|143'
+  expect '0|143' cluster stop 1
 }
 
 expect_same_store() {
@@ -217,32 +199,31 @@ expect_same_store() {
 }
 
 way_in() {
-  program=(anchor etcd)
-  start_member 1 new 1
+  program=(anchor)
+  start 1 new 1
   expect_same_store first
   await_log 1 'Compact needs the right operate, which these users lack: anna'
-  kill_server 1
-  rm -r m1
+  discard_m1
   expect '.*need feature level 5.*' import etcd.db --feature-level 4
   expect '.*Compact needs the right operate, which these users lack: anna.*' import etcd.db
-  start_member 1 new 1
+  start 1 new 1
   expect_same_store first
   as root:secret member add m2 --peer-urls "$(peer_url 2)" >/dev/null
-  start_member 2 new '1 2'
+  start 2 new '1 2'
   await_ready 2
   await 'Member .* removed.*' as root:secret member remove \
     "$(as root:secret member list | awk -F', ' '$3 == "m2" { print $1 }')"
-  kill_server 2
+  kill_members 2
 }
 import() { anchorctl import "$@" --into m1 --id m1 --advertise "$network.1:$peer_port" 2>&1; }
 
 restore() {
-  etcdctl snapshot restore "$1" --data-dir m1 --name m1 --initial-cluster "m1=$(peer_url 1)" \
+  etcdctl snapshot restore "$1" --data-dir m1 --name m1 "$(listing 1)" \
     --initial-advertise-peer-urls "$(peer_url 1)" &>>etcdctl.log
 }
 
 way_back() {
-  local -x ANCHOR_ENDPOINTS=http://$network.1:$http_port ANCHOR_USER=root ANCHOR_PASSWORD=secret
+  local -x ANCHOR_ENDPOINTS=http://$network.1:$etcd_port ANCHOR_USER=root ANCHOR_PASSWORD=secret
   unset ANCHOR_TLS_CA
   token=$(anchorctl -q user add robot --role app)
   anchorctl -q settings session_count=77 >/dev/null
@@ -253,42 +234,38 @@ way_back() {
   expect '.*tokens of these users: robot\..*' \
     cat <(anchorctl export --format etcd -o exported.db 2>&1)
   stored >before
-  kill_server 1
-  rm -r m1
+  discard_m1
   expect "[0-9a-f]+, $(head -n 1 before), .*" etcdctl snapshot status exported.db
   restore anchor.db
   program=(etcd --unsafe-no-fsync)
-  start_member 1 new 1
+  start 1 new 1
   expect_same_store second
   expect OK as anna:second put app/on-etcd 1
   as root:secret user delete robot >/dev/null
   as root:secret snapshot save again.db >/dev/null
-  kill_server 1
-  rm -r m1
+  discard_m1
   expect '.*only etcd.s users count.*' import again.db --dry-run
 }
 
 expect_own_backup() {
-  local -x ANCHOR_ENDPOINTS=http://$network.1:$http_port
-  start_member 1 new 1
+  local -x ANCHOR_ENDPOINTS=http://$network.1:$etcd_port
+  start 1 new 1
   await_ready 1
   ANCHOR_TOKEN=$token expect 1 anchorctl -q get app/new
   ANCHOR_USER=root ANCHOR_PASSWORD=secret expect '.*session_count +77.*' anchorctl settings
   expect "lease $lease revoked" as anna:second lease revoke "$lease"
-  kill_server 1
-  rm -r m1
+  discard_m1
 }
 
 # Either program restores anchor's own file with all that it has, unless an etcd has run on it.
 only_backup() {
-  program=(anchor etcd)
+  program=(anchor)
   restore anchor.db
   expect_own_backup
   restore again.db
-  start_member 1 new 1
+  start 1 new 1
   await_log 1 'only etcd.s users count'
-  kill_server 1
-  rm -r m1
+  discard_m1
   gzip anchor.db
   anchorctl snapshot restore anchor.db.gz --dir m1 --id m1 --advertise "$network.1:$peer_port" \
     &>>etcdctl.log
@@ -297,25 +274,16 @@ only_backup() {
 
 # Without TLS no certificate stands in the way.
 no_self_addition() {
-  local n
-  for n in 2 3; do
-    start_server "$n" anchor etcd --name "m$n" --data-dir "plain$n" \
-      --listen-client-urls "http://$network.$n:$etcd_port" \
-      --{listen,initial-advertise}-peer-urls="http://$network.$n:$peer_port" \
-      --initial-cluster "$(seq -s, 2 "$n" | sed -E "s|[23]|m&=http://$network.&:$peer_port|g")"
-  done
+  new_members http 1
+  start_member 2 "$(listing 2)"
+  start_member 3 "$(listing 2 3)"
   await_log 3 'may not add itself'
 }
 
 require etcd etcdctl jq openssl
+(($# > 1)) || run_in_processes 'fill_etcd way_in way_back only_backup' no_self_addition \
+  "founding probes_and_metrics limits growth strangers wrong_lists missed_replacement \
+    loss_of_quorum"
 create_certificates
-for n in 1 2 3; do
-  start_member "$n" new '1 2 3' \
-    --max-request-bytes 50000 --max-txn-ops 500 --auto-compaction-retention 1s
-done
-await_ready 1 2 3
-for part in probes_and_metrics limits growth strangers wrong_lists missed_replacement \
-  loss_of_quorum fill_etcd way_in way_back only_backup no_self_addition; do
-  subject=$part "$part"
-  echo "$part passed after $SECONDS s"
-done
+new_members https 1
+run_parts "${@:2}"

@@ -4,7 +4,7 @@
 # script's own part of the loopback network, and the assertions.
 #
 # start_anchor puts anchor's server N at $network.N, and start_both adds a single etcd at
-# $network.7. start_server runs one server with a command line of the test's choice.
+# $network.7. members.sh has the servers with etcd's command line.
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=../cluster/harness/script_setup.sh
@@ -14,12 +14,9 @@ readonly http_port=8001 peer_port=9001 etcd_port=23379
 export REFERENCE_ENDPOINT=$network.7:$http_port
 scheme=http
 etcd_pid=
-server_pids=()
 long=false
 # shellcheck disable=SC2034
 [[ ${2:-} != --long ]] || long=true
-
-state_of_process() { kill -0 "$1" 2>/dev/null && echo running || echo gone; }
 
 # kill_processes PID...: kills these background jobs together, and waits for their end.
 kill_processes() {
@@ -32,8 +29,7 @@ kill_processes() {
 start_anchor() {
   local options=(--)
   [[ $scheme == http ]] || options=(--tls -- --tls-client-auth request)
-  open_cluster "$scratch" --network "$network" "${options[@]}" --etcd-port "$etcd_port" \
-    --election-timeout 1s --disk-reserve 0 "$@"
+  new_cluster "${options[@]}" --etcd-port "$etcd_port" --disk-reserve 0 "$@"
   cluster up
   ANCHOR_PIDS=$(cluster pids) && export ANCHOR_PIDS
 }
@@ -50,38 +46,6 @@ start_both() {
   etcd_pid=$!
   start_anchor "$@"
   await '.*"true".*' curl -sS --max-time 60 "http://$REFERENCE_ENDPOINT/health"
-}
-
-# start_server N COMMAND...: runs the server in the background, with an empty log mN.log. If the
-# command is a function, it must exec the server.
-start_server() {
-  # The job may open the log late. Until then await_log must not find the previous server's lines.
-  : >"m$1.log"
-  "${@:2}" 2>>"m$1.log" &
-  server_pids[$1]=$!
-}
-
-await_log() { await '[1-9][0-9]*' grep -c "$2" "m$1.log"; }
-
-# kill_server [N...]
-kill_server() {
-  local n pids=()
-  for n; do
-    pids+=("${server_pids[n]}")
-    unset "server_pids[n]"
-  done
-  (($# == 0)) || kill_processes "${pids[@]}"
-}
-
-# expect_exit N CODE [MESSAGE]: the server must end within a minute with this exit code, and its log
-# must contain the message. Both are regular expressions.
-expect_exit() {
-  local code=0 pid=${server_pids[$1]:?m$1 was not started}
-  subject=${subject:+$subject: }m$1 await gone state_of_process "$pid"
-  wait "$pid" || code=$?
-  unset "server_pids[$1]"
-  [[ $code =~ ^($2)$ ]] || fail "m$1 has ended with code $code instead of $2"
-  (($# < 3)) || expect ".*$3.*" cat "m$1.log"
 }
 
 # side_by_side FUNCTION: calls the function with $endpoint set to etcd, and meanwhile with $endpoint

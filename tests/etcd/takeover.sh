@@ -3,43 +3,30 @@
 #
 #   tests/etcd/takeover.sh BUILD_DIRECTORY
 #
-# Member N is "mN" at $network.N, with the directory mN. $network.8 is a second peer URL of m2.
+# $network.8 is a second peer URL of m2.
 set -euo pipefail
 
-# shellcheck source=servers.sh
-source "$(dirname "$0")/servers.sh"
-unset ANCHOR_ENDPOINTS
+# shellcheck source=members.sh
+source "$(dirname "$0")/members.sh"
 export ETCDCTL_COMMAND_TIMEOUT=20s ETCDCTL_DIAL_TIMEOUT=20s
 readonly mark=member/wal/ffffffffffffffff-0000000000000000.wal.used-by-anchor.wal
-listed='1 2 3'
+listed=(1 2 3)
 
-peer_url() { echo "http://$network.$1:$peer_port"; }
-initial_cluster() {
-  local n pairs=
-  for n in $listed; do pairs+=${pairs:+,}m$((n == 8 ? 2 : n))=$(peer_url "$n"); done
-  echo "$pairs"
-}
-
-# run PROGRAM N [FLAG...]: replaces this shell by member N of etcd or anchor.
-run() {
-  local words=(anchor etcd)
+# start PROGRAM N [FLAG...]
+start() {
+  local program=("$1")
   # The small count makes etcd write snapshot files.
-  [[ $1 == anchor ]] || words=(etcd --snapshot-count 10 --pre-vote --strict-reconfig-check=false)
-  exec "${words[@]}" --name "m$2" --data-dir "m$2" --initial-cluster "$(initial_cluster)" \
-    --{listen,initial-advertise}-peer-urls="$(peer_url "$2")" \
-    --{listen,advertise}-client-urls="http://$network.$2:$etcd_port" \
-    --election-timeout 300 --heartbeat-interval 30 "${@:3}"
+  [[ $1 == anchor ]] || program+=(--snapshot-count 10 --pre-vote --strict-reconfig-check=false)
+  start_member "$2" "$(listing "${listed[@]}")" "${@:3}"
 }
-start() { start_server "$2" run "$@"; }
 start_all() { for n in "${@:2}"; do start "$1" "$n"; done; }
 # stop N...
 stop() {
   local n
-  for n; do kill -TERM "${server_pids[n]}" 2>/dev/null || true; done
+  for n; do kill -TERM "$(cluster pid "$n")" 2>/dev/null || true; done
   for n; do expect_exit "$n" '[0-9]+'; done
 }
 
-ctl() { etcdctl --endpoints "$network.$1:$etcd_port" "${@:2}" 2>&1; }
 await_serving() { for n; do await '' ctl "$n" get absent; done; }
 stored() {
   ctl "$1" get '' --prefix -w json | jq -c '.header.revision, .kvs[]'
@@ -63,16 +50,14 @@ expect_refusal() {
 
 restore() {
   rm -rf "m$1"
-  etcdctl snapshot restore "$2" --data-dir "m$1" --name "m$1" \
-    --initial-cluster "$(initial_cluster)" --initial-advertise-peer-urls "$(peer_url "$1")" \
-    &>>etcdctl.log
+  etcdctl snapshot restore "$2" --data-dir "m$1" --name "m$1" "$(listing "${listed[@]}")" \
+    --initial-advertise-peer-urls "$(peer_url "$1")" &>>etcdctl.log
 }
 
-id_of() { ctl 1 member list | awk -F', ' -v name="m$1" '$3 == name { print $1 }'; }
-# add_learner N MEMBERS
+# add_learner N MEMBER...
 add_learner() {
   await '.*added.*' ctl 1 member add "m$1" --learner --peer-urls "$(peer_url "$1")"
-  listed=$2 start etcd "$1" --initial-cluster-state existing
+  start etcd "$1" --initial-cluster-state existing "$(listing "${@:2}" | sed s/m8=/m2=/)"
   await '.+' id_of "$1"
 }
 
@@ -80,14 +65,14 @@ add_learner() {
 # last entries are of leases without keys, for which etcd 3.4 stores no consistent index.
 fill_etcd() {
   local n lease
-  listed=1 start etcd 1
-  add_learner 2 '1 2'
+  start etcd 1 "$(listing 1)"
+  add_learner 2 1 2
   await '.*promoted.*' ctl 1 member promote "$(id_of 2)"
   await '.*updated.*' ctl 1 member update "$(id_of 2)" --peer-urls "$(peer_url 2),$(peer_url 8)"
   for n in $(seq 12); do ctl 1 put "key$((n % 5))" "$n" >/dev/null; done
-  add_learner 3 '1 2 8 3'
+  add_learner 3 1 2 8 3
   await '.*promoted.*' ctl 1 member promote "$(id_of 3)"
-  add_learner 4 '1 2 8 3 4'
+  add_learner 4 1 2 8 3 4
   lease=$(ctl 1 lease grant 600 | cut -d' ' -f2)
   expect OK ctl 1 put leased 1 --lease "$lease"
   ctl 1 lease revoke "$(ctl 1 lease grant 600 | cut -d' ' -f2)" >/dev/null
@@ -105,7 +90,7 @@ one_member_waits() {
   await_log 1 "nothing changes until all voters run anchor: [^ ]* at .* does not run anchor yet"
   stop 1
   expect_unchanged m1
-  start_server 1 anchor --dir m1
+  start_with 1 --dir m1
   expect_exit 1 10 'holds the data of an etcd'
 }
 
@@ -125,13 +110,13 @@ switch() {
   files m{1,2,3}/member >listing
   start_all anchor 1 2 3
   expect_stored before 1 2 3
-  listed='1 2 3 4' start anchor 4 --initial-cluster-state existing
+  start anchor 4 --initial-cluster-state existing "$(listing 1 2 3 4)"
   await "$(sort members)" sorted_members
   diff listing <(files m{1,2,3}/member | grep -v "$mark") >&2 || fail "etcd's files were changed"
   expect OK ctl 2 put after switch
   ctl 1 snapshot save backup.db >/dev/null
   stored 1 >backed_up
-  kill_server 1 2 3 4
+  kill_members 1 2 3 4
   for n in 1 2 3 4; do [[ -f m$n/$mark ]] || fail "m$n has no mark"; done
   start etcd 2
   expect_exit 2 '[1-9]'
@@ -140,7 +125,7 @@ switch() {
   start_all anchor 2 3
   expect_stored backed_up 2 3
   expect OK ctl 2 put after mistake
-  kill_server 2 3
+  kill_members 2 3
   rm -r m4
 }
 sorted_members() { ctl 1 member list | sort; }
@@ -171,11 +156,11 @@ restores() {
 force() {
   local id
   id=$(ctl 1 member list | grep m1,)
-  kill_server 1
+  kill_members 1
   # m1 gives the others four of its own election timeouts to elect a leader.
   start anchor 1 --force-new-cluster --election-timeout 10000
   expect_exit 1 11 'knows the leader m[23]'
-  kill_server 2 3
+  kill_members 2 3
   start anchor 1 --force-new-cluster
   await after.restore ctl 1 get after
   expect "$id" ctl 1 member list
@@ -187,27 +172,27 @@ force() {
     start anchor "$n" --initial-cluster-state existing --force-new-cluster
     await_serving "$n"
   done
-  kill_server 1 2 3
+  kill_members 1 2 3
   for n in 1 2 3; do start anchor "$n" --force-new-cluster; done
   await_serving 1 2 3
   expect 3 grep -c started <(ctl 1 member list)
   # After a start without the flag, it acts again. The name is only a label.
-  kill_server 1
-  start anchor 1 --name renamed --initial-cluster ''
+  kill_members 1
+  start anchor 1 --name renamed --initial-cluster=
   await_serving 1
   await_log 1 'this member keeps the name m1'
-  kill_server 1 2 3
+  kill_members 1 2 3
   start anchor 1 --force-new-cluster
   await "$id" ctl 1 member list
   # A sole member is told how to add the others, and the flag changes nothing there.
-  kill_server 1
+  kill_members 1
   start anchor 1 --initial-cluster "m1=$(peer_url 1),m2=http://$network.2:1"
   await_log 1 "alone in its cluster.*'etcdctl member add"
-  kill_server 1
+  kill_members 1
   start anchor 1 --force-new-cluster
   await_serving 1
   expect m1/before-recovery-1.m1/before-recovery-2 ls -d m1/before-recovery-*
-  kill_server 1
+  kill_members 1
 }
 
 different_restores() {
@@ -219,12 +204,11 @@ different_restores() {
 
 # etcd runs on a restore, whose database lists other members. Its database then lags behind its log.
 killed_etcd() {
-  local n
-  listed='1 2'
+  local n listed=(1 2)
   for n in 1 2; do restore "$n" backup.db; done
   for n in 1 2; do start etcd "$n" --backend-batch-interval 1h --snapshot-count 1000; done
   await OK ctl 1 put after kill
-  kill_server 1 2
+  kill_members 1 2
   expect_refusal 'an acknowledged write may be lost.*Start etcd again' 1 2
   start_all etcd 1 2
   await OK ctl 1 put flush 1
@@ -239,8 +223,6 @@ killed_etcd() {
 }
 
 require etcd etcdctl jq
-for part in fill_etcd one_member_waits damaged_log switch restore_beside_data restores force \
-  different_restores killed_etcd; do
-  subject=$part "$part"
-  echo "$part passed after $SECONDS s"
-done
+new_members http 3
+run_parts fill_etcd one_member_waits damaged_log switch restore_beside_data restores force \
+  different_restores killed_etcd

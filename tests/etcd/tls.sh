@@ -2,47 +2,24 @@
 # Runs anchor with etcd's flags for TLS.
 #
 #   tests/etcd/tls.sh BUILD_DIRECTORY [PART...]
-#
-# Member N is "mN" at $network.N. Its client URL is plain unless a part says otherwise.
 set -euo pipefail
 
-# The parts mostly wait for elections, so three processes share them.
-if (($# == 1)); then
-  trap 'jobs -p | xargs -r kill' EXIT
-  "$0" "$1" versions_and_suites names_and_revocation_of_{clients,peers} automatic_certificates &
-  pids=($!)
-  "$0" "$1" other_peer_ports etcds_rules &
-  pids+=($!)
-  "$0" "$1" rolling_change file_and_host_whitelist &
-  for pid in "${pids[@]}" $!; do wait "$pid"; done
-  exit
-fi
-
-# shellcheck source=servers.sh
-source "$(dirname "$0")/servers.sh"
-unset ANCHOR_ENDPOINTS
+# shellcheck source=members.sh
+source "$(dirname "$0")/members.sh"
 readonly metrics_port=23003 suite=TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
 readonly secure=(--listen-client-urls "https://$network.1:$etcd_port,http://$network.1:$http_port"
   --cert-file peer1.crt --key-file peer1.key --trusted-ca-file ca.crt)
-export ETCDCTL_COMMAND_TIMEOUT=60s ETCDCTL_DIAL_TIMEOUT=60s
-
-# certify NAME USAGES [ALTERNATIVE_NAME]
-certify() {
-  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" -days 365 \
-    -keyout "$1.key" -out "$1.crt" -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE \
-    ${2:+-addext "extendedKeyUsage=$2"} ${3:+-addext "subjectAltName=$3"} 2>>openssl.log
-}
 
 create_certificates() {
   local n
   anchorctl -q cert ca >/dev/null
   for n in 1 2 3; do
-    certify "peer$n" serverAuth,clientAuth "IP:$network.$n"
-    certify "bare$n" '' "IP:$network.$n"
+    certify "peer$n" ca serverAuth,clientAuth "IP:$network.$n"
+    certify "bare$n" ca '' "IP:$network.$n"
   done
-  for n in 1 2; do certify "listener$n" serverAuth "IP:$network.$n"; done
-  for n in anna bert carl; do certify "$n" clientAuth "DNS:$n.test"; done
-  certify nameless clientAuth
+  for n in 1 2; do certify "listener$n" ca serverAuth "IP:$network.$n"; done
+  for n in anna bert carl; do certify "$n" ca clientAuth "DNS:$n.test"; done
+  certify nameless ca clientAuth
   printf '[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\n' >ca.cnf
 }
 
@@ -55,38 +32,21 @@ revoke() {
   mv crl.new crl
 }
 
-peer_url() { echo "$2://$network.$1:$peer_port"; }
-
-# new_cluster SCHEME MEMBER...: ends all servers, and sets --initial-cluster for the next ones.
-new_cluster() {
-  local n
-  kill_server "${!server_pids[@]}"
-  rm -rf m[123] m[123].log
-  members=
-  for n in "${@:2}"; do members+=${members:+,}m$n=$(peer_url "$n" "$1"); done
+# start N SCHEME CERTIFICATE [FLAG...]: (re)starts a member. Both arguments are for its peer port.
+start() {
+  cluster kill "$1"
+  start_member "$1" --{listen,initial-advertise}-peer-urls="$(peer_url "$1" "$2")" \
+    --peer-cert-file "$3.crt" --peer-key-file "$3.key" --peer-trusted-ca-file ca.crt "${@:4}"
 }
 
-# start_member N SCHEME CERTIFICATE [FLAG...]: the certificate for peers may be empty.
-start_member() {
-  start_server "$1" anchor etcd --name "m$1" --data-dir "m$1" --initial-cluster "$members" \
-    --{listen,initial-advertise}-peer-urls="$(peer_url "$1" "$2")" \
-    --{listen,advertise}-client-urls="http://$network.$1:$http_port" \
-    ${3:+--peer-cert-file "$3.crt" --peer-key-file "$3.key" --peer-trusted-ca-file ca.crt} \
-    --election-timeout 300 --heartbeat-interval 30 "${@:4}"
-}
-restart_member() {
-  kill_server "$1"
-  start_member "$@"
-}
-
-ctl() { etcdctl --endpoints "$network.$1:$http_port" "${@:2}" 2>&1; }
+state_of_process() { kill -0 "$1" 2>/dev/null && echo running || echo gone; }
 own_ctl() { anchorctl --endpoints "$network.1:$http_port" "$@" 2>&1; }
 status_of() { curl -s --max-time 60 --cacert ca.crt -o /dev/null -w '%{http_code}' "$@"; }
 # status_as NAME URL
 status_as() { status_of --cert "$1.crt" --key "$1.key" "$2"; }
 await_ready() { for n; do await 200 status_of "http://$network.$n:$http_port/readyz"; done; }
 reload() {
-  kill -HUP "${server_pids[$1]}"
+  kill -HUP "$(cluster pid "$1")"
   await_log "$1" 'loaded new certificates'
 }
 
@@ -98,8 +58,8 @@ handshake() {
 
 versions_and_suites() {
   local port
-  new_cluster https 1
-  start_member 1 https peer1 "${secure[@]}" --tls-max-version TLS1.2 \
+  new_members https 1
+  start 1 https peer1 "${secure[@]}" --tls-max-version TLS1.2 \
     --cipher-suites "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA,$suite,TLS_RSA_WITH_RC4_128_SHA"
   await_ready 1
   for port in "$etcd_port" "$peer_port"; do
@@ -110,9 +70,9 @@ versions_and_suites() {
   done
   await_log 1 'use CBC: TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA'
   await_log 1 'never used: TLS_RSA_WITH_RC4_128_SHA'
-  new_cluster https 1 2
-  start_member 1 https peer1 "${secure[@]}" --tls-min-version TLS1.3
-  start_member 2 https peer2 --tls-max-version TLS1.2
+  new_members https 2
+  start 1 https peer1 "${secure[@]}" --tls-min-version TLS1.3
+  start 2 https peer2 --tls-max-version TLS1.2
   for n in 1 2; do await_log "$n" 'no answer from.*protocol version'; done
   expect '.*NONE.' handshake "$etcd_port" -tls1_2
   expect 'New, TLSv1.3.*' handshake "$etcd_port"
@@ -128,9 +88,9 @@ request_as_anna() {
 # This part uses anchor's own command line.
 names_and_revocation_of_clients() {
   local version watch url=https://$network.1:$http_port
-  new_cluster https 1
+  new_members https 1
   revoke PEM
-  start_server 1 anchor --id m1 --dir m1 --listen "$network.1" --port "$peer_port" \
+  start_with 1 --id m1 --dir m1 --listen "$network.1" --port "$peer_port" \
     --http-port "$http_port" --tls-cert peer1.crt --tls-key peer1.key --tls-ca ca.crt \
     --tls-client-auth require --tls-client-crl crl --tls-client-allowed-host anna.test,bert.test
   await 200 status_as bert "$url/readyz"
@@ -153,17 +113,17 @@ names_and_revocation_of_clients() {
   done
   await gone state_of_process "$watch"
   truncate -s -1 crl
-  kill -HUP "${server_pids[1]}"
+  kill -HUP "$(cluster pid 1)"
   await_log 1 'crl is not a complete revocation list'
   expect 000 status_as anna "$url/members"
   expect 200 status_as bert "$url/members"
 }
 
 names_and_revocation_of_peers() {
-  new_cluster https 1 2
+  new_members https 2
   revoke DER
-  start_member 1 https peer1 --peer-crl-file crl --peer-cert-allowed-cn peer1,peer2
-  start_member 2 https peer2
+  start 1 https peer1 --peer-crl-file crl --peer-cert-allowed-cn peer1,peer2
+  start 2 https peer2
   await_ready 1 2
   expect 000 status_as peer3 "$(peer_url 1 https)"
   await_log 1 "'peer3' has none of the allowed names"
@@ -171,16 +131,16 @@ names_and_revocation_of_peers() {
   reload 1
   await_log 1 "no connection to m2.*'peer2' is revoked"
   await_log 2 'no connection to m1'
-  restart_member 1 https peer1 --peer-cert-allowed-hostname "$network.1"
+  start 1 https peer1 --peer-cert-allowed-hostname "$network.1"
   await_log 1 "no connection to m2.*'peer2' has none of the allowed names"
 }
 
 automatic_certificates() {
   local url=https://$network.1:$etcd_port
-  new_cluster https 1 2
-  start_member 1 https '' --peer-auto-tls --auto-tls --self-signed-cert-validity 3 \
+  new_members https 2
+  start_member 1 --peer-auto-tls --auto-tls --self-signed-cert-validity 3 \
     --listen-client-urls "$url,http://$network.1:$http_port" --client-cert-auth
-  start_member 2 https '' --peer-auto-tls
+  start_member 2 --peer-auto-tls
   await_ready 1 2
   openssl s_client -connect "$network.1:$etcd_port" </dev/null >automatic.crt 2>/dev/null
   expect 'Certificate will not expire' openssl x509 -in automatic.crt -checkend $((1000 * 86400))
@@ -197,63 +157,63 @@ expect_open_peer_port() {
 }
 
 other_peer_ports() {
-  local n
-  new_cluster https 1 2
+  local n members
+  new_members https 2
   for n in 1 2; do
-    start_member "$n" https "listener$n" \
-      --peer-client-{cert-file=nameless.crt,key-file=nameless.key}
+    start "$n" https "listener$n" --peer-client-{cert-file=nameless.crt,key-file=nameless.key}
   done
   await_ready 1 2
-  restart_member 2 https listener2 --peer-client-{cert-file=anna.crt,key-file=anna.key}
+  start 2 https listener2 --peer-client-{cert-file=anna.crt,key-file=anna.key}
   await_log 1 'the certificate of m2 is for another host'
-  restart_member 1 https listener1 --peer-client-{cert-file=bert.crt,key-file=bert.key} \
+  start 1 https listener1 --peer-client-{cert-file=bert.crt,key-file=bert.key} \
     --peer-skip-client-san-verification
   await_log 2 'the certificate of m1 is for another host'
   await_log 2 'anna.crt is not valid for the advertised host'
-  restart_member 2 https listener2 --peer-client-{cert-file=anna.crt,key-file=anna.key} \
+  start 2 https listener2 --peer-client-{cert-file=anna.crt,key-file=anna.key} \
     --peer-skip-client-san-verification
   await_ready 1 2
 
   # m1 has no file of CAs, and m2 is reached at its second, plain URL.
-  new_cluster https 1
-  members+=,m2=$(peer_url 2 http)
-  SSL_CERT_FILE=ca.crt start_member 1 https peer1 --peer-trusted-ca-file=
-  start_member 2 http peer2 --listen-peer-urls "https://$network.2:9002,$(peer_url 2 http)"
+  new_members https 1
+  members=$(listing 1),m2=$(peer_url 2 http)
+  cluster env 1 SSL_CERT_FILE=ca.crt
+  start 1 https peer1 "$members" --peer-trusted-ca-file=
+  start 2 http peer2 "$members" --listen-peer-urls "https://$network.2:9002,$(peer_url 2 http)"
   await_ready 1 2
   await_log 1 'the peer port asks for no certificate'
   await_log 2 'the peer port also has an http URL'
   expect_open_peer_port
 }
 
+# update_url N ASKED_MEMBER SCHEME
 update_url() {
-  local id
-  id=$(ctl "$2" member list | awk -F', ' -v name="m$1" '$3 == name { print $1 }')
-  await 'Member .* updated.*' ctl "$2" member update "$id" --peer-urls "$(peer_url "$1" "$3")"
+  await 'Member .* updated.*' \
+    ctl "$2" member update "$(id_of "$1" "$2")" --peer-urls "$(peer_url "$1" "$3")"
 }
 all_serve() { for n in 1 2 3; do await OK ctl "$n" put key value; done; }
 
 # --initial-cluster keeps its first URLs.
 rolling_change() {
   local n
-  new_cluster http 1 2 3
-  for n in 1 2 3; do start_member "$n" http "peer$n"; done
+  new_members http 3
+  for n in 1 2 3; do start "$n" http "peer$n"; done
   all_serve
   for n in 1 2; do
     update_url "$n" "$n" https
-    restart_member "$n" https "peer$n"
+    start "$n" https "peer$n"
     all_serve
   done
   await_log 1 'connects without TLS to m3'
-  restart_member 3 https peer3
+  start 3 https peer3
   all_serve
   update_url 3 3 https
-  restart_member 3 http peer3
+  start 3 http peer3
   await_log 1 'no connection to m3.*although the peer URL is https'
   update_url 3 1 http
   all_serve
   for n in 2 1; do
     update_url "$n" "$n" http
-    restart_member "$n" http "peer$n"
+    start "$n" http "peer$n"
     all_serve
   done
 }
@@ -261,32 +221,31 @@ rolling_change() {
 etcds_rules() {
   local metrics=https://$network.1:$metrics_port
   local first=(1 https bare1 "${secure[@]}" --listen-metrics-urls "$metrics")
-  new_cluster https 1 2
-  start_member "${first[@]}"
+  new_members https 2
+  start "${first[@]}"
   await_log 1 started
   expect 401 status_of "$metrics/metrics"
   expect 200 status_of "$metrics/livez"
-  start_member 2 https peer2
+  start 2 https peer2
   await_ready 1 2
   await_log 2 'without extended key usages from m1'
   await 401 status_of "$metrics/livez"
   expect 200 status_as anna "$metrics/metrics"
   await 'Member .* added.*' ctl 1 member add m3 --peer-urls "$(peer_url 3 https)"
-  members=m1=$(peer_url 1 https),m3=$(peer_url 3 https)
-  start_member 3 https peer3 --initial-cluster-state existing
+  start 3 https peer3 --initial-cluster-state existing "$(listing 1 3)"
   all_serve
 
   own_ctl settings etcd_rules=0 >/dev/null
   await 200 status_of "$metrics/metrics"
   await_log 1 "run 'anchorctl settings etcd_rules=1'"
   all_serve
-  restart_member "${first[@]}"
+  start "${first[@]}"
   await_log 2 "'bare1' has the wrong key usage"
 }
 
 file_and_host_whitelist() {
   local plain=http://$network.1:$http_port/version url=https://$network.1:$etcd_port/version
-  new_cluster http 1
+  new_members http 1
   revoke DER bert
   cat >etcd.yml <<END
 data-dir: m1
@@ -299,7 +258,7 @@ client-transport-security:
   {cert-file: peer1.crt, key-file: peer1.key, trusted-ca-file: ca.crt, crl-file: crl,
    allowed-cn: [anna, bert, peer2], client-cert-file: anna.crt, client-key-file: anna.key}
 END
-  start_server 1 anchor etcd --config-file etcd.yml
+  start_with 1 etcd --config-file etcd.yml
   await 200 status_as anna "$url"
   for n in bert carl; do expect 000 status_as "$n" "$url"; done
   expect 'New, TLSv1.2, .*-AES256-GCM-SHA384' handshake "$etcd_port"
@@ -309,8 +268,7 @@ END
 }
 
 require etcdctl openssl
+(($# > 1)) || run_in_processes rolling_change etcds_rules other_peer_ports versions_and_suites \
+  names_and_revocation_of_{clients,peers} automatic_certificates file_and_host_whitelist
 create_certificates
-for part in "${@:2}"; do
-  subject=$part "$part"
-  echo "$part passed after $SECONDS s"
-done
+run_parts "${@:2}"
