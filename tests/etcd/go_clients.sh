@@ -2,8 +2,9 @@
 # Tests the etcd API with Go: the tests in go/, the examples of etcd's client library, and
 # etcd-runner. All of them are compiled into one program, from Debian's packages.
 #
-#   tests/etcd/go_clients.sh BUILD_DIRECTORY [--long [--only-comparison]]
+#   tests/etcd/go_clients.sh BUILD_DIRECTORY [--long] [--only-comparison | --only-fleet]
 #
+# The fleet runs only with its option: it needs the machine for itself, or leases may expire.
 # SEED repeats a run of the differential test.
 set -euo pipefail
 
@@ -29,8 +30,9 @@ compile() {
     printf 'Example%s()\n' KV_{put,do,compact} Lease_grant Maintenance_{status,defragment}
     echo '}'
   } >source/library_test.go
-  (cd source && GO111MODULE=off GOPATH=/usr/share/gocode \
-    go test -c -vet=off -ldflags='-s -w' -o ../go_tests)
+  # With the linters' variables, Go's cache has the libraries already. The tests are not optimised.
+  (cd source && GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 \
+    go test -c -vet=off -gcflags='-N -l' -ldflags='-s -w' -o ../go_tests)
 }
 
 # run_tests PATTERN [FLAG...]: runs the tests whose names begin with the pattern.
@@ -89,10 +91,8 @@ run_access_tests() {
 
 # node2 starts no election, and so does not notice within a test that its leader has stopped.
 run_early_login_tests() {
-  open_cluster "$scratch" --network "$network" -- --disk-reserve 0
-  cluster start 1 --election-timeout 1s
+  new_cluster -- --disk-reserve 0
   cluster start 2 --election-timeout 1m
-  cluster start 3 --election-timeout 1s
   cluster up
   ANCHOR_PIDS=$(cluster pids)
   run_tests TestEarlyLogin
@@ -115,13 +115,25 @@ run_fleet_tests() {
   wait "$fleet" || exit
 }
 
+# expect_all_passed GREP_OPTION...: each test whose name grep selects must have passed.
+expect_all_passed() {
+  expect '' comm -23 <(./go_tests -test.list . | grep "$@" | sort) \
+    <(awk '$2 == "PASS:" { print $3 }' results | sort -u)
+}
+
 require go etcd
 [[ -d $library ]] || fail "golang-etcd-server-dev is not installed; ./dev etcd installs it"
+if [[ ${!#} == --only-fleet ]]; then
+  compile
+  run_fleet_tests
+  expect_all_passed ^TestFleet
+  exit
+fi
 compile &
 compiler=$!
 start_both --io-threads 0
 wait "$compiler" || fail "the Go tests do not compile"
-if [[ ${3:-} == --only-comparison ]]; then
+if [[ ${!#} == --only-comparison ]]; then
   run_tests TestDifferential
   exit
 fi
@@ -157,12 +169,8 @@ run_tests TestOldLevel
 echo "Logins while access control is off"
 run_early_login_tests
 
-echo "A fleet with passwords"
-run_fleet_tests
-
 echo "With TLS and access control"
 run_access_tests --io-threads 0
 [[ $long == false ]] || run_access_tests --io-threads 2
 
-expect '' comm -23 <(./go_tests -test.list . | sort) \
-  <(awk '$2 == "PASS:" { print $3 }' results | sort -u)
+expect_all_passed -v ^TestFleet

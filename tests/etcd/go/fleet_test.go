@@ -18,9 +18,10 @@ import (
 
 // A client of the library with a password, a watch and a lease.
 type member struct {
-	client *clientv3.Client
-	lease  clientv3.LeaseID
-	latest atomic.Value // the last value that the watch has seen
+	client  *clientv3.Client
+	lease   clientv3.LeaseID
+	latest  atomic.Value // the last value that the watch has seen
+	renewed atomic.Int64 // the number of renewals that were answered
 }
 
 // Tells `lost` if the watch or the renewal of the lease ends.
@@ -41,9 +42,13 @@ func (m *member) start(ctx context.Context, user string, ttl int64, lost chan<- 
 	m.lease = granted.ID
 	renewals, err := m.client.KeepAlive(ctx, m.lease)
 	go func() {
+		answered := time.Now()
 		for range renewals {
+			m.renewed.Add(1)
+			answered = time.Now()
 		}
-		lost <- "the lease of " + user
+		// The library gives up after a TTL without an answer. An earlier end is an expiry.
+		lost <- fmt.Sprint("the lease of ", user, ", last renewed ", time.Since(answered), " ago")
 	}()
 	go func() {
 		var reason error
@@ -99,15 +104,29 @@ func (f fleet) expectAlive(value string) {
 	}
 }
 
-func (f fleet) expectLeasesOutlast(ttl int64) {
-	time.Sleep(time.Duration(ttl+1) * time.Second)
-	f.expectAlive("later")
+// Checks that each client renews its lease from now on, so that it lasts beyond `ttl` seconds. With
+// `wait`, these seconds pass first.
+func (f fleet) expectLeasesOutlast(ttl int64, wait bool) {
+	end := time.Now().Add(time.Duration(ttl) * time.Second)
+	for i := range f.members {
+		f.members[i].renewed.Store(0)
+	}
+	if wait {
+		time.Sleep(time.Until(end) + time.Second)
+	}
 	c := dial(f.t, endpoints[0]).asRoot()
 	for i := range f.members {
-		if c.timeToLive(int64(f.members[i].lease)).TTL < 0 {
-			f.t.Fatalf("the lease of client %d has expired", i)
-		}
+		m := &f.members[i]
+		eventually(f.t, fmt.Sprint("client ", i, " renews its lease"), func() bool {
+			asked := time.Now()
+			left := time.Duration(c.timeToLive(int64(m.lease)).TTL) * time.Second
+			if left < 0 {
+				f.t.Fatalf("the lease of client %d has expired on the server", i)
+			}
+			return m.renewed.Load() > 0 && asked.Add(left).After(end)
+		})
 	}
+	f.expectAlive("later")
 }
 
 func addFleetUsers(t *testing.T, from, to int) {
@@ -128,7 +147,7 @@ func TestFleetKeepsStreamsWhenAccessControlIsEnabled(t *testing.T) {
 	anchorctl(t, "auth", "enable", "--insecure-peers")
 	f.expectAlive("enabled")
 	anonymous.expectRefusal(errNoCredentials)
-	f.expectLeasesOutlast(ttl)
+	f.expectLeasesOutlast(ttl, true)
 }
 
 // The script starts each server again when it has ended. In the long variant, each client has a
@@ -152,7 +171,7 @@ func TestFleetSurvivesRollingRestart(t *testing.T) {
 		})
 		f.expectAlive("restarted " + address)
 	}
-	f.expectLeasesOutlast(ttl)
+	f.expectLeasesOutlast(ttl, *long)
 }
 
 func TestFleetAvoidsRemovedServer(t *testing.T) {
