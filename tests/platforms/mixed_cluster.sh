@@ -1,27 +1,20 @@
 #!/usr/bin/env bash
 # mixed_cluster.sh PROGRAMS OTHER_PROGRAMS: two builds of anchor form one cluster with TLS. Each
 # leads, sends a snapshot to the other, and starts after a kill on a directory that the other wrote.
+# The launcher is that of build/.
 set -euo pipefail
 other=$(realpath "$2")
+PATH=$PATH:$(realpath "$(dirname "$0")/../../build")
 # shellcheck source=../cluster/harness/script_setup.sh
 source "$(dirname "$0")/../cluster/harness/script_setup.sh"
 unset "${!ANCHOR_@}"
 export ANCHOR_TLS_CA=$scratch/ca.crt
-export ANCHOR_ENDPOINTS=https://$network.1:8001,https://$network.2:8001,https://$network.3:8001
-pid_of=() written=0
+written=0
 
 # start NUMBER PROGRAMS
 start() {
-  "$2/anchor" --id "n$1" --dir "n$1" --listen "$network.$1" --advertise "$network.$1:9001" \
-    --http-port 8001 --peers "$network.1:9001,$network.2:9001,$network.3:9001" \
-    --bootstrap-expect 3 --tls-ca ca.crt --tls-cert "n$1.crt" --tls-key "n$1.key" \
-    --election-timeout 3s --snapshot-bytes 64KiB --disk-reserve 0 &>>"n$1.log" &
-  pid_of[$1]=$!
-}
-
-crash() {
-  kill -KILL "${pid_of[$1]}"
-  wait "${pid_of[$1]}" 2>/dev/null || true
+  cluster program "$1" "$2/anchor"
+  cluster start "$1"
 }
 
 value_of() { seq "$1" $(($1 + $1 % 7 * 500)); }
@@ -56,15 +49,14 @@ log_base_of() { sed -n 's/.*the log begins after index \([0-9]*\).*/\1/p' "n$1.l
 
 lead() { anchorctl --timeout 60s cluster transfer "n$1" >/dev/null; }
 
-anchorctl cert ca >/dev/null
-for n in 1 2 3; do anchorctl cert server "n$n" --host "$network.$n" >/dev/null; done
+new_cluster --prefix n --tls -- --election-timeout 3s --snapshot-bytes 64KiB --disk-reserve 0
 start 1 "$programs" && start 2 "$other" && start 3 "$programs"
 await 'HEALTHY.*' anchorctl cluster health
 
 for leader in 1 2; do
   subject="n$leader leads, and n$((3 - leader)) catches up"
   lead $leader
-  crash $((3 - leader))
+  cluster kill $((3 - leader))
   write_some
   # A leader keeps entries for a while for a follower that has just failed.
   missed=$(commit_index_of $leader) deadline=$((SECONDS + 300))
@@ -79,7 +71,7 @@ done
 
 subject="the directories have changed places"
 write_some
-for n in 1 2 3; do crash $n; done
+for n in 1 2 3; do cluster kill $n; done
 start 1 "$other" && start 2 "$programs" && start 3 "$other"
 check_all
 write_some
