@@ -2,14 +2,15 @@
 
 import collections
 import contextlib
+import itertools
 import os
 import re
 import statistics
 from pathlib import Path
 
 MIB = 1 << 20
-# The median of the last third of the run may exceed that of the second third by this share, plus
-# the quantity's slack. The first third is the warm-up.
+# The run has nine periods. The first three are the warm-up.
+PERIODS = 9
 TOLERANCE = 0.1
 SLACK = {"memory, MiB": 8, "descriptors": 4, "disk, MiB": 16, "files": 4}
 
@@ -31,23 +32,38 @@ def of_directory(directory):
     return {"disk, MiB": sum(sizes) / MIB, "files": len(sizes)}
 
 
+def jumps(middle, last, slack):
+    """Compares the medians of the second and the last third of the run."""
+    return last > middle * (1 + TOLERANCE) + slack
+
+
+def leaks(medians, slack):
+    """Returns whether each period's median exceeds the one before, and a third of the run adds more
+    than a quarter of the slack. Noise seldom has this order, so the limit can be that low."""
+    rises = [later - earlier for earlier, later in itertools.pairwise(medians)]
+    return min(rises) > 0 and statistics.median(rises) * PERIODS / 3 > slack / 4
+
+
 class Usage:
     def __init__(self, duration, file):
         self.duration, self.file = duration, file
-        self.thirds = collections.defaultdict(lambda: ([], [], []))
+        self.periods = collections.defaultdict(lambda: [[] for _ in range(PERIODS)])
 
     def add(self, seconds, subject, sample):
+        period = min(PERIODS - 1, int(PERIODS * seconds / self.duration))
         for quantity, value in sample.items():
-            self.thirds[subject, quantity][min(2, int(3 * seconds / self.duration))].append(value)
+            self.periods[subject, quantity][period].append(value)
             print(f"{seconds:.0f}\t{subject}\t{quantity}\t{value:.1f}", file=self.file, flush=True)
 
     def report(self):
         """Prints the median of each third and the peak. Returns what has grown."""
         grown = []
         print(f"{'':20}{'warm-up':>9}{'middle':>9}{'end':>9}{'peak':>9}")
-        for (subject, quantity), thirds in sorted(self.thirds.items()):
+        for (subject, quantity), periods in sorted(self.periods.items()):
+            thirds = [sum(periods[start : start + 3], []) for start in (0, 3, 6)]
             first, middle, last = map(statistics.median, thirds)
-            grows = last > middle * (1 + TOLERANCE) + SLACK[quantity]
+            medians = [statistics.median(period) for period in periods[3:] if period]
+            grows = jumps(middle, last, SLACK[quantity]) or leaks(medians, SLACK[quantity])
             figures = "".join(f"{n:9.0f}" for n in (first, middle, last, max(map(max, thirds))))
             print(f"{subject:8}{quantity:12}{figures}{'  grows' if grows else ''}")
             if grows:
