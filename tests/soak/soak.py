@@ -2,20 +2,20 @@
 
 Nothing may be lost, and memory, disk space, files and descriptors must stay level. A restart would
 hide a leak. So the first server is only paused, and the agent is killed only during the warm-up.
-run.sh starts this test.
+The other servers show the growth that outlasts restarts. run.sh starts this test.
 """
 
 import collections
-import json
 import os
 import random
 import signal
+import subprocess
 import time
 import unittest
 
 import usage
 from apiserver import PATIENCE, ApiServer, Client
-from harness import PROGRAMS, BackupCase, Process, ask, eventually, free_port
+from harness import ENVIRONMENT, PROGRAMS, BackupCase, Cluster, Server, eventually
 from load import CONFIG_MAPS, LEASES, Load, summaries
 
 DURATION = 60 * int(os.environ["MINUTES"])
@@ -25,19 +25,34 @@ CYCLE = min(120, DURATION // 18)
 EVENT_TTL = max(5, CYCLE // 4)
 
 
-class Server(Process):
-    def __init__(self, test, name, peer_port, options=()):
-        self.name, self.port, self.directory = name, free_port(), test.path(name)
-        self.endpoint = f"127.0.0.1:{self.port}"
-        identity = ["--id", name, "--dir", self.directory]
-        ports = ["--port", peer_port, "--http-port", self.port]
-        super().__init__(test, [PROGRAMS / "anchor", *identity, *ports, *options])
+class ReleasedCluster(Cluster):
+    """Runs the archive's anchor, without the options that the tests of backups add."""
+
+    def __init__(self, test, prefix, count, options=()):
+        self.directory, self.prefix = test.path(prefix), prefix
+        command = [PROGRAMS / "launcher", self.directory, "--size", str(count), "--prefix", prefix]
+        command += ["--steady", "--program", PROGRAMS / "anchor", "--", *options]
+        self.launcher = subprocess.Popen(
+            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=ENVIRONMENT
+        )
+        test.addCleanup(self.close)
+        self.servers = [Member(self, number + 1) for number in range(count)]
+
+
+class Member(Server):
+    """A server with the methods that faults also call on the agent."""
+
+    def start(self):
+        self.tell("start")
+
+    def kill(self):
+        self.tell("kill")
+
+    def stop(self):
+        return int(self.tell("stop"))
 
     def leads(self):
-        return json.loads(ask(self.port, "GET", "/status")[1])["role"] == "Leader"
-
-    def is_ready(self):
-        return self.runs() and ask(self.port, "GET", "/readyz")[0] == 200
+        return self.status()["role"] == "Leader"
 
 
 class Soak(BackupCase):
@@ -56,22 +71,18 @@ class Soak(BackupCase):
         self.assertEqual(grown, [], f"{os.environ['SAMPLES']} has all samples")
 
     def start_programs(self):
-        ports = [free_port() for _ in range(3)]
-        options = ["--peers", ",".join(f"127.0.0.1:{port}" for port in ports)]
-        options += ["--bootstrap-expect", 3, "--election-timeout", "1s"]
-        if CYCLE < 120:
-            options += ["--snapshot-bytes", f"{CYCLE // 4}MiB"]
-        self.servers = [Server(self, f"node{n + 1}", ports[n], options) for n in range(3)]
-        self.await_servers()
-        endpoints = [server.endpoint for server in self.servers]
-        self.environment["ANCHOR_ENDPOINTS"] = ",".join(endpoints)
+        options = ["--snapshot-bytes", f"{CYCLE // 4}MiB"] if CYCLE < 120 else []
+        self.cluster = ReleasedCluster(self, "node", 3, options)
+        self.servers = self.cluster.servers
+        self.cluster.tell("up")
+        self.environment["ANCHOR_ENDPOINTS"] = self.cluster.tell("endpoints")
 
         self.encrypt()
         retention = ["--snapshot-every", f"{CYCLE}s", "--keep", f"{2 * CYCLE}s"]
         self.agent = self.start_agent(*retention, interval="3s")
-        self.agent.name = "agent"
+        self.agent.id = "agent"
         cycles = [f"--etcd-compaction-interval={CYCLE}s", f"--event-ttl={EVENT_TTL}s"]
-        self.apiserver = ApiServer(self, endpoints, cycles)
+        self.apiserver = ApiServer(self, self.cluster.tell("endpoints").split(","), cycles)
         self.apiserver.start()
         eventually(
             lambda: Client(self.apiserver).call("GET", "/api/v1/namespaces/default")[0] == 200
@@ -82,10 +93,9 @@ class Soak(BackupCase):
         if self.result.failures or self.result.errors:
             for process in self.processes:
                 print(f"--- {process.command[3]}", process.output()[-2000:], sep="\n")
+            for log in self.directory.glob("*/*.log"):
+                print(f"--- {log.stem}", log.read_text(errors="replace")[-2000:], sep="\n")
         super().end_processes()
-
-    def await_servers(self):
-        eventually(lambda: all(server.is_ready() for server in self.servers), PATIENCE)
 
     # --- Faults ---------------------------------------------------------------------------------
 
@@ -105,10 +115,10 @@ class Soak(BackupCase):
                 fault = self.pause
             victim = self.choose(role, may_be_first=fault == self.pause)
             progress = f"{self.elapsed():.0f} s, {self.load.writes()} writes"
-            print(f"[{progress}] {fault.__name__} {victim.name} ({role})")
+            print(f"[{progress}] {fault.__name__} {victim.id} ({role})")
             counts[fault.__name__] += 1
             fault(victim, self.random.uniform(1, 3 + CYCLE / 10))
-            self.await_servers()
+            self.cluster.tell("ready")
             # The first server also needs time as the leader.
             if self.random.random() < 0.3:
                 self.make_leader(self.servers[0])
@@ -126,7 +136,7 @@ class Soak(BackupCase):
 
     def make_leader(self, server):
         def transfer():
-            self.ctl("cluster", "transfer", server.name, code=None)
+            self.ctl("cluster", "transfer", server.id, code=None)
             return server.leads()
 
         eventually(lambda: server.leads() or transfer(), PATIENCE)
@@ -146,9 +156,12 @@ class Soak(BackupCase):
         self.absent = None
 
     def pause(self, victim, seconds):
-        victim.child.send_signal(signal.SIGSTOP)
+        os.kill(self.pid_of(victim), signal.SIGSTOP)
         self.observe(seconds)
-        victim.child.send_signal(signal.SIGCONT)
+        os.kill(self.pid_of(victim), signal.SIGCONT)
+
+    def pid_of(self, process):
+        return process.child.pid if process is self.agent else int(process.tell("pid"))
 
     def elapsed(self):
         return time.monotonic() - self.began
@@ -159,14 +172,15 @@ class Soak(BackupCase):
         while time.monotonic() < end:
             time.sleep(1)
             self.load.check()
-            for process in (*self.servers, self.agent, self.apiserver.process):
+            self.assertEqual(self.cluster.tell("ended"), "")
+            for process in (self.agent, self.apiserver.process):
                 assert process is self.absent or process.runs()
             now = self.elapsed()
-            for process in (self.servers[0], self.agent):
+            for process in (*self.servers, self.agent):
                 if process is not self.absent:
-                    self.usage.add(now, process.name, usage.of_process(process.child.pid))
+                    self.usage.add(now, process.id, usage.of_process(self.pid_of(process)))
             for server in self.servers:
-                self.usage.add(now, server.name, usage.of_directory(server.directory))
+                self.usage.add(now, server.id, usage.of_directory(server.directory))
             self.usage.add(now, "backup", usage.of_directory(self.url))
 
     # --- Checks at the end ----------------------------------------------------------------------
@@ -200,13 +214,12 @@ class Soak(BackupCase):
         self.assertEqual(self.agent.stop(), 0)
         self.assertIn("has expired", self.agent.output())
         print(self.from_backup("backup", "verify").out, end="")
-        port = free_port()
-        target = ["--id", "restored", "--dir", self.path("restored")]
-        self.from_backup("backup", "restore", *target, "--advertise", f"127.0.0.1:{port}")
-        restored = Server(self, "restored", port)
-        eventually(restored.is_ready, PATIENCE)
+        restored = ReleasedCluster(self, "restored", 1).servers[0]
+        target = ["--id", restored.id, "--dir", restored.directory]
+        self.from_backup("backup", "restore", *target, "--advertise", restored.tell("peer"))
+        restored.cluster.tell("up")
         original = self.ctl("export", "--timeout", "60s").out
-        copy = self.ctl("export", "--timeout", "60s", "--endpoints", restored.endpoint).out
+        copy = self.ctl("export", "--timeout", "60s", "--endpoints", restored.tell("http")).out
         self.assertTrue(copy == original, "the restored data differs from the cluster's")
         print(f"the backup restores the same {len(copy.splitlines())} keys")
 
