@@ -191,12 +191,16 @@ TEST_F(CompressingReplicas, WriteWithDroppedDictionaryIsSentAgainPlainAndApplied
 
 TEST_F(CompressingReplicas, LeaderRefusesValueThatWasDamagedOnItsWay) {
   compress_ten_values();
-  kv::Command command = kv::compressed_for(leader().store(), kv::json_put("a"));
+  const kv::Command intact = kv::compressed_for(leader().store(), kv::json_put("a"));
+  kv::Command command = intact;
   std::get<kv::Put>(command.body).key = "b";
   for (const int number : {1, 2}) {
     const RequestId id = servers_[number].ask(command, 10s);
+    const RequestId control = servers_[number].ask(intact, 10s);
     servers_.settle();
-    EXPECT_TRUE(servers_[number].answer<NotApplied>(id)) << number;
+    // The reason lets clients send the write again. A real overload would refuse both writes.
+    EXPECT_TRUE(servers_[number].refused(id, Refusal::kOverloaded)) << number;
+    EXPECT_TRUE(servers_[number].answer<WriteApplied>(control)) << number;
   }
   EXPECT_EQ(version_of(leader(), "b"), 0U);
 }
