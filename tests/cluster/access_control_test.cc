@@ -36,12 +36,8 @@ std::string in_session(const std::string& id, int sequence) {
 // Three servers with access control, and the user "shop".
 class AccessControl : public testing::Test {
  protected:
-  // The election timeout is long so that the leader does not change between requests.
   void SetUp() override {
-    auto options = cluster_.founding_options();
-    options.insert(options.end(), {"--election-timeout", "1s", "--log-level", "debug"});
-    for (const auto& node : cluster_.nodes()) node->start(options);
-    ASSERT_TRUE(cluster_.wait_until_ready());
+    ASSERT_TRUE(cluster_.start({"--log-level", "debug"}));
     root_ = enable_access_control(cluster_);
     shop_ = add_user(cluster_[0], "shop", kAppRole);
   }
@@ -202,6 +198,7 @@ TEST_F(AccessControl, NewTokenWorksImmediatelyOnEveryServer) {
 
 // The joiner advertises a closed port, so it never gets the log.
 TEST_F(AccessOnOneServer, NewMemberServesNothingUntilItHasTheUsers) {
+  const FastForward fast;
   enable_access_control(cluster_);
   Node joiner("n2", cluster_.path_of("n2"));
   const Node absent("n3", cluster_.path_of("n3"));
@@ -285,7 +282,7 @@ TEST_F(AccessOnOneServer, WrongPasswordsAreLimitedButTokensAreNot) {
     EXPECT_EQ(verdict(attempt(unknown_bearer())), kUnauthenticated);
     EXPECT_EQ(verdict(node_.client(), "GET /auth"), "200");
   }
-  EXPECT_TRUE(eventually([&] { return attempt(anna).status == 200; }));
+  EXPECT_TRUE(fast_forward_until([&] { return attempt(anna).status == 200; }));
 }
 
 // A password takes much longer to check than a token.
@@ -364,7 +361,7 @@ TEST_F(AccessOnOneServer, LeaseOfRemovedUserExpiresWithItsKeys) {
   enable_access_control(cluster_);
   expect_ok(node_.client_as(add_user(node_, "shop", kAppRole).bearer), "PUT /kv/app/a?ttl=1s");
   expect_ok(node_.client(), "DELETE /auth/users/shop");
-  EXPECT_TRUE(eventually([&] { return count_keys(node_, "app/") == 0; }));
+  EXPECT_TRUE(fast_forward_until([&] { return count_keys(node_, "app/") == 0; }));
 }
 
 // --- Switching on, and staying on ---------------------------------------------------------------
@@ -423,6 +420,7 @@ TEST(FeatureLevel, IsNotRaisedWhileMemberIsDown) {
 // One server restarts from a snapshot in which access control is off, one from a snapshot in which
 // it is on, and one from its log.
 TEST_F(AccessControl, RestartedServerStaysClosedWithAndWithoutQuorum) {
+  const FastForward fast;
   as_root("PUT /kv/app/a");
   as_root("POST /auth/disable");
   expect_ok(cluster_[0].client(), "POST /snapshot");

@@ -5,7 +5,6 @@
 #include <csignal>
 #include <filesystem>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "cli/http/http_exchange.h"
@@ -21,6 +20,8 @@ using std::chrono::days;
 
 class AgingTls : public Tls {
  protected:
+  void TearDown() override { test_clock::set_date(); }
+
   io::CertifiedKey client_for(std::chrono::seconds lifetime) const {
     return io::issue_certificate(
                {.kind = io::CertificateRequest::Kind::kClient, .name = "app", .lifetime = lifetime},
@@ -57,22 +58,27 @@ TEST_F(AgingTls, ConnectionLastsIfItsCertificateHasNoPracticalEnd) {
   ASSERT_TRUE(eventually([&] { return node_.is_ready(); }));
   HttpClient client = client_with(client_for(std::chrono::years(7900)));
   // The server looks at its connections twice a second.
-  for (int i = 0; i < 3; ++i, std::this_thread::sleep_for(400ms)) {
+  for (int i = 0; i < 3; ++i, test_clock::pass(400ms)) {
     ASSERT_NE(client.get("/members").value().header("Connection"), "close");
   }
 }
 
 TEST_F(AgingTls, ConnectionEndsBeforeItsCertificate) {
-  node_.start(tls_options(node_, {"--tls-client-auth", "require"}));
-  ASSERT_TRUE(eventually([&] { return node_.is_ready(); }));
-  HttpClient busy = client_with(client_for(6s));
-  HttpClient idle = client_with(client_for(3s));
+  start(node_, {"--tls-client-auth", "require", "--http-idle-timeout", "1h"});
+  const io::CertifiedKey certified = client_for(days(1));
+  const auto expires = io::certificates_in(certified.certificate).value().front().expires;
+  HttpClient busy = client_with(certified);
+  HttpClient idle = client_with(certified);
   ASSERT_EQ(idle.get("/members").value().status, 200);
+  ASSERT_NE(busy.get("/members").value().header("Connection"), "close");
+  test_clock::set_date(expires - 3s);
+  const FastForward fast;
   ASSERT_TRUE(eventually([&] {
     const HttpAnswer answer = busy.put("/kv/a", "1").value();
     EXPECT_EQ(answer.status, 200) << answer.body;
     return answer.header("Connection") == "close" || answer.status != 200;
   }));
+  test_clock::set_date(expires);
   const auto ended = idle.receive();
   ASSERT_FALSE(ended);
   EXPECT_TRUE(ended.error().message.contains("closed")) << ended.error().message;
@@ -85,10 +91,11 @@ TEST_F(AgingTls, SessionIsNotResumedShortlyBeforeItsCertificateExpires) {
       const std::string options = version + presenting(client_for(lifetime));
       s_client(http_, options + " -sess_out session");
       // OpenSSL counts in seconds.
-      if (lifetime == io::kCertificateMargin) std::this_thread::sleep_for(1s);
+      test_clock::set_date(std::chrono::system_clock::now() + 2s);
       EXPECT_EQ(s_client(http_, options + " -sess_in session").contains("Reused, TLS"),
                 lifetime > io::kCertificateMargin)
           << version;
+      test_clock::set_date();
     }
   }
 }
@@ -117,7 +124,7 @@ TEST_F(AgingTls, VerdictNamesExpiryAndRefusedReloadUntilTheyAreMended) {
   write_certified_key(stem_, authority_.server("n1", days(1)));
   start(node_);
   const auto says = [&](const std::string& text) {
-    return eventually([&] { return anchorctl({"cluster", "health"}).out.contains(text); });
+    return fast_forward_until([&] { return anchorctl({"cluster", "health"}).out.contains(text); });
   };
   EXPECT_TRUE(says("DEGRADED: n1: the certificate 'n1' in " + stem_ + ".crt expires within a day"));
   replace_file(stem_ + ".crt", "half written");

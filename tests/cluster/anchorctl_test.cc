@@ -129,7 +129,9 @@ TEST_F(Anchorctl, LockLeavesNoProcessesBehind) {
   for (const int signal : {SIGKILL, SIGTERM, SIGINT}) {
     for (const std::string& command : {kWorker, kOrphan, stubborn, calm}) {
       const std::size_t before = lines().size();
-      const auto lock = start({"lock", "job", "--ttl", "2s", "--", "sh", "-c", command});
+      // A killed holder keeps its lock until the lease expires.
+      const std::string name = "job" + std::to_string(before);
+      const auto lock = start({"lock", name, "--ttl", "2s", "--", "sh", "-c", command});
       ASSERT_TRUE(prints(before + 1));
       const std::string worker = lines()[before];
       // Repeat the signal: a shell that is between two commands continues after a SIGINT.
@@ -242,8 +244,7 @@ TEST_F(Anchorctl, StoppedLockEndsCommandBeforeNextHolderStarts) {
 // The library stops anchorctl as soon as it has started the guard, before it can give any order.
 TEST_F(Anchorctl, LockThatIsStoppedAtOnceEndsCommandBeforeNextHolderStarts) {
   const auto lock = start({"lock", "job", "--ttl", "2s", "--", "sh", "-c", kWorker},
-                          {"ASAN_OPTIONS=verify_asan_link_order=0",
-                           "LD_PRELOAD=" + program_path("tests/libstop_after_fork.so")});
+                          preloading({"tests/libstop_after_fork.so"}));
   ASSERT_TRUE(prints(1));
   EXPECT_EQ(start({"lock", "job", "--", "true"})->wait(), Ended{.exit_code = 0});
   EXPECT_FALSE(runs(lines()[0]));
@@ -251,11 +252,13 @@ TEST_F(Anchorctl, LockThatIsStoppedAtOnceEndsCommandBeforeNextHolderStarts) {
   EXPECT_EQ(lock->wait(), Ended{.exit_code = 1});
 }
 
-TEST_F(Anchorctl, LockEndsCommandWhenMachineWasSuspendedForTooLong) {
+// anchorctl must renew its lock in time, by the machine's clock.
+using AnchorctlAlone = Anchorctl;
+
+TEST_F(AnchorctlAlone, LockEndsCommandWhenMachineWasSuspendedForTooLong) {
   const std::string slept = cluster_.path_of("slept");
   const auto lock = start({"lock", "job", "--ttl", "2s", "--", "sh", "-c", kWorker},
-                          {"ASAN_OPTIONS=verify_asan_link_order=0", "SLEPT_FILE=" + slept,
-                           "LD_PRELOAD=" + program_path("tests/libslept_clock.so")});
+                          preloading({"tests/libslept_clock.so"}, {"SLEPT_FILE=" + slept}));
   ASSERT_TRUE(prints(1));
   // The lock is renewed, so it lasts longer than its TTL.
   EXPECT_EQ(lock->wait(3s), std::nullopt);

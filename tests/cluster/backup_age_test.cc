@@ -25,7 +25,7 @@ std::string report_to(HttpClient client, const std::string& target, const json& 
 
 // Waits until the server shows this number of backups.
 bool shows(const Node& node, std::size_t count) {
-  return eventually([&] {
+  return fast_forward_until([&] {
     const auto status = node.status();
     return status && status->value("backups", json::array()).size() == count;
   });
@@ -56,7 +56,7 @@ TEST_F(BackupAge, SurvivesRestartsDamageAndNewMembersUntilRetired) {
   ASSERT_TRUE(cluster_.start());
   ASSERT_EQ(report_to(cluster_[0].client(), kTarget, kHourMs), "200");
   for (const auto& node : cluster_.nodes())
-    ASSERT_TRUE(eventually([&] { return std::filesystem::exists(file_of(*node)); }));
+    ASSERT_TRUE(fast_forward_until([&] { return std::filesystem::exists(file_of(*node)); }));
   for (const auto& node : cluster_.nodes()) node->kill();
   std::ofstream(file_of(cluster_[0])) << "damaged";
   std::filesystem::remove(file_of(cluster_[1]));
@@ -114,7 +114,7 @@ TEST_F(BackupAge, IsShownAsTextAndChangesNeitherLogNorHealth) {
 TEST_F(BackupAge, FileOfAnotherClusterIsIgnored) {
   for (Node* node : {&cluster_[0], &cluster_[1]}) {
     node->start();
-    ASSERT_TRUE(eventually([&] { return node->is_ready(); }));
+    ASSERT_TRUE(fast_forward_until([&] { return node->is_ready(); }));
   }
   ASSERT_EQ(report_to(cluster_[0].client(), kTarget, 0), "200");
   ASSERT_TRUE(cluster_[0].terminate());

@@ -27,10 +27,7 @@ class BackupOfAServer : public testing::Test {
  protected:
   void SetUp() override {
     // Keep the digest checks from adding entries to the log during a test.
-    auto options = cluster_.founding_options();
-    options.insert(options.end(), {"--digest-interval", "1h"});
-    for (const auto& node : cluster_.nodes()) node->start(options);
-    ASSERT_TRUE(cluster_.wait_until_ready());
+    ASSERT_TRUE(cluster_.start({"--digest-interval", "1h"}));
     ASSERT_EQ(follower().put("/kv/a", "first")->status, 200);
   }
   const Node& follower() const { return cluster_.follower(); }
@@ -57,7 +54,10 @@ TEST_F(BackupOfAServer, SnapshotIsTakenOnRequest) {
   EXPECT_GT(take_snapshot(asked).at("index"), taken.at("index"));
 }
 
-TEST_F(BackupOfAServer, AnchorctlAvoidsServerThatIsCutOffAndWarnsOfLastSurvivor) {
+// anchorctl must get a backup within its short timeout.
+using BackupAlone = BackupOfAServer;
+
+TEST_F(BackupAlone, AnchorctlAvoidsServerThatIsCutOffAndWarnsOfLastSurvivor) {
   ASSERT_TRUE(cluster_.wait_until_equal());
   Node& lone = cluster_.follower();
   const std::vector<Node*> others = cluster_.others(lone);
@@ -71,8 +71,8 @@ TEST_F(BackupOfAServer, AnchorctlAvoidsServerThatIsCutOffAndWarnsOfLastSurvivor)
   cut_off.start();
   first.start({"--peers", second.peer_address()});
   second.start({"--peers", first.peer_address()});
-  ASSERT_TRUE(
-      eventually([&] { return cut_off.status() && first.is_ready() && second.is_ready(); }));
+  ASSERT_TRUE(fast_forward_until(
+      [&] { return cut_off.status() && first.is_ready() && second.is_ready(); }));
   EXPECT_EQ(first.get("/backup")->header("Anchor-Stale"), "");
 
   const std::string file = cluster_.path_of("saved");
@@ -87,7 +87,7 @@ TEST_F(BackupOfAServer, AnchorctlAvoidsServerThatIsCutOffAndWarnsOfLastSurvivor)
   };
   EXPECT_EQ(save("60s"), "");
   second.kill();
-  ASSERT_TRUE(eventually([&] { return first.get("/kv/a")->status == 503; }));
+  ASSERT_TRUE(fast_forward_until([&] { return first.get("/kv/a")->status == 503; }));
   const std::string warning = save("4s");
   EXPECT_TRUE(warning.starts_with("warning: " + first.http_address())) << warning;
   EXPECT_TRUE(warning.contains("may lack acknowledged writes: those of the last ")) << warning;
@@ -95,7 +95,7 @@ TEST_F(BackupOfAServer, AnchorctlAvoidsServerThatIsCutOffAndWarnsOfLastSurvivor)
   EXPECT_TRUE(save("1s").starts_with("warning: ")) << "less than a server waits for a leader";
 }
 
-TEST_F(BackupOfAServer, AnchorctlPrefersLastSurvivorToAnotherCluster) {
+TEST_F(BackupAlone, AnchorctlPrefersLastSurvivorToAnotherCluster) {
   Cluster other(1);
   ASSERT_TRUE(other.start());
   Node& survivor = cluster_.leader();
@@ -152,6 +152,7 @@ TEST_F(BackupOfAServer, IsSentToSeveralClientsDuringWrites) {
 
 // A backup is most important when the other servers are lost.
 TEST_F(BackupOfAServer, WorksWithoutQuorum) {
+  const FastForward fast;
   const Node& alone = follower();
   for (Node* other : cluster_.others(alone)) other->kill();
   const auto backup = alone.get("/backup");

@@ -183,7 +183,10 @@ TEST_F(ClientLibrary, ReplacesSessionThatHasEnded) {
   EXPECT_EQ(ok(db.put("a", "2")).revision, 3U);
 }
 
-TEST_F(ClientLibrary, TellsUnknownOutcomeFromNotApplied) {
+// The client must send a write within its short timeout.
+using ClientLibraryAlone = ClientLibrary;
+
+TEST_F(ClientLibraryAlone, TellsUnknownOutcomeFromNotApplied) {
   const Client db = start();
   const Client hasty = client_with({.timeout = 500ms});
   ASSERT_TRUE(eventually([&] { return hasty.put("a", "1").has_value(); }));

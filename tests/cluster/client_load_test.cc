@@ -19,10 +19,7 @@ using nlohmann::json;
 class LoadOfClients : public testing::TestWithParam<int> {
  protected:
   void SetUp() override {
-    std::vector<std::string> options = cluster_.founding_options();
-    options.insert(options.end(), {"--io-threads", std::to_string(GetParam())});
-    for (const auto& node : cluster_.nodes()) node->start(options);
-    ASSERT_TRUE(cluster_.wait_until_ready());
+    ASSERT_TRUE(cluster_.start({"--io-threads", std::to_string(GetParam())}));
     root_ = enable_access_control(cluster_);
     shop_ = add_user(cluster_[0], "shop",
                      R"({"read": [{"prefix": "orders/"}], "write": [{"prefix": "orders/"}]})");
@@ -61,6 +58,7 @@ TEST_P(LoadOfClients, IsSummedOverServersAndHidesForbiddenPrefixes) {
 }
 
 TEST_P(LoadOfClients, VerdictAndSlowLogNameHeaviestClient) {
+  const FastForward fast;
   for (const auto& node : cluster_.nodes()) node->disk().delay_syncs(100ms);
   json transaction;
   for (int i = 0; i < 128; ++i)
@@ -87,26 +85,6 @@ TEST_P(LoadOfClients, VerdictAndSlowLogNameHeaviestClient) {
   EXPECT_TRUE(events.contains("waiting_ms") && !events.contains(R"("prefix":)")) << events;
 }
 
-TEST_P(LoadOfClients, NewConnectionOvertakesPipelinedRequests) {
-  // Each connection's requests fit into one read, and their answers into one write.
-  std::string requests;
-  for (int i = 0; i < 100; ++i) {
-    requests += "HEAD /metrics HTTP/1.1\r\nHost: localhost\r\nAuthorization: " + viewer_.bearer +
-                "\r\n\r\n";
-  }
-  std::vector<HttpClient> greedy;
-  for (int i = 0; i < 64; ++i)
-    ASSERT_TRUE(greedy.emplace_back(cluster_[0].client_as(viewer_.bearer)).get("/status"));
-  HttpClient quiet = cluster_[0].client();
-  cluster_[0].pause();
-  for (HttpClient& client : greedy) ASSERT_TRUE(client.send_bytes(HttpMethod::kHead, requests));
-  ASSERT_TRUE(quiet.send(HttpMethod::kGet, "/metrics"));
-  cluster_[0].resume();
-  const std::string all = R"({method="HEAD",route="/metrics",code="200"} 6400)";
-  EXPECT_FALSE(quiet.receive().value().body.contains(all));
-  EXPECT_TRUE(eventually([&] { return quiet.get("/metrics").value().body.contains(all); }));
-}
-
 TEST_P(LoadOfClients, UsageNeedsRightToReadAndEqualsThatOfSnapshot) {
   for (const std::string key : {"orders/a/1", "orders/a/1", "orders/%FF%1B/2", "other/1"})
     expect_ok(cluster_[1].client(), "PUT /kv/" + key, "value");
@@ -124,6 +102,46 @@ TEST_P(LoadOfClients, UsageNeedsRightToReadAndEqualsThatOfSnapshot) {
 }
 
 INSTANTIATE_TEST_SUITE_P(IoThreads, LoadOfClients, testing::Values(0, 2));
+
+class TurnsOfClients : public testing::TestWithParam<int> {};
+
+// Returns how many requests for HEAD /metrics the server had answered before this one.
+int answered_before(const HttpAnswer& metrics) {
+  const std::string sample = R"({method="HEAD",route="/metrics",code="200"} )";
+  const std::size_t at = metrics.body.find(sample);
+  return at == std::string::npos ? 0 : std::stoi(metrics.body.substr(at + sample.size(), 10));
+}
+
+TEST_P(TurnsOfClients, NewConnectionOvertakesPipelinedRequests) {
+  Cluster cluster(0UZ);
+  // With the machine's clock, a busy machine only lets fewer requests fit into a turn.
+  Node& node = cluster.add("n1", {.test_options = false});
+  ASSERT_TRUE(
+      cluster.start({"--io-threads", std::to_string(GetParam()), "--disk-reserve", "1MiB"}));
+  enable_access_control(cluster);
+  const TestUser viewer = add_user(node, "viewer", R"({"rights": ["monitor"]})");
+  // Each connection's requests fit into one read, and their answers into one write.
+  std::string requests;
+  for (int i = 0; i < 100; ++i) {
+    requests +=
+        "HEAD /metrics HTTP/1.1\r\nHost: localhost\r\nAuthorization: " + viewer.bearer + "\r\n\r\n";
+  }
+  std::vector<HttpClient> greedy;
+  for (int i = 0; i < 16; ++i)
+    ASSERT_TRUE(greedy.emplace_back(node.client_as(viewer.bearer)).get("/status"));
+  HttpClient quiet = node.client();
+  node.pause();
+  for (HttpClient& client : greedy) ASSERT_TRUE(client.send_bytes(HttpMethod::kHead, requests));
+  ASSERT_TRUE(quiet.send(HttpMethod::kGet, "/metrics"));
+  node.resume();
+  const HttpAnswer first = quiet.receive().value();
+  ASSERT_EQ(first.status, 200);
+  // The first turn has 10 ms, and each connection then gets a slice of 1 ms.
+  EXPECT_LT(answered_before(first), 1600 / 4);
+  EXPECT_TRUE(eventually([&] { return answered_before(quiet.get("/metrics").value()) == 1600; }));
+}
+
+INSTANTIATE_TEST_SUITE_P(IoThreads, TurnsOfClients, testing::Values(0, 2));
 
 }  // namespace
 }  // namespace anchor::cluster::client_load_test

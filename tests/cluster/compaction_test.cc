@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "tests/cluster/harness/membership_changes.h"
-#include "tests/cluster/harness/test_users.h"
 
 namespace anchor::cluster::compaction_test {
 namespace {
@@ -28,8 +27,9 @@ class Compaction : public Membership {
   // Writes values of 1 KiB each to ten keys.
   void write(int count) {
     const std::string value(1024, 'v');
+    HttpClient client = cluster_[0].client();
     for (int i = 0; i < count; ++i) {
-      const auto answer = cluster_[0].put("/kv/key" + std::to_string(i % 10), value);
+      const auto answer = client.put("/kv/key" + std::to_string(i % 10), value);
       ASSERT_TRUE(answer && answer->status == 200);
     }
   }
@@ -59,11 +59,11 @@ TEST_F(Compaction, LogAndSnapshotsStayBounded) {
   for (int written = 200; written <= 4000; written += 200) {
     write(200);
     for (std::size_t i = 0; i < 3; ++i) {
-      ASSERT_TRUE(eventually([&] { return log_base(cluster_[i]) > written - 150; }));
+      ASSERT_TRUE(fast_forward_until([&] { return log_base(cluster_[i]) > written - 150; }));
     }
   }
   for (std::size_t i = 0; i < 3; ++i) {
-    EXPECT_TRUE(eventually([&] { return snapshot_count(cluster_[i]) == 2; }));
+    EXPECT_TRUE(fast_forward_until([&] { return snapshot_count(cluster_[i]) == 2; }));
     // Four megabytes were written. With its free pages, the file needs about one.
     EXPECT_LT(std::filesystem::file_size(cluster_[i].database_path()), 2U << 20);
   }
@@ -90,7 +90,7 @@ TEST_F(Compaction, ServerThatWasDownForLongGetsSnapshot) {
   cluster_[2].kill();
   write(300);
   // The leader keeps the log for the missing server for a while.
-  ASSERT_TRUE(eventually([&] { return log_base(cluster_[0]) > base + 100; }));
+  ASSERT_TRUE(fast_forward_until([&] { return log_base(cluster_[0]) > base + 100; }));
   cluster_[2].start(kOptions);
   ASSERT_TRUE(becomes_ready(cluster_[2]));
   EXPECT_TRUE(cluster_[2].output().contains("installed the snapshot at index"));
@@ -99,14 +99,11 @@ TEST_F(Compaction, ServerThatWasDownForLongGetsSnapshot) {
 TEST_F(Compaction, WholeClusterRestartsFromSnapshots) {
   grow(3);
   write(300);
-  const auto revision = [](const Node& node) {
-    return expect_ok(node.client(), "GET /kv/?prefix=&count=true").at("revision");
-  };
-  const auto before = revision(cluster_[0]);
+  const auto before = cluster_[0].status();
   for (std::size_t i = 0; i < 3; ++i) cluster_[i].kill();
   for (std::size_t i = 0; i < 3; ++i) cluster_[i].start(kOptions);
   for (std::size_t i = 0; i < 3; ++i) ASSERT_TRUE(becomes_ready(cluster_[i]));
-  EXPECT_EQ(revision(cluster_[1]), before);
+  EXPECT_EQ(cluster_[1].status()->at("revision"), before->at("revision"));
   EXPECT_EQ(cluster_[1].get("/kv/key7")->body.size(), 1024U);
 }
 

@@ -56,15 +56,8 @@ class CompressingCluster : public testing::Test {
     ASSERT_TRUE(cluster_.start(options));
     for (std::uint64_t i = 0; i < kKeys; ++i) put(i % 3, "k/" + std::to_string(i), i);
   }
-  // Repeats the write, since a slow machine may change its leader meanwhile.
   void put(std::size_t node, const std::string& key, std::uint64_t seed) {
-    const std::string& value = values_[key] = json_value(kSize, seed);
-    HttpAnswer answer;
-    eventually([&] {
-      answer = answer_to(cluster_[node].client(), "PUT /kv/" + key, value);
-      return verdict(answer) != "503 no_leader" && verdict(answer) != "504 unknown_outcome";
-    });
-    EXPECT_EQ(answer.status, 200) << key << ": " << answer.body;
+    expect_ok(cluster_[node].client(), "PUT /kv/" + key, values_[key] = json_value(kSize, seed));
   }
   static bool compresses(const Node& node, std::uint64_t count) {
     return compression_becomes(node, [&](const auto& state) { return state.items() == count; });
@@ -201,13 +194,12 @@ TEST_F(CompressingCluster, SwitchingOffExpandsValuesAndSwitchingOnCompressesThem
   ASSERT_TRUE(all_compress(0));
   EXPECT_EQ(revision(), before);
   put(2, "k/plain", 1000);
-  const std::uint64_t written = revision();
   EXPECT_TRUE(all_compress(0));
   expect_values(cluster_[1], values_);
   expect_ok(cluster_[0].client(), "PUT /settings", R"({"compression": 1})");
   EXPECT_TRUE(all_compress(kKeys + 1));
   expect_values(cluster_[1], values_);
-  EXPECT_EQ(revision(), written);
+  EXPECT_EQ(revision(), before + 1);
 }
 
 }  // namespace

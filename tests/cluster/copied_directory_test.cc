@@ -60,6 +60,7 @@ class CopiedDirectory : public testing::Test {
     return path;
   }
 
+  const FastForward fast_;
   Cluster cluster_;
 };
 

@@ -1,7 +1,6 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
-#include <iostream>
 #include <string>
 #include <vector>
 
@@ -27,13 +26,8 @@ TEST(Crash, AcknowledgedWritesSurviveKillingLeaderAndThenAllServers) {
   Load load(cluster);
   ASSERT_TRUE(load.wait_for_acknowledged(200));
   Node& killed = cluster.leader();
-  static_cast<void>(load.take_longest_pause());
   killed.kill();
   ASSERT_TRUE(load.wait_for_acknowledged(200)) << "no writes succeed without " << killed.id();
-  // Printed for information only: the duration depends on how busy the machine is.
-  const Duration pause = load.take_longest_pause();
-  std::cout << "without the leader no write was acknowledged for "
-            << std::chrono::duration_cast<std::chrono::milliseconds>(pause).count() << " ms\n";
   killed.start();
   ASSERT_TRUE(load.wait_for_acknowledged(200));
   for (const auto& node : cluster.nodes()) node->kill();

@@ -140,6 +140,7 @@ class DamagedDirectories : public testing::Test {
     }));
   }
 
+  const FastForward fast_;
   Cluster cluster_;
   Random random_{disk_seed()};
   const std::vector<std::string> options_{"--snapshot-bytes", disk_rounds() > 0 ? "1MiB" : "64KiB"};

@@ -67,7 +67,10 @@ TEST_F(Demo, RunsClusterUntilSigterm) {
   EXPECT_TRUE(is_gone(ready));
 }
 
-TEST_F(Demo, ReportsNewLeaderWhenLeaderIsKilled) {
+// The demo's servers have the machine's clock, and their leader must stay until it is killed.
+using DemoAlone = Demo;
+
+TEST_F(DemoAlone, ReportsNewLeaderWhenLeaderIsKilled) {
   const json ready = said("ready");
   ASSERT_FALSE(ready.is_null());
   for (const json& node : ready["nodes"]) {

@@ -20,11 +20,7 @@ json overview_of(const Node& node, const std::string& query = "") {
 
 class SharedDiagnosis : public testing::Test {
  protected:
-  void SetUp() override {
-    options_.insert(options_.end(), {"--election-timeout", "1s"});
-    for (const auto& node : cluster_.nodes()) node->start(options_);
-    ASSERT_TRUE(cluster_.wait_until_ready());
-  }
+  void SetUp() override { ASSERT_TRUE(cluster_.start()); }
 
   json anchorctl(const Node& node, std::vector<std::string> arguments) {
     const std::string path = cluster_.path_of("output" + std::to_string(++runs_));
@@ -43,7 +39,7 @@ class SharedDiagnosis : public testing::Test {
       said.insert(diagnosis.value("verdict", "") + " | " + diagnosis.value("next", ""));
       return said.size() == 1 && said.begin()->contains(text);
     };
-    EXPECT_TRUE(eventually([&] {
+    EXPECT_TRUE(fast_forward_until([&] {
       said.clear();
       const Node* last = nullptr;
       for (const auto& node : cluster_.nodes()) {
@@ -58,7 +54,6 @@ class SharedDiagnosis : public testing::Test {
   }
 
   Cluster cluster_;
-  std::vector<std::string> options_ = cluster_.founding_options();
   int runs_ = 0;
 };
 
@@ -70,12 +65,13 @@ TEST_F(SharedDiagnosis, FollowsFailuresAndRecovery) {
   expect_everywhere("NO QUORUM: n1 and n2 do not answer");
   EXPECT_EQ(cluster_[2].status()->at("diagnosis").at("missing"), json({"n1", "n2"}));
   cluster_[0].resume();
-  cluster_[1].start(options_);
+  cluster_[1].start();
   ASSERT_TRUE(cluster_.wait_until_ready());
   expect_everywhere("HEALTHY");
 }
 
 TEST_F(SharedDiagnosis, NamesSlowDiskOfAnotherServer) {
+  const FastForward fast;
   Node& slow = cluster_.follower();
   slow.disk().delay_syncs(110ms);
   ASSERT_TRUE(

@@ -83,6 +83,7 @@ class Digests : public testing::Test {
     }
   }
 
+  const FastForward fast_;
   Cluster cluster_;
 };
 

@@ -63,6 +63,7 @@ class DiskErrors : public testing::Test {
   }
   Node& next_victim() { return ++faults_ % 2 == 0 ? cluster_.leader() : cluster_.follower(); }
 
+  const FastForward fast_;
   Cluster cluster_;
   std::optional<Load> load_;
   std::map<const Node*, std::size_t> read_;

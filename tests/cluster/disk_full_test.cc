@@ -206,6 +206,7 @@ class FullDisks : public testing::Test {
 
   const std::vector<std::string> more_;
   const char* size_;
+  const FastForward fast_;
   Cluster cluster_;
   std::vector<std::unique_ptr<io::SmallDisk>> disks_;
 };

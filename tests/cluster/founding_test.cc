@@ -70,7 +70,7 @@ TEST(ClusterBootstrap, WaitingServerIsLiveButNotReady) {
   Cluster cluster;
   Node& node = cluster[0];
   node.start(cluster.founding_options());
-  ASSERT_TRUE(eventually([&] { return node.get("/livez").has_value(); }));
+  ASSERT_TRUE(fast_forward_until([&] { return node.get("/livez").has_value(); }));
   EXPECT_EQ(node.get("/livez")->status, 200);
   EXPECT_EQ(node.get("/readyz")->status, 503);
   EXPECT_TRUE(node.get("/readyz")->body.contains("[-]member waiting to create a cluster"));
@@ -80,25 +80,18 @@ TEST(ClusterBootstrap, WaitingServerIsLiveButNotReady) {
   EXPECT_EQ(node.terminate(), Ended{.exit_code = 0});
 }
 
-// Returns the warnings and errors in a server's log, except those that a slow machine causes.
+// Returns the warnings and errors in a server's log.
 std::string warnings_of(const Node& node) {
-  constexpr std::array<std::string_view, 5> kOfSlowness{"slow request", "more requests were slow",
-                                                        "no longer the leader", "no leader",
-                                                        "lost the connection"};
   std::istringstream lines(node.output());
   std::string warnings;
   for (std::string line; std::getline(lines, line);) {
     const auto event = nlohmann::json::parse(line, nullptr, false);
-    if (!event.is_object() || event.at("level") == "info") continue;
-    const std::string message = event.at("message");
-    const auto begins = [&](std::string_view start) { return message.starts_with(start); };
-    if (std::ranges::none_of(kOfSlowness, begins)) warnings += line + "\n";
+    if (event.is_object() && event.at("level") != "info") warnings += line + "\n";
   }
   return warnings;
 }
 
 TEST(ClusterBootstrap, OrdinaryBootstrapAndJoinLogNoWarning) {
-  const auto began = std::chrono::steady_clock::now();
   Cluster cluster;
   const std::vector<std::string> founding = cluster.founding_options();
   const std::string founders = cluster.peers();
@@ -112,8 +105,6 @@ TEST(ClusterBootstrap, OrdinaryBootstrapAndJoinLogNoWarning) {
   cluster[2].start(founding);
   ASSERT_TRUE(joiner.logs("joined a cluster"));
   ASSERT_TRUE(cluster.wait_until_ready());
-  // A server that is missing for a minute is worth a warning.
-  if (std::chrono::steady_clock::now() - began > 50s) GTEST_SKIP() << "the machine is too slow";
   for (const auto& node : cluster.nodes()) EXPECT_EQ(warnings_of(*node), "");
 }
 
@@ -123,13 +114,13 @@ TEST(ClusterBootstrap, UnreachablePeerIsLoggedOnce) {
   node.start(cluster.founding_options());
   const std::string& silent_address = cluster[1].peer_address();
   const std::string warning = "no answer from " + silent_address + ": cannot connect";
-  ASSERT_TRUE(eventually([&] { return node.output().contains(warning); }));
+  ASSERT_TRUE(fast_forward_until([&] { return node.output().contains(warning); }));
   // Start and stop the third server. Meanwhile the unreachable one is tried many times.
   cluster[2].start(cluster.founding_options());
   const std::string seen = "sees " + node.id() + ", " + cluster[2].id();
-  ASSERT_TRUE(eventually([&] { return node.output().contains(seen); }));
+  ASSERT_TRUE(fast_forward_until([&] { return node.output().contains(seen); }));
   cluster[2].kill();
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(fast_forward_until([&] {
     const std::string output = node.output();
     return output.find("sees " + node.id() + "\"", output.find(seen)) != output.npos;
   }));
@@ -141,7 +132,7 @@ TEST(ClusterBootstrap, SucceedsAfterEachServerWasKilledOnce) {
   Cluster cluster;
   for (const auto& node : cluster.nodes()) {
     node->start(cluster.founding_options());
-    ASSERT_TRUE(eventually([&] { return node->get("/livez").has_value(); }));
+    ASSERT_TRUE(fast_forward_until([&] { return node->get("/livez").has_value(); }));
     node->kill();
     node->start(cluster.founding_options());
   }

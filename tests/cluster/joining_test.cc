@@ -19,14 +19,15 @@ TEST_F(JoiningCluster, ThreeServersStartedTogetherFormACluster) {
   first.start();
   const std::vector<std::string> all{"n1", "n2", "n3"};
   for (int i = 0; i < 3; ++i) {
-    EXPECT_TRUE(eventually([&] { return voters(cluster_[i]) == all; })) << cluster_[i].output();
+    EXPECT_TRUE(fast_forward_until([&] { return voters(cluster_[i]) == all; }))
+        << cluster_[i].output();
     EXPECT_TRUE(becomes_ready(cluster_[i]));
   }
   EXPECT_EQ(cluster_[2].put("/kv/a", "1")->status, 200);
   for (int i = 0; i < 3; ++i) EXPECT_EQ(cluster_[i].get("/kv/a")->body, "1");
   // The others continue without the first server, and restart without flags.
   first.kill();
-  ASSERT_TRUE(eventually([&] { return cluster_[1].put("/kv/a", "2")->status == 200; }));
+  ASSERT_TRUE(fast_forward_until([&] { return cluster_[1].put("/kv/a", "2")->status == 200; }));
   cluster_[2].kill();
   cluster_[2].start();
   EXPECT_TRUE(becomes_ready(cluster_[2]));
@@ -51,7 +52,7 @@ TEST_F(JoiningCluster, WaitingServerReportsReasonAndRetriesAfterRestart) {
   Node& joiner = cluster_[1];
   join(joiner);
   const std::string no_answer = "joining: no answer from " + cluster_[0].peer_address();
-  ASSERT_TRUE(eventually([&] { return joiner.output().contains(no_answer); }));
+  ASSERT_TRUE(fast_forward_until([&] { return joiner.output().contains(no_answer); }));
   EXPECT_EQ(joiner.get("/livez")->status, 200);
   EXPECT_EQ(joiner.get("/readyz")->status, 503);
   EXPECT_TRUE(joiner.get("/readyz")->body.contains("[-]member waiting to join a cluster"));
@@ -70,13 +71,13 @@ TEST_F(JoiningCluster, HttpPortInPeersIsReported) {
   grow(1);
   Node& joiner = cluster_[1];
   joiner.start({"--peers", cluster_[0].http_address()});
-  EXPECT_TRUE(eventually([&] { return joiner.output().contains("that is an HTTP port"); }))
+  EXPECT_TRUE(fast_forward_until([&] { return joiner.output().contains("that is an HTTP port"); }))
       << joiner.output();
 }
 
 TEST_F(JoiningCluster, WaitingServerStopsOnSigterm) {
   join(cluster_[1]);
-  ASSERT_TRUE(eventually([&] { return cluster_[1].get("/livez").has_value(); }));
+  ASSERT_TRUE(fast_forward_until([&] { return cluster_[1].get("/livez").has_value(); }));
   EXPECT_EQ(cluster_[1].terminate(), Ended{.exit_code = 0});
 }
 
@@ -88,7 +89,7 @@ TEST_F(JoiningCluster, ServerCanBeKilledAtAnyTimeWhileJoining) {
   constexpr auto kLast = "follows leader";
   for (const auto* line : {"started", "asking to join", "joined a cluster", kLast}) {
     join(joiner);
-    ASSERT_TRUE(eventually([&] {
+    ASSERT_TRUE(fast_forward_until([&] {
       const std::string output = joiner.output();
       return output.contains(line) || output.contains(kLast);
     })) << line;
@@ -107,7 +108,7 @@ TEST_F(JoiningCluster, ServerJoinsThroughFollowerAfterLeaderIsKilled) {
   gone.kill();
   joiner.start({"--peers", gone.peer_address() + "," + asked.peer_address()});
   EXPECT_TRUE(becomes_ready(joiner));
-  EXPECT_TRUE(eventually([&] { return voters(joiner).size() == 4; }));
+  EXPECT_TRUE(fast_forward_until([&] { return voters(joiner).size() == 4; }));
 }
 
 TEST_F(JoiningCluster, LearnerBecomesVoterOnlyByPromotion) {
@@ -130,8 +131,8 @@ TEST_F(JoiningCluster, LearnerBecomesVoterOnlyByPromotion) {
   EXPECT_EQ(learner.get("/kv/a")->body, "1");
   EXPECT_TRUE(member(cluster_[0], learner.id()).value("learner", false));
   // The learner has caught up when it has acknowledged the last entry.
-  ASSERT_TRUE(
-      eventually([&] { return post(learner, "/promote", {{"id", learner.id()}}).status == 200; }));
+  ASSERT_TRUE(fast_forward_until(
+      [&] { return post(learner, "/promote", {{"id", learner.id()}}).status == 200; }));
   EXPECT_EQ(voters(cluster_[0]).size(), 3U);
 }
 
@@ -169,13 +170,13 @@ TEST_F(JoiningCluster, FollowerReturnsAtNewAddress) {
   moved.start_with(arguments_with(moved, elsewhere));
   ASSERT_TRUE(becomes_ready(moved)) << moved.output();
   for (int i = 0; i < 3; ++i) {
-    EXPECT_TRUE(eventually(
+    EXPECT_TRUE(fast_forward_until(
         [&] { return member(cluster_[i], moved.id()).value("address", "") == address; }));
   }
   EXPECT_EQ(moved.put("/kv/a", "1")->status, 200);
   // The moved server counts for the quorum again: the third one has no majority without it.
   leader().kill();
-  EXPECT_TRUE(eventually([&] { return moved.put("/kv/a", "2")->status == 200; }));
+  EXPECT_TRUE(fast_forward_until([&] { return moved.put("/kv/a", "2")->status == 200; }));
 }
 
 TEST_F(JoiningCluster, LeaderReturnsAtNewAddress) {
@@ -186,8 +187,8 @@ TEST_F(JoiningCluster, LeaderReturnsAtNewAddress) {
   moved.start_with(arguments_with(moved, elsewhere));
   EXPECT_TRUE(becomes_ready(moved)) << moved.output();
   const std::string address = "127.0.0.1:" + std::to_string(elsewhere.number());
-  EXPECT_TRUE(
-      eventually([&] { return member(leader(), moved.id()).value("address", "") == address; }));
+  EXPECT_TRUE(fast_forward_until(
+      [&] { return member(leader(), moved.id()).value("address", "") == address; }));
 }
 
 // The server lacks the log entry by which its new leader became a member.
@@ -197,7 +198,7 @@ TEST_F(JoiningCluster, ReturningServerFollowsLeaderThatItDoesNotKnow) {
   away.kill();
   join(cluster_[3]);
   ASSERT_TRUE(has_voters(cluster_[0], 4));
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(fast_forward_until([&] {
     static_cast<void>(post_json(leader().client(), "/transfer", {{"to", cluster_[3].id()}}));
     return cluster_[3].status()->at("role") == "Leader";
   }));
@@ -219,14 +220,14 @@ TEST_F(JoiningCluster, MovedServerReconnectsAlthoughQuorumDependsOnIt) {
   const io::ReservedPort elsewhere;
   moved.start_with(arguments_with(moved, elsewhere));
   ASSERT_TRUE(becomes_ready(moved)) << moved.output();
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(fast_forward_until([&] {
     static_cast<void>(post_json(leader().client(), "/transfer", {{"to", moved.id()}}));
     return moved.status()->at("role") == "Leader";
   }));
   away.start();
   EXPECT_TRUE(becomes_ready(away)) << away.output();
   EXPECT_EQ(moved.status()->at("role"), "Leader");
-  EXPECT_TRUE(eventually(
+  EXPECT_TRUE(fast_forward_until(
       [&] { return away.status()->at("applied_index") == moved.status()->at("applied_index"); }));
 }
 
@@ -236,8 +237,9 @@ TEST_F(JoiningCluster, OnlyMemberRegistersItsNewAddress) {
   const io::ReservedPort elsewhere;
   cluster_[0].start_with(arguments_with(cluster_[0], elsewhere));
   const std::string address = "127.0.0.1:" + std::to_string(elsewhere.number());
-  EXPECT_TRUE(eventually([&] { return member(cluster_[0], "n1").value("address", "") == address; }))
-      << cluster_[0].output();
+  EXPECT_TRUE(fast_forward_until([&] {
+    return member(cluster_[0], "n1").value("address", "") == address;
+  })) << cluster_[0].output();
 }
 
 }  // namespace

@@ -54,11 +54,11 @@ TEST(LargeData, LastingRefusalsAreNotHealthy) {
   Cluster cluster(1);
   cluster[0].start({"--quota-bytes", "64KiB"});
   ASSERT_TRUE(cluster.wait_until_ready());
-  EXPECT_TRUE(eventually([&] {
+  EXPECT_TRUE(fast_forward_until([&] {
     return fill(cluster[0], 1).status == 507 && verdict_of(cluster[0]).contains("DEGRADED");
   }));
   EXPECT_TRUE(verdict_of(cluster[0]).contains("exceed the quota"));
-  EXPECT_TRUE(eventually([&] { return verdict_of(cluster[0]).contains("HEALTHY"); }));
+  EXPECT_TRUE(fast_forward_until([&] { return verdict_of(cluster[0]).contains("HEALTHY"); }));
 }
 
 // One server in a control group of its own, below the nearest one that may limit its children.
@@ -125,7 +125,7 @@ TEST_F(MemoryLimit, RefusesWritesWhateverTheQuota) {
   ASSERT_EQ(refused.status, 507) << node_.output();
   EXPECT_TRUE(refused.body.contains("memory")) << refused.body;
   int round = 0;
-  EXPECT_TRUE(eventually([&] {
+  EXPECT_TRUE(fast_forward_until([&] {
     fill(node_, 600, "more" + std::to_string(++round) + "-");
     return verdict_of(node_).contains("only deletes are accepted") &&
            node_.get("/metrics")->body.contains("anchor_short_of_memory 1");
@@ -142,7 +142,7 @@ TEST_F(MemoryLimit, RefusesWritesWhateverTheQuota) {
   for (int i = 0; i < 100; ++i) {
     EXPECT_EQ(node_.request(io::HttpMethod::kDelete, "/kv/k" + std::to_string(i))->status, 200);
   }
-  EXPECT_TRUE(eventually([&] { return fill(node_, 1).status == 200; })) << node_.output();
+  EXPECT_TRUE(fast_forward_until([&] { return fill(node_, 1).status == 200; })) << node_.output();
 }
 
 }  // namespace

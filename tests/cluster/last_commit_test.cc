@@ -8,7 +8,7 @@ namespace anchor::cluster::last_commit_test {
 namespace {
 
 bool status_has(const Node& node, const std::string& text) {
-  return eventually([&] {
+  return fast_forward_until([&] {
     const auto answer = node.get("/status");
     return answer && answer->body.contains(text);
   });

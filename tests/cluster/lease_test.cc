@@ -12,7 +12,6 @@
 namespace anchor::cluster::lease_test {
 namespace {
 
-using Clock = std::chrono::steady_clock;
 using io::HttpMethod;
 using nlohmann::json;
 
@@ -102,24 +101,12 @@ TEST_F(LeasesOfACluster, DeleteAllKeysAtOneRevisionWhenRevoked) {
 }
 
 TEST_F(LeasesOfACluster, DeleteAllKeysAtOneRevisionWhenExpired) {
-  auto ttl = 1s;
-  Clock::time_point begin;
-  std::uint64_t id = 0;
-  std::uint64_t last = 0;
-  // On a busy machine, the lease may expire before it has both keys. The next one lasts longer.
-  while (last == 0) {
-    ttl *= 2;
-    begin = Clock::now();
-    id = grant(cluster_.follower(), std::to_string(ttl.count()) + "s");
-    const auto first = cluster_[0].put("/kv/k/1?lease=" + std::to_string(id), "v");
-    const auto second = cluster_[1].put("/kv/k/2?lease=" + std::to_string(id), "v");
-    if (second->status == 404 && Clock::now() - begin >= ttl) continue;
-    ASSERT_EQ(first->status, 200);
-    ASSERT_EQ(second->status, 200);
-    last = std::stoull(second->header("Anchor-Revision"));
-  }
-  ASSERT_TRUE(eventually([&] { return count(cluster_[0], "k/") == 0; }));
-  EXPECT_GE(Clock::now() - begin, ttl);
+  const Instant begin = test_clock::now();
+  const std::uint64_t id = grant(cluster_.follower(), "2s");
+  put_with(cluster_[0], "k/1", id);
+  const std::uint64_t last = put_with(cluster_[1], "k/2", id);
+  ASSERT_TRUE(fast_forward_until([&] { return count(cluster_[0], "k/") == 0; }));
+  EXPECT_GE(test_clock::now() - begin, 2s);
   ASSERT_TRUE(cluster_.wait_until_equal());
   for (const auto& node : cluster_.nodes()) {
     EXPECT_EQ(count(*node, "k/", last), 2U);
@@ -129,11 +116,11 @@ TEST_F(LeasesOfACluster, DeleteAllKeysAtOneRevisionWhenExpired) {
 }
 
 TEST_F(LeasesOfACluster, BelongToOneKeyThatIsWrittenWithTtl) {
-  const auto begin = Clock::now();
+  const auto begin = test_clock::now();
   put(cluster_[0], "short?ttl=1s");
   put(cluster_[1], "long?ttl=1h");
-  ASSERT_TRUE(eventually([&] { return cluster_[2].get("/kv/short")->status == 404; }));
-  EXPECT_GE(Clock::now() - begin, 1s);
+  ASSERT_TRUE(fast_forward_until([&] { return cluster_[2].get("/kv/short")->status == 404; }));
+  EXPECT_GE(test_clock::now() - begin, 1s);
   const HttpAnswer read = *cluster_[2].get("/kv/long");
   EXPECT_EQ(read.status, 200);
   const std::uint64_t id = std::stoull(read.header("Anchor-Lease"));
@@ -152,37 +139,31 @@ TEST_F(LeasesOfACluster, RestartTheirTtlWhenRenewedThroughAnyNode) {
   };
   for (const auto& node : cluster_.nodes()) {
     const std::uint64_t before = remaining(cluster_[0]);
-    ASSERT_TRUE(eventually([&] { return remaining(*node) + 100 < before; }));
+    ASSERT_TRUE(fast_forward_until([&] { return remaining(*node) + 1000 < before; }));
     const std::uint64_t low = remaining(*node);
-    // On a slow machine, the remaining time may already be below `low` when it is read: then renew
-    // again.
-    EXPECT_TRUE(eventually([&] {
-      const json kept = body_of(keep_alive(*node, id));
-      EXPECT_EQ(kept, json({{"id", id}, {"ttl_ms", 3'600'000}}));
-      return remaining(*node) > low;
-    }));
+    EXPECT_EQ(body_of(keep_alive(*node, id)), json({{"id", id}, {"ttl_ms", 3'600'000}}));
+    EXPECT_GT(remaining(*node), low);
   }
 }
 
 TEST_F(LeasesOfACluster, SurviveLeaderFailureWhenRenewed) {
   Node& leader = cluster_.leader();
   Node& other = cluster_.follower();
-  // Long enough for an election on a busy machine.
-  const std::uint64_t id = grant(other, "10s");
+  const std::uint64_t id = grant(other, "4s");
   put_with(other, "k", id);
   leader.kill();
-  for (const auto end = Clock::now() + 15s; Clock::now() < end;) {
+  for (const auto end = test_clock::now() + 6s; test_clock::now() < end;) {
     const HttpAnswer kept = keep_alive(other, id);
     // There is no leader for a while.
     EXPECT_TRUE(kept.status == 200 || kept.status == 503 || kept.status == 504) << kept.body;
-    std::this_thread::sleep_for(100ms);
+    test_clock::pass(100ms);
   }
   EXPECT_EQ(other.get("/kv/k")->status, 200);
   EXPECT_EQ(look_at(other, id).status, 200);
   leader.start();
   ASSERT_TRUE(cluster_.wait_until_ready());
   // The lease expires, since it is not renewed now.
-  EXPECT_TRUE(eventually([&] { return leader.get("/kv/k")->status == 404; }));
+  EXPECT_TRUE(fast_forward_until([&] { return leader.get("/kv/k")->status == 404; }));
 }
 
 TEST_F(LeasesOfACluster, SurviveRestartOfAllNodesWithTheirKeys) {

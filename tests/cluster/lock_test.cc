@@ -17,7 +17,6 @@
 namespace anchor::cluster::lock_test {
 namespace {
 
-using Clock = std::chrono::steady_clock;
 using io::HttpMethod;
 using nlohmann::json;
 
@@ -100,14 +99,13 @@ TEST_F(Locks, CanBeReleasedOnceThroughAnyNode) {
 }
 
 TEST_F(Locks, NextWaiterGetsLockAfterLeaseExpires) {
-  const auto begin = Clock::now();
+  const FastForward fast;
+  const auto begin = test_clock::now();
   const std::uint64_t vanished = token_of(acquire(cluster_[0], "a?ttl=2s"));
-  // On a slow machine the lease may have expired already. This request then gets the lock without
-  // waiting.
   HttpClient next = cluster_[1].client();
   ASSERT_TRUE(next.send(HttpMethod::kPost, std::string("/lock/a?ttl=1h") + kLongWait));
   const std::uint64_t token = token_of(answer_of(next.receive()));
-  EXPECT_GE(Clock::now() - begin, 2s);
+  EXPECT_GE(test_clock::now() - begin, 2s);
   EXPECT_GT(token, vanished);
   EXPECT_EQ(release(cluster_[0], "a", vanished).status, 404);
   EXPECT_EQ(acquire(cluster_[2], "a?ttl=1h").status, 409)
@@ -137,16 +135,17 @@ TEST_F(Locks, ClientLeavesQueueWhenItsConnectionCloses) {
 }
 
 TEST_F(Locks, ClientLeavesQueueWhenItsWaitTimesOut) {
+  const FastForward fast;
   const std::uint64_t token = token_of(acquire(cluster_[0], "a?ttl=1h"));
   for (const auto& node : cluster_.nodes()) {
     for (const char* wait : {"", "&wait=0s", "&wait=100ms", "&wait=1500ms"}) {
-      const auto begin = Clock::now();
+      const auto begin = test_clock::now();
       const HttpAnswer held = acquire(*node, std::string("a?ttl=1s") + wait);
       EXPECT_EQ(held.status, 409) << node->id() << wait;
       EXPECT_TRUE(held.body.contains("lock_held")) << held.body;
       EXPECT_EQ(line_length(*node, "a"), 1U) << node->id() << wait;
       if (wait == std::string("&wait=1500ms")) {
-        EXPECT_GE(Clock::now() - begin, 1500ms);
+        EXPECT_GE(test_clock::now() - begin, 1500ms);
       }
     }
   }
@@ -182,6 +181,7 @@ TEST_F(Locks, SkipClientsOfKilledNode) {
   const auto cut_off = wait_in_line(gone, "a", "?ttl=3s");
   const auto stays = wait_in_line(leader, "a", "?ttl=3s");
   gone.kill();
+  const FastForward fast;
   EXPECT_FALSE(cut_off->receive());
   EXPECT_EQ(release(leader, "a", token).status, 200);
   EXPECT_GT(token_of(answer_of(stays->receive())), token);

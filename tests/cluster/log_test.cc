@@ -30,7 +30,8 @@ TEST(ServerLog, IsNotFloodedByInvalidDataOnPeerPort) {
     static_cast<void>(connection->send("GET / HTTP/1.1\r\nHost: x\r\n\r\n"));
     ASSERT_TRUE(connection->receive_all());
   }
-  EXPECT_TRUE(eventually([&] { return node.output().contains("cut off more connections"); }));
+  EXPECT_TRUE(
+      fast_forward_until([&] { return node.output().contains("cut off more connections"); }));
   // At most five lines in ten seconds are written, and the connections may take more than ten
   // seconds.
   EXPECT_GE(count_of(node.output(), "cut off a connection"), 1);
@@ -38,6 +39,7 @@ TEST(ServerLog, IsNotFloodedByInvalidDataOnPeerPort) {
 }
 
 TEST(ServerLog, IsNotFloodedWithoutQuorum) {
+  const FastForward fast;
   Cluster cluster;
   ASSERT_TRUE(cluster.start());
   Node& alone = cluster.follower();

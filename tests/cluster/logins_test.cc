@@ -1,7 +1,5 @@
 #include <gtest/gtest.h>
 
-#include <filesystem>
-#include <fstream>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
@@ -19,8 +17,6 @@ using nlohmann::json;
 class Logins : public testing::Test {
  protected:
   void SetUp() override {
-    std::ofstream(later_).close();
-    node_.preload("slept_clock", "LATER_FILE=" + later_);
     node_.start();
     ASSERT_TRUE(cluster_.wait_until_ready());
     enable_access_control(cluster_);
@@ -28,6 +24,10 @@ class Logins : public testing::Test {
                      R"({"read": [{"prefix": "app/"}, {"from": "a", "to": "c"}],
                          "write": [{"prefix": "app/"}]})");
     expect_ok(node_.client(), "PUT /auth/users/shop", R"({"password": "secret"})");
+  }
+  void TearDown() override { test_clock::set_date(); }
+  static void set_hours_ahead(int hours) {
+    test_clock::set_date(std::chrono::system_clock::now() + std::chrono::hours(hours));
   }
   HttpAnswer log_in(const std::string& name, const std::string& password) const {
     return answer_to(node_.client_as(""), "POST /v3/auth/authenticate",
@@ -45,7 +45,6 @@ class Logins : public testing::Test {
 
   Cluster cluster_{1};
   Node& node_ = cluster_[0];
-  const std::string later_ = cluster_.path_of("later");
   TestUser shop_;
 };
 
@@ -53,12 +52,12 @@ TEST_F(Logins, LoginInUseLastsAndUnusedOneEnds) {
   const std::string used = login();
   const std::string unused = login();
   for (int hours = 10; hours <= 50; hours += 10) {
-    std::filesystem::resize_file(later_, hours * 3600UL);
+    set_hours_ahead(hours);
     // The write follows the renewal in the log.
     EXPECT_EQ(verdict(node_.client_as(used), "PUT /kv/app/a"), "200") << hours;
   }
   EXPECT_EQ(verdict(node_.client_as(unused), "GET /auth"), kUnauthenticated);
-  std::filesystem::resize_file(later_, 75 * 3600UL);
+  set_hours_ahead(75);
   EXPECT_EQ(verdict(node_.client_as(used), "GET /auth"), kUnauthenticated);
 }
 
@@ -70,8 +69,8 @@ TEST_F(Logins, LoginOfOpenWatchLasts) {
   const auto digest = [&] { return node_.status()->at("digest"); };
   for (int hours = 20; hours <= 60; hours += 20) {
     const json before = digest();
-    std::filesystem::resize_file(later_, hours * 3600UL);
-    ASSERT_TRUE(eventually([&] { return digest() != before; })) << hours;
+    set_hours_ahead(hours);
+    ASSERT_TRUE(fast_forward_until([&] { return digest() != before; })) << hours;
   }
   EXPECT_EQ(verdict(node_.client_as(watching), "GET /auth"), "200");
 }

@@ -44,12 +44,7 @@ class Scrape {
 
 class MetricsOfACluster : public testing::Test {
  protected:
-  void SetUp() override {
-    auto options = cluster_.founding_options();
-    options.insert(options.end(), {"--digest-interval", "100ms"});
-    for (const auto& node : cluster_.nodes()) node->start(options);
-    ASSERT_TRUE(cluster_.wait_until_ready());
-  }
+  void SetUp() override { ASSERT_TRUE(cluster_.start({"--digest-interval", "100ms"})); }
   static void put(const Node& node, std::string_view target, std::string value = "1") {
     ASSERT_EQ(node.put(target, std::move(value))->status, 200) << target;
   }
@@ -110,6 +105,7 @@ TEST_F(MetricsOfACluster, CountCommittedAndAppliedEntries) {
 }
 
 TEST_F(MetricsOfACluster, CountPendingAndFailedWrites) {
+  const FastForward fast;
   const Node& leader = cluster_.leader();
   for (Node* other : cluster_.others(leader)) other->pause();
   HttpClient client = leader.client();

@@ -115,8 +115,8 @@ TEST_F(MovingData, OldMembersDoNotEndRestoredServer) {
   first_.wipe();
   ASSERT_EQ(restore(first_, backup).code, ExitCode::kOk);
   first_.start();
-  ASSERT_TRUE(
-      eventually([&] { return second_.output().contains("both clusters may accept writes"); }));
+  ASSERT_TRUE(fast_forward_until(
+      [&] { return second_.output().contains("both clusters may accept writes"); }));
   EXPECT_TRUE(becomes_ready(first_) && becomes_ready(second_));
 }
 
@@ -128,7 +128,8 @@ TEST_F(MovingData, OldMemberFindsSuccessorAtItsPeers) {
   second_.kill();
   restored.start();
   second_.start({"--peers", restored.peer_address()});
-  ASSERT_TRUE(eventually([&] { return second_.output().contains("cluster was replaced"); }));
+  ASSERT_TRUE(
+      fast_forward_until([&] { return second_.output().contains("cluster was replaced"); }));
   EXPECT_EQ(second_.get("/kv/?prefix=&consistency=stale")->status, 503);
 }
 
@@ -181,9 +182,8 @@ TEST_F(MovingData, FiveServersRecoverFromTwoAndLostOnesDoNoHarm) {
 }
 
 TEST_F(MovingData, RecoverKeepsEntriesThatWereNotCommitted) {
-  first_.start({"--election-timeout", "3s"});
-  join(second_);
-  ASSERT_TRUE(has_voters(first_, 2));
+  const FastForward fast;
+  grow(2);
   second_.kill();
   ASSERT_EQ(first_.put("/kv/undecided", "1")->status, 504);
   first_.kill();

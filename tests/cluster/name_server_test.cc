@@ -52,7 +52,7 @@ class NameServer : public testing::Test {
     std::filesystem::remove(output);
     Process process(words, output,
                     {.program = program_path("anchorctl"),
-                     .environment = preloading("name_server", variable())});
+                     .environment = preloading({"tests/libname_server.so"}, {variable()})});
     const int code = process.wait().value_or(Ended()).exit_code;
     std::ifstream file(output);
     return std::to_string(code) + " " + std::string(std::istreambuf_iterator<char>(file), {});
@@ -106,7 +106,10 @@ TEST_F(NameServer, ServersKeepLastAddressesAndStopWhileItIsSilent) {
   for (const auto& node : cluster_.nodes()) EXPECT_EQ(node->terminate(), Ended{.exit_code = 0});
 }
 
-TEST_F(NameServer, AnchorctlEndsAndBlamesDns) {
+// anchorctl must begin its lookup within its short timeout.
+using NameServerAlone = NameServer;
+
+TEST_F(NameServerAlone, AnchorctlEndsAndBlamesDns) {
   for (const int delay : {kFails, kSilent}) {
     answer_after(delay);
     for (std::vector<std::string> words :

@@ -26,6 +26,7 @@ class NoQuorum : public testing::TestWithParam<const char*> {
     return alone_->request(method, target, extra).value();
   }
 
+  const FastForward fast_;
   Cluster cluster_;
   Node* alone_ = nullptr;
 };
@@ -116,6 +117,7 @@ class LoneSurvivor : public testing::Test {
         .value();
   }
 
+  const FastForward fast_;
   Cluster cluster_;
   Node& survivor_ = cluster_[0];
 };

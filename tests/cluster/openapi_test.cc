@@ -12,7 +12,6 @@
 #include <regex>
 #include <set>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -68,10 +67,6 @@ HttpExtra extra_of(HttpMethod method, const Exchange& exchange) {
 
 class OpenApi : public testing::Test {
  protected:
-  // The election timeout is long so that the leader does not change between requests.
-  bool start_cluster() {
-    return cluster_.start({"--election-timeout", "2s", "--feature-level", "1"});
-  }
   // Starts a server that waits to join a cluster. It answers requests but has no data.
   Node& start_outside() {
     outside_[1].limit_descriptors(200);
@@ -96,11 +91,12 @@ class OpenApi : public testing::Test {
       const std::string target =
           std::regex_replace(exchange.target, std::regex("\\{token\\}"), token_);
       // I/O threads keep no order between connections, but a conflict needs an earlier request.
-      if (pace == Pace::kConcurrent && exchange.status == 409) std::this_thread::sleep_for(30ms);
+      if (pace == Pace::kConcurrent && exchange.status == 409) test_clock::wait_until_idle();
       if (clients.empty() || pace == Pace::kConcurrent) clients.push_back(node.client());
       ASSERT_TRUE(clients.back().send(method, target, extra_of(method, exchange)));
     };
     if (pace == Pace::kConcurrent) for_each(exchanges, send);
+    const FastForward fast;
     std::size_t answered = 0;
     for_each(exchanges, [&](HttpMethod method, const Exchange& exchange) {
       if (pace == Pace::kInTurn) send(method, exchange);
@@ -231,6 +227,7 @@ class OpenApi : public testing::Test {
     }
   }
   void end_slow_requests() {
+    const FastForward fast;
     for (auto& [operation, client] : slow_) take(*operation, 408, client.receive());
     slow_.clear();
   }
@@ -316,7 +313,7 @@ class OpenApi : public testing::Test {
 TEST_F(OpenApi, ServersReturnEveryDescribedStatus) {
   Node& outside = start_outside();
   begin_slow_requests(outside);
-  ASSERT_TRUE(start_cluster());
+  ASSERT_TRUE(cluster_.start(kAtFirstLevel));
   walk_without_leader();
   const Node& node = cluster_.follower();
   EXPECT_EQ(node.status()->at("version"), api_.version());

@@ -23,6 +23,7 @@ class PausedLeader : public testing::Test {
   // Returns the leader that the other two servers elect.
   Node& new_leader() const { return cluster_.leader(); }
 
+  const FastForward fast_;
   Cluster cluster_;
   Node* paused_ = nullptr;
 };
@@ -82,6 +83,7 @@ TEST_F(PausedLeader, ReportsOutcomeOfDelayedWritesCorrectly) {
 
 // The followers still get heartbeats and start no election, so the leader must hand over by itself.
 TEST(StalledDisk, MakesLeaderHandOver) {
+  const FastForward fast;
   Cluster cluster;
   ASSERT_TRUE(cluster.start());
   Node& stalled = cluster.leader();

@@ -27,6 +27,7 @@ class Reads : public testing::Test {
     for (Node* other : cluster_.others(node)) other->pause();
   }
 
+  const FastForward fast_;
   Cluster cluster_;
   std::string revision_;
 };

@@ -1,7 +1,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <iostream>
 #include <string>
 #include <vector>
 
@@ -10,13 +9,10 @@
 namespace anchor::cluster::removal_test {
 namespace {
 
-// For tests that count terms: with these options, a busy machine causes no election.
-const std::vector<std::string> kPatient{"--election-timeout", "10s"};
-
 class Removal : public Membership {
  protected:
   static bool says_that_it_is_removed(const Node& node) {
-    return eventually([&] {
+    return fast_forward_until([&] {
       const auto ready = node.get("/readyz");
       return ready && ready->status == 503 && ready->body.contains("[-]member removed\n");
     });
@@ -59,7 +55,7 @@ TEST_F(Removal, OtherServersContinueWhenLeaderIsRemovedUnderLoad) {
 }
 
 TEST_F(Removal, RemovedFollowerDoesNotCauseElections) {
-  grow(2, kPatient);
+  grow(2);
   Node& leading = leader();
   Node& removed = cluster_[2];
   join(removed);
@@ -71,8 +67,8 @@ TEST_F(Removal, RemovedFollowerDoesNotCauseElections) {
   ASSERT_TRUE(says_that_it_is_removed(removed)) << removed.output();
   EXPECT_NE(removed.status()->at("role"), "Leader");
   // The removed server's election timeout passes several times during these writes.
-  const auto end = std::chrono::steady_clock::now() + 2s;
-  while (std::chrono::steady_clock::now() < end) ASSERT_EQ(leading.put("/kv/a", "1")->status, 200);
+  for (int i = 0; i < 20; ++i, test_clock::pass(100ms))
+    ASSERT_EQ(leading.put("/kv/a", "1")->status, 200);
   EXPECT_EQ(removed.status()->at("term"), term);
   EXPECT_EQ(leading.status()->at("term"), term);
   EXPECT_EQ(removed.terminate(), Ended{.exit_code = 0});
@@ -116,7 +112,7 @@ TEST_F(Removal, IsRefusedIfQuorumWouldBeLost) {
   down.kill();
   // Wait until the leader has missed answers of the stopped server.
   HttpAnswer refused;
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(fast_forward_until([&] {
     const auto status = leading.status();
     for (const auto& peer : status->at("peers")) {
       if (peer.at("id") == down.id()) return peer.at("last_contact_ms").get<int>() > 300;
@@ -160,7 +156,7 @@ TEST_F(Removal, IsRefusedWithoutLeader) {
   Node& left = *rest(leader())[0];
   leader().kill();
   HttpAnswer refused;
-  ASSERT_TRUE(eventually([&] { return left.status()->at("leader_id").is_null(); }));
+  ASSERT_TRUE(fast_forward_until([&] { return left.status()->at("leader_id").is_null(); }));
   refused = post(left, "/remove", {{"id", left.id()}});
   EXPECT_EQ(refused.status, 503) << refused.body;
   const auto json = nlohmann::json::parse(refused.body);
@@ -186,7 +182,7 @@ TEST_F(Replacement, OfThreeOfFiveVotersLosesNoWrites) {
     ASSERT_TRUE(has_voters(cluster_[4], 6)) << fresh.output();
     // A change is refused while the previous one is in progress.
     HttpAnswer removed;
-    ASSERT_TRUE(eventually([&] {
+    ASSERT_TRUE(fast_forward_until([&] {
       removed = post(fresh, "/remove", {{"id", old.id()}});
       return removed.status != 409 && removed.status != 503;
     }));
@@ -211,7 +207,6 @@ TEST_F(Transfer, LosesNoWrites) {
   grow(3);
   Load load(cluster_);
   ASSERT_TRUE(load.wait_for_acknowledged(200));
-  static_cast<void>(load.take_longest_pause());
   for (int i = 0; i < 6; ++i) {
     Node& from = leader();
     Node& to = *rest(from)[static_cast<std::size_t>(i) % 2];
@@ -221,17 +216,13 @@ TEST_F(Transfer, LosesNoWrites) {
     ASSERT_TRUE(load.wait_for_acknowledged(50));
     EXPECT_EQ(leader().id(), to.id());
   }
-  const Duration pause = load.take_longest_pause();
-  std::cout << "no write was acknowledged for "
-            << std::chrono::duration_cast<std::chrono::milliseconds>(pause).count()
-            << " ms at the longest\n";
   load.stop();
   EXPECT_EQ(load.surprises(), std::vector<std::string>());
   for (int i = 0; i < 3; ++i) expect_what_was_told(cluster_[i], load);
 }
 
 TEST_F(Transfer, HappensWhenLeaderShutsDown) {
-  grow(3, kPatient);
+  grow(3);
   Node& leading = leader();
   const auto term = leading.status()->at("term").get<std::uint64_t>();
   EXPECT_EQ(leading.terminate(), Ended{.exit_code = 0});

@@ -59,6 +59,7 @@ class Repair : public testing::Test {
     return answer ? answer->body : "";
   }
 
+  const FastForward fast_;
   Cluster cluster_;
   std::vector<std::string> options_;
 };

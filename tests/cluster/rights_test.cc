@@ -145,13 +145,9 @@ struct Sender {
 
 class Rights : public testing::Test {
  protected:
-  // The election timeout is long so that the leader does not change between requests. A comparison
-  // of the digests would itself change them.
+  // A comparison of the digests would itself change them.
   void SetUp() override {
-    auto options = cluster_.founding_options();
-    options.insert(options.end(), {"--election-timeout", "1s", "--digest-interval", "1h"});
-    for (const auto& node : cluster_.nodes()) node->start(options);
-    ASSERT_TRUE(cluster_.wait_until_ready());
+    ASSERT_TRUE(cluster_.start({"--digest-interval", "1h"}));
     root_ = enable_access_control(cluster_).bearer;
     const Node& node = cluster_[0];
     const TestUser revoked = add_user(node, "revoked", R"({"rights": ["root"]})");

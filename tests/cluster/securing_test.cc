@@ -25,9 +25,8 @@ class Securing : public testing::Test {
     expect_writes();
   }
 
-  // An unplanned election on a busy machine would leave writes with an unknown outcome.
   static void start(Node& node, std::vector<std::string> options) {
-    options.insert(options.end(), {"--election-timeout", "1s", "--snapshot-bytes", "64KiB"});
+    options.insert(options.end(), {"--snapshot-bytes", "64KiB"});
     node.start(options);
   }
 

@@ -73,6 +73,7 @@ TEST(Shutdown, IncompleteRequestsAreAnswered) {
   EXPECT_TRUE(readyz_answer.starts_with("HTTP/1.1 503 ")) << readyz_answer;
   EXPECT_TRUE(readyz_answer.contains("[-]shutdown shutting down\n")) << readyz_answer;
   // This request is never completed.
+  const FastForward fast;
   const std::string half_answer = half->receive_all().value();
   EXPECT_TRUE(half_answer.starts_with("HTTP/1.1 503 ")) << half_answer;
   EXPECT_EQ(node.wait(), Ended{.exit_code = 0});
@@ -153,6 +154,7 @@ TEST_F(ShutdownWithARequestInFlight, AnswersRequestBeforeExit) {
 }
 
 TEST_F(ShutdownWithARequestInFlight, AnswersRequestWithoutQuorum) {
+  const FastForward fast;
   const auto answer = client_->receive();
   ASSERT_TRUE(answer) << answer.error().message;
   EXPECT_EQ(answer->status, 504);

@@ -36,6 +36,7 @@ class SlowRequests : public testing::TestWithParam<int> {
     return eventually([&] { return lines_of("/kv/{key}").size() == count; });
   }
 
+  const FastForward fast_;
   Cluster cluster_{1};
   Node& node_ = cluster_[0];
 };

@@ -28,7 +28,7 @@ class StoredSizes : public testing::Test {
         lines.push_back({{"article", order * line}, {"warehouse", "north"}, {"shipped", true}});
       expect_ok(cluster_[0].client(), "PUT /kv/orders/" + std::to_string(order), lines.dump());
     }
-    ASSERT_TRUE(eventually([&] { return state()["compressed_values"] == 300; })) << state();
+    ASSERT_TRUE(fast_forward_until([&] { return state()["compressed_values"] == 300; })) << state();
   }
   cli::CliResult run(const TestUser& user, const std::vector<std::string>& words) {
     return cli::run_cli(words, "",
@@ -64,7 +64,7 @@ TEST_F(StoredSizes, AreShownOnlyToUsersWhoMayMonitor) {
 TEST_F(StoredSizes, ExcludedValuesExpandAndTheirPrefixIsHiddenFromViewers) {
   EXPECT_EQ(run(viewer_, {"compression", "--exclude", "orders/"}).code, cli::ExitCode::kDenied);
   EXPECT_EQ(run(root_, {"compression", "--exclude", "orders/"}).code, cli::ExitCode::kOk);
-  EXPECT_TRUE(eventually([&] { return state()["compressed_values"] == 0; })) << state();
+  EXPECT_TRUE(fast_forward_until([&] { return state()["compressed_values"] == 0; })) << state();
   const std::string shown = run(viewer_, {"compression"}).out;
   EXPECT_TRUE(shown.contains("(3 that you may not read)") && !shown.contains("orders")) << shown;
   const std::string events = answer_to(cluster_[0].client_as(viewer_.bearer), "GET /events").body;
@@ -75,7 +75,8 @@ TEST_F(StoredSizes, NamedCompactionFreesRetiredDictionary) {
   expect_ok(cluster_[0].client(), "PUT /kv/orders/0", "overwritten");
   expect_ok(cluster_[0].client(), "PUT /kv/other", "1");
   ASSERT_EQ(run(root_, {"compression", "--retire"}).code, cli::ExitCode::kOk);
-  ASSERT_TRUE(eventually([&] { return state()["dictionaries"][0]["values"] == 0; })) << state();
+  ASSERT_TRUE(fast_forward_until([&] { return state()["dictionaries"][0]["values"] == 0; }))
+      << state();
   const std::string revision = state()["dictionaries"][0]["compact_revision"].dump();
   EXPECT_TRUE(run(root_, {"compression"}).error.contains("run 'anchorctl compact " + revision));
   ASSERT_EQ(run(root_, {"compact", revision}).code, cli::ExitCode::kOk);

@@ -312,6 +312,7 @@ TEST_F(Tls, RequiredClientCertificateExemptsOnlyHealthChecks) {
 }
 
 TEST_F(Tls, ClientWithoutUserIsNamedByItsCertificateOrElseItsAddress) {
+  const FastForward fast;
   start(node_, {"--tls-client-auth", "request"});
   expect_ok(client_with(authority_.client("anna")), "PUT /kv/a/1");
   expect_ok(client_with({}), "PUT /kv/b/1");

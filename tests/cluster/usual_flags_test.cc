@@ -58,7 +58,7 @@ TEST_F(UsualFlags, WipedServerIsRefusedUntilRemovedFromCluster) {
 }
 
 bool is_called_by_another_cluster(const Node& node) {
-  return eventually([&] {
+  return fast_forward_until([&] {
     const auto health = node.get("/readyz");
     return health && health->status == 200 &&
            health->body.contains("belongs to another cluster, which lists " + node.id());
@@ -114,7 +114,7 @@ TEST_F(UsualFlags, ServerAloneInItsClusterReportsHowToJoinPeers) {
   ASSERT_TRUE(becomes_ready(first));
   // A separate thread writes the log.
   const std::string told = alone + cluster_[1].peer_address();
-  EXPECT_TRUE(eventually([&] { return first.output().contains(told); })) << first.output();
+  EXPECT_TRUE(fast_forward_until([&] { return first.output().contains(told); })) << first.output();
   const auto health = first.get("/readyz");
   EXPECT_EQ(health->status, 200);
   EXPECT_TRUE(health->body.contains("[-]member this server " + alone)) << health->body;

@@ -59,6 +59,7 @@ class VanishedFiles : public testing::Test {
     EXPECT_EQ(reader.finish().value().store.tree().size(), 2U);
   }
 
+  const FastForward fast_;
   Cluster cluster_{1};
   Node& node_ = cluster_[0];
   const std::string directory_ = node_.data_directory();

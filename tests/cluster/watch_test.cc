@@ -201,6 +201,7 @@ TEST_F(WatchesOfACluster, ShowPreviousValuesAndDeletions) {
 }
 
 TEST_F(WatchesOfACluster, ShowDeletionOfKeyWhoseLeaseExpires) {
+  const FastForward fast;
   std::vector<Stream> streams;
   for (const auto& node : cluster_.nodes()) streams.emplace_back(*node, "key=a");
   ASSERT_EQ(cluster_[0].put("/kv/a?ttl=1s", "v")->status, 200);
@@ -345,6 +346,7 @@ TEST_F(WatchesOfACluster, DeliverEventsInOrderToManyClients) {
 }
 
 TEST_F(WatchesOfACluster, SendHeartbeats) {
+  const FastForward fast;
   Stream silent(cluster_[0], "key=a");
   Stream marked(cluster_[1], "key=a&progress=true");
   const std::string revision = put("b", "other");
@@ -359,6 +361,7 @@ TEST_F(WatchesOfACluster, SendHeartbeats) {
 
 // For example, `printf 'GET ...' | nc -N` closes its sending side after the request.
 TEST_F(WatchesOfACluster, ContinueAfterClientClosesSendingSide) {
+  const FastForward fast;
   const Node& node = cluster_.follower();
   const auto watches = [&](const std::string& count) {
     return eventually(

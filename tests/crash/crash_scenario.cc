@@ -5,7 +5,6 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
-#include <thread>
 
 #include "tests/cluster/harness/saved_state.h"
 #include "tests/cluster/harness/test_cluster.h"
@@ -134,7 +133,7 @@ class Scenario {
       if (!eventually([&] { return takes_snapshot(*node); })) return false;
     }
     if (!transfer_leadership()) return false;
-    std::this_thread::sleep_for(400ms);
+    cluster::test_clock::pass(400ms);
     clients_.start();
     if (!load(55)) return false;
     if (interrupted && !start_until(lagging, "rename received.part")) return false;

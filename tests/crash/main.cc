@@ -72,20 +72,14 @@ class Run {
   }
 
  private:
-  // On a busy machine, an unplanned election can take away what a phase was to provoke.
   Result<Recorded> record() const {
-    constexpr int kAttempts = 3;
-    for (int attempt = 1;; ++attempt) {
-      fs::remove_all(source_);
-      if (auto played = record_scenario(source_); !played) return std::unexpected(played.error());
-      Result<Recorded> recorded = Recorded::load(source_);
-      if (!recorded) return recorded;
-      const Result<void> covered =
-          check_coverage(recorded->recording, recorded->messages, scratch_);
-      if (covered) return recorded;
-      if (attempt == kAttempts) return std::unexpected(covered.error());
-      std::cout << covered.error().message << "; recording again" << std::endl;
-    }
+    fs::remove_all(source_);
+    if (auto played = record_scenario(source_); !played) return std::unexpected(played.error());
+    Result<Recorded> recorded = Recorded::load(source_);
+    if (!recorded) return recorded;
+    const Result<void> covered = check_coverage(recorded->recording, recorded->messages, scratch_);
+    if (!covered) return std::unexpected(covered.error());
+    return recorded;
   }
 
   bool check(const Recorded& recorded) {

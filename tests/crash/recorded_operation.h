@@ -1,9 +1,9 @@
 #pragma once
 
 #include <array>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <ctime>
 #include <string_view>
 
 // The contract between the preloaded recorder and the program `crash`.
@@ -46,7 +46,10 @@ constexpr bool changes_names(Operation operation) {
 
 // Returns the nanoseconds of CLOCK_MONOTONIC, which all processes share.
 inline std::uint64_t recording_time() {
-  return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::nanoseconds(1);
+  // Unlike the test's clock (test_clock.h), this one is the same in the servers and in the test.
+  timespec now{};
+  ::clock_gettime(CLOCK_MONOTONIC_RAW, &now);
+  return static_cast<std::uint64_t>(now.tv_sec * 1'000'000'000 + now.tv_nsec);
 }
 
 // A record is this header, a path and data. Paths are relative to the data directory's parent,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <concepts>
 #include <thread>
@@ -16,9 +17,9 @@ inline constexpr Duration kPatience = 60s;
 // because real processes do not report when they are ready.
 bool eventually(std::predicate auto condition, Duration patience = kPatience) {
   const auto end = std::chrono::steady_clock::now() + patience;
-  while (!condition()) {
+  for (Duration pause = 1ms; !condition(); pause = std::min<Duration>(2 * pause, 10ms)) {
     if (std::chrono::steady_clock::now() > end) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    std::this_thread::sleep_for(pause);
   }
   return true;
 }

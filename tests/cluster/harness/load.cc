@@ -24,11 +24,6 @@ void Load::take(Client& client, const std::string& key, const Result<HttpAnswer>
   if (answer->status == 200) {
     client.acknowledged.push_back(key);
     ++acknowledged_count_;
-    const std::scoped_lock lock(pause_mutex_);
-    const auto now = std::chrono::steady_clock::now();
-    longest_pause_ =
-        std::max(longest_pause_, std::chrono::duration_cast<Duration>(now - last_acknowledged_));
-    last_acknowledged_ = now;
   } else if (answer->status == 503) {
     client.not_applied.push_back(key);
   } else if (answer->status != 504) {

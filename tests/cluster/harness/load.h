@@ -4,7 +4,6 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <utility>
@@ -35,12 +34,7 @@ class Load {
   int acknowledged_count() const { return acknowledged_count_; }
   bool wait_for_acknowledged(int more) const {
     const int wanted = acknowledged_count_ + more;
-    return eventually([&] { return acknowledged_count_ >= wanted; });
-  }
-  // Returns the longest time without an acknowledged write since the last call.
-  Duration take_longest_pause() {
-    const std::scoped_lock lock(pause_mutex_);
-    return std::exchange(longest_pause_, Duration());
+    return fast_forward_until([&] { return acknowledged_count_ >= wanted; });
   }
   void stop() {
     stopping_ = true;
@@ -72,10 +66,6 @@ class Load {
   std::vector<std::unique_ptr<Client>> clients_;
   std::atomic<bool> stopping_ = false;
   std::atomic<int> acknowledged_count_ = 0;
-
-  std::mutex pause_mutex_;
-  std::chrono::steady_clock::time_point last_acknowledged_ = std::chrono::steady_clock::now();
-  Duration longest_pause_{};
 };
 
 // Expects that the node has all acknowledged writes and none of the refused ones. Requires: the

@@ -30,7 +30,7 @@ class Membership : public testing::Test {
   }
 
   static bool becomes_ready(const Node& node) {
-    return eventually([&] { return node.is_ready(); });
+    return fast_forward_until([&] { return node.is_ready(); });
   }
   // Returns the member with this ID as `asked` reports it; an empty object if `asked` does not know
   // it.
@@ -57,7 +57,7 @@ class Membership : public testing::Test {
     return ids;
   }
   static bool has_voters(const Node& asked, std::size_t count) {
-    return eventually([&] { return voters(asked).size() == count; });
+    return fast_forward_until([&] { return voters(asked).size() == count; });
   }
   static HttpAnswer post(const Node& node, std::string_view path, const nlohmann::json& body) {
     const auto answer = post_json(node.client(), path, body);
@@ -68,7 +68,7 @@ class Membership : public testing::Test {
   // run.
   Node& leader() {
     Node* found = nullptr;
-    EXPECT_TRUE(eventually([&] {
+    EXPECT_TRUE(fast_forward_until([&] {
       for (const auto& node : cluster_.nodes()) {
         if (!node->serves()) continue;
         const auto status = node->status();

@@ -20,7 +20,10 @@ extern "C" int getaddrinfo(const char* name, const char* service, const addrinfo
     return real(name, service, hints, found);
   long delay_ms = 0;
   if (const char* file = std::getenv("NAME_SERVER_FILE")) std::ifstream(file) >> delay_ms;
-  std::this_thread::sleep_for(std::chrono::milliseconds(std::abs(delay_ms)));
+  // The process may have the clock of test_clock.h, which skips.
+  const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(std::abs(delay_ms));
+  while (std::chrono::steady_clock::now() < end)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
   if (delay_ms < 0) return EAI_AGAIN;
   if (host != "two.test") return real("127.0.0.1", service, hints, found);
   if (const int error = real("127.0.0.2", service, hints, found); error != 0) return error;

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "core/base/assert.h"
+#include "tests/cluster/harness/test_clock.h"
 
 extern char** environ;
 
@@ -78,6 +79,7 @@ Process::Process(const std::vector<std::string>& arguments, const std::string& o
     become(argument_pointers.data(), environment_pointers.data(), output, surroundings);
   }
   ANCHOR_ASSERT(pid_ > 0);
+  test_clock::watch(pid_);
   ::close(output);
   // glibc's function of this name has no C linkage in C++ (2.36).
   descriptor_ = static_cast<int>(::syscall(SYS_pidfd_open, pid_, 0));
@@ -113,6 +115,7 @@ std::optional<Ended> Process::wait(Duration patience) {
   pollfd readable{.fd = descriptor_, .events = POLLIN, .revents = 0};
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(patience).count();
   if (::poll(&readable, 1, static_cast<int>(ms)) != 1) return std::nullopt;
+  test_clock::forget(pid_);
   int status = 0;
   ::waitpid(pid_, &status, 0);
   ended_ = WIFEXITED(status) ? Ended{.exit_code = WEXITSTATUS(status)}

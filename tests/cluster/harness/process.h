@@ -35,11 +35,16 @@ struct Surroundings {
   bool own_group = false;
 };
 
-// Returns the environment with which a program loads tests/libLIBRARY.so first.
-inline std::vector<std::string> preloading(const std::string& library,
-                                           const std::string& variable) {
-  return {"ASAN_OPTIONS=verify_asan_link_order=0", variable,
-          "LD_PRELOAD=" + program_path("tests/lib" + library + ".so")};
+// Returns the environment with which a program loads these libraries of the build directory first.
+inline std::vector<std::string> preloading(const std::vector<std::string>& libraries,
+                                           std::vector<std::string> variables = {}) {
+  std::string paths;
+  for (const std::string& name : libraries)
+    paths += (paths.empty() ? "" : ":") + program_path(name);
+  // Without this option, AddressSanitizer refuses to start behind a preloaded library.
+  variables.insert(variables.end(),
+                   {"ASAN_OPTIONS=verify_asan_link_order=0", "LD_PRELOAD=" + paths});
+  return variables;
 }
 
 // Runs `anchor` or another program with these arguments, and appends its output to a file. The

@@ -37,7 +37,7 @@ inline std::optional<kv::Store> saved_state(const Node& node) {
 // Waits until the condition holds for the server's kv::Compression.
 bool compression_becomes(const Node& node, const auto& condition) {
   return eventually([&] {
-    std::this_thread::sleep_for(100ms);
+    test_clock::pass(200ms);
     const std::optional<kv::Store> store = saved_state(node);
     return store && condition(store->compression());
   });

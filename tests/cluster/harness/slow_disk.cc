@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "tests/paths.h"
 
 namespace anchor::cluster {
 
@@ -22,12 +21,6 @@ SlowDisk::SlowDisk(std::string path) : path_(std::move(path)) {
 
 SlowDisk::~SlowDisk() {
   ::munmap(state_, sizeof(*state_));
-}
-
-std::vector<std::string> SlowDisk::environment() const {
-  // Without this option, AddressSanitizer refuses to start behind a preloaded library.
-  return {"ASAN_OPTIONS=verify_asan_link_order=0", "LD_PRELOAD=" + program_path("libslow_disk.so"),
-          "SLOW_DISK_FILE=" + path_};
 }
 
 void SlowDisk::delay_syncs(Duration delay) {

@@ -1,14 +1,13 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "core/base/time.h"
 #include "tests/cluster/harness/slow_disk_state.h"
 
 namespace anchor::cluster {
 
-// Delays syncs, or lets one operation fail, in a process that is started with environment()
+// Delays syncs, or lets one operation fail, in a process that is started with variable()
 // (slow_disk_preload.cc).
 class SlowDisk {
  public:
@@ -18,7 +17,8 @@ class SlowDisk {
   SlowDisk(const SlowDisk&) = delete;
   SlowDisk& operator=(const SlowDisk&) = delete;
 
-  std::vector<std::string> environment() const;
+  // Returns the variable ("NAME=value") with which libslow_disk.so finds the file.
+  std::string variable() const { return "SLOW_DISK_FILE=" + path_; }
   // Delays each sync that begins after this call.
   void delay_syncs(Duration delay);
   // The last step of the next commit to the database reports an error.

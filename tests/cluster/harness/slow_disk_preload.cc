@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <cstdint>
 #include <cstdlib>
 #include <string>
@@ -41,9 +42,13 @@ SlowDiskState& state() {
 
 void wait_for_the_disk(std::uint64_t us = state().delay_us) {
   if (us == 0) return;
-  timespec left{.tv_sec = static_cast<time_t>(us / 1'000'000),
-                .tv_nsec = static_cast<long>(us % 1'000'000 * 1000)};
-  while (::nanosleep(&left, &left) != 0) {
+  // The process may have the clock of test_clock.h, whose skips interrupt the sleep.
+  using Clock = std::chrono::steady_clock;
+  const auto end = Clock::now() + std::chrono::microseconds(us);
+  for (auto now = Clock::now(); now < end; now = Clock::now()) {
+    const std::int64_t ns = std::chrono::nanoseconds(end - now).count();
+    const timespec left{.tv_sec = ns / 1'000'000'000, .tv_nsec = ns % 1'000'000'000};
+    ::nanosleep(&left, nullptr);
   }
 }
 

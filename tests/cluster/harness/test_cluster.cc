@@ -38,7 +38,7 @@ bool Cluster::start(const std::vector<std::string>& more) {
 }
 
 bool Cluster::wait_until_ready() const {
-  return eventually([&] {
+  return fast_forward_until([&] {
     const auto ready = [](const auto& node) { return !node->serves() || node->is_ready(); };
     return std::ranges::all_of(nodes_, ready) && agreed_leader() != nullptr;
   });
@@ -62,7 +62,7 @@ Node* Cluster::agreed_leader() const {
 
 Node& Cluster::leader() const {
   Node* found = nullptr;
-  const bool agreed = eventually([&] { return (found = agreed_leader()) != nullptr; });
+  const bool agreed = fast_forward_until([&] { return (found = agreed_leader()) != nullptr; });
   ANCHOR_ASSERT(agreed, "no leader");
   return *found;
 }
@@ -84,7 +84,7 @@ std::vector<Node*> Cluster::others(const Node& node) const {
 }
 
 bool Cluster::wait_until_equal() const {
-  return eventually([&] {
+  return fast_forward_until([&] {
     std::set<std::pair<std::uint64_t, std::string>> states;
     for (const auto& node : nodes_) {
       const auto status = node->status();

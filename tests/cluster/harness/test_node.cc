@@ -46,18 +46,27 @@ void Node::start(const std::vector<std::string>& more) {
   start_with(all);
 }
 
+std::vector<std::string> Node::environment() const {
+  if (!setup_.test_options) {
+    return library_.empty() ? std::vector<std::string>() : preloading({library_}, {variable_});
+  }
+  std::vector<std::string> libraries{"tests/libtest_clock.so"};
+  if (!library_.empty()) libraries.push_back(library_);
+  auto variables = preloading(libraries, {test_clock::variable(), variable_});
+  // On any machine, clusters have servers with and without I/O threads.
+  if (std::getenv("ANCHOR_IO_THREADS") == nullptr) {
+    variables.emplace_back(id_ == "n2" ? "ANCHOR_IO_THREADS=2" : "ANCHOR_IO_THREADS=0");
+  }
+  return variables;
+}
+
 void Node::start_with(const std::vector<std::string>& arguments) {
   ANCHOR_ASSERT(!runs());
-  // On any machine, clusters have servers with and without I/O threads.
-  auto environment = environment_.empty() && setup_.slow_disk ? disk_.environment() : environment_;
-  if (setup_.test_options && std::getenv("ANCHOR_IO_THREADS") == nullptr) {
-    environment.emplace_back(id_ == "n2" ? "ANCHOR_IO_THREADS=2" : "ANCHOR_IO_THREADS=0");
-  }
   process_ = std::make_unique<Process>(arguments, output_path_,
                                        Surroundings{.program = program_,
                                                     .descriptor_limit = descriptor_limit_,
                                                     .network_namespace = setup_.network_namespace,
-                                                    .environment = environment});
+                                                    .environment = environment()});
 }
 
 void Node::pause() {
@@ -81,6 +90,7 @@ std::optional<Ended> Node::terminate() {
 }
 
 std::optional<Ended> Node::wait(Duration patience) {
+  const FastForward fast;
   const auto ended = process_->wait(patience);
   if (ended) kill();
   return ended;

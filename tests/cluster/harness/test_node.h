@@ -11,6 +11,7 @@
 #include "tests/cluster/harness/http_client.h"
 #include "tests/cluster/harness/process.h"
 #include "tests/cluster/harness/slow_disk.h"
+#include "tests/cluster/harness/test_clock.h"
 #include "tests/paths.h"
 
 namespace anchor::cluster {
@@ -21,7 +22,7 @@ struct NodeSetup {
   std::string host{};
   int network_namespace = -1;     // for setns(2); -1: inherited
   Duration patience = kPatience;  // for the answer to a request
-  bool test_options = true;       // a small disk reserve, and I/O threads only on "n2"
+  bool test_options = true;       // test_clock.h, a small disk reserve, I/O threads only on "n2"
   bool slow_disk = true;          // false: Node::disk() has no effect
 };
 
@@ -59,7 +60,8 @@ class Node {
   // From the next start on, loads this library of the tests instead of the slow disk's, and sets
   // the variable ("NAME=value").
   void preload(const std::string& library, const std::string& variable) {
-    environment_ = preloading(library, variable);
+    library_ = "tests/lib" + library + ".so";
+    variable_ = variable;
   }
   bool runs() const { return process_ != nullptr; }
   Process& process() { return *process_; }
@@ -80,7 +82,7 @@ class Node {
   std::string output() const;
   // Waits until output() contains `text` at or after the position `from`.
   bool logs(std::string_view text, std::size_t from = 0) const {
-    return eventually([&] { return output().find(text, from) != std::string::npos; });
+    return fast_forward_until([&] { return output().find(text, from) != std::string::npos; });
   }
 
   // Applies to all clients and requests below.
@@ -102,6 +104,7 @@ class Node {
 
  private:
   Endpoint endpoint(const io::ReservedPort& reserved, std::uint16_t fixed) const;
+  std::vector<std::string> environment() const;
 
   NodeSetup setup_;
   std::string id_;
@@ -112,7 +115,8 @@ class Node {
   io::ReservedPort http_port_;
   std::unique_ptr<Process> process_;
   ClientAccess access_;
-  std::vector<std::string> environment_;
+  std::string library_ = setup_.slow_disk ? "libslow_disk.so" : "";
+  std::string variable_ = disk_.variable();
   bool paused_ = false;
   std::string program_ = program_path("anchor");
   std::size_t descriptor_limit_ = 0;  // zero: the limit of the test program

@@ -79,7 +79,7 @@ HttpAnswer request_level(const Node& node, int level) {
 }
 
 void raise_feature_level(const Node& node, int level) {
-  EXPECT_TRUE(eventually([&] { return request_level(node, level).status == 200; }))
+  EXPECT_TRUE(fast_forward_until([&] { return request_level(node, level).status == 200; }))
       << request_level(node, level).body;
 }
 

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+
+namespace anchor::cluster {
+
+// Memory shared by a test (test_clock.h) and the library in its servers (test_clock_preload.cc).
+// Times are in nanoseconds.
+struct TestClockState {
+  // Returns the clock's time, given that of the machine's CLOCK_MONOTONIC.
+  std::int64_t read(std::int64_t real) {
+    // The test writes the offset first, so a new limit is never seen with an old offset.
+    const std::int64_t limit = slow_after;
+    const std::int64_t running = real + offset;
+    const std::int64_t time = running <= limit ? running : limit + (running - limit) / kSlowdown;
+    std::int64_t seen = latest;
+    while (seen < time && !latest.compare_exchange_weak(seen, time)) {
+    }
+    return std::max(seen, time);
+  }
+
+  // The clock never stops, because a thread may work until a certain time.
+  static constexpr std::int64_t kSlowdown = 20;
+
+  std::atomic<std::int64_t> offset = 0;
+  std::atomic<std::int64_t> slow_after = INT64_MAX;
+  // The highest time that any process has read. It keeps the clock from going back.
+  std::atomic<std::int64_t> latest = 0;
+  // The time of day in seconds; zero: the machine's.
+  std::atomic<std::int64_t> date = 0;
+};
+
+}  // namespace anchor::cluster
