@@ -1,8 +1,6 @@
 # shellcheck shell=bash disable=SC2154  # server_tests.sh has etcd_35
 # ./dev bench: the measurements of docs/reference/performance.md.
 
-readonly bench_packages=(golang-etcd-server-dev golang-go)
-
 bench_usage() {
   cat <<'END'
   bench [ARGUMENTS]        compare anchor's speed with etcd's
@@ -44,10 +42,21 @@ choose_bench_etcd() {
   PATH=$(realpath "$directory"):$PATH
 }
 
-# Succeeds if these arguments of "bench kubernetes" name no recording. Each option has a value.
+# Succeeds if these arguments of "bench kubernetes" name no recording. An option's value is neither
+# an option nor a file.
 records_control_plane() {
-  while [[ $# -ge 2 && $1 == --?* && $1 != --help ]]; do shift 2; done
+  while [[ ${1:-} == --?* && $1 != --help ]]; do
+    shift
+    [[ $# == 0 || $1 == --* || -f $1 ]] || shift
+  done
   [[ $# == 0 || $1 == -- ]]
+}
+
+# Builds the measurements in Go, with Debian's sources of etcd's client.
+build_bench_measure() {
+  install_missing golang-etcd-server-dev golang-go
+  GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 \
+    go build -o build/bench_measure ./tests/bench/measure
 }
 
 cmd_bench() {
@@ -61,7 +70,7 @@ cmd_bench() {
       # Finds that library if it is new.
       cmake --preset release >/dev/null
       build release bench_{failover,history,watch_load}
-      [[ $1 == build ]] || build/bench_history "${@:2}"
+      if [[ $1 == build ]]; then build_bench_measure; else build/bench_history "${@:2}"; fi
       return
       ;;
     bucket)
@@ -72,23 +81,30 @@ cmd_bench() {
       export RELEASED_ANCHORCTL
       MINUTES=${2:-80} exec tests/backup/run.sh build bucket_bench.Bench
       ;;
-    compare | etcd | objects | backup | neighbours)
+    instructions)
+      install_missing valgrind
+      build release "${targets[@]}"
+      exec tests/bench/instructions.sh "${@:2}"
+      ;;
+    compare | etcd | objects | neighbours)
       [[ $1 != compare ]] || targets+=(bench_watch_load)
-      [[ ${2:-} != --s3 ]] || find_minio
-      install_missing "${bench_packages[@]}" time
-      [[ $1 == backup ]] || choose_bench_etcd
+      choose_bench_etcd
+      ;;
+    backup)
+      [[ " $* " != *' --s3 '* ]] || find_minio
+      install_missing time
       ;;
     kubernetes)
-      install_missing "${bench_packages[@]}" iproute2 openssl xz-utils
+      install_missing iproute2 openssl xz-utils
       choose_bench_etcd
       ! records_control_plane "${@:2}" || find_kubernetes
       ;;
     cpu) install_missing linux-perf time ;;
-    instructions) install_missing valgrind ;;
     failover) targets=(anchor bench_failover) ;;
     overload | listing | stalls | metrics) ;;
     *) fail "bench: unknown measurement '$1'; see ./dev bench help" ;;
   esac
   build release "${targets[@]}"
-  exec tests/bench/driver.sh "$@"
+  build_bench_measure
+  exec build/bench_measure "$@"
 }

@@ -20,7 +20,6 @@ import (
 
 const (
 	perConnection = 500 // watches, or pipelined requests
-	retryPause    = 50 * time.Millisecond
 	// anchor keeps a tree for every 256 batches. Reading midway between two trees costs the most.
 	pastBatch = 5*256 + 128
 )
@@ -35,26 +34,35 @@ type call struct {
 	completed     func() // counts a request, or as many events as one watch needs
 }
 
-type command func(context.Context, call) error
+type action func(context.Context, call) error
 
+// A neighbour is a row of the table. Each of its connections sends one command after another.
 type neighbour struct {
+	name        string
 	connections int
-	command     command
+	description string
+	command     action
 }
 
-func neighbours() map[string]neighbour {
-	return map[string]neighbour{
-		"none":        {},
-		"sorted-page": {32, send("Range", sorted(100))},
-		"sorted-all":  {8, send("Range", sorted(0))},
-		"sorted-txn":  {8, send("Txn", manySorts())},
-		"pages-64":    {64, readPastPage},
-		"pages-256":   {256, readPastPage},
-		"watches":     {8, watchHistory},
-		"fan-out":     {8, watchOwnWrites},
-		"pipelines":   {512, pipelineReads},
-		"comparisons": {16, send("Txn", manyComparisons())},
-		"large-txn":   {16, send("Txn", largePuts())},
+// The last two displace the history that others read.
+func allNeighbours() []neighbour {
+	return []neighbour{
+		{"none", 0, "", nil},
+		{"sorted-page", 32, "sort all keys by value, and return 100", send("Range", sorted(100))},
+		{"sorted-all", 8, "sort all keys by value, and return all", send("Range", sorted(0))},
+		{"sorted-txn", 8, "128 such sorts in a transaction; each returns one key",
+			send("Txn", manySorts())},
+		{"pages-64", 64, "read ten keys at a past revision", readPastPage},
+		{"pages-256", 256, "the same", readPastPage},
+		{"watches", 8, "500 watches that read the history; 205,000 events are one command",
+			watchHistory},
+		{"pipelines", 512, "500 pipelined reads of one key through the JSON gateway",
+			pipelineReads},
+		{"comparisons", 16, "a put that depends on 16 comparisons of all keys",
+			send("Txn", manyComparisons())},
+		{"fan-out", 8, "12,500 watches and 16 writers of one key; 128 events are one command",
+			watchOwnWrites},
+		{"large-txn", 16, "a transaction that puts 1.3 MB", send("Txn", largePuts())},
 	}
 }
 
@@ -105,7 +113,7 @@ func (*ignoredAnswer) Reset()                 {}
 func (*ignoredAnswer) String() string         { return "" }
 func (*ignoredAnswer) Unmarshal([]byte) error { return nil }
 
-func send(method string, request any) command {
+func send(method string, request any) action {
 	return func(ctx context.Context, c call) error {
 		err := c.connection.Invoke(ctx, "/etcdserverpb.KV/"+method, request, &ignoredAnswer{})
 		if err == nil {
@@ -143,7 +151,8 @@ func watchOwnWrites(ctx context.Context, c call) error {
 	defer cancel()
 	go inParallel(writers, func(int) {
 		for ctx.Err() == nil {
-			if _, err := pb.NewKVClient(c.connection).Put(ctx, put(key, 1).GetRequestPut()); err != nil {
+			_, err := pb.NewKVClient(c.connection).Put(ctx, put(key, 1).GetRequestPut())
+			if err != nil {
 				time.Sleep(retryPause)
 			}
 		}
@@ -175,7 +184,8 @@ func watchAll(ctx context.Context, c call, events int, wanted *pb.WatchCreateReq
 			return err
 		}
 		if answer.Canceled {
-			return errors.New("watch cancelled: " + choose(answer.Compacted > 0, "compacted", answer.Reason))
+			return errors.New("watch cancelled: " +
+				choose(answer.Compacted > 0, "compacted", answer.Reason))
 		}
 		for received += len(answer.Events); received >= events; received -= events {
 			c.completed()
@@ -197,7 +207,8 @@ func pipelineReads(ctx context.Context, c call) error {
 		<-ctx.Done()
 		socket.Close()
 	}()
-	body := fmt.Sprintf(`{"key":%q,"serializable":true}`, base64.StdEncoding.EncodeToString([]byte(markerKey)))
+	body := fmt.Sprintf(`{"key":%q,"serializable":true}`,
+		base64.StdEncoding.EncodeToString([]byte(markerKey)))
 	request := fmt.Sprintf("POST /v3/kv/range HTTP/1.1\r\nHost: %s\r\nAuthorization: %s\r\n"+
 		"Content-Length: %d\r\n\r\n%s", c.endpoint, c.user, len(body), body)
 	// If this fails, reading fails too.
@@ -219,72 +230,57 @@ func pipelineReads(ctx context.Context, c call) error {
 	return nil
 }
 
-type greedyClient struct {
-	user          token
-	command       command
-	connections   []*clientv3.Client
-	firstRevision int64
-}
-
-// Spreads the neighbour's connections evenly over the servers.
-func newGreedyClient(n neighbour, servers []*clientv3.Client, user token) *greedyClient {
-	g := &greedyClient{user: user, command: n.command}
+// Plays the neighbour, with its connections spread evenly over the endpoints. Prints a line for
+// measureNeighbour before its stay, and one after it.
+func beGreedy(s setup, n neighbour) {
+	user, endpoints, t := logIn(s, "greedy"), s.list("endpoints"), newTally("neighbour")
+	var calls []call
+	var firstRevision int64
 	for i := 0; i < n.connections; i++ {
-		g.connections = append(g.connections, connect(servers[i%len(servers)].Endpoints(), user)...)
-	}
-	if n.connections > 0 {
-		check("cannot find the keys", within(requestTimeout, g.findFirstRevision))
-	}
-	return g
-}
-
-func (g *greedyClient) findFirstRevision(ctx context.Context) error {
-	marker, err := g.connections[0].Get(ctx, markerKey)
-	if err != nil {
-		return err
-	}
-	if len(marker.Kvs) == 0 {
-		return errors.New(`run "prepare" first`)
-	}
-	g.firstRevision = marker.Kvs[0].ModRevision + 1
-	return nil
-}
-
-func (g *greedyClient) callOn(connection, count int, completed func()) call {
-	c := g.connections[connection]
-	return call{c.ActiveConnection(), g.firstRevision, count, c.Endpoints()[0], g.user, completed}
-}
-
-// Returns the longest time of three commands. One that takes over a second is not repeated.
-func (g *greedyClient) timeSingleCommand(limit time.Duration) (longest time.Duration, err error) {
-	for i := 0; g.command != nil && i < 3 && err == nil && longest < time.Second; i++ {
-		began := time.Now()
-		err = within(limit, func(ctx context.Context) error {
-			return g.command(ctx, g.callOn(0, 1, func() {}))
-		})
-		if took := time.Since(began); took > longest {
-			longest = took
+		endpoint := endpoints[i%len(endpoints)]
+		c := connectAs(user, []string{endpoint})[0]
+		if i == 0 {
+			firstRevision = markerRevision(c) + 1
 		}
+		calls = append(calls, call{c.ActiveConnection(), firstRevision, perConnection, endpoint,
+			user, func() { t.count("command", nil) }})
 	}
-	return longest, err
-}
+	// Takes the longest time of three commands. One that takes over a second is not repeated.
+	var longest time.Duration
+	var err error
+	for i := 0; calls != nil && i < 3 && err == nil && longest < time.Second; i++ {
+		single, began := calls[0], time.Now()
+		single.count, single.completed = 1, func() {}
+		if err = within(s.seconds("limit"),
+			func(ctx context.Context) error { return n.command(ctx, single) }); err != nil {
+			progress("neighbour, single command: %v", err)
+		}
+		longest = larger(longest, time.Since(began))
+	}
+	fmt.Println(int64(longest), err != nil)
 
-// Sends commands for this time, then abandons the open ones and disconnects.
-func (g *greedyClient) run(duration time.Duration) *tally {
-	t := newTally("neighbour")
 	// A deadline would tell the servers in advance when the neighbour leaves.
 	ctx, leave := context.WithCancel(context.Background())
-	time.AfterFunc(duration, leave)
-	inParallel(len(g.connections), func(i int) {
-		defer g.connections[i].Close()
-		c := g.callOn(i, perConnection, func() { t.count("command", nil) })
+	time.AfterFunc(s.seconds("seconds"), leave)
+	inParallel(len(calls), func(i int) {
+		defer calls[i].connection.Close()
 		for ctx.Err() == nil {
-			if err := g.command(ctx, c); err != nil && ctx.Err() == nil {
+			if err := n.command(ctx, calls[i]); err != nil && ctx.Err() == nil {
 				t.count("command", err)
 				time.Sleep(retryPause)
 			}
 		}
 	})
 	<-ctx.Done()
-	return t
+	fmt.Println(t.completed.Load(), t.failed.Load())
+}
+
+func markerRevision(c *clientv3.Client) int64 {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	marker := must(c.Get(ctx, markerKey))
+	if len(marker.Kvs) == 0 {
+		fail(`the keys are missing; run "prepare" first`)
+	}
+	return marker.Kvs[0].ModRevision
 }

@@ -1,210 +1,294 @@
-// The load generator of objects.sh. Each run is one step of the benchmark, on servers that the
-// script has started, and prints its figures as lines of a name and a number.
-//
-//	objects_load [FLAGS] STEP PID,ADDRESS,DIRECTORY...
 package main
 
 import (
-	"errors"
-	"flag"
+	"encoding/json"
 	"fmt"
+	"math"
 	"os"
-	"os/signal"
-	"runtime"
-	"runtime/debug"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
-
-	"../measure"
 )
 
-// Time from the start of the updates to the start of a measurement.
-const warmup = 2 * time.Second
+const objectsHelp = `./dev bench objects [OPTION...]
 
-// The same before a join. At a fixed rate, a slow start leaves a backlog.
-const joinWarmup = 5 * time.Second
+Compares anchor with etcd under the load of a large Kubernetes cluster.
 
-type options struct {
-	servers       []measure.Server
-	anchor        bool
-	objects       int
-	revisionsFile string
-	duration      time.Duration
-	limit         time.Duration
-	snapshots     int
-	rate          float64
-	revision      int64
-	started       int64
+--only PART,...       updates, restart, join, fill (default: all)
+--systems NAME,...    anchor, etcd (default: both)
+--megabytes N,...     sizes of the data (default: 200,2000)
+--fill-megabytes N    size of the data in the part "fill" (default: 10000)
+--seconds N           measure updates for exactly this time (default: for 30 seconds, and until
+                      each anchor server has saved two snapshots)
+--limit N             maximum seconds to wait for snapshots, a restart or a join; filling may take
+                      three times as long (default: 300)
+
+Each system runs three servers with its default options, except that etcd has a larger quota. The
+load comes from etcd's Go client: 64 clients share 4 connections to all servers. An object has
+10 KiB of random bytes, and a megabyte stands for 100 objects. Each write is a transaction that
+puts if mod_revision is the expected one, and gets otherwise. Every 5 seconds, the history is
+compacted to the revision of 5 seconds before.
+
+The parts are:
+- updates: the clients update random objects as fast as they can. A latency includes the attempts
+  that failed. Memory, disk space and bytes written are those of the server with the most. For
+  anchor, the bytes written are counted from the end of one snapshot to the end of the last.
+- restart: a server is killed during updates. For anchor, this happens when the server has nearly
+  saved a snapshot, so that its log is the longest; for etcd, at an arbitrary moment. When the
+  other servers are idle, the server is started, with its files still in the page cache. The time
+  runs until it has applied all writes and has answered a linearizable read.
+- join: a fourth server joins anchor while updates are due at half of the measured rate. A latency
+  begins when the update was due.
+- fill: the clients create objects on a single anchor server.
+
+A cluster is filled once for each size. Restart and join use the cluster of the last size. Each pair
+is anchor / etcd. The notes name the goals that anchor misses, but the command does not fail then.`
+
+var objectsTable = []line{
+	{"updates a second", pair("rate")},
+	{"p99", pair("p99 ms")},
+	{"CPU time of the three servers for an update", pair("cpu us")},
+	{"bytes written by a server for each byte of an update", pair("amplification")},
+	{"peak of anchor's data and history", "{state MiB}"},
+	{"peak anonymous memory", pair("anonymous MiB")},
+	{"peak disk space", pair("disk MiB")},
+	{"restart after `kill -9`", pair("restart.seconds s")},
+	{"peak anonymous memory in the restart", pair("restart.anonymous MiB")},
 }
 
-func reportCPU(servers, generator measure.CPUTime, writes float64) {
-	measure.Report("servers_us", 1e6*servers.Total()/writes)
-	measure.Report("kernel_us", 1e6*servers.Kernel/writes)
-	measure.Report("generator_us", 1e6*generator.Total()/writes)
+// What the manual says below that table.
+var objectsDetails = []line{
+	{"refused updates", pair("refused")},
+	{"other errors", pair("failed")},
+	{"anchor's longest save of a snapshot", "{snapshot s}"},
+	{"its log at the kill", "{crash.log MiB}"},
+	{"its restart from a fresh snapshot", "{reload.seconds s}"},
+	{"updates a second while a fourth member joins", "{join.rate}"},
+	{"time until it votes", "{join.seconds s}"},
+	{"p99 before and during the join", "{join.before.p99 ms}, {join.during.p99 ms}"},
+	{"refusals and other errors in the join", "{join.refused}, {join.failed}"},
+	{"filling one server: time and peak memory", "{fill.seconds s}, {fill.anonymous MiB}"},
+	{"the last tenth's rate, relative to the first", "{fill.slowdown}"},
 }
 
-// Creates all objects, and reports the rate for each tenth of them.
-func fill(o options) {
-	l, seen := newLoad(o), newObserver()
-	for _, s := range o.servers {
-		go seen.watchResources(s)
-	}
-	l.startFilling()
-	var written int64
-	for written < int64(o.objects) {
-		advanced := measure.Poll(50*time.Millisecond, 30*time.Second,
-			func() bool { return l.written.Load() > written })
-		written = l.written.Load()
-		if !advanced || l.now() > o.limit {
-			l.reportErrors()
-			measure.Check(fmt.Errorf("only %d of %d objects were created in %.0f s",
-				written, o.objects, l.now().Seconds()))
+// Notes each goal that anchor misses. A comparison with a figure that was not measured is false.
+func noteMissedGoals(r *run, f, smallest figures) {
+	n := f.number
+	// Values that are overwritten while a snapshot is saved stay in memory until its end.
+	overwritten := choose(f["snapshot"] == nil, 0, n("snapshot")*n("rate")*objectBytes)
+	memory := 1.3*n("state") + 256*mebibyte + math.Min(overwritten, n("state"))
+	restartMemory := 1.3*larger(n("state"), n("crash.state")) + 256*mebibyte
+	worst := f["crash.worst"] == true
+	for _, goal := range []struct {
+		missed bool
+		text   string
+	}{
+		{n("ratio.rate") < 4, "4 times etcd's rate"},
+		{n("ratio.p99") > 0.25, "a quarter of etcd's p99"},
+		{n("refused")+n("failed") > 0, "updates without errors"},
+		{n("snapshots") < 2, "two snapshots of each server in the measurement"},
+		{n("rate") < 0.8*smallest.number("rate"), "0.8 times the rate of the first size"},
+		{n("snapshots") >= 2 && n("amplification") > 2.6, "2.6 bytes written for each byte"},
+		{n("anonymous") > memory, fmt.Sprintf("%.0f MiB of memory", memory/mebibyte)},
+		{n("disk") > 4*n("state")+1<<30, "disk space of 4 times the data and history, plus 1 GiB"},
+		{worst && n("ratio.restart.seconds") > 1, "a restart as fast as etcd's"},
+		{worst && n("restart.seconds") > 3*n("reload.seconds"),
+			"a restart within 3 times the time from a fresh snapshot"},
+		{n("restart.anonymous") > restartMemory,
+			fmt.Sprintf("%.0f MiB of memory in the restart", restartMemory/mebibyte)},
+		{f["join.rate"] != nil && f["join.seconds"] == nil, "a join within the time limit"},
+		{n("join.snapshots") > 1, "one snapshot for a join"},
+		{n("join.refused")+n("join.failed") > 0, "a join without errors"},
+		{n("join.during.p99") > 2*n("join.before.p99"), "at most twice the p99 during a join"},
+		{n("fill.slowdown") < 0.8, "0.8 times the first tenth's rate in the last tenth"},
+	} {
+		if goal.missed {
+			r.note("With %s, anchor misses a goal: %s.", f["title"], goal.text)
 		}
-		time.Sleep(50 * time.Millisecond)
 	}
-	l.stop()
-	ends := l.sorted(0, l.now(), func(w write) time.Duration { return w.due + w.latency })
-	var previous time.Duration
-	for tenth := 1; tenth <= 10; tenth++ {
-		end := ends[len(ends)*tenth/10-1]
-		measure.Report(fmt.Sprint("rate_", tenth), float64(len(ends))/10/(end-previous).Seconds())
-		previous = end
-	}
-	measure.Report("seconds", previous.Seconds())
-	reportCPU(measure.CPUTimeOf(o.servers...), measure.CPUTimeOf(measure.Self()), float64(o.objects))
-	measure.Report("amplification", amplification(progress{}, progressOf(o.servers[0], l)))
-	l.reportErrors()
-	seen.reportPeaks()
 }
 
-// Updates as fast as possible, for the duration and until each server has saved enough snapshots.
-func update(o options) {
-	l, seen := newLoad(o), newObserver()
-	l.startUpdating(0)
-	time.Sleep(warmup)
-	first := map[measure.Server]progress{}
-	for _, s := range o.servers {
-		first[s] = progressOf(s, l)
-		go seen.watchResources(s)
-		if o.anchor {
-			go seen.watchMetrics(s, l)
-		}
+func objects() measurement {
+	const part = "(updates|restart|join|fill)"
+	return measurement{
+		help: objectsHelp,
+		options: options{"only": {"updates,restart,join,fill", part + "(," + part + ")*"},
+			"systems": {"anchor,etcd", systemList}, "fill-megabytes": {"10000", positive},
+			"megabytes": {"200,2000", positive + "(," + positive + ")*"},
+			"seconds":   {"", positive}, "limit": {"300", positive}},
+		run: compareObjects, part: measureObjects,
 	}
-	begin, writtenBefore := l.now(), l.written.Load()
-	serversBefore, selfBefore := measure.CPUTimeOf(o.servers...), measure.CPUTimeOf(measure.Self())
-	time.Sleep(o.duration)
-	measure.Poll(250*time.Millisecond, o.limit-o.duration,
-		func() bool { return !o.anchor || seen.fewestSnapshots(o.servers) >= o.snapshots })
-	end, updates := l.now(), float64(l.written.Load()-writtenBefore)
-	reportCPU(measure.CPUTimeOf(o.servers...).Minus(serversBefore),
-		measure.CPUTimeOf(measure.Self()).Minus(selfBefore), updates)
-	for _, s := range o.servers {
-		from, to := first[s], progressOf(s, l)
-		// Whole cycles make the figure independent of where the snapshots fall in the measurement.
-		if saved := seen.snapshotsOf(s); len(saved) >= 2 {
-			from, to = saved[0], saved[len(saved)-1]
-		}
-		seen.record("amplification", amplification(from, to))
-	}
-	measure.Report("snapshots", float64(seen.fewestSnapshots(o.servers)))
-	seen.reportPeaks()
-	l.stop()
+}
 
-	measure.Report("seconds", (end - begin).Seconds())
-	measure.Report("rate", updates/(end-begin).Seconds())
-	l.reportLatencies("", begin, end)
-	l.reportErrors()
+// Each part gets the option "size", and the option "only" with the steps that apply to it.
+func compareObjects(r *run) {
+	selected, sizes := r.list("only"), r.list("megabytes")
+	measure := func(system, size string, steps ...string) figures {
+		r.Options["size"], r.Options["only"] = size, ""
+		for _, step := range steps {
+			r.Options["only"] += choose(contains(selected, step), step+",", "")
+		}
+		if r.Options["only"] == "" || !r.has("systems", system) {
+			return nil
+		}
+		return find(r.measure(r.on(system)), size)
+	}
+	titled := func(f figures, size string) figures {
+		n := must(strconv.Atoi(size))
+		f["title"] = choose(n%1000 == 0, fmt.Sprint(n/1000, " GB"), size+" MB")
+		return f
+	}
+	var columns []figures
+	for i, size := range sizes {
+		of, last := map[string]figures{}, i == len(sizes)-1
+		for _, system := range r.list("systems") {
+			of[system] = measure(system, size, "updates", choose(last, "restart", ""),
+				choose(last && system == "anchor", "join", ""))
+		}
+		columns = append(columns, titled(compared(of["anchor"], of["etcd"]), size))
+		noteMissedGoals(r, columns[i], columns[0])
+	}
+	size := r.Options["fill-megabytes"]
+	filled := titled(figures{}.add("", measure("anchor", size, "fill")), size)
+	noteMissedGoals(r, filled, nil)
+	printRows("", objectsTable, columns...)
+	printRows("", objectsDetails, append(columns, filled)...)
+}
+
+func measureObjects(c *cluster) {
+	size, limit := c.number("size"), c.seconds("limit")
+	s := newStore(c, size)
+	step := func(name string, measure func() figures) figures {
+		progress("%s, %d MB: %s", c.System, size, name)
+		f := measure()
+		report(c.Options["size"], figures{}.add(choose(name == "updates", "", name+"."), f))
+		return f
+	}
+	if c.has("only", "fill") {
+		step("fill", func() figures { return fillOneServer(s, 3*limit) })
+		return
+	}
+	c.start(3, "--quota-backend-bytes", fmt.Sprint((8192+4*size)<<20))
+	if c.System == "anchor" && c.servers[0].metrics()["history_bytes"] == nil {
+		note("This anchor does not report the size of its history, so the goals are too strict.")
+	}
+	step("create", func() figures { return s.fill(3 * limit) })
+	var updates figures
+	if c.has("only", "updates") || c.has("only", "join") {
+		duration, snapshots := c.seconds("seconds"), 0
+		if duration == 0 {
+			// The join needs only the rate.
+			duration = choose(c.has("only", "updates"), 30*time.Second, 10*time.Second)
+			snapshots = choose(c.has("only", "updates"), 2, 0)
+		}
+		updates = step("updates", func() figures { return s.update(duration, snapshots, limit) })
+	}
+	if c.has("only", "restart") {
+		victim := c.servers[0]
+		step("crash", func() (f figures) { victim, f = crash(s, limit); return f })
+		step("restart", func() figures { return c.timeRestart(victim, limit) })
+		if c.System == "anchor" {
+			step("reload", func() figures { return reload(c, victim, limit) })
+		}
+	}
+	if c.has("only", "join") {
+		step("join", func() figures { return join(s, updates.number("rate")/2, limit) })
+	}
 }
 
 // Kills one server during updates. With anchor, that is the first one that has nearly saved a
 // snapshot, because its log is then the longest.
-func crash(o options) {
-	l, victim := newLoad(o), 0
-	l.startUpdating(0)
-	time.Sleep(warmup)
-	if o.anchor {
-		nearlySaved := func() bool {
-			for i, s := range o.servers {
-				if s.UnfinishedSnapshotBytes() >= 0.9*float64(o.objects)*valueBytes {
-					victim = i
-					return true
-				}
+func crash(s *store, limit time.Duration) (victim *server, f figures) {
+	w := s.startUpdates(0)
+	defer w.stop()
+	time.Sleep(updateWarmup)
+	victim = s.servers[0]
+	worst := s.System == "anchor" && poll(10*time.Millisecond, limit, func() bool {
+		for _, n := range s.servers {
+			file := n.unfinishedSnapshot()
+			if file != nil && int(file.Size()) >= len(s.revisions)*objectBytes*9/10 {
+				victim = n
+				return true
 			}
-			return false
 		}
-		if measure.Poll(10*time.Millisecond, o.limit, nearlySaved) {
-			measure.Report("during_snapshot", 1)
+		return false
+	})
+	if s.System == "anchor" && !worst {
+		note("No server was seen saving a snapshot in time, so the restart is not the worst one.")
+	}
+	f = sizes(victim.metrics()).add("", figures{"worst": worst})
+	w.silent.Store(true)
+	check(syscall.Kill(victim.pid, syscall.SIGKILL))
+	return victim, f
+}
+
+// Times a restart from a fresh snapshot.
+func reload(c *cluster, s *server, limit time.Duration) figures {
+	// The server answers 409 while it saves a snapshot of its own accord.
+	await("a snapshot", time.Second, limit,
+		func() bool { return errorOf(s.ask("POST", "/snapshot", "")) == nil })
+	settle([]*server{s}, limit)
+	return c.timeRestart(s, limit)
+}
+
+// Updates at a fixed rate, until a fourth server votes.
+func join(s *store, rate float64, limit time.Duration) figures {
+	// At a fixed rate, a slow start leaves a backlog.
+	const warmup, message = 5 * time.Second, "sends the snapshot"
+	snapshotsSent := func() (count int) {
+		for _, n := range s.servers[:3] {
+			count += strings.Count(string(must(os.ReadFile(n.directory+".log"))), message)
 		}
-		last, err := o.servers[victim].Metrics()
-		measure.Check(err)
-		measure.Report("log_bytes", last.LogBytes)
-		measure.Report("state_bytes", last.StateBytes)
+		return count
 	}
-	l.expectErrors.Store(true)
-	measure.Check(syscall.Kill(o.servers[victim].PID, syscall.SIGKILL))
-	l.stop()
-	measure.Report("victim", float64(victim+1))
+	settle(s.servers, limit)
+	w := s.startUpdates(rate)
+	// Like the join, the time before it is long enough to include snapshots.
+	time.Sleep(warmup + choose(s.has("seconds", ""), 2*time.Minute, s.seconds("seconds")))
+	sentBefore := snapshotsSent()
+	s.startServer(s.addServer(s.tell("add")))
+	begin := time.Now()
+	joined := poll(100*time.Millisecond, limit, func() bool { return voters(s.servers[0]) > 3 })
+	end := time.Now()
+	w.stop()
+	return figures{"rate": rate, "snapshots": snapshotsSent() - sentBefore,
+		"seconds": choose(joined, end.Sub(begin).Seconds(), math.NaN())}.add("", w.errors()).
+		add("before.", w.latenciesBetween("write", w.tally.start.Add(warmup), begin)).
+		add("during.", w.latenciesBetween("write", begin, end))
 }
 
-func settle(o options) { measure.Settle(o.servers, o.limit) }
-
-// Waits until a server that has just been started has applied the revision, and has answered a
-// linearizable read.
-func recovery(o options) {
-	s, seen := o.servers[0], newObserver()
-	go seen.watchResources(s)
-	s.AwaitRecovery(o.revision, o.started, o.limit)
-	seen.record("memory_bytes", s.AnonymousMemory())
-	if now, err := s.Metrics(); o.anchor && err == nil {
-		measure.Report("log_bytes", now.LogBytes)
+// Returns the number of voters that an anchor server knows, or 0 during a membership change.
+func voters(s *server) (count int) {
+	var list struct {
+		Members []struct{ Learner bool }
+		Change  any
 	}
-	seen.reportPeaks()
+	text, err := s.askAsNewcomer("GET", "/members", "")
+	if err != nil || json.Unmarshal(text, &list) != nil || list.Change != nil {
+		return 0
+	}
+	for _, member := range list.Members {
+		count += choose(member.Learner, 0, 1)
+	}
+	return count
 }
 
-// Updates at a fixed rate, until one more server votes. SIGUSR1 says that it has been started.
-func join(o options) {
-	started := make(chan os.Signal, 1)
-	signal.Notify(started, syscall.SIGUSR1)
-	l := newLoad(o)
-	l.startUpdating(o.rate)
-	<-started
-	begin := l.now()
-	joined := measure.Poll(100*time.Millisecond, o.limit,
-		func() bool { return o.servers[0].Voters() > len(o.servers) })
-	end := l.now()
-	l.stop()
-	if joined {
-		measure.Report("seconds", (end - begin).Seconds())
+func fillOneServer(s *store, limit time.Duration) figures {
+	// The quota counts an object with its key and some overhead.
+	quota := len(s.revisions) * 10500
+	needed := 1.3*float64(quota) + 256*mebibyte
+	available := 1024 * numberAfter(must(os.ReadFile("/proc/meminfo")), "MemAvailable:")
+	for _, name := range []string{"memory.max", "memory/memory.limit_in_bytes"} {
+		text, _ := os.ReadFile("/sys/fs/cgroup/" + name)
+		available = choose(numberAfter(text, "") < available, numberAfter(text, ""), available)
 	}
-	measure.Report("rate", o.rate)
-	l.reportLatencies("before_", joinWarmup, begin)
-	l.reportLatencies("during_", begin, end)
-	l.reportErrors()
-}
-
-func main() {
-	var o options
-	flag.BoolVar(&o.anchor, "anchor", false, "the servers are anchor's")
-	flag.IntVar(&o.objects, "objects", 20000, "number of objects")
-	flag.StringVar(&o.revisionsFile, "revisions", "revisions",
-		"file that passes the revisions of the objects from one step to the next")
-	flag.DurationVar(&o.limit, "limit", 5*time.Minute, "maximum time for the step")
-	flag.DurationVar(&o.duration, "duration", 30*time.Second, "update: minimum time")
-	flag.IntVar(&o.snapshots, "snapshots", 2, "update: minimum snapshots of each anchor server")
-	flag.Float64Var(&o.rate, "rate", 0, "join: updates a second")
-	flag.Int64Var(&o.revision, "revision", 0, "recovery: the revision to wait for")
-	flag.Int64Var(&o.started, "started", 0, "recovery: the server's start, in µs since 1970")
-	flag.Parse()
-	step := map[string]func(options){"fill": fill, "update": update, "crash": crash,
-		"settle": settle, "recovery": recovery, "join": join}[flag.Arg(0)]
-	if step == nil || flag.NArg() < 2 || o.objects < clientCount {
-		measure.Check(
-			errors.New("expected a step, servers, and an object for each client; see objects.sh"))
+	if available < needed {
+		note("**Too little memory to fill a server**: that may need %.0f MiB, and %.0f MiB are "+
+			"available. See --fill-megabytes.", needed/mebibyte, available/mebibyte)
+		return nil
 	}
-	o.servers = measure.ParseServers(flag.Args()[1:])
-	// The generator shares the cores with the servers. Threads that look for work, and frequent
-	// garbage collections, would take CPU time from them.
-	runtime.GOMAXPROCS((runtime.NumCPU() + 3) / 4)
-	debug.SetGCPercent(400)
-	step(o)
+	s.start(1)
+	s.requireQuota(quota)
+	return s.fill(limit)
 }

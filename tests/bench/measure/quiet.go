@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -42,41 +41,37 @@ type quietClient struct {
 
 // Takes the lock, starts to renew it, and opens a watch on each server.
 func newQuietClient(servers []*clientv3.Client) *quietClient {
-	q := &quietClient{servers: servers, tally: newTally("quiet client"), probes: newTally("monitor")}
+	q := &quietClient{servers: servers, tally: newTally("quiet"), probes: newTally("monitor")}
 	q.timeout.Store(int64(requestTimeout))
-	check("cannot take the lock", within(requestTimeout, q.lock))
+	check(within(requestTimeout, q.lock))
 	var renewing context.Context
 	renewing, q.stopRenewing = context.WithCancel(context.Background())
 	q.repeat(renewing, renewInterval, q.renew)
 	for _, c := range servers {
 		// The client was there before its neighbour, so gRPC has adapted its window to the lists.
 		for i := 0; i < 3; i++ {
-			check("cannot list", within(requestTimeout, func(ctx context.Context) error { return list(ctx, c) }))
+			check(within(requestTimeout, func(ctx context.Context) error { return list(ctx, c) }))
 		}
 		created := make(chan struct{})
 		go q.watch(c, created)
 		select {
 		case <-created:
 		case <-time.After(requestTimeout):
-			check("cannot watch", context.DeadlineExceeded)
+			fail("the quiet client cannot watch")
 		}
 	}
 	return q
 }
 
-// Writes, lists and probes in the background. A request that stays within the bound does not time out.
+// Writes, lists and probes in the background. A request within the bound does not time out.
 func (q *quietClient) start(duration, bound time.Duration) {
-	if bound > requestTimeout {
-		q.timeout.Store(int64(bound))
-	}
+	q.timeout.Store(int64(larger(bound, requestTimeout)))
 	active, stop := context.WithCancel(context.Background())
 	time.AfterFunc(duration, stop)
 	q.repeat(active, writeInterval, q.write)
 	q.repeat(active, probeInterval, q.probe)
 	q.repeat(active, listInterval, func(ctx context.Context, c *clientv3.Client) {
-		began := time.Now()
-		err := list(ctx, c)
-		q.tally.record("list", time.Since(began), err)
+		q.tally.time("list", func() error { return list(ctx, c) })
 	})
 }
 
@@ -113,8 +108,9 @@ func (q *quietClient) lock(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	name := fmt.Append(nil, "quiet/lock/", lease.ID)
 	held, err := v3lockpb.NewLockClient(q.servers[0].ActiveConnection()).Lock(ctx,
-		&v3lockpb.LockRequest{Name: []byte(fmt.Sprint("quiet/lock/", lease.ID)), Lease: int64(lease.ID)})
+		&v3lockpb.LockRequest{Name: name, Lease: int64(lease.ID)})
 	q.lease, q.lockKey = lease.ID, string(held.GetKey())
 	return err
 }
@@ -133,7 +129,7 @@ func (q *quietClient) renew(ctx context.Context, c *clientv3.Client) {
 		q.leaseExpired.Store(true)
 		err = errors.New("the lease has expired")
 	}
-	q.tally.record("renewal", time.Since(began), err)
+	q.tally.record("renewal", began, time.Now(), err)
 }
 
 // Returns "yes", "no", or "?" if none of these servers answers.
@@ -156,7 +152,9 @@ func watchedKey(c *clientv3.Client) string { return "quiet/watched/" + c.Endpoin
 // If the watch ends, all later writes through this server lack their events, and count as failed.
 func (q *quietClient) watch(c *clientv3.Client, created chan struct{}) {
 	for answer := range c.Watch(context.Background(), watchedKey(c), clientv3.WithCreatedNotify()) {
-		if succeeded("quiet client's watch", answer.Err()) && created != nil {
+		if err := answer.Err(); err != nil && c.Ctx().Err() == nil {
+			progress("quiet, watch: %v", err)
+		} else if err == nil && created != nil {
 			close(created)
 			created = nil
 		}
@@ -175,36 +173,26 @@ func (q *quietClient) write(ctx context.Context, c *clientv3.Client) {
 	defer q.awaited.Delete(value)
 	began := time.Now()
 	_, err := c.Put(ctx, watchedKey(c), value)
-	q.tally.record("write", time.Since(began), err)
+	q.tally.record("write", began, time.Now(), err)
 	if err != nil {
 		return
 	}
 	select {
 	case arrived := <-seen:
-		q.tally.record("event", arrived.Sub(began), nil)
+		q.tally.record("event", began, arrived, nil)
 	case <-ctx.Done():
-		q.tally.record("event", time.Since(began), ctx.Err())
+		q.tally.record("event", began, time.Now(), ctx.Err())
 	}
 }
 
 // Asks for the health on a new connection, as a supervisor does, and then for the status.
 func (q *quietClient) probe(ctx context.Context, c *clientv3.Client) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet,
-		"http://"+c.Endpoints()[0]+"/health", nil)
-	check("cannot make a probe", err)
-	request.Close = true
-	began := time.Now()
-	answer, err := http.DefaultClient.Do(request)
-	if err == nil {
-		answer.Body.Close()
-		if answer.StatusCode != http.StatusOK {
-			err = errors.New(answer.Status)
-		}
-	}
-	q.probes.record("health", time.Since(began), err)
-	began = time.Now()
-	_, err = pb.NewMaintenanceClient(c.ActiveConnection()).Status(ctx, &pb.StatusRequest{})
-	q.probes.record("status", time.Since(began), err)
+	s := &server{address: c.Endpoints()[0]}
+	maintenance := pb.NewMaintenanceClient(c.ActiveConnection())
+	q.probes.time("health",
+		func() error { return errorOf(s.send(ctx, newcomer, "GET", "/health", "")) })
+	q.probes.time("status",
+		func() error { return errorOf(maintenance.Status(ctx, &pb.StatusRequest{})) })
 }
 
 func list(ctx context.Context, c *clientv3.Client) error {
@@ -215,25 +203,15 @@ func list(ctx context.Context, c *clientv3.Client) error {
 	return err
 }
 
-// Returns whether each server answers a write and a list in time. Prints the first failure.
+// Returns whether each server answers a write and a list in time. Prints the failures.
 func isNormal(servers []*clientv3.Client) bool {
-	failures := make([]error, len(servers))
+	t := newTally("after the neighbour has left")
 	inParallel(len(servers), func(i int) {
-		write := func(ctx context.Context) error {
-			_, err := servers[i].Put(ctx, "quiet/probe", "")
-			return err
-		}
-		read := func(ctx context.Context) error { return list(ctx, servers[i]) }
-		if err := within(allowedLatency, write); err != nil {
-			failures[i] = fmt.Errorf("write: %w", err)
-		} else if err := within(allowedLatency, read); err != nil {
-			failures[i] = fmt.Errorf("list: %w", err)
-		}
+		t.count("write", within(allowedLatency, func(ctx context.Context) error {
+			return errorOf(servers[i].Put(ctx, "quiet/probe", ""))
+		}))
+		t.count("list", within(allowedLatency,
+			func(ctx context.Context) error { return list(ctx, servers[i]) }))
 	})
-	for _, err := range failures {
-		if !succeeded("after the neighbour has left", err) {
-			return false
-		}
-	}
-	return true
+	return t.failed.Load() == 0
 }

@@ -2,15 +2,11 @@ package main
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"math/rand"
 	"os"
-	"os/exec"
 	"regexp"
 	"strconv"
-
-	"../measure"
 )
 
 const (
@@ -49,38 +45,21 @@ func (r recording) valueBytes() (sum int) {
 }
 
 // Ends the program unless the file is a recording with at least one write.
-func readRecording(path string) recording {
-	r, err := parseFile(path)
-	if err != nil {
-		measure.Check(fmt.Errorf("cannot use the recording %s: %w", path, err))
-	}
-	return r
-}
-
-func parseFile(path string) (recording, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, errors.Unwrap(err)
-	}
+func readRecording(path string) (r recording) {
+	text := must(os.ReadFile(path))
 	if bytes.HasPrefix(text, []byte(xzMagic)) {
-		xz := exec.Command("xz", "--decompress")
-		xz.Stdin, xz.Stderr = bytes.NewReader(text), os.Stderr
-		if text, err = xz.Output(); err != nil {
-			return nil, fmt.Errorf("xz cannot decompress it: %w", err)
-		}
+		xz := command("xz", "--decompress")
+		xz.Stdin = bytes.NewReader(text)
+		text = must(xz.Output())
 	}
-	if len(text) == 0 {
-		return nil, errors.New("it is empty")
-	}
-	var r recording
-	for rest := text; len(rest) > 0; {
+	for rest := text; len(rest) > 0 || r == nil; {
 		w, after, err := parseWrite(rest)
 		if err != nil {
-			return nil, fmt.Errorf("record %d, at byte %d: %w", len(r)+1, len(text)-len(rest), err)
+			fail("%s: record %d, at byte %d: %v", path, len(r)+1, len(text)-len(rest), err)
 		}
 		r, rest = append(r, w), after
 	}
-	return r, nil
+	return r
 }
 
 // Returns the first record of the text, and the text after it.

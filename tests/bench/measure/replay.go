@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -14,8 +13,6 @@ import (
 	"go.etcd.io/etcd/etcdserver/api/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-
-	"../measure"
 )
 
 const (
@@ -24,9 +21,10 @@ const (
 	writesPerCompaction = 40000
 	keysPerPage         = 10000
 	// No lease may expire before the list is verified.
-	leaseSeconds = 24 * 60 * 60
-	maxAttempts  = 20
-	retryPause   = 250 * time.Millisecond
+	leaseSeconds   = 24 * 60 * 60
+	maxAttempts    = 20
+	attemptTimeout = 30 * time.Second
+	attemptPause   = 250 * time.Millisecond
 )
 
 // What the store must have under a key. The zero value stands for an absent key.
@@ -44,6 +42,7 @@ type client struct {
 
 // A replay writes copies of a recording as kube-apiserver does, and watches them.
 type replay struct {
+	connections   []*clientv3.Client // the last one is for the watches
 	clients       [clientCount]client
 	leases        []clientv3.LeaseID // one for each copy
 	substitutions []*substitution    // likewise
@@ -56,17 +55,12 @@ type replay struct {
 }
 
 // Connects, grants the leases and starts the watches.
-func newReplay(writes recording, copies int, servers []measure.Server) *replay {
-	r := &replay{}
+func newReplay(writes recording, copies int, endpoints []string) *replay {
+	r := &replay{connections: connect(connectionCount+1, endpoints)}
 	for i := range r.clients {
-		r.clients[i].stored = map[string]stored{}
-		if i < connectionCount {
-			r.clients[i].connection = measure.Connect(servers)
-		} else {
-			r.clients[i].connection = r.clients[i%connectionCount].connection
-		}
+		r.clients[i] = client{r.connections[i%connectionCount], nil, map[string]stored{}}
 	}
-	watcher, watched := measure.Connect(servers), map[string]bool{}
+	watcher, watched := r.connections[connectionCount], map[string]bool{}
 	for _, w := range writes {
 		owner := &r.clients[crc32.ChecksumIEEE([]byte(w.prefix+w.name))%clientCount]
 		owner.writes = append(owner.writes, w)
@@ -92,8 +86,8 @@ func (r *replay) startWatch(watcher *clientv3.Client, prefix string) {
 	replies := watcher.Watch(context.Background(), prefix,
 		clientv3.WithCreatedNotify(), clientv3.WithPrefix(), clientv3.WithPrevKV())
 	count := func(reply clientv3.WatchResponse) {
-		if err := reply.Err(); err != nil {
-			measure.Check(fmt.Errorf("the watch of %s has failed: %w", prefix, err))
+		if err := reply.Err(); err != nil && watcher.Ctx().Err() == nil {
+			fail("the watch of %s has failed: %v", prefix, err)
 		}
 		r.events.Add(int64(len(reply.Events)))
 	}
@@ -116,42 +110,36 @@ func isTransient(err error) bool {
 // Calls `attempt` again after transient errors. Ends the program if it does not succeed.
 func (r *replay) request(what string, attempt func(context.Context) error) {
 	for attempts := 1; ; attempts++ {
-		ctx, cancel := context.WithTimeout(context.Background(), 3*measure.RequestTimeout)
-		err := attempt(ctx)
-		cancel()
+		err := within(attemptTimeout, attempt)
 		if err == nil {
 			return
 		}
 		if !isTransient(err) || attempts == maxAttempts {
-			measure.Check(fmt.Errorf("%.200s: %w", what, err))
+			fail("%.200s: %v", what, err)
 		}
 		r.repeated.Add(1)
-		time.Sleep(retryPause)
+		time.Sleep(attemptPause)
 	}
 }
 
 // Sends all writes, and returns when the watches have delivered them.
 func (r *replay) run() {
-	var running sync.WaitGroup
-	running.Add(clientCount)
-	for i := range r.clients {
-		go func(c *client) {
-			defer running.Done()
-			for copyNumber := range r.leases {
-				for _, w := range c.writes {
-					revision := r.send(c, w, copyNumber)
-					if r.written.Add(1)%writesPerCompaction == 0 {
-						r.compact(c, r.nextCompaction.Swap(revision))
-					}
+	inParallel(clientCount, func(i int) {
+		c := &r.clients[i]
+		for copyNumber := range r.leases {
+			for _, w := range c.writes {
+				revision := r.send(c, w, copyNumber)
+				if r.written.Add(1)%writesPerCompaction == 0 {
+					to := r.nextCompaction.Swap(revision)
+					r.request("compacting",
+						func(ctx context.Context) error { return compact(ctx, c.connection, to) })
 				}
 			}
-		}(&r.clients[i])
-	}
-	running.Wait()
-	measure.Poll(time.Millisecond, waitLimit,
-		func() bool { return r.events.Load() >= r.changes.Load() })
+		}
+	})
+	poll(time.Millisecond, waitLimit, func() bool { return r.events.Load() >= r.changes.Load() })
 	if events, changes := r.events.Load(), r.changes.Load(); events != changes {
-		measure.Check(fmt.Errorf("the watches have delivered %d of %d changes", events, changes))
+		fail("the watches have delivered %d of %d changes", events, changes)
 	}
 }
 
@@ -159,22 +147,14 @@ func (r *replay) run() {
 func (r *replay) send(c *client, w write, copyNumber int) (revision int64) {
 	key, value := w.keyInCopy(copyNumber), w.valueWith(r.substitutions[copyNumber])
 	before, deletes := c.stored[key], w.verb == "delete"
-	var change clientv3.Op
-	switch w.verb {
-	case "delete":
-		change = clientv3.OpDelete(key)
-	case "leased":
-		change = clientv3.OpPut(key, "", clientv3.WithLease(r.leases[copyNumber]))
-	default:
-		change = clientv3.OpPut(key, "")
-	}
+	lease := choose(w.verb == "leased", r.leases[copyNumber], clientv3.NoLease)
+	change := choose(deletes,
+		clientv3.OpDelete(key), clientv3.OpPut(key, "", clientv3.WithLease(lease)))
 	change.WithValueBytes(value)
 	attempts := 0
 	r.request(key, func(ctx context.Context) error {
 		attempts++
-		unchanged := clientv3.Compare(clientv3.ModRevision(key), "=", before.modRevision)
-		reply, err := c.connection.Txn(ctx).
-			If(unchanged).Then(change).Else(clientv3.OpGet(key)).Commit()
+		reply, err := writeIfUnchanged(ctx, c.connection, key, before.modRevision, change)
 		if err != nil {
 			return err
 		}
@@ -204,20 +184,6 @@ func (r *replay) send(c *client, w write, copyNumber int) (revision int64) {
 	return revision
 }
 
-// Does nothing for revision 0.
-func (r *replay) compact(c *client, revision int64) {
-	if revision == 0 {
-		return
-	}
-	r.request("compacting", func(ctx context.Context) error {
-		// anchor compacts by itself when the history reaches its limit.
-		if _, err := c.connection.Compact(ctx, revision); !errors.Is(err, rpctypes.ErrCompacted) {
-			return err
-		}
-		return nil
-	})
-}
-
 // Returns what the clients have left in the store.
 func (r *replay) expected() map[string]stored {
 	all := map[string]stored{}
@@ -242,7 +208,7 @@ func (r *replay) listAndVerify(expected map[string]stored) (dataBytes int) {
 		for _, item := range page.Kvs {
 			key := string(item.Key)
 			if expected[key] != (stored{item.ModRevision, crc32.ChecksumIEEE(item.Value)}) {
-				measure.Check(fmt.Errorf("the list has %s, but not as it was last written", key))
+				fail("the list has %s, but not as it was last written", key)
 			}
 			delete(expected, key)
 			dataBytes += len(key) + len(item.Value)
@@ -253,7 +219,7 @@ func (r *replay) listAndVerify(expected map[string]stored) (dataBytes int) {
 		}
 	}
 	if len(expected) > 0 {
-		measure.Check(fmt.Errorf("the list lacks %d keys", len(expected)))
+		fail("the list lacks %d keys", len(expected))
 	}
 	return dataBytes
 }

@@ -2,18 +2,13 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"math"
 	"math/rand"
-	"sync"
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
 	"go.etcd.io/etcd/etcdserver/api/v3rpc/rpctypes"
 	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
-	"go.uber.org/zap"
-	"google.golang.org/grpc"
 )
 
 const (
@@ -34,89 +29,27 @@ type token string
 func (t token) RequireTransportSecurity() bool { return false }
 
 func (t token) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
-	if t == "" {
-		return nil, nil
-	}
-	return map[string]string{rpctypes.TokenFieldNameGRPC: string(t)}, nil
-}
-
-// Returns one connection for each endpoint. They repeat no reads, since that would hide refusals.
-func connect(endpoints []string, user token) (connections []*clientv3.Client) {
-	silent := zap.NewProductionConfig()
-	silent.Level.SetLevel(zap.FatalLevel)
-	for _, endpoint := range endpoints {
-		c, err := clientv3.New(clientv3.Config{
-			Endpoints: []string{endpoint}, LogConfig: &silent, DialTimeout: requestTimeout,
-			DialOptions: []grpc.DialOption{grpc.WithBlock(), grpc.WithPerRPCCredentials(user),
-				grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32))}})
-		check("cannot connect to "+endpoint, err)
-		c.KV = clientv3.NewKVFromKVClient(pb.NewKVClient(c.ActiveConnection()), nil)
-		connections = append(connections, c)
-	}
-	return connections
+	return choose(t == "", nil, map[string]string{rpctypes.TokenFieldNameGRPC: string(t)}), nil
 }
 
 // Returns an empty token if access control is off.
-func logIn(o options, user string) token {
-	c := connect(o.endpoints[:1], "")[0]
+func logIn(s setup, user string) token {
+	c := connectAs("", s.list("endpoints")[:1])[0]
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	answer, err := pb.NewAuthClient(c.ActiveConnection()).Authenticate(ctx,
-		&pb.AuthenticateRequest{Name: user, Password: o.password})
-	check("cannot log in as "+user, ignore(err, rpctypes.ErrAuthNotEnabled))
+		&pb.AuthenticateRequest{Name: user, Password: s.Options["password"]})
+	check(ignore(err, rpctypes.ErrAuthNotEnabled))
 	return token(answer.GetToken())
 }
 
-func ignore(err, harmless error) error {
-	if rpctypes.Error(err) == harmless {
-		return nil
-	}
-	return err
-}
-
-func inParallel(count int, work func(number int)) {
-	var running sync.WaitGroup
-	running.Add(count)
-	for number := 0; number < count; number++ {
-		go func(number int) {
-			defer running.Done()
-			work(number)
-		}(number)
-	}
-	running.Wait()
-}
-
-// Returns nil for each server that does not answer.
-func statusOf(servers []*clientv3.Client) []*pb.StatusResponse {
-	ctx, cancel := context.WithTimeout(context.Background(), recoveryTime)
-	defer cancel()
-	all := make([]*pb.StatusResponse, len(servers))
-	inParallel(len(servers), func(i int) {
-		all[i], _ = pb.NewMaintenanceClient(servers[i].ActiveConnection()).
-			Status(ctx, &pb.StatusRequest{})
-	})
-	return all
-}
-
-func highestTerm(servers []*clientv3.Client) (term uint64) {
-	for _, status := range statusOf(servers) {
-		if status.GetRaftTerm() > term {
-			term = status.RaftTerm
-		}
-	}
-	return term
-}
-
-func leaderFirst(servers []*clientv3.Client) []*clientv3.Client {
-	for i, status := range statusOf(servers) {
-		if status != nil && status.Leader == status.Header.MemberId {
-			servers[0], servers[i] = servers[i], servers[0]
-			return servers
-		}
-	}
-	check("cannot start", errors.New("none of the endpoints is the leader"))
-	return nil
+// Returns the user's connection to each server, the leader's first.
+func leaderFirst(s setup, user string) []*clientv3.Client {
+	servers := connectAs(logIn(s, user), s.list("endpoints"))
+	leader := leaderAmong(servers)
+	servers[0], servers[leader] = servers[leader], servers[0]
+	return servers
 }
 
 func randomBytes(size int) []byte {
@@ -125,33 +58,29 @@ func randomBytes(size int) []byte {
 	return bytes
 }
 
-func prepare(o options) {
+// Writes the keys, and adds the users root, quiet and greedy.
+func prepareUsers(s setup) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
-	root := leaderFirst(connect(o.endpoints, logIn(o, "root")))[0]
-	writeKeys(ctx, root)
+	servers := leaderFirst(s, "root")
+	defer disconnect(servers)
+	root, password := servers[0], s.Options["password"]
+	writeItems(ctx, root)
 	for _, name := range []string{"root", "quiet", "greedy"} {
-		_, err := root.UserAdd(ctx, name, o.password)
-		check("cannot add a user", ignore(err, rpctypes.ErrUserAlreadyExist))
-		_, err = root.RoleAdd(ctx, name)
-		check("cannot add a role", ignore(err, rpctypes.ErrRoleAlreadyExist))
-		_, err = root.UserGrantRole(ctx, name, name)
-		check("cannot grant a role", err)
+		check(ignore(errorOf(root.UserAdd(ctx, name, password)), rpctypes.ErrUserAlreadyExist))
+		check(ignore(errorOf(root.RoleAdd(ctx, name)), rpctypes.ErrRoleAlreadyExist))
+		must(root.UserGrantRole(ctx, name, name))
 		if name != "root" {
-			_, err = root.RoleGrantPermission(ctx, name, name+"/", clientv3.GetPrefixRangeEnd(name+"/"),
-				clientv3.PermissionType(clientv3.PermReadWrite))
-			check("cannot grant a permission", err)
+			must(root.RoleGrantPermission(ctx, name, name+"/", clientv3.GetPrefixRangeEnd(name+"/"),
+				clientv3.PermissionType(clientv3.PermReadWrite)))
 		}
 	}
 }
 
 // Writes the same items each time. Their keys, values and revisions have unrelated orders.
-func writeKeys(ctx context.Context, c *clientv3.Client) {
+func writeItems(ctx context.Context, c *clientv3.Client) {
 	const writers = 8
-	write := func(puts ...clientv3.Op) {
-		_, err := c.Txn(ctx).Then(puts...).Commit()
-		check("cannot write the keys", err)
-	}
+	write := func(puts ...clientv3.Op) { must(c.Txn(ctx).Then(puts...).Commit()) }
 	write(clientv3.OpPut(markerKey, ""))
 	inParallel(writers, func(writer int) {
 		random := rand.New(rand.NewSource(int64(writer + 1)))
