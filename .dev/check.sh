@@ -37,6 +37,7 @@ define_regular_parts() {
   part 'chaos [MINUTES]' check_chaos 5 \
     'crashes, pauses, partitions and slow disks, for five minutes (N)'
   part etcd check_etcd '' "etcd's API with etcd's clients, compared with 3.4 and 3.5"
+  part moving-data check_moving_data '' "the manual's ways to move data, with 100,000 keys"
   part proxies check_proxies '' 'nginx, HAProxy and Caddy, including their timeouts'
   part 'manifests [PATTERN]' check_manifests '' \
     "the kustomize manifests: schemas, and pods' lives in namespaces (R)"

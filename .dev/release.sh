@@ -67,11 +67,14 @@ check_platforms() {
   for part in "${parts[@]}"; do
     case $part in
       debian-13) as_root tests/platforms/debian_13.sh ;;
-      arm64) as_root tests/platforms/arm64.sh ;;
+      arm64)
+        build release launcher
+        as_root tests/platforms/arm64.sh
+        ;;
       newest-libraries)
         command -v micromamba >/dev/null ||
           skip "the newest libraries come from conda-forge: install micromamba"
-        build release anchor anchorctl anchor-sim
+        build release anchor anchorctl anchor-sim launcher
         tests/platforms/newest_libraries.sh build/newest
         ;;
     esac

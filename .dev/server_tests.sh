@@ -33,6 +33,12 @@ check_manifests() {
   exec tests/kubernetes/run.sh build "$@"
 }
 
+check_moving_data() {
+  install_other_programs
+  build release anchorctl launcher
+  exec tests/docs/moving_data.sh build 100
+}
+
 check_proxies() {
   install_other_programs
   build release anchorctl launcher
@@ -57,6 +63,7 @@ check_etcd() {
   tests/etcd/takeover.sh build
   tests/etcd/tls.sh build
   tests/etcd/go_clients.sh build --long
+  tests/etcd/go_clients.sh build --long --only-fleet
   fetch_etcd_35
   echo "With etcd 3.5"
   PATH=$PWD/$etcd_35:$PATH

@@ -8,5 +8,6 @@ check_soak() {
   require_current_release
   find_kubernetes
   install_missing iproute2 openssl python3
+  build release launcher
   exec tests/soak/run.sh "$(release_archive)" "$minutes" build/soak.tsv
 }

@@ -91,11 +91,10 @@ require_regular_expression() {
 
 cmd_test() {
   local preset='' pattern='' allowed_skips='' all=false matching=all targets=(test_programs)
-  local directory
-  local selection=(--label-exclude other_programs) except=''
+  local directory selection=() except=''
   while (($# > 0)); do
     case $1 in
-      --all) all=true selection=() targets=(all) preset=${preset:-release} ;;
+      --all) all=true targets=(all) preset=${preset:-release} ;;
       --release) preset=${preset:-release} ;;
       --strict) allowed_skips=tests/allowed_skips.txt ;;
       --except)
@@ -133,6 +132,10 @@ cmd_test() {
     read -ra targets <<<"$(cut -s -d ' ' -f 2- <<<"$matching" | xargs)"
     selection+=(--tests-regex "$pattern")
   fi
+  # A pattern also selects long tests, since they need nothing but time.
+  local left_out='other_programs|long'
+  [[ -z $pattern ]] || left_out=other_programs
+  [[ $all == true ]] || selection+=(--label-exclude "$left_out")
   if [[ $all == true ]]; then
     install_other_programs
   elif grep -qvE '^(core|sim|tidy)\.' <<<"$matching"; then

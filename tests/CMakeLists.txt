@@ -68,10 +68,11 @@ function(anchor_test_timeout variable seconds)
   set(${variable} ${seconds} PARENT_SCOPE)
 endfunction()
 
-# Registers the tests of a GoogleTest program. Those that match the filter OTHER_PROGRAMS get the
-# label of that name, so that only `./dev test --all` runs them.
+# Registers the tests of a GoogleTest program. Those that match the filters OTHER_PROGRAMS and LONG
+# get labels of these names, which leave them to `./dev test --all`. No other test runs beside
+# those that match SERIAL.
 function(anchor_discover_tests target prefix)
-  cmake_parse_arguments(PARSE_ARGV 2 arg "" "OTHER_PROGRAMS" "")
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "OTHER_PROGRAMS;LONG;SERIAL" "")
   set(slots 2)
   if(target STREQUAL tests_cluster)
     set(slots ${slots_of_cluster_test})
@@ -79,7 +80,14 @@ function(anchor_discover_tests target prefix)
   anchor_test_timeout(timeout 300)
   set(options TEST_PREFIX ${prefix} DISCOVERY_TIMEOUT 60
     PROPERTIES TIMEOUT ${timeout} PROCESSORS ${slots})
-  gtest_discover_tests(${target} TEST_FILTER *-${arg_OTHER_PROGRAMS} ${options})
+  gtest_discover_tests(${target} ${options}
+    TEST_FILTER *-${arg_OTHER_PROGRAMS}:${arg_LONG}:${arg_SERIAL})
+  if(arg_SERIAL)
+    gtest_discover_tests(${target} TEST_FILTER ${arg_SERIAL}-${arg_LONG} ${options} RUN_SERIAL ON)
+  endif()
+  if(arg_LONG AND ANCHOR_TEST_OTHER_PROGRAMS)
+    gtest_discover_tests(${target} TEST_FILTER ${arg_LONG} ${options} LABELS long COST 50)
+  endif()
   if(arg_OTHER_PROGRAMS AND ANCHOR_TEST_OTHER_PROGRAMS)
     gtest_discover_tests(${target} TEST_FILTER ${arg_OTHER_PROGRAMS} ${options}
       LABELS other_programs)
@@ -93,11 +101,12 @@ endfunction()
 
 # Registers a command as a test that NEEDS these targets. No other test runs beside a SERIAL one.
 # One that WAITS takes the slots of a cluster's test. One for the RELEASE_ONLY is skipped with
-# sanitizers. A command skips by printing "skipped: REASON" and exiting with 77.
+# sanitizers. OTHER_PROGRAMS and LONG leave a test to `./dev test --all`. A command skips by
+# printing "skipped: REASON" and exiting with 77.
 function(anchor_command_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg
-    "SERIAL;WAITS;OTHER_PROGRAMS;RELEASE_ONLY" "TIMEOUT" "COMMAND;NEEDS")
-  if(arg_OTHER_PROGRAMS AND NOT ANCHOR_TEST_OTHER_PROGRAMS)
+    "SERIAL;WAITS;OTHER_PROGRAMS;LONG;RELEASE_ONLY" "TIMEOUT" "COMMAND;NEEDS")
+  if((arg_OTHER_PROGRAMS OR arg_LONG) AND NOT ANCHOR_TEST_OTHER_PROGRAMS)
     return()
   endif()
   if(NOT arg_TIMEOUT)
@@ -117,6 +126,8 @@ function(anchor_command_test name)
     PROCESSORS ${slots} RUN_SERIAL ${arg_SERIAL} COST 100)
   if(arg_OTHER_PROGRAMS)
     set_tests_properties(${name} PROPERTIES LABELS other_programs)
+  elseif(arg_LONG)
+    set_tests_properties(${name} PROPERTIES LABELS long)
   elseif(arg_NEEDS)
     add_dependencies(test_programs ${arg_NEEDS})
   endif()
@@ -125,7 +136,7 @@ endfunction()
 
 # One test program for each folder of the tree that has tests.
 function(anchor_tests name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "OTHER_PROGRAMS" "FOLDERS;LIBRARIES")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "OTHER_PROGRAMS;LONG;SERIAL" "FOLDERS;LIBRARIES")
   set(sources)
   foreach(folder ${arg_FOLDERS})
     file(GLOB found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_test.cc)
@@ -136,7 +147,8 @@ function(anchor_tests name)
     PRIVATE ${arg_LIBRARIES} anchor_test_paths rapidcheck anchor_test_main anchor_test_options)
   # Each file has a namespace of its own, so that names do not collide.
   anchor_compile_together(tests_${name})
-  anchor_discover_tests(tests_${name} ${name}. OTHER_PROGRAMS "${arg_OTHER_PROGRAMS}")
+  anchor_discover_tests(tests_${name} ${name}.
+    OTHER_PROGRAMS "${arg_OTHER_PROGRAMS}" LONG "${arg_LONG}" SERIAL "${arg_SERIAL}")
 endfunction()
 
 # The core's storage is tested on the simulator's disk.
@@ -159,7 +171,8 @@ anchor_tests(io FOLDERS io LIBRARIES anchor_io anchor_sim_lib)
 anchor_tests(server FOLDERS server LIBRARIES anchor_server anchor_proto_etcd)
 anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)
 # Real processes of the program `anchor`, on the loopback.
-set(launching connection http_client process slow_disk test_certificates test_cluster test_node)
+set(launching connection http_client process slow_disk test_certificates test_clock test_cluster
+  test_node)
 list(TRANSFORM launching PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/cluster/harness/)
 list(TRANSFORM launching APPEND .cc)
 add_library(anchor_cluster STATIC ${launching})
@@ -182,11 +195,14 @@ target_link_libraries(anchor_harness
   PUBLIC anchor_cluster GTest::gtest PkgConfig::YAML_CPP PRIVATE anchor_test_options)
 anchor_compile_together(anchor_harness)
 anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*:*/Disaster.*
+  SERIAL *Alone.*
   LIBRARIES anchor_client_api anchor_cli anchor_harness)
-foreach(name slow_disk slept_clock stop_after_fork name_server crashing_put)
+foreach(name slow_disk test_clock slept_clock stop_after_fork name_server crashing_put)
   anchor_preloaded_library(${name} cluster/harness/${name}_preload.cc)
 endforeach()
 target_link_libraries(slow_disk PRIVATE anchor_warnings)
+target_link_libraries(test_clock PRIVATE anchor_warnings)
+add_dependencies(anchor_cluster test_clock)
 set_target_properties(slow_disk PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 add_dependencies(tests_cluster anchor anchorctl slow_disk slept_clock stop_after_fork name_server
   crashing_put)
@@ -204,6 +220,8 @@ anchor_command_test(docs.links COMMAND ${here}/docs/links.sh)
 anchor_command_test(docs.paper COMMAND ${here}/paper.sh)
 anchor_command_test(docs.simulator NEEDS anchor-sim
   COMMAND ${here}/docs/simulator.sh $<TARGET_FILE:anchor-sim>)
+anchor_command_test(docs.simulator_long LONG NEEDS anchor-sim
+  COMMAND ${here}/docs/simulator.sh $<TARGET_FILE:anchor-sim> --long)
 
 # Each of these scripts takes the directory with anchor's programs, and then the ARGUMENT.
 function(anchor_script_test name script)
@@ -211,7 +229,7 @@ function(anchor_script_test name script)
   anchor_command_test(${name} ${script_UNPARSED_ARGUMENTS} NEEDS anchor anchorctl launcher
     COMMAND ${here}/${script} ${PROJECT_BINARY_DIR} ${script_ARGUMENT})
 endfunction()
-anchor_script_test(docs.day docs/day_test.sh)
+anchor_script_test(docs.day docs/day_test.sh WAITS)
 anchor_script_test(docs.options docs/options.sh)
 anchor_script_test(docs.tutorial docs/tutorial.sh)
 anchor_script_test(docs.http_api docs/http_api.sh)
@@ -222,22 +240,24 @@ anchor_script_test(docs.undo docs/http_api.sh ARGUMENT docs/operate/undo.md)
 foreach(name backup trust bucket two_agents compression undo s3_errors credentials faults)
   anchor_script_test(backup.${name} backup/run.sh WAITS ARGUMENT ${name}_test)
 endforeach()
+anchor_script_test(backup.slow_snapshot backup/run.sh WAITS LONG ARGUMENT slow_snapshot_test)
 
-anchor_script_test(docs.moving_data docs/moving_data.sh OTHER_PROGRAMS SERIAL TIMEOUT 400)
+anchor_script_test(docs.moving_data docs/moving_data.sh OTHER_PROGRAMS TIMEOUT 400)
 anchor_script_test(monitoring.rules monitoring/rules.sh OTHER_PROGRAMS)
 anchor_script_test(monitoring.scrape monitoring/scrape.sh OTHER_PROGRAMS)
 anchor_script_test(proxies proxies/run.sh OTHER_PROGRAMS)
 anchor_script_test(etcd.etcdctl etcd/etcdctl.sh OTHER_PROGRAMS)
-anchor_script_test(etcd.in_place etcd/in_place.sh OTHER_PROGRAMS)
-anchor_script_test(etcd.deployers etcd/deployers.sh OTHER_PROGRAMS)
-anchor_script_test(etcd.takeover etcd/takeover.sh OTHER_PROGRAMS)
-anchor_script_test(etcd.tls etcd/tls.sh OTHER_PROGRAMS)
-anchor_script_test(etcd.gateway etcd/gateway.sh OTHER_PROGRAMS)
+anchor_script_test(etcd.in_place etcd/in_place.sh OTHER_PROGRAMS WAITS)
+anchor_script_test(etcd.deployers etcd/deployers.sh OTHER_PROGRAMS WAITS)
+anchor_script_test(etcd.takeover etcd/takeover.sh OTHER_PROGRAMS WAITS)
+anchor_script_test(etcd.tls etcd/tls.sh OTHER_PROGRAMS WAITS)
+anchor_script_test(etcd.gateway etcd/gateway.sh OTHER_PROGRAMS WAITS)
 anchor_script_test(etcd.go_clients etcd/go_clients.sh OTHER_PROGRAMS)
-anchor_script_test(console.browser console/run.sh OTHER_PROGRAMS SERIAL NEEDS anchor-sim)
+anchor_script_test(etcd.fleet etcd/go_clients.sh OTHER_PROGRAMS SERIAL ARGUMENT --only-fleet)
+anchor_script_test(console.browser console/run.sh OTHER_PROGRAMS NEEDS anchor-sim)
 anchor_script_test(package.installed_files package/installed_files.sh OTHER_PROGRAMS NEEDS all)
 anchor_script_test(package.lintian package/lintian.sh OTHER_PROGRAMS RELEASE_ONLY NEEDS all)
-anchor_script_test(kubernetes kubernetes/run.sh OTHER_PROGRAMS RELEASE_ONLY SERIAL)
+anchor_script_test(kubernetes kubernetes/run.sh OTHER_PROGRAMS RELEASE_ONLY)
 anchor_script_test(client.example client/run.sh OTHER_PROGRAMS RELEASE_ONLY NEEDS all)
 
 add_subdirectory(tidy)

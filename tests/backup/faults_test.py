@@ -122,7 +122,7 @@ class Faults(BackupCase):
         mount("disk")
         self.run_faults(2, lambda: mount("no disk"), lambda: mount("disk"))
 
-    @unittest.skipUnless(MINIO, "./dev s3 runs this")
+    @unittest.skipUnless(MINIO, "./dev check s3 runs this")
     def test_real_s3(self):
         port = free_port()
         Path(self.path("s3/bucket")).mkdir(parents=True)

@@ -1,4 +1,4 @@
-"""Backups in real S3 servers. The variables below name their programs; ./dev s3 sets them."""
+"""Backups in real S3 servers. The variables below name their programs; ./dev check s3 sets them."""
 
 import json
 import os
@@ -101,7 +101,7 @@ class RealS3(BackupCase):
             env=ENVIRONMENT | self.home | {"MC_HOST_s3": host, "MC_UPDATE": "off"},
         ).stdout
 
-    @unittest.skipUnless(MINIO and MINIO_CLIENT, "./dev s3 runs this")
+    @unittest.skipUnless(MINIO and MINIO_CLIENT, "./dev check s3 runs this")
     def test_minio_with_object_lock_and_the_policies_of_the_manual(self):
         Process(
             self,
@@ -136,7 +136,7 @@ class RealS3(BackupCase):
         self.assertLess(stored_segments(), 1000)
         self.check_restore()
 
-    @unittest.skipUnless(SEAWEEDFS, "./dev s3 runs this")
+    @unittest.skipUnless(SEAWEEDFS, "./dev check s3 runs this")
     def test_seaweedfs(self):
         keys = [{"accessKey": "agent", "secretKey": self.secret}]
         identity = {"name": "agent", "credentials": keys, "actions": ["Admin", "Read", "Write"]}
@@ -183,7 +183,7 @@ class RealS3(BackupCase):
         self.let_the_log_expire(lambda: stored_segments() < 1000)
         self.check_restore()
 
-    @unittest.skipUnless(RCLONE, "./dev s3 runs this")
+    @unittest.skipUnless(RCLONE, "./dev check s3 runs this")
     def test_rclone(self):
         self.path("s3/bucket").mkdir()
         Process(

@@ -1,4 +1,4 @@
-"""An agent beside the released one at the path RELEASED_ANCHORCTL. ./dev compat runs this."""
+"""An agent beside the released one at the path RELEASED_ANCHORCTL. ./dev check compat runs this."""
 
 import os
 import signal

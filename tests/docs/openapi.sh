@@ -5,7 +5,7 @@
 #
 #   tests/docs/openapi.sh [BUILD_DIRECTORY]
 #
-# The tools come from the npm registry: ./dev openapi calls this, ./dev test does not.
+# The tools come from the npm registry: ./dev check openapi calls this, ./dev test does not.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 

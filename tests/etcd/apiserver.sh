@@ -5,7 +5,8 @@
 #
 #   tests/etcd/apiserver.sh BUILD_DIRECTORY MEGABYTES
 #
-# kube-apiserver must be in PATH; ./dev apiserver installs it. The data is in a temporary directory.
+# kube-apiserver must be in PATH; ./dev check apiserver-load installs it. The data is in a
+# temporary directory.
 set -euo pipefail
 
 if [[ $# != 2 || ! $2 =~ ^[1-9][0-9]*$ ]]; then
@@ -52,7 +53,8 @@ kill_leader() {
 }
 
 for program in kube-apiserver go openssl; do
-  command -v "$program" >/dev/null || fail "$program is missing; ./dev apiserver installs it"
+  command -v "$program" >/dev/null ||
+    fail "$program is missing; ./dev check apiserver-load installs it"
 done
 GO111MODULE=off go build -o client "$here/apiserver/main.go"
 token=$(openssl rand -hex 16)

@@ -225,7 +225,7 @@ run_etcd3gw() {
 }
 
 require etcd etcdctl jq
-[[ -f $python_tests ]] || fail "python3-etcd3gw is not installed; ./dev etcd installs it"
+[[ -f $python_tests ]] || fail "python3-etcd3gw is not installed; ./dev check etcd installs it"
 start_both
 for group in keys transactions leases errors large_values watches maintenance; do
   side_by_side "$group"

@@ -122,7 +122,7 @@ expect_all_passed() {
 }
 
 require go etcd
-[[ -d $library ]] || fail "golang-etcd-server-dev is not installed; ./dev etcd installs it"
+[[ -d $library ]] || fail "golang-etcd-server-dev is not installed; ./dev check etcd installs it"
 if [[ ${!#} == --only-fleet ]]; then
   compile
   run_fleet_tests

@@ -4,8 +4,8 @@
 #
 #   docs/operate/console/pictures.sh build
 #
-# clients.png and usage.png show a cluster under the neighbour "comparisons", which
-# tests/bench/neighbours/main.go says how to start.
+# clients.png and usage.png show a cluster under the neighbour "comparisons". To start it, see
+# --endpoints in ./dev bench neighbours --help.
 set -euo pipefail
 
 programs=${1:?usage: pictures.sh BUILD-DIRECTORY}
