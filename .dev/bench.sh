@@ -11,10 +11,10 @@ bench_usage() {
   bench objects [OPTIONS]  compare anchor with etcd on gigabytes of Kubernetes' objects
   bench backup [--s3] [MEGABYTES [SECONDS]]
                            measure a continuous backup of such objects; default: 2000 MB, into a
-                           directory. --s3: into MinIO, as for s3
+                           directory. --s3: into MinIO, as for check s3
   bench bucket [MINUTES [RELEASED]]
                            count idle agents' requests to S3 for this time (default: 80), and time a
-                           restore at 40 ms a request against a release (RELEASED as in compat)
+                           restore at 40 ms a request against a release (as in check compat)
   bench cpu [OPTIONS]      measure CPU time and system calls per operation, for each thread
   bench instructions [OPTIONS] [DIRECTORY...]
                            count the instructions of a put, also for other versions

@@ -86,7 +86,7 @@ function(anchor_discover_tests target prefix)
     gtest_discover_tests(${target} TEST_FILTER ${arg_SERIAL}-${arg_LONG} ${options} RUN_SERIAL ON)
   endif()
   if(arg_LONG AND ANCHOR_TEST_OTHER_PROGRAMS)
-    gtest_discover_tests(${target} TEST_FILTER ${arg_LONG} ${options} LABELS long COST 50)
+    gtest_discover_tests(${target} TEST_FILTER ${arg_LONG} ${options} LABELS long)
   endif()
   if(arg_OTHER_PROGRAMS AND ANCHOR_TEST_OTHER_PROGRAMS)
     gtest_discover_tests(${target} TEST_FILTER ${arg_OTHER_PROGRAMS} ${options}
@@ -196,6 +196,7 @@ target_link_libraries(anchor_harness
 anchor_compile_together(anchor_harness)
 anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*:*/Disaster.*
   SERIAL *Alone.*
+  LONG DamagedDirectories.*:LostPower.Wa*
   LIBRARIES anchor_client_api anchor_cli anchor_harness)
 foreach(name slow_disk test_clock slept_clock stop_after_fork name_server crashing_put)
   anchor_preloaded_library(${name} cluster/harness/${name}_preload.cc)

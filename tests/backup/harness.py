@@ -109,14 +109,18 @@ class Cluster:
     """The servers of the program `launcher`. They are not started yet, and end with the test."""
 
     def __init__(self, test, name, count=1, options=(), prefix="node"):
+        options = ["--", "--disk-reserve", "1MiB", "--digest-interval", "500ms", *options]
+        self.launch(test, name, count, prefix, options, Server)
+
+    def launch(self, test, name, count, prefix, options, server):
         self.directory, self.prefix = test.path(name), prefix
         self.launcher = subprocess.Popen(
-            [PROGRAMS / "launcher", self.directory, "--size", str(count), "--prefix", prefix, "--",
-             "--disk-reserve", "1MiB", "--digest-interval", "500ms", *options],
+            [PROGRAMS / "launcher", self.directory, "--size", str(count), "--prefix", prefix,
+             "--steady", *options],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=ENVIRONMENT,
         )
         test.addCleanup(self.close)
-        self.servers = [Server(self, number + 1) for number in range(count)]
+        self.servers = [server(self, number + 1) for number in range(count)]
 
     def tell(self, *words):
         print(*words, sep="\t", file=self.launcher.stdin, flush=True)

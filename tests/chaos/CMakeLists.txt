@@ -19,5 +19,5 @@ target_link_libraries(tests_chaos PRIVATE ${libraries} GTest::gtest_main anchor_
 anchor_compile_together(tests_chaos)
 anchor_discover_tests(tests_chaos chaos.)
 
-anchor_command_test(chaos.short TIMEOUT 400 NEEDS chaos
+anchor_command_test(chaos.short LONG TIMEOUT 400 NEEDS chaos
   COMMAND chaos 0.5 --seed 1 --dir ${PROJECT_BINARY_DIR}/chaos-short)

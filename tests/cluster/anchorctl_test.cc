@@ -129,8 +129,8 @@ TEST_F(Anchorctl, LockLeavesNoProcessesBehind) {
   for (const int signal : {SIGKILL, SIGTERM, SIGINT}) {
     for (const std::string& command : {kWorker, kOrphan, stubborn, calm}) {
       const std::size_t before = lines().size();
-      // A killed holder keeps its lock until the lease expires.
-      const std::string name = "job" + std::to_string(before);
+      // A killed holder keeps its lock until the lease expires. Only the first is waited for.
+      const std::string name = "job" + std::to_string(signal == SIGKILL ? before : 0);
       const auto lock = start({"lock", name, "--ttl", "2s", "--", "sh", "-c", command});
       ASSERT_TRUE(prints(before + 1));
       const std::string worker = lines()[before];
@@ -149,7 +149,10 @@ TEST_F(Anchorctl, LockLeavesNoProcessesBehind) {
   }
 }
 
-TEST_F(Anchorctl, KeepaliveContinuesWithoutLeader) {
+// anchorctl must renew its lease in time, by the machine's clock.
+using AnchorctlAlone = Anchorctl;
+
+TEST_F(AnchorctlAlone, KeepaliveContinuesWithoutLeader) {
   const auto granted = cluster_.leader().request(io::HttpMethod::kPost, "/lease?ttl=1s");
   ASSERT_TRUE(granted.has_value());
   const std::string id = nlohmann::json::parse(granted->body).at("id").dump();
@@ -159,7 +162,9 @@ TEST_F(Anchorctl, KeepaliveContinuesWithoutLeader) {
   // This is longer than the TTL, but a lease only expires while there is a leader.
   EXPECT_EQ(keeper->wait(2s), std::nullopt);
   for (const auto& node : cluster_.nodes()) node->start();
-  ASSERT_TRUE(cluster_.wait_until_ready());
+  // wait_until_ready() would advance the servers' clock, and so use up the lease.
+  for (const auto& node : cluster_.nodes())
+    ASSERT_TRUE(eventually([&] { return node->is_ready(); }));
   EXPECT_EQ(keeper->wait(2s), std::nullopt);
   EXPECT_EQ(cluster_.leader().get("/lease/" + id)->status, 200);
   ASSERT_TRUE(cluster_.leader().request(io::HttpMethod::kDelete, "/lease/" + id));
@@ -251,9 +256,6 @@ TEST_F(Anchorctl, LockThatIsStoppedAtOnceEndsCommandBeforeNextHolderStarts) {
   lock->signal(SIGCONT);
   EXPECT_EQ(lock->wait(), Ended{.exit_code = 1});
 }
-
-// anchorctl must renew its lock in time, by the machine's clock.
-using AnchorctlAlone = Anchorctl;
 
 TEST_F(AnchorctlAlone, LockEndsCommandWhenMachineWasSuspendedForTooLong) {
   const std::string slept = cluster_.path_of("slept");

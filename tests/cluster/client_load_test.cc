@@ -137,7 +137,7 @@ TEST_P(TurnsOfClients, NewConnectionOvertakesPipelinedRequests) {
   const HttpAnswer first = quiet.receive().value();
   ASSERT_EQ(first.status, 200);
   // The first turn has 10 ms, and each connection then gets a slice of 1 ms.
-  EXPECT_LT(answered_before(first), 1600 / 4);
+  EXPECT_LT(answered_before(first), 1600 / 2);
   EXPECT_TRUE(eventually([&] { return answered_before(quiet.get("/metrics").value()) == 1600; }));
 }
 

@@ -99,12 +99,14 @@ TEST_F(Compaction, ServerThatWasDownForLongGetsSnapshot) {
 TEST_F(Compaction, WholeClusterRestartsFromSnapshots) {
   grow(3);
   write(300);
+  // After a linearizable read, a server has applied all that was committed.
+  ASSERT_TRUE(cluster_[0].get("/kv/key7"));
   const auto before = cluster_[0].status();
   for (std::size_t i = 0; i < 3; ++i) cluster_[i].kill();
   for (std::size_t i = 0; i < 3; ++i) cluster_[i].start(kOptions);
   for (std::size_t i = 0; i < 3; ++i) ASSERT_TRUE(becomes_ready(cluster_[i]));
-  EXPECT_EQ(cluster_[1].status()->at("revision"), before->at("revision"));
   EXPECT_EQ(cluster_[1].get("/kv/key7")->body.size(), 1024U);
+  EXPECT_EQ(cluster_[1].status()->at("revision"), before->at("revision"));
 }
 
 }  // namespace

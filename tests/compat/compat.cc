@@ -401,6 +401,10 @@ int main(int argc, char** argv) {
     std::cerr << "ANCHOR_RELEASED is not the path of a program; use ./dev check compat\n";
     return 2;
   }
+  // A static program names no dynamic loader, and so loads no library.
+  std::string start(4096, '\0');
+  std::ifstream(anchor::compat::released_program()).read(start.data(), 4096);
+  if (!start.contains("/ld-")) anchor::cluster::test_clock::follow_machine();
   testing::InitGoogleTest(&argc, argv);
   return RUN_ALL_TESTS();
 }

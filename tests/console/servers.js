@@ -110,7 +110,7 @@ export async function openCluster(size, ...options) {
   const directory = mkdtempSync(join(scratch, 'cluster'));
   const launcher = spawn(program('launcher'),
     [directory, '--prefix', 'n', '--size', String(size), ...options,
-      '--', '--election-timeout', '1s', '--log-level', 'error'],
+      '--steady', '--', '--log-level', 'error'],
     { stdio: ['pipe', 'pipe', 'inherit'] });
   const ended = once(launcher, 'exit');
   const answers = createInterface(launcher.stdout)[Symbol.asyncIterator]();

@@ -44,7 +44,7 @@ constexpr bool changes_names(Operation operation) {
   return operation >= Operation::kCreate && operation <= Operation::kRemove;
 }
 
-// Returns the nanoseconds of CLOCK_MONOTONIC, which all processes share.
+// Returns the nanoseconds of CLOCK_MONOTONIC_RAW, which all processes share.
 inline std::uint64_t recording_time() {
   // Unlike the test's clock (test_clock.h), this one is the same in the servers and in the test.
   timespec now{};

@@ -62,7 +62,7 @@ read_program_line() {
   printf '%s\n' "$line" >>"$file"
 }
 
-open_cluster "$scratch" -- --election-timeout 1s  # the recipes do not retry
+open_cluster "$scratch" --steady  # the recipes do not retry
 cluster up
 ports=$(for n in 1 2 3; do echo "s/:800$n\b/:$(cluster http "$n" | cut -d: -f2)/g"; done)
 mkdir "$scratch/work"

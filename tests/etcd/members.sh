@@ -72,5 +72,6 @@ run_parts() {
 # mostly wait for elections, so four runs overlap.
 run_in_processes() {
   cd / && rmdir "$scratch"
-  exec xargs -P 4 -L 1 "$script" "$programs" < <(printf '%s\n' "$@")
+  # Each run gets SIGTERM when xargs ends, and then ends its servers.
+  exec xargs -P 4 -L 1 setpriv --pdeathsig TERM "$script" "$programs" < <(printf '%s\n' "$@")
 }

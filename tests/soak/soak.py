@@ -9,13 +9,12 @@ import collections
 import os
 import random
 import signal
-import subprocess
 import time
 import unittest
 
 import usage
 from apiserver import PATIENCE, ApiServer, Client
-from harness import ENVIRONMENT, PROGRAMS, BackupCase, Cluster, Server, eventually
+from harness import PROGRAMS, BackupCase, Cluster, Server, ask, eventually
 from load import CONFIG_MAPS, LEASES, Load, summaries
 
 DURATION = 60 * int(os.environ["MINUTES"])
@@ -29,14 +28,14 @@ class ReleasedCluster(Cluster):
     """Runs the archive's anchor, without the options that the tests of backups add."""
 
     def __init__(self, test, prefix, count, options=()):
-        self.directory, self.prefix = test.path(prefix), prefix
-        command = [PROGRAMS / "launcher", self.directory, "--size", str(count), "--prefix", prefix]
-        command += ["--steady", "--program", PROGRAMS / "anchor", "--", *options]
-        self.launcher = subprocess.Popen(
-            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=ENVIRONMENT
+        options = ["--program", PROGRAMS / "anchor", "--", *options]
+        self.launch(test, prefix, count, prefix, options, Member)
+
+    def await_ready(self):
+        """Waits longer than the launcher does, since a start under load can take minutes."""
+        eventually(
+            lambda: all(ask(s.port, "GET", "/readyz")[0] == 200 for s in self.servers), PATIENCE
         )
-        test.addCleanup(self.close)
-        self.servers = [Member(self, number + 1) for number in range(count)]
 
 
 class Member(Server):
@@ -118,7 +117,7 @@ class Soak(BackupCase):
             print(f"[{progress}] {fault.__name__} {victim.id} ({role})")
             counts[fault.__name__] += 1
             fault(victim, self.random.uniform(1, 3 + CYCLE / 10))
-            self.cluster.tell("ready")
+            self.cluster.await_ready()
             # The first server also needs time as the leader.
             if self.random.random() < 0.3:
                 self.make_leader(self.servers[0])
@@ -217,7 +216,8 @@ class Soak(BackupCase):
         restored = ReleasedCluster(self, "restored", 1).servers[0]
         target = ["--id", restored.id, "--dir", restored.directory]
         self.from_backup("backup", "restore", *target, "--advertise", restored.tell("peer"))
-        restored.cluster.tell("up")
+        restored.start()
+        restored.cluster.await_ready()
         original = self.ctl("export", "--timeout", "60s").out
         copy = self.ctl("export", "--timeout", "60s", "--endpoints", restored.tell("http")).out
         self.assertTrue(copy == original, "the restored data differs from the cluster's")

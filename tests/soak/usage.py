@@ -63,7 +63,9 @@ class Usage:
             thirds = [sum(periods[start : start + 3], []) for start in (0, 3, 6)]
             first, middle, last = map(statistics.median, thirds)
             medians = [statistics.median(period) for period in periods[3:] if period]
-            grows = jumps(middle, last, SLACK[quantity]) or leaks(medians, SLACK[quantity])
+            grows = jumps(middle, last, SLACK[quantity])
+            # In a short run, the warm-up lasts to the end.
+            grows |= self.duration >= 30 * 60 and leaks(medians, SLACK[quantity])
             figures = "".join(f"{n:9.0f}" for n in (first, middle, last, max(map(max, thirds))))
             print(f"{subject:8}{quantity:12}{figures}{'  grows' if grows else ''}")
             if grows:

@@ -20,11 +20,10 @@ const startLimit = 30 * time.Second
 // A cluster of anchor or etcd, which the launcher runs. See docs/internals/testing.md.
 type cluster struct {
 	setup
-	servers     []*server
-	launcher    *exec.Cmd
-	commands    io.WriteCloser
-	answers     *bufio.Reader
-	etcdOptions []string
+	servers  []*server
+	launcher *exec.Cmd
+	commands io.WriteCloser
+	answers  *bufio.Reader
 }
 
 // Sends a command to the launcher, and returns its result.
@@ -45,21 +44,16 @@ func (c *cluster) start(size int, etcdOptions ...string) {
 		c.requirePrograms()
 		words = append(append(words, c.anchor(), "--"), c.anchorOptions()...)
 	} else {
-		words = append(words, must(exec.LookPath("etcd")))
+		words = append(words, must(exec.LookPath("etcd")), "--etcd-flags", "http", "--",
+			"--logger", "zap", "--log-level", "warn")
+		words = append(words, etcdOptions...)
 	}
 	c.launcher = command(words...)
 	c.commands = must(c.launcher.StdinPipe())
 	c.answers = bufio.NewReader(must(c.launcher.StdoutPipe()))
 	check(c.launcher.Start())
-	var founders []string
 	for len(c.servers) < size {
-		s := c.addServer(fmt.Sprint(len(c.servers) + 1))
-		founders = append(founders, "n"+s.number+"=http://"+c.tell("peer", s.number))
-	}
-	c.etcdOptions = append(etcdOptions, "--logger", "zap", "--log-level", "warn",
-		"--initial-cluster", strings.Join(founders, ","))
-	for _, s := range c.servers {
-		c.startServer(s)
+		c.startServer(c.addServer(fmt.Sprint(len(c.servers) + 1)))
 	}
 	if c.System == "anchor" {
 		c.tell("ready")
@@ -128,15 +122,7 @@ func (c *cluster) addServer(number string) *server {
 
 // Starts the server with its earlier data, and does not wait.
 func (c *cluster) startServer(s *server) {
-	if c.System == "anchor" {
-		c.tell("start", s.number)
-	} else {
-		client, peer := "http://"+s.address, "http://"+c.tell("peer", s.number)
-		c.tell(append([]string{"start-with", s.number, "--name", "n" + s.number,
-			"--data-dir", s.directory, "--listen-client-urls", client,
-			"--advertise-client-urls", client, "--listen-peer-urls", peer,
-			"--initial-advertise-peer-urls", peer}, c.etcdOptions...)...)
-	}
+	c.tell("start", s.number)
 	s.pid = must(strconv.Atoi(c.tell("pid", s.number)))
 }
 

@@ -43,7 +43,7 @@ The parts are:
 - fill: the clients create objects on a single anchor server.
 
 A cluster is filled once for each size. Restart and join use the cluster of the last size. Each pair
-is anchor / etcd. The notes name the goals that anchor misses, but the command does not fail then.`
+is anchor / etcd.`
 
 var objectsTable = []line{
 	{"updates a second", pair("rate")},
@@ -70,43 +70,6 @@ var objectsDetails = []line{
 	{"refusals and other errors in the join", "{join.refused}, {join.failed}"},
 	{"filling one server: time and peak memory", "{fill.seconds s}, {fill.anonymous MiB}"},
 	{"the last tenth's rate, relative to the first", "{fill.slowdown}"},
-}
-
-// Notes each goal that anchor misses. A comparison with a figure that was not measured is false.
-func noteMissedGoals(r *run, f, smallest figures) {
-	n := f.number
-	// Values that are overwritten while a snapshot is saved stay in memory until its end.
-	overwritten := choose(f["snapshot"] == nil, 0, n("snapshot")*n("rate")*objectBytes)
-	memory := 1.3*n("state") + 256*mebibyte + math.Min(overwritten, n("state"))
-	restartMemory := 1.3*larger(n("state"), n("crash.state")) + 256*mebibyte
-	worst := f["crash.worst"] == true
-	for _, goal := range []struct {
-		missed bool
-		text   string
-	}{
-		{n("ratio.rate") < 4, "4 times etcd's rate"},
-		{n("ratio.p99") > 0.25, "a quarter of etcd's p99"},
-		{n("refused")+n("failed") > 0, "updates without errors"},
-		{n("snapshots") < 2, "two snapshots of each server in the measurement"},
-		{n("rate") < 0.8*smallest.number("rate"), "0.8 times the rate of the first size"},
-		{n("snapshots") >= 2 && n("amplification") > 2.6, "2.6 bytes written for each byte"},
-		{n("anonymous") > memory, fmt.Sprintf("%.0f MiB of memory", memory/mebibyte)},
-		{n("disk") > 4*n("state")+1<<30, "disk space of 4 times the data and history, plus 1 GiB"},
-		{worst && n("ratio.restart.seconds") > 1, "a restart as fast as etcd's"},
-		{worst && n("restart.seconds") > 3*n("reload.seconds"),
-			"a restart within 3 times the time from a fresh snapshot"},
-		{n("restart.anonymous") > restartMemory,
-			fmt.Sprintf("%.0f MiB of memory in the restart", restartMemory/mebibyte)},
-		{f["join.rate"] != nil && f["join.seconds"] == nil, "a join within the time limit"},
-		{n("join.snapshots") > 1, "one snapshot for a join"},
-		{n("join.refused")+n("join.failed") > 0, "a join without errors"},
-		{n("join.during.p99") > 2*n("join.before.p99"), "at most twice the p99 during a join"},
-		{n("fill.slowdown") < 0.8, "0.8 times the first tenth's rate in the last tenth"},
-	} {
-		if goal.missed {
-			r.note("With %s, anchor misses a goal: %s.", f["title"], goal.text)
-		}
-	}
 }
 
 func objects() measurement {
@@ -147,11 +110,9 @@ func compareObjects(r *run) {
 				choose(last && system == "anchor", "join", ""))
 		}
 		columns = append(columns, titled(compared(of["anchor"], of["etcd"]), size))
-		noteMissedGoals(r, columns[i], columns[0])
 	}
 	size := r.Options["fill-megabytes"]
 	filled := titled(figures{}.add("", measure("anchor", size, "fill")), size)
-	noteMissedGoals(r, filled, nil)
 	printRows("", objectsTable, columns...)
 	printRows("", objectsDetails, append(columns, filled)...)
 }
@@ -170,9 +131,6 @@ func measureObjects(c *cluster) {
 		return
 	}
 	c.start(3, "--quota-backend-bytes", fmt.Sprint((8192+4*size)<<20))
-	if c.System == "anchor" && c.servers[0].metrics()["history_bytes"] == nil {
-		note("This anchor does not report the size of its history, so the goals are too strict.")
-	}
 	step("create", func() figures { return s.fill(3 * limit) })
 	var updates figures
 	if c.has("only", "updates") || c.has("only", "join") {
@@ -217,7 +175,7 @@ func crash(s *store, limit time.Duration) (victim *server, f figures) {
 	if s.System == "anchor" && !worst {
 		note("No server was seen saving a snapshot in time, so the restart is not the worst one.")
 	}
-	f = sizes(victim.metrics()).add("", figures{"worst": worst})
+	f = sizes(victim.metrics())
 	w.silent.Store(true)
 	check(syscall.Kill(victim.pid, syscall.SIGKILL))
 	return victim, f

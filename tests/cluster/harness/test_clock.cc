@@ -78,12 +78,15 @@ class Driver {
     state_ = new (mapped) TestClockState();
   }
 
+  bool follows_machine = false;
+
   TestClockState& state() const { return *state_; }
 
   // Returns the path of the shared memory.
   std::string start() {
     const std::scoped_lock lock(mutex_);
-    if (!thread_.joinable()) thread_ = std::jthread([this](const auto& stop) { run(stop); });
+    if (!follows_machine && !thread_.joinable())
+      thread_ = std::jthread([this](const auto& stop) { run(stop); });
     return "/proc/" + std::to_string(::getpid()) + "/fd/" + std::to_string(file_);
   }
 
@@ -165,6 +168,10 @@ std::string variable() {
   return "TEST_CLOCK_FILE=" + driver().start();
 }
 
+void follow_machine() {
+  driver().follows_machine = true;
+}
+
 void watch(pid_t process) {
   driver().watch(process);
 }
@@ -181,10 +188,10 @@ Instant now() {
 void wait_until_idle() {
   // One look may miss work that passes from one thread to another.
   int idle_looks = 0;
-  eventually([&] {
+  ANCHOR_ASSERT(eventually([&] {
     idle_looks = driver().is_idle() ? idle_looks + 1 : 0;
     return idle_looks == 2;
-  });
+  }));
 }
 
 void set_date(std::chrono::system_clock::time_point date) {

@@ -6,6 +6,7 @@
 #include <concepts>
 #include <string>
 
+#include "core/base/assert.h"
 #include "core/base/time.h"
 #include "tests/cluster/harness/eventually.h"
 
@@ -22,6 +23,10 @@ namespace anchor::cluster::test_clock {
 // Returns the variable ("NAME=value") with which libtest_clock.so finds the clock. The first call
 // starts the thread that drives the clock.
 std::string variable();
+
+// Lets the clock run like the machine's, for clusters with a server that cannot load the library.
+// Requires: no server was started yet.
+void follow_machine();
 
 // Begins and ends to take the threads of a process into account.
 void watch(pid_t process);
@@ -54,7 +59,7 @@ bool fast_forward_until(std::predicate auto condition) {
 
 // Returns when this much time has passed for the servers.
 inline void pass(Duration time) {
-  fast_forward_until([end = now() + time] { return now() >= end; });
+  ANCHOR_ASSERT(fast_forward_until([end = now() + time] { return now() >= end; }));
 }
 
 }  // namespace anchor::cluster::test_clock
