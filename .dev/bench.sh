@@ -81,11 +81,7 @@ cmd_bench() {
       export RELEASED_ANCHORCTL
       MINUTES=${2:-80} exec tests/backup/run.sh build bucket_bench.Bench
       ;;
-    instructions)
-      install_missing valgrind
-      build release "${targets[@]}"
-      exec tests/bench/instructions.sh "${@:2}"
-      ;;
+    instructions) install_missing valgrind ;;
     compare | etcd | objects | neighbours)
       [[ $1 != compare ]] || targets+=(bench_watch_load)
       choose_bench_etcd

@@ -145,6 +145,13 @@ function(anchor_tests name)
   add_executable(tests_${name} ${sources})
   target_link_libraries(tests_${name}
     PRIVATE ${arg_LIBRARIES} anchor_test_paths rapidcheck anchor_test_main anchor_test_options)
+  # The linker keeps the first copy of an inline function. With the tests' copies, which are not
+  # optimised, simulations and JSON would take twice as long.
+  set(archives ${arg_LIBRARIES} anchor_core)
+  list(FILTER archives INCLUDE REGEX "^anchor_(core|sim_lib|io|server|cli)$")
+  list(TRANSFORM archives REPLACE ".+" "$<TARGET_FILE:\\0>")
+  list(JOIN archives , archives)
+  target_link_options(tests_${name} PRIVATE LINKER:--whole-archive,${archives},--no-whole-archive)
   # Each file has a namespace of its own, so that names do not collide.
   anchor_compile_together(tests_${name})
   anchor_discover_tests(tests_${name} ${name}.
@@ -157,19 +164,13 @@ anchor_tests(core FOLDERS core/base core/raft core/kv core/replica core/discover
 target_sources(tests_core PRIVATE core/raft/raft_generators.cc core/replica/generators.cc)
 # rapidcheck's templates are as many as all others, and only the property tests need them.
 anchor_compile_together(tests_core APART "rc::|RC_")
-anchor_tests(sim FOLDERS sim LIBRARIES anchor_sim_tools)
-# The linker keeps the first copy of an inline function. With the tests' copies, which are not
-# optimised, simulations would take twice as long.
-foreach(target tests_core tests_sim)
-  target_link_options(${target} PRIVATE
-    LINKER:--whole-archive,$<TARGET_FILE:anchor_sim_lib>,$<TARGET_FILE:anchor_core>
-    LINKER:--no-whole-archive)
-  target_link_libraries(${target} PRIVATE anchor_allocator)
-endforeach()
+anchor_tests(sim FOLDERS sim LIBRARIES anchor_sim_tools anchor_sim_lib)
+target_link_libraries(tests_core PRIVATE anchor_allocator)
+target_link_libraries(tests_sim PRIVATE anchor_allocator)
 # One suite runs on the simulator's disk too.
 anchor_tests(io FOLDERS io LIBRARIES anchor_io anchor_sim_lib)
-anchor_tests(server FOLDERS server LIBRARIES anchor_server anchor_proto_etcd)
-anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli)
+anchor_tests(server FOLDERS server LIBRARIES anchor_server anchor_io anchor_proto_etcd)
+anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli anchor_io)
 # Real processes of the program `anchor`, on the loopback.
 set(launching connection http_client process slow_disk test_certificates test_clock test_cluster
   test_node)
@@ -197,7 +198,7 @@ anchor_compile_together(anchor_harness)
 anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*:*/Disaster.*
   SERIAL *Alone.*
   LONG DamagedDirectories.*:LostPower.Wa*
-  LIBRARIES anchor_client_api anchor_cli anchor_harness)
+  LIBRARIES anchor_client_api anchor_cli anchor_io anchor_harness)
 foreach(name slow_disk test_clock slept_clock stop_after_fork name_server crashing_put)
   anchor_preloaded_library(${name} cluster/harness/${name}_preload.cc)
 endforeach()

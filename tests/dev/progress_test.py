@@ -7,7 +7,7 @@ class Progress(ProjectCase):
             return f"timeout 60 sh -c 'until grep -q \"{text}\" ../said; do sleep 0.1; done'"
 
         self.override("progress_seconds=1; exec >said")
-        self.project({"slow": wait_for(":.. testing slow")}, wait_for(":.. building a/batch$"))
+        self.project({"slow": wait_for(":.. testing slow")}, wait_for(":.. building a/b$"))
         self.dev_test()
 
     def test_failed_build_shows_its_output_and_runs_no_test(self):

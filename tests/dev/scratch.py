@@ -47,10 +47,12 @@ class ProjectCase(ScratchCase):
         """Writes a CMake project whose tests and only step of the build are shell commands."""
         self.write("build.sh", build)
         lines = ["cmake_minimum_required(VERSION 3.25)", "project(test NONE)", "enable_testing()"]
-        lines.append("add_custom_target(a ALL sh ../build.sh -o CMakeFiles/a.dir/batch_cxx.cxx.o)")
+        lines.append(
+            "add_custom_target(test_programs sh ../build.sh -o CMakeFiles/a.dir/b_cxx.cxx.o)"
+        )
         for name, command in tests.items():
             lines.append(f"add_test({name} sh -c [[{command}]])")
-            lines.append(f'file(APPEND build/test_needs.tsv "{name}\\tall\\n")')
+            lines.append(f'file(APPEND build/test_needs.tsv "{name}\\ttest_programs\\n")')
         self.write("CMakeLists.txt", "\n".join(lines))
         preset = {"name": "release", "configurePreset": "release"}
         presets = {

@@ -6,13 +6,10 @@
 #
 # THOUSANDS is the number of keys; anchorctl reads 1,000 in a request. The default is 10.
 set -euo pipefail
-export XDG_CONFIG_HOME=/dev/null  # ignores the user's configuration of anchorctl
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
-PATH=$(cd "$1" && pwd):$PATH
+source "$root/tests/cluster/harness/script_setup.sh"
 thousands=${2:-10}
-scratch=$(mktemp -d)
-network=127.$((1 + $$ / 256 % 250)).$(($$ % 256))
 for i in 1 2 3 4 5 6; do export "DB$i=$network.$i"; done
 export ETCD=$network.7:22379 ETCDCTL_API=3
 export ANCHOR_ELECTION_TIMEOUT=1s  # a busy machine must not depose the leader
@@ -21,8 +18,6 @@ stop_servers() {
   jobs -p | xargs -r kill -KILL 2>/dev/null || true
   wait 2>/dev/null
 }
-trap 'stop_servers; rm -rf "$scratch"' EXIT
-trap 'exit 130' INT TERM
 
 # Speeds up the manual's waiting loops, and ends them if their condition never holds.
 sleep() {

@@ -37,7 +37,7 @@ func measurements() map[string]measurement {
 		"backup": backup(), "compare": comparison(false), "cpu": cpu(), "etcd": comparison(true),
 		"failover": failover(), "kubernetes": kubernetes(), "listing": listing(),
 		"metrics": metrics(), "neighbours": neighbours(), "objects": objects(),
-		"overload": overload(), "stalls": stalls(),
+		"instructions": instructions(), "overload": overload(), "stalls": stalls(),
 	}
 }
 

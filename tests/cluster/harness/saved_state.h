@@ -5,7 +5,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <thread>
 
 #include "core/storage/snapshot_codec.h"
 #include "io/storage/file.h"

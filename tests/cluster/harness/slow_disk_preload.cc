@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <cstdlib>
@@ -45,11 +46,8 @@ void wait_for_the_disk(std::uint64_t us = state().delay_us) {
   // The process may have the clock of test_clock.h, whose skips interrupt the sleep.
   using Clock = std::chrono::steady_clock;
   const auto end = Clock::now() + std::chrono::microseconds(us);
-  for (auto now = Clock::now(); now < end; now = Clock::now()) {
-    const std::int64_t ns = std::chrono::nanoseconds(end - now).count();
-    const timespec left{.tv_sec = ns / 1'000'000'000, .tv_nsec = ns % 1'000'000'000};
-    ::nanosleep(&left, nullptr);
-  }
+  for (auto now = Clock::now(); now < end; now = Clock::now())
+    ::usleep(std::min<std::int64_t>((end - now) / std::chrono::microseconds(1), 100'000));
 }
 
 bool is_synchronous(int file) {

@@ -90,19 +90,10 @@ class Driver {
     return "/proc/" + std::to_string(::getpid()) + "/fd/" + std::to_string(file_);
   }
 
-  void watch(pid_t process) {
+  // Calls the function with the set of the watched processes.
+  auto with_processes(const auto& function) {
     const std::scoped_lock lock(mutex_);
-    processes_.insert(process);
-  }
-
-  void forget(pid_t process) {
-    const std::scoped_lock lock(mutex_);
-    processes_.erase(process);
-  }
-
-  bool is_idle() {
-    const std::scoped_lock lock(mutex_);
-    return std::ranges::none_of(threads_of(processes_), &Thread::busy);
+    return function(processes_);
   }
 
   void count_fast_forwards(int change) {
@@ -173,11 +164,11 @@ void follow_machine() {
 }
 
 void watch(pid_t process) {
-  driver().watch(process);
+  driver().with_processes([&](auto& processes) { processes.insert(process); });
 }
 
 void forget(pid_t process) {
-  driver().forget(process);
+  driver().with_processes([&](auto& processes) { processes.erase(process); });
 }
 
 Instant now() {
@@ -189,7 +180,8 @@ void wait_until_idle() {
   // One look may miss work that passes from one thread to another.
   int idle_looks = 0;
   ANCHOR_ASSERT(eventually([&] {
-    idle_looks = driver().is_idle() ? idle_looks + 1 : 0;
+    const std::vector<Thread> threads = driver().with_processes(threads_of);
+    idle_looks = std::ranges::none_of(threads, &Thread::busy) ? idle_looks + 1 : 0;
     return idle_looks == 2;
   }));
 }

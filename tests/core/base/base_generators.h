@@ -9,6 +9,7 @@
 #include <initializer_list>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <variant>
 #include <vector>
 
@@ -29,6 +30,10 @@ inline std::uint64_t draw_below(std::uint64_t bound) {
 inline bool draw_flag() {
   return draw_below(2) == 1;
 }
+// Half of the numbers are small, so that equal ones occur.
+inline std::uint64_t draw_number() {
+  return draw_flag() ? *rc::gen::arbitrary<std::uint64_t>() : draw_below(5);
+}
 template <typename T>
 T draw_one_of(std::initializer_list<T> values) {
   return values.begin()[draw_below(values.size())];
@@ -44,10 +49,9 @@ inline void randomise(std::string& text) {
 inline void randomise(Bytes& bytes) {
   bytes = Bytes::copy_of(*rc::gen::arbitrary<std::string>());
 }
-// Half of the numbers are small, so that equal ones occur.
 template <typename Tag>
 void randomise(Strong<Tag>& number) {
-  number = Strong<Tag>(draw_flag() ? *rc::gen::arbitrary<std::uint64_t>() : draw_below(5));
+  number = Strong<Tag>(draw_number());
 }
 inline void randomise(Duration& duration, Duration longest = Duration::max()) {
   duration = Duration(*rc::gen::inRange<Duration::rep>(0, longest.count()));
@@ -98,9 +102,12 @@ std::vector<T> draw_sorted_by_id() {
   return list;
 }
 
-// A base for rc::Arbitrary<T>, which makes T usable as the parameter of a property.
+}  // namespace anchor
+
+// Makes each class with a randomise() usable as the parameter of a property.
 template <typename T>
-struct Randomised {
+  requires std::is_class_v<T> && requires(T& value) { randomise(value); }
+struct rc::Arbitrary<T> {
   static rc::Gen<T> arbitrary() {
     return rc::gen::exec([] {
       T value{};
@@ -109,10 +116,3 @@ struct Randomised {
     });
   }
 };
-
-}  // namespace anchor
-
-template <typename Tag>
-struct rc::Arbitrary<anchor::Strong<Tag>> : anchor::Randomised<anchor::Strong<Tag>> {};
-template <>
-struct rc::Arbitrary<anchor::Bytes> : anchor::Randomised<anchor::Bytes> {};

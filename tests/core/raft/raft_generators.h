@@ -19,21 +19,3 @@ void randomise(Entry& entry);
 void randomise(Message& message);
 
 }  // namespace anchor::raft
-
-namespace rc {
-
-template <>
-struct Arbitrary<anchor::raft::ServerId> : anchor::Randomised<anchor::raft::ServerId> {};
-template <>
-struct Arbitrary<anchor::raft::LogPosition> : anchor::Randomised<anchor::raft::LogPosition> {};
-template <>
-struct Arbitrary<anchor::raft::Member> : anchor::Randomised<anchor::raft::Member> {};
-template <>
-struct Arbitrary<anchor::raft::SharedConfiguration>
-    : anchor::Randomised<anchor::raft::SharedConfiguration> {};
-template <>
-struct Arbitrary<anchor::raft::Entry> : anchor::Randomised<anchor::raft::Entry> {};
-template <>
-struct Arbitrary<anchor::raft::Message> : anchor::Randomised<anchor::raft::Message> {};
-
-}  // namespace rc

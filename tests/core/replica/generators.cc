@@ -5,10 +5,9 @@
 namespace anchor::kv::generators {
 namespace {
 
-// Half of the numbers are small, so that equal ones occur.
 template <typename T = std::uint64_t>
 T any_number() {
-  return T(draw_flag() ? *rc::gen::arbitrary<std::uint64_t>() : draw_below(5));
+  return T(draw_number());
 }
 std::string any_text() {
   return *rc::gen::arbitrary<std::string>();

@@ -25,22 +25,3 @@ void randomise(CommandResult& result);
 }  // namespace kv
 
 }  // namespace anchor
-
-namespace rc {
-
-template <>
-struct Arbitrary<anchor::FoundingProposal> : anchor::Randomised<anchor::FoundingProposal> {};
-template <>
-struct Arbitrary<anchor::FoundingHello> : anchor::Randomised<anchor::FoundingHello> {};
-template <>
-struct Arbitrary<anchor::codec::StableState> : anchor::Randomised<anchor::codec::StableState> {};
-template <>
-struct Arbitrary<anchor::kv::LeaseStatus> : anchor::Randomised<anchor::kv::LeaseStatus> {};
-template <>
-struct Arbitrary<anchor::kv::ChangeAccess> : anchor::Randomised<anchor::kv::ChangeAccess> {};
-template <>
-struct Arbitrary<anchor::kv::Command> : anchor::Randomised<anchor::kv::Command> {};
-template <>
-struct Arbitrary<anchor::kv::CommandResult> : anchor::Randomised<anchor::kv::CommandResult> {};
-
-}  // namespace rc

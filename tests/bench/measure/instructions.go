@@ -1,0 +1,77 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"time"
+)
+
+const instructionsHelp = `./dev bench instructions [OPTION...] [DIRECTORY...]
+
+Counts the instructions of all servers for one put, with valgrind. 256 clients write through the
+leader on 16 connections. Unlike a time, this figure shows a change of one percent. The options and
+their defaults are --size 3, --seconds 20 and --value-bytes 256.
+
+Each DIRECTORY has the anchor of another version, with which this one is compared. What the idle
+servers need in the same time is subtracted, since valgrind slows only the puts down. Versions up to
+1ac75ca do not start under valgrind. The profiles stay in build/bench/instructions.`
+
+var instructionsTable = []line{
+	{"version", "{title}"},
+	{"instructions for each put", "{instructions}"},
+	{"this version needs more", "{more %}"},
+}
+
+func instructions() measurement {
+	return measurement{
+		help: instructionsHelp, operands: "[^-].*", part: countInstructions,
+		options: options{"size": {"3", positive}, "seconds": {"20", positive},
+			"value-bytes": {"256", positive}},
+		run: func(r *run) {
+			own := figures{}.add("", find(r.measure(r.setup), "put"))
+			rows := []figures{own.add("", figures{"title": "this version"})}
+			for _, directory := range r.Operands {
+				other := figures{}.add("", find(r.measure(r.on(directory)), "put"))
+				more := own.number("instructions")/other.number("instructions") - 1
+				rows = append(rows, other.add("", figures{"title": directory, "more": more}))
+			}
+			printColumns(instructionsTable, rows)
+		},
+	}
+}
+
+func countInstructions(c *cluster) {
+	script := fmt.Sprintf("#!/bin/sh\nexec valgrind -q --tool=callgrind %q %q \"$@\"\n",
+		"--callgrind-out-file="+c.path("profile.%p"), c.anchor())
+	check(os.WriteFile(c.path("anchor"), []byte(script), 0o777))
+	check(os.Symlink(c.Build+"/anchorctl", c.path("anchorctl")))
+	c.Programs = c.Directory
+	c.ServerOptions = append(c.ServerOptions,
+		"--io-threads", "0", "--slow-request", "0s", "--election-timeout", "3s")
+	c.start(c.number("size"))
+	put := func(seconds string) figures {
+		return must(runBench(c.anchorctl(strings.Fields("bench put -q -o json --clients 256 " +
+			"--connections 16 --keys 1000 --warmup 0s --endpoints " + c.leader().address +
+			" --value-bytes " + c.Options["value-bytes"] + " --duration " + seconds + "s")...)...))
+	}
+	// Returns the servers' instructions since the last call, and leaves them in profile.PID.N.
+	dumps := 0
+	dump := func() (sum float64) {
+		dumps++
+		for _, s := range c.servers {
+			vgdb := command("vgdb", fmt.Sprint("--pid=", s.pid), "dump")
+			vgdb.Stderr = nil
+			check(vgdb.Run())
+			profile := must(os.ReadFile(c.path(fmt.Sprintf("profile.%d.%d", s.pid, dumps))))
+			sum += numberAfter(profile, "\ntotals:")
+		}
+		return sum
+	}
+	put("3")
+	dump()
+	time.Sleep(c.seconds("seconds"))
+	idle := dump()
+	puts := put(c.Options["seconds"]).number("ops")
+	report("put", figures{"instructions": (dump() - idle) / puts})
+}
