@@ -8,7 +8,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <cstdlib>
@@ -47,7 +46,7 @@ void wait_for_the_disk(std::uint64_t us = state().delay_us) {
   using Clock = std::chrono::steady_clock;
   const auto end = Clock::now() + std::chrono::microseconds(us);
   for (auto now = Clock::now(); now < end; now = Clock::now())
-    ::usleep(std::min<std::int64_t>((end - now) / std::chrono::microseconds(1), 100'000));
+    ::usleep(static_cast<useconds_t>((end - now) / std::chrono::microseconds(1)));
 }
 
 bool is_synchronous(int file) {
