@@ -3,7 +3,7 @@
 # far as the memory of the machine and of this control group allows. With --batch-files, prints the
 # most files that one compiler gets. Tests put other /proc and /sys below ROOT.
 set -euo pipefail
-printed=jobs
+printed='jobs'
 [[ ${1:-} != --batch-files ]] || { printed=batch_files && shift; }
 root=${1:-}
 

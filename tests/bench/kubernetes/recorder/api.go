@@ -11,8 +11,6 @@ import (
 	"net/url"
 	"os"
 	"time"
-
-	"../../measure"
 )
 
 // A JSON object.
@@ -26,7 +24,7 @@ type api struct {
 
 func newAPI(base, authority, token string) *api {
 	certificate, err := os.ReadFile(authority)
-	measure.Check(err)
+	check(err)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(certificate)
 	// This transport uses no proxy.
@@ -42,15 +40,15 @@ func (a *api) open(manager, method, path, contentType string, body any) io.ReadC
 	if body != nil {
 		var err error
 		text, err = json.Marshal(body)
-		measure.Check(err)
+		check(err)
 	}
 	for attempts := 1; ; attempts++ {
 		request, err := http.NewRequest(method, a.base+path, bytes.NewReader(text))
-		measure.Check(err)
+		check(err)
 		request.Header = http.Header{"Authorization": {"Bearer " + a.token},
 			"Content-Type": {contentType}, "User-Agent": {manager}}
 		answer, err := a.client.Do(request)
-		measure.Check(err)
+		check(err)
 		if answer.StatusCode < 300 {
 			return answer.Body
 		}
@@ -58,7 +56,7 @@ func (a *api) open(manager, method, path, contentType string, body any) io.ReadC
 		answer.Body.Close()
 		overloaded := answer.StatusCode == http.StatusTooManyRequests || answer.StatusCode >= 500
 		if !overloaded || attempts == 5 {
-			measure.Check(fmt.Errorf("%s %s: %s: %.1000s", method, path, answer.Status, reason))
+			check(fmt.Errorf("%s %s: %s: %.1000s", method, path, answer.Status, reason))
 		}
 		time.Sleep(time.Second)
 	}
@@ -69,9 +67,9 @@ func (a *api) call(manager, method, path, contentType string, body, result any) 
 	answer := a.open(manager, method, path, contentType, body)
 	defer answer.Close()
 	text, err := io.ReadAll(answer)
-	measure.Check(err)
+	check(err)
 	if result != nil {
-		measure.Check(json.Unmarshal(text, result))
+		check(json.Unmarshal(text, result))
 	}
 }
 

@@ -5,8 +5,6 @@ import (
 	"io/fs"
 	"path"
 	"strings"
-
-	"../../measure"
 )
 
 // Maximum Deployments that roll out at the same time.
@@ -44,7 +42,7 @@ type applications struct {
 // Creates the namespaces. Each has one application of each manifest, until there are `count`.
 func newApplications(api *api, count int) *applications {
 	manifests, err := fs.Glob(files, "manifests/[a-z]*.yaml")
-	measure.Check(err)
+	check(err)
 	a := &applications{api: api, rolledOut: make(chan metadata, 1000)}
 	for number := 0; number < count; number++ {
 		file, group := manifests[number%len(manifests)], number/len(manifests)

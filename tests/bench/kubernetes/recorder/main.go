@@ -7,12 +7,11 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"log"
 	"os"
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
-
-	"../../measure"
 )
 
 // The recording ends after the put of this key, which it does not include.
@@ -26,12 +25,12 @@ func printWrites(store *clientv3.Client) (count int) {
 	output := bufio.NewWriter(os.Stdout)
 	replies := store.Watch(context.Background(), "", clientv3.WithPrefix(), clientv3.WithRev(1))
 	for reply := range replies {
-		measure.Check(reply.Err())
+		check(reply.Err())
 		for _, event := range reply.Events {
 			verb := "update"
 			switch {
 			case string(event.Kv.Key) == endKey:
-				measure.Check(output.Flush())
+				check(output.Flush())
 				return count
 			case event.Type == clientv3.EventTypeDelete:
 				verb = "delete"
@@ -45,7 +44,7 @@ func printWrites(store *clientv3.Client) (count int) {
 			count++
 		}
 	}
-	measure.Check(fmt.Errorf("the watch of the store has ended after %d writes", count))
+	check(fmt.Errorf("the watch of the store has ended after %d writes", count))
 	return count
 }
 
@@ -62,10 +61,11 @@ func main() {
 	limit := flag.Duration("limit", 15*time.Minute, "maximum time")
 	flag.Parse()
 	time.AfterFunc(*limit, func() {
-		measure.Check(fmt.Errorf("the rollout was not complete after %v", *limit))
+		check(fmt.Errorf("the rollout was not complete after %v", *limit))
 	})
 
-	store := measure.Connect([]measure.Server{{Address: *storeAddress}})
+	store, err := clientv3.NewFromURL(*storeAddress)
+	check(err)
 	printed := make(chan int)
 	go func() { printed <- printWrites(store) }()
 
@@ -86,7 +86,13 @@ func main() {
 	}
 	// The controllers send their events in the background.
 	time.Sleep(3 * time.Second)
-	_, err := store.Put(context.Background(), endKey, "")
-	measure.Check(err)
+	_, err = store.Put(context.Background(), endKey, "")
+	check(err)
 	logf("recorded %d writes", <-printed)
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
 }

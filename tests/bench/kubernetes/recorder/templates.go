@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"sigs.k8s.io/yaml"
-
-	"../../measure"
 )
 
 //go:embed manifests/*.yaml node.yaml
@@ -45,12 +43,12 @@ func render(file string, seed int, values any) (objects []object) {
 		"hex": randomHex,
 		"now": now,
 	}).ParseFS(files, "manifests/_parts.yaml", file)
-	measure.Check(err)
+	check(err)
 	var text bytes.Buffer
-	measure.Check(parsed.ExecuteTemplate(&text, path.Base(file), values))
+	check(parsed.ExecuteTemplate(&text, path.Base(file), values))
 	for _, document := range bytes.Split(text.Bytes(), []byte("\n---\n")) {
 		var o object
-		measure.Check(yaml.UnmarshalStrict(document, &o))
+		check(yaml.UnmarshalStrict(document, &o))
 		objects = append(objects, o)
 	}
 	return objects
