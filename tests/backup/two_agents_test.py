@@ -16,7 +16,7 @@ import signal
 import time
 
 from failing_s3 import error
-from harness import BackupCase, ask, eventually
+from harness import BackupCase, ask
 
 REPEAT_ROUNDS = 8  # a repeated request arrives within this number of rounds
 
@@ -100,7 +100,9 @@ class TwoAgents(BackupCase):
             self.start_agent("--snapshot-every", "700ms", *options, environment=signer)
             for signer in ({"AWS_ACCESS_KEY_ID": "first"}, {"AWS_ACCESS_KEY_ID": "second"})
         ]
-        eventually(lambda: any("stored a snapshot" in agent.output() for agent in agents))
+        # Both may find the backup empty, and then each begins at its own snapshot.
+        for agent in agents:
+            agent.catch_up()
         self.s3.spoil = self.spoil
         for _ in range(int(os.environ.get("ROUNDS", 20))):
             self.disturb(self.random.choice(agents))

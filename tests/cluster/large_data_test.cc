@@ -100,16 +100,18 @@ class MemoryLimit : public testing::Test {
     }
     return false;
   }
-  void start(const char* limit, const std::vector<std::string>& options = {}) {
+  void start(const char* limit, std::vector<std::string> options = {}) {
     std::ofstream(group_ + limit_file_) << limit;
+    options.insert(options.end(), {"--disk-reserve", "1MiB", "--io-threads", "0"});
     node_.start(options);
   }
 
   std::string group_;
   std::string limit_file_;
   std::string disk_ = program_path("large-data-" + std::to_string(::getpid()));
-  Cluster cluster_{1};
-  Node& node_ = cluster_[0];
+  Cluster cluster_{0UZ};
+  // The kernel enforces the limit by the machine's clock, so the server must watch it by that too.
+  Node& node_ = cluster_.add("n1", {.test_options = false});
 };
 
 TEST_F(MemoryLimit, SetsQuotaOfNewCluster) {
@@ -125,7 +127,7 @@ TEST_F(MemoryLimit, RefusesWritesWhateverTheQuota) {
   ASSERT_EQ(refused.status, 507) << node_.output();
   EXPECT_TRUE(refused.body.contains("memory")) << refused.body;
   int round = 0;
-  EXPECT_TRUE(fast_forward_until([&] {
+  EXPECT_TRUE(eventually([&] {
     fill(node_, 600, "more" + std::to_string(++round) + "-");
     return verdict_of(node_).contains("only deletes are accepted") &&
            node_.get("/metrics")->body.contains("anchor_short_of_memory 1");
@@ -142,7 +144,7 @@ TEST_F(MemoryLimit, RefusesWritesWhateverTheQuota) {
   for (int i = 0; i < 100; ++i) {
     EXPECT_EQ(node_.request(io::HttpMethod::kDelete, "/kv/k" + std::to_string(i))->status, 200);
   }
-  EXPECT_TRUE(fast_forward_until([&] { return fill(node_, 1).status == 200; })) << node_.output();
+  EXPECT_TRUE(eventually([&] { return fill(node_, 1).status == 200; })) << node_.output();
 }
 
 }  // namespace
