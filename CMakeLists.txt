@@ -56,12 +56,22 @@ if(NOT batch_files)
     OUTPUT_VARIABLE batch_files OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 endif()
 
+# The compiler runs faster with huge pages. The C library's option covers what it gets from malloc.
+set(launcher env GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
+set(huge_pages ${PROJECT_BINARY_DIR}/huge_pages.so)
+# LD_PRELOAD cannot name a path with a space or a colon.
+if(CMAKE_COMPILER_IS_GNUCXX AND NOT CMAKE_CROSSCOMPILING AND NOT huge_pages MATCHES "[ :]")
+  execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND
+    ${CMAKE_C_COMPILER} -shared -fPIC -o ${huge_pages} ${PROJECT_SOURCE_DIR}/.dev/huge_pages.c)
+  list(APPEND launcher LD_PRELOAD=${huge_pages})
+endif()
 find_program(CCACHE ccache)
 if(CCACHE AND NOT ANCHOR_PRECOMPILE)
   # With the base directory, all clones on a machine share ccache's results.
-  set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${CCACHE})
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_C_COMPILER_LAUNCHER})
+  list(APPEND launcher CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${CCACHE})
 endif()
+set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
+set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
 # The options of Debian 13's dpkg-buildflags with hardening=+all. Its compilers add PIE themselves.
 if(ANCHOR_HARDEN AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND NOT ANCHOR_SANITIZE)
   add_compile_options(-fstack-protector-strong -fstack-clash-protection)
