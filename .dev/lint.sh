@@ -58,7 +58,8 @@ lint_scripts() {
   local folder
   install_missing shellcheck
   sources '*.sh' dev .ci/run |
-    with_files shellcheck --severity=warning --external-sources --source-path=SCRIPTDIR
+    with_files -P "$(nproc)" -n 16 \
+      shellcheck --severity=warning --external-sources --source-path=SCRIPTDIR
   install_npm_packages
   for folder in tests/console tests/kubernetes; do
     "$folder/node_modules/.bin/tsc" --project "$folder"

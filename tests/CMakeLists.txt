@@ -6,9 +6,11 @@ if(POLICY CMP0174)
   cmake_policy(SET CMP0174 NEW)
 endif()
 
-# Fortified headers need optimisation, and define functions that some tests replace.
+# Fortified headers need optimisation, and define functions that some tests replace. The rest of the
+# hardening would only take time to compile.
 get_directory_property(options COMPILE_OPTIONS)
 list(TRANSFORM options REPLACE " -D_FORTIFY_SOURCE=2" "")
+list(FILTER options EXCLUDE REGEX "^-fstack-")
 set_directory_properties(PROPERTIES COMPILE_OPTIONS "${options}")
 
 # What `./dev test` builds without --all or a pattern.
@@ -22,6 +24,10 @@ target_link_libraries(anchor_test_paths PRIVATE anchor_warnings)
 # Compiling and linking tests takes longer than running them, so they are not optimised.
 add_library(anchor_test_options INTERFACE)
 target_compile_options(anchor_test_options INTERFACE -O0)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # Otherwise std::move and std::forward become a function for each type.
+  target_compile_options(anchor_test_options INTERFACE -ffold-simple-inlines)
+endif()
 if(ANCHOR_SANITIZE)
   target_compile_definitions(anchor_test_options INTERFACE ANCHOR_SANITIZED)
 elseif(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
@@ -136,8 +142,9 @@ endfunction()
 
 # One test program for each folder of the tree that has tests.
 function(anchor_tests name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "OTHER_PROGRAMS;LONG;SERIAL" "FOLDERS;LIBRARIES")
-  set(sources)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "OTHER_PROGRAMS;LONG;SERIAL;APART"
+    "FOLDERS;SOURCES;LIBRARIES")
+  set(sources ${arg_SOURCES})
   foreach(folder ${arg_FOLDERS})
     file(GLOB found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_test.cc)
     list(APPEND sources ${found})
@@ -153,17 +160,16 @@ function(anchor_tests name)
   list(JOIN archives , archives)
   target_link_options(tests_${name} PRIVATE LINKER:--whole-archive,${archives},--no-whole-archive)
   # Each file has a namespace of its own, so that names do not collide.
-  anchor_compile_together(tests_${name})
+  anchor_compile_together(tests_${name} APART "${arg_APART}")
   anchor_discover_tests(tests_${name} ${name}.
     OTHER_PROGRAMS "${arg_OTHER_PROGRAMS}" LONG "${arg_LONG}" SERIAL "${arg_SERIAL}")
 endfunction()
 
-# The core's storage is tested on the simulator's disk.
+# The core's storage is tested on the simulator's disk. rapidcheck's templates are as many as all
+# others, and only the property tests need them.
 anchor_tests(core FOLDERS core/base core/raft core/kv core/replica core/discovery core/codec
-  core/storage core/repair LIBRARIES anchor_sim_lib)
-target_sources(tests_core PRIVATE core/raft/raft_generators.cc core/replica/generators.cc)
-# rapidcheck's templates are as many as all others, and only the property tests need them.
-anchor_compile_together(tests_core APART "rc::|RC_")
+  core/storage core/repair SOURCES core/raft/raft_generators.cc core/replica/generators.cc
+  APART "rc::|RC_" LIBRARIES anchor_sim_lib)
 anchor_tests(sim FOLDERS sim LIBRARIES anchor_sim_tools anchor_sim_lib)
 target_link_libraries(tests_core PRIVATE anchor_allocator)
 target_link_libraries(tests_sim PRIVATE anchor_allocator)
@@ -171,6 +177,12 @@ target_link_libraries(tests_sim PRIVATE anchor_allocator)
 anchor_tests(io FOLDERS io LIBRARIES anchor_io anchor_sim_lib)
 anchor_tests(server FOLDERS server LIBRARIES anchor_server anchor_io anchor_proto_etcd)
 anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli anchor_io)
+# With sanitizers, a program's start and its search for leaks take longer than most of its tests.
+if(ANCHOR_SANITIZE)
+  foreach(name core io server cli)
+    anchor_command_test(whole.${name} LONG NEEDS tests_${name} COMMAND tests_${name})
+  endforeach()
+endif()
 # Real processes of the program `anchor`, on the loopback.
 set(launching connection http_client process slow_disk test_certificates test_clock test_cluster
   test_node)
@@ -214,7 +226,7 @@ add_subdirectory(crash)
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 anchor_command_test(mutants.fit COMMAND ${here}/mutants/run.sh --check)
 set(unittest env --chdir=${here}/dev python3 -B -m unittest --verbose)
-anchor_command_test(dev.scripts
+anchor_command_test(dev.scripts WAITS
   COMMAND ${unittest} check_test jobs_test progress_test results_test selection_test steps_test
     without_apt_test)
 anchor_command_test(dev.clang_tidy OTHER_PROGRAMS COMMAND ${unittest} clang_tidy_test)
