@@ -1,5 +1,8 @@
 #include "tests/paths.h"
 
+#include <fstream>
+#include <sstream>
+
 namespace anchor {
 
 std::string source_path(const std::string& name) {
@@ -8,6 +11,10 @@ std::string source_path(const std::string& name) {
 
 std::string program_path(const std::string& name) {
   return ANCHOR_PROGRAMS "/" + name;
+}
+
+std::string file_text(const std::string& path) {
+  return (std::ostringstream() << std::ifstream(path).rdbuf()).str();
 }
 
 }  // namespace anchor

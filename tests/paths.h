@@ -12,4 +12,7 @@ std::string source_path(const std::string& name);
 // Returns the path of a built program or library, such as "anchor" or "anchorctl".
 std::string program_path(const std::string& name);
 
+// Returns all bytes of a file, or none if it cannot be read.
+std::string file_text(const std::string& path);
+
 }  // namespace anchor

@@ -1,4 +1,4 @@
-// The program of failover.sh, which describes the measurement.
+// The program of measure/failover.go, which describes the measurement.
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>

@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <fstream>
-#include <iterator>
 #include <ranges>
 
 #include "cli/verbs/verbs.h"
@@ -222,8 +220,7 @@ TEST(CommandLine, HelpOfEveryVerbHasExamples) {
 }
 
 TEST(CommandLine, EveryVerbIsInTheDocument) {
-  std::ifstream file(source_path("docs/reference/anchorctl.md"));
-  const std::string document(std::istreambuf_iterator<char>(file), {});
+  const std::string document = file_text(source_path("docs/reference/anchorctl.md"));
   for (const VerbFamily& family : verb_families()) {
     for (const auto& verb : family.make()) {
       const std::string name = verb->help().name;

@@ -30,11 +30,6 @@ io::HttpResponse backup(std::string bytes) {
   return response(200, std::move(bytes), {{"Content-Type", "application/octet-stream"}});
 }
 
-std::string contents(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
 class Snapshot : public testing::Test {
  protected:
   std::string path() const { return directory_.path_of("saved"); }
@@ -81,7 +76,7 @@ TEST_F(Snapshot, FileOfAnotherKindIsNotCalledDamaged) {
            {packed_by("xz", bytes_), "compressed with xz"},
            {packed_by("gzip | zstd", bytes_), "compressed twice"},
            {"Salted__" + bytes_, "encrypted"},
-           {contents(source_path("tests/samples/etcd.db")), "a database of etcd"},
+           {file_text(source_path("tests/samples/etcd.db")), "a database of etcd"},
            {"key,value\n", "text"},
            {"", "empty"}}) {
     const CliResult result = inspect(bytes);
@@ -97,7 +92,7 @@ TEST_F(Snapshot, IsSavedUnchangedAndSummarized) {
   EXPECT_EQ(result.code, ExitCode::kOk) << result.error;
   EXPECT_EQ(result.out, "revision  4\nbytes     " + std::to_string(bytes_.size()) + "\ndigest    " +
                             digest_ + "\n");
-  EXPECT_EQ(contents(path()), bytes_);
+  EXPECT_EQ(file_text(path()), bytes_);
   EXPECT_EQ(file_count(), 1U);
   EXPECT_EQ(node.requests(),
             (std::vector<std::string>{"GET /kv/?start=0&end=0&count=true", "GET /backup"}));
@@ -134,7 +129,7 @@ TEST_F(Snapshot, DoesNotReplaceFileIfDamagedOrTruncated) {
     const CliResult result = save(node.endpoint(), path());
     EXPECT_EQ(result.code, ExitCode::kFailed);
     EXPECT_TRUE(result.error.contains("nothing was saved")) << result.error;
-    EXPECT_EQ(contents(path()), "the one before");
+    EXPECT_EQ(file_text(path()), "the one before");
     EXPECT_EQ(file_count(), 1U);
   }
 }
@@ -145,7 +140,7 @@ TEST_F(Snapshot, IsFetchedFromNextServerIfOneFails) {
   const CliResult result =
       save(dead_endpoint() + "," + busy.endpoint() + "," + node.endpoint(), path());
   EXPECT_EQ(result.code, ExitCode::kOk) << result.error;
-  EXPECT_EQ(contents(path()), bytes_);
+  EXPECT_EQ(file_text(path()), bytes_);
   EXPECT_EQ(save(dead_endpoint(), path()).code, ExitCode::kUnreachable);
   EXPECT_EQ(save(busy.endpoint(), path()).code, ExitCode::kNoLeader);
 }
@@ -169,7 +164,7 @@ TEST_F(Snapshot, KeepsTheModeAndTheOwnerOfAnExistingFile) {
   ASSERT_EQ(::chown(path().c_str(), owner, group), 0);
   FakeNode node(backup(bytes_));
   EXPECT_EQ(save(node.endpoint(), path()).code, ExitCode::kOk);
-  EXPECT_EQ(contents(path()), bytes_);
+  EXPECT_EQ(file_text(path()), bytes_);
   struct stat status{};
   ASSERT_EQ(::stat(path().c_str(), &status), 0);
   EXPECT_EQ(status.st_mode & 07777, 0640U);
@@ -187,7 +182,7 @@ TEST_F(Snapshot, FollowsSymbolicLinks) {
   for (const bool exists : {false, true}) {
     if (exists) write("the one before");
     EXPECT_EQ(save(node.endpoint(), link_to_link).code, ExitCode::kOk);
-    EXPECT_EQ(contents(path()), bytes_);
+    EXPECT_EQ(file_text(path()), bytes_);
     EXPECT_TRUE(std::filesystem::is_symlink(link));
     EXPECT_TRUE(std::filesystem::is_symlink(link_to_link));
     EXPECT_EQ(file_count(), 3U);
@@ -200,23 +195,23 @@ TEST_F(Snapshot, IsWrittenToAllHardLinksOfFile) {
   std::filesystem::create_hard_link(path(), other);
   FakeNode damaged(backup(bytes_.substr(0, bytes_.size() - 88)));
   EXPECT_EQ(save(damaged.endpoint(), path()).code, ExitCode::kFailed);
-  EXPECT_EQ(contents(other), "the one before, which is longer or shorter");
+  EXPECT_EQ(file_text(other), "the one before, which is longer or shorter");
   FakeNode node(backup(bytes_));
   EXPECT_EQ(save(node.endpoint(), path()).code, ExitCode::kOk);
-  EXPECT_EQ(contents(path()), bytes_);
-  EXPECT_EQ(contents(other), bytes_);
+  EXPECT_EQ(file_text(path()), bytes_);
+  EXPECT_EQ(file_text(other), bytes_);
   EXPECT_EQ(file_count(), 2U);
   // A file that was longer is cut.
   write(bytes_ + bytes_);
   EXPECT_EQ(save(node.endpoint(), path()).code, ExitCode::kOk);
-  EXPECT_EQ(contents(other), bytes_);
+  EXPECT_EQ(file_text(other), bytes_);
 }
 
 TEST_F(Snapshot, CanBeSavedToPipeOrDevice) {
   FakeNode node(backup(bytes_));
   ASSERT_EQ(::mkfifo(path().c_str(), 0600), 0);
   std::string received;
-  std::thread reader([&] { received = contents(path()); });
+  std::thread reader([&] { received = file_text(path()); });
   // The reader must not see the end of the pipe when a server does not answer.
   EXPECT_EQ(save(dead_endpoint() + "," + node.endpoint(), path()).code, ExitCode::kOk);
   reader.join();

@@ -20,11 +20,6 @@ constexpr Size kMedium{24, 80};
 constexpr Caps kPlainCaps{};
 constexpr Caps kFineCaps{.unicode = true, .color = true};
 
-std::string contents(const std::filesystem::path& path) {
-  std::ifstream file(path);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
 bool writes_golden() {
   return std::getenv("ANCHOR_WRITE_GOLDEN") != nullptr;
 }
@@ -32,7 +27,7 @@ bool writes_golden() {
 void expect_golden(const std::string& name, const std::string& now) {
   const auto path = source_path("tests/cli/frames/" + name + ".txt");
   if (writes_golden()) std::ofstream(path) << now;
-  EXPECT_EQ(now, contents(path)) << path;
+  EXPECT_EQ(now, file_text(path)) << path;
 }
 
 void add_events(Model& model) {
@@ -284,7 +279,7 @@ TEST(Frames, ReplaceControlCharactersInServerTexts) {
 // ANCHOR_WRITE_GOLDEN=1 also rewrites the example.
 TEST(Frames, MatchExampleInDocument) {
   const auto path = source_path("docs/operate/top.md");
-  std::string document = contents(path);
+  std::string document = file_text(path);
   const std::size_t start = document.find("```\n anchor ") + 4;
   const std::size_t size = document.find("```", start) - start;
   Scene scene = scene_with_a_node_down();

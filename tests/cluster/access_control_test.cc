@@ -5,8 +5,6 @@
 #include <chrono>
 #include <csignal>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <string>
 #include <thread>
 #include <vector>
@@ -535,8 +533,7 @@ std::string traces_of(Node& node) {
   }
   for (const auto& entry : std::filesystem::recursive_directory_iterator(node.data_directory())) {
     if (!entry.is_regular_file()) continue;
-    std::ifstream file(entry.path(), std::ios::binary);
-    traces.append(std::istreambuf_iterator<char>(file), {});
+    traces.append(file_text(entry.path()));
   }
   return traces + node.output();
 }

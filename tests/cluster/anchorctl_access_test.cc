@@ -1,7 +1,6 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
-#include <fstream>
 #include <memory>
 #include <string>
 #include <vector>
@@ -19,11 +18,6 @@ using Words = std::vector<std::string>;
 
 // No anchorctl that this test program starts may read the developer's configuration file.
 [[maybe_unused]] const int kWithoutConfiguration = ::setenv("XDG_CONFIG_HOME", "/dev/null", 1);
-
-std::string content_of(const std::string& path) {
-  std::ifstream file(path);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
 
 class AnchorctlAccess : public testing::Test {
  protected:
@@ -93,7 +87,7 @@ TEST_F(AnchorctlAccess, RightsOnPrefixesSufficeForKeysLeasesAndLocks) {
   const auto lock =
       spawn({"lock", "app/job", "--", program_path("anchorctl"), "get", "app/a"}, "lock");
   EXPECT_EQ(lock->wait(), Ended{.exit_code = 0});
-  EXPECT_EQ(content_of(path("lock")), "2\n");
+  EXPECT_EQ(file_text(path("lock")), "2\n");
   EXPECT_FALSE((*cluster_)[0].output().contains("access_refused"));
 
   ok({shop_, "import", "-"}, "key,value\napp/b,1\nweb/" + std::string(300, 'c') + ",2\n");
@@ -165,9 +159,9 @@ TEST_F(AnchorctlAccess, LongCommandsHideTheirTokenAndEndWhenItIsRevoked) {
                           {"top"},
                           {"lock", "a", "--ttl", "3s", "--", "sh", "-c", "echo held; sleep 600"}}) {
     const auto& process = processes.emplace_back(spawn(words, words[0]));
-    ASSERT_TRUE(eventually([&] { return !content_of(path(words[0])).empty(); }));
+    ASSERT_TRUE(eventually([&] { return !file_text(path(words[0])).empty(); }));
     EXPECT_TRUE(
-        content_of("/proc/" + std::to_string(process->pid()) + "/cmdline").contains("--token=***"));
+        file_text("/proc/" + std::to_string(process->pid()) + "/cmdline").contains("--token=***"));
   }
   ok({"user", "remove", "shop"});
   for (const auto& process : processes) EXPECT_EQ(process->wait(), Ended{.exit_code = 8});

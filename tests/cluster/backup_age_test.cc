@@ -2,7 +2,6 @@
 
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
@@ -42,8 +41,7 @@ class BackupAge : public testing::Test {
     const std::string path = cluster_.path_of("output" + std::to_string(++runs_));
     arguments.insert(arguments.end(), {"--endpoints", node.http_address()});
     const auto ended = Process(arguments, path, {.program = program_path("anchorctl")}).wait();
-    std::ifstream file(path);
-    std::string output(std::istreambuf_iterator<char>(file), {});
+    std::string output = file_text(path);
     EXPECT_EQ(ended.value().exit_code, code) << output;
     return output;
   }

@@ -116,8 +116,7 @@ TEST(ConsoleFiles, AreServedUnchangedUnlessSwitchedOff) {
     if (name.ends_with(".h") || name.ends_with(".txt")) continue;
     const HttpAnswer answer =
         node.get(name == "index.html" ? "/console" : "/console/" + name).value();
-    std::ifstream content(file.path());
-    EXPECT_EQ(answer.body, std::string(std::istreambuf_iterator<char>(content), {})) << name;
+    EXPECT_EQ(answer.body, file_text(file.path())) << name;
     EXPECT_TRUE(answer.header("Content-Security-Policy").starts_with("default-src 'none'"));
     ++count;
   }

@@ -1,8 +1,6 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <map>
 #include <set>
 #include <string>
@@ -61,8 +59,7 @@ class Digests : public testing::Test {
     for (const auto& entry :
          std::filesystem::directory_iterator(node.data_directory() + "/snapshots")) {
       if (entry.path().extension() != ".snap") continue;
-      std::ifstream file(entry.path(), std::ios::binary);
-      files[entry.path().filename()] = std::string(std::istreambuf_iterator<char>(file), {});
+      files[entry.path().filename()] = file_text(entry.path());
     }
     return files;
   }

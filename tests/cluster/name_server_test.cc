@@ -1,8 +1,6 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <string>
 #include <vector>
 
@@ -54,8 +52,7 @@ class NameServer : public testing::Test {
                     {.program = program_path("anchorctl"),
                      .environment = preloading({"tests/libname_server.so"}, {variable()})});
     const int code = process.wait().value_or(Ended()).exit_code;
-    std::ifstream file(output);
-    return std::to_string(code) + " " + std::string(std::istreambuf_iterator<char>(file), {});
+    return std::to_string(code) + " " + file_text(output);
   }
 
   Cluster cluster_;

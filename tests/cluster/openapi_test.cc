@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <deque>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <map>
 #include <regex>
@@ -354,8 +353,7 @@ TEST_F(OpenApi, EveryRouteIsDescribed) {
   const std::regex literal("\"(/[A-Za-z0-9_/]+)[\"{]");
   for (const auto& entry : std::filesystem::recursive_directory_iterator(source_path("server"))) {
     if (entry.path().extension() != ".cc") continue;
-    std::ifstream file(entry.path());
-    const std::string text(std::istreambuf_iterator<char>(file), {});
+    const std::string text = file_text(entry.path());
     for (std::sregex_iterator found(text.begin(), text.end(), literal), end; found != end;
          ++found) {
       candidates.insert((*found)[1]);

@@ -1,7 +1,6 @@
 #include <gtest/gtest.h>
 
 #include <csignal>
-#include <fstream>
 #include <string>
 
 #include "tests/cluster/harness/test_cluster.h"
@@ -14,11 +13,6 @@ namespace {
 
 std::string top(const Cluster& cluster) {
   return program_path("anchorctl") + " --endpoints " + cluster[0].http_address() + " top";
-}
-
-std::string contents(const std::string& path) {
-  std::ifstream file(path);
-  return {std::istreambuf_iterator<char>(file), {}};
 }
 
 // Selects the node with a filter that matches only its ID.
@@ -139,13 +133,13 @@ class TerminalAfterTop : public testing::Test {
     window_.type("stty -g >after");
     window_.press("Enter");
     EXPECT_TRUE(eventually([&] {
-      return contents(window_.path_of("after")) == contents(window_.path_of("before"));
+      return file_text(window_.path_of("after")) == file_text(window_.path_of("before"));
     })) << window_.text();
   }
 
   // Sends a signal to the "program" or to its "parent", a shell.
   void signal(const char* process, int number) const {
-    ::kill(std::stoi(contents(window_.path_of(process))), number);
+    ::kill(std::stoi(file_text(window_.path_of(process))), number);
   }
 
   Cluster cluster_{1};

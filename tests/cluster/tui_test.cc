@@ -9,7 +9,6 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <vector>
@@ -49,10 +48,6 @@ class TerminalWithAServer : public testing::Test {
   }
 
   std::string client() const { return directory_ + "/anchorctl"; }
-  static std::string read_file(const std::string& path) {
-    std::ifstream file(path);
-    return {std::istreambuf_iterator<char>(file), {}};
-  }
 
   void start(const std::vector<std::string>& more = {}) {
     std::vector<std::string> texts = node_.arguments();
@@ -114,14 +109,14 @@ TEST_F(TerminalWithAServer, RunsTopAndStopsServerWhenUserQuits) {
   ASSERT_TRUE(shows("drawn")) << shown_;
   const std::string log = node_.data_directory() + "/anchor.log";
   EXPECT_TRUE(shown_.contains("the log is in " + log)) << shown_;
-  EXPECT_EQ(read_file(client() + ".arguments"), "--endpoints " + node_.http_address() + " top ");
+  EXPECT_EQ(file_text(client() + ".arguments"), "--endpoints " + node_.http_address() + " top ");
   ASSERT_TRUE(eventually([&] { return node_.is_ready(); }));
   EXPECT_FALSE(terminal_is_as_before());
   type("q\n");
   EXPECT_EQ(wait(), 0) << shown_;
   EXPECT_TRUE(shown_.contains("left")) << shown_;
   EXPECT_TRUE(terminal_is_as_before());
-  const std::string logged = read_file(log);
+  const std::string logged = file_text(log);
   EXPECT_TRUE(logged.contains("shutting down")) << logged;
   EXPECT_TRUE(logged.contains("\"stopped\"")) << logged;
 }
@@ -129,13 +124,13 @@ TEST_F(TerminalWithAServer, RunsTopAndStopsServerWhenUserQuits) {
 TEST_F(TerminalWithAServer, IsRestoredWhenTopIsKilled) {
   start();
   ASSERT_TRUE(shows("drawn")) << shown_;
-  ASSERT_TRUE(eventually([&] { return !read_file(client() + ".pid").empty(); }));
-  ::kill(std::stoi(read_file(client() + ".pid")), SIGKILL);
+  ASSERT_TRUE(eventually([&] { return !file_text(client() + ".pid").empty(); }));
+  ::kill(std::stoi(file_text(client() + ".pid")), SIGKILL);
   ASSERT_TRUE(shows("stopping")) << shown_;
   EXPECT_TRUE(shown_.contains("\x1b[?1049l")) << shown_;
   EXPECT_TRUE(terminal_is_as_before());
   EXPECT_EQ(wait(), 1) << shown_;
-  EXPECT_TRUE(read_file(node_.data_directory() + "/anchor.log").contains("\"stopped\""));
+  EXPECT_TRUE(file_text(node_.data_directory() + "/anchor.log").contains("\"stopped\""));
 }
 
 TEST_F(TerminalWithAServer, IsRestoredAfterSigterm) {
@@ -145,7 +140,7 @@ TEST_F(TerminalWithAServer, IsRestoredAfterSigterm) {
   ASSERT_TRUE(shows("stopping")) << shown_;
   EXPECT_TRUE(terminal_is_as_before());
   wait();
-  EXPECT_TRUE(read_file(node_.data_directory() + "/anchor.log").contains("\"stopped\""));
+  EXPECT_TRUE(file_text(node_.data_directory() + "/anchor.log").contains("\"stopped\""));
 }
 
 TEST_F(TerminalWithAServer, KeepsRunningAfterHangup) {
@@ -153,7 +148,7 @@ TEST_F(TerminalWithAServer, KeepsRunningAfterHangup) {
   ASSERT_TRUE(shows("drawn")) << shown_;
   ::kill(process_, SIGHUP);
   const std::string log = node_.data_directory() + "/anchor.log";
-  ASSERT_TRUE(eventually([&] { return read_file(log).contains("received SIGHUP"); }));
+  ASSERT_TRUE(eventually([&] { return file_text(log).contains("received SIGHUP"); }));
   type("q\n");
   EXPECT_EQ(wait(), 0) << shown_;
 }

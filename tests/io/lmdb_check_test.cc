@@ -6,7 +6,6 @@
 
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,6 +14,7 @@
 #include "core/base/random.h"
 #include "io/storage/lmdb.h"
 #include "tests/io/temporary_directory.h"
+#include "tests/paths.h"
 
 namespace anchor::io::lmdb_check_test {
 namespace {
@@ -69,11 +69,6 @@ void write_file(const std::string& path, Random& random, int transaction_count) 
         [&](const LmdbTransaction& transaction) { return log.change(random, transaction); });
     ASSERT_TRUE(updated) << updated.error().message;
   }
-}
-
-std::string contents_of(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
 }
 
 void replace_contents(const std::string& path, const std::string& contents) {
@@ -181,7 +176,7 @@ TEST(LmdbCheck, RefusesTruncatedFile) {
   const std::string path = temporary.path_of("raft.db");
   Random random(4);
   ASSERT_NO_FATAL_FAILURE(write_file(path, random, 20));
-  const std::string whole = contents_of(path);
+  const std::string whole = file_text(path);
   for (std::size_t size = 1; size < 2 * kPageBytes; size += 97) {
     replace_contents(path, whole.substr(0, size));
     EXPECT_FALSE(check_lmdb_file(path)) << size;
@@ -223,7 +218,7 @@ TEST(LmdbCheck, CompletesMetaPageAfterFailedWrite) {
   // 257 differs in two bytes from 255, the number that the same meta page had before.
   constexpr std::uint64_t kTransaction = 257;
   ASSERT_NO_FATAL_FAILURE(write_file(path, random, kTransaction - 2));
-  const std::string before = contents_of(path);
+  const std::string before = file_text(path);
   const std::string items_before = items_of(path);
   {
     auto lmdb = open_file(path, Lmdb::Mode::kOpen);
@@ -231,7 +226,7 @@ TEST(LmdbCheck, CompletesMetaPageAfterFailedWrite) {
       return transaction.bucket("logs").append(as_bytes("\xff"), as_bytes(std::string(9000, 'n')));
     }));
   }
-  const std::string after = contents_of(path);
+  const std::string after = file_text(path);
   const std::string items_after = items_of(path);
   ASSERT_EQ(check_lmdb_file(path)->transaction, kTransaction);
 
@@ -266,7 +261,7 @@ TEST(LmdbCheck, RefusesDamageInNewestTransaction) {
   Random random(8);
   constexpr std::uint64_t kTransaction = 23;
   ASSERT_NO_FATAL_FAILURE(write_file(path, random, kTransaction - 1));
-  const std::string whole = contents_of(path);
+  const std::string whole = file_text(path);
   for (const std::size_t offset : {48, 96}) {  // the numbers of the two root pages
     std::string damaged = whole;
     damaged[MetaBytes(kTransaction).offset + offset] ^= 1;
@@ -280,7 +275,7 @@ TEST(LmdbCheck, RefusesMetaPageWhoseWriteWasLost) {
   const std::string path = temporary.path_of("raft.db");
   Random random(9);
   ASSERT_NO_FATAL_FAILURE(write_file(path, random, 20));
-  const std::string before = contents_of(path);
+  const std::string before = file_text(path);
   {
     auto lmdb = open_file(path, Lmdb::Mode::kOpen);
     Log log{.first = 1 << 20, .end = 1 << 20};
@@ -289,7 +284,7 @@ TEST(LmdbCheck, RefusesMetaPageWhoseWriteWasLost) {
     }
   }
   const MetaBytes lost(22);
-  std::string contents = contents_of(path);
+  std::string contents = file_text(path);
   contents.replace(lost.offset, lost.kSize, before, lost.offset, lost.kSize);
   replace_contents(path, contents);
   EXPECT_FALSE(check_lmdb_file(path));
@@ -300,7 +295,7 @@ TEST(LmdbCheck, FlippedBitIsRefusedOrHarmless) {
   const std::string path = temporary.path_of("raft.db");
   Random random(6);
   ASSERT_NO_FATAL_FAILURE(write_file(path, random, 25));
-  const std::string whole = contents_of(path);
+  const std::string whole = file_text(path);
   std::vector<std::string> accepted;
   std::vector<std::size_t> flipped_bits;
   for (int i = 0; i < 400; ++i) {
@@ -313,7 +308,7 @@ TEST(LmdbCheck, FlippedBitIsRefusedOrHarmless) {
     damaged[page * kPageBytes + offset] ^= static_cast<char>(1 << bit);
     replace_contents(path, damaged);
     if (!check_lmdb_file(path)) continue;
-    accepted.push_back(contents_of(path));
+    accepted.push_back(file_text(path));
     flipped_bits.push_back(8 * (page * kPageBytes + offset) + bit);
   }
   EXPECT_LT(accepted.size(), 360u);
@@ -334,7 +329,7 @@ TEST(LmdbCheck, DamagedHeaderOfLargeRecordHarmsNoOtherRecord) {
     EXPECT_TRUE(open_file(path, Lmdb::Mode::kCreate)->update([&](const LmdbTransaction& to) {
       return append(to, 1) && append(to, 2) ? append(to, 3) : failure("cannot append");
     }));
-    std::string contents = contents_of(path);
+    std::string contents = file_text(path);
     char& damaged = contents[contents.find(value) - 16 + damaged_byte];
     damaged = static_cast<char>(damaged ^ bits);
     replace_contents(path, contents);
@@ -363,7 +358,7 @@ TEST(LmdbCheck, MisplacedPageIsRefusedOrHarmless) {
   const std::string path = temporary.path_of("raft.db");
   Random random(7);
   ASSERT_NO_FATAL_FAILURE(write_file(path, random, 25));
-  const std::string whole = contents_of(path);
+  const std::string whole = file_text(path);
   const std::size_t page_count = whole.size() / kPageBytes;
   std::vector<std::string> accepted;
   for (int i = 0; i < 200; ++i) {
@@ -372,7 +367,7 @@ TEST(LmdbCheck, MisplacedPageIsRefusedOrHarmless) {
     std::string damaged = whole;
     damaged.replace(to * kPageBytes, kPageBytes, whole.substr(from * kPageBytes, kPageBytes));
     replace_contents(path, damaged);
-    if (check_lmdb_file(path)) accepted.push_back(contents_of(path));
+    if (check_lmdb_file(path)) accepted.push_back(file_text(path));
   }
   EXPECT_LT(accepted.size(), 180u);
   EXPECT_FALSE(deadly_version(accepted));

@@ -10,12 +10,12 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <string>
 #include <vector>
 
 #include "io/storage/lmdb_check.h"
 #include "tests/io/temporary_directory.h"
+#include "tests/paths.h"
 
 namespace anchor::io::log_store_test {
 namespace {
@@ -40,11 +40,6 @@ raft::PersistBatch batch_of(std::uint64_t id, std::vector<raft::Entry> entries) 
 
 raft::HardState hard_state_of(std::uint64_t term, std::optional<raft::Peer> vote = {}) {
   return {raft::Term(term), std::move(vote)};
-}
-
-std::string contents_of(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
 }
 
 void replace_contents(const std::string& path, const std::string& contents) {
@@ -189,11 +184,11 @@ TEST(LogStore, WritesBatchesInOrder) {
 TEST(LogStore, WritesSecondCopyOnlyWhenHardStateChanges) {
   const Member member;
   const OpenedLogStore opened = member.create();
-  const std::string before = contents_of(member.path_of("hardstate"));
+  const std::string before = file_text(member.path_of("hardstate"));
   ASSERT_TRUE(commit(*opened.store, batch_of(1, {entry_of(1, 1)})));
-  EXPECT_EQ(contents_of(member.path_of("hardstate")), before);
+  EXPECT_EQ(file_text(member.path_of("hardstate")), before);
   ASSERT_TRUE(commit(*opened.store, {.id = raft::WriteId(2), .hard_state = hard_state_of(2)}));
-  EXPECT_NE(contents_of(member.path_of("hardstate")), before);
+  EXPECT_NE(file_text(member.path_of("hardstate")), before);
 }
 
 TEST(LogStore, RestoresMissingOrDamagedSecondCopy) {
@@ -213,7 +208,7 @@ TEST(LogStore, RefusesDatabaseThatIsOlderThanHardState) {
   std::string old_database;
   {
     const OpenedLogStore opened = member.create();
-    old_database = contents_of(member.path_of("raft.db"));
+    old_database = file_text(member.path_of("raft.db"));
     ASSERT_TRUE(commit(*opened.store, {.id = raft::WriteId(1), .hard_state = hard_state_of(2)}));
   }
   replace_contents(member.path_of("raft.db"), old_database);
@@ -256,13 +251,13 @@ TEST(LogStore, DoesNotReportUnreadableDatabaseAsDamaged) {
 TEST(LogStore, RefusedStartChangesNothing) {
   const Member member;
   (void)member.create();
-  const std::string hard_state = contents_of(member.path_of("hardstate"));
-  std::string database = contents_of(member.path_of("raft.db"));
+  const std::string hard_state = file_text(member.path_of("hardstate"));
+  std::string database = file_text(member.path_of("raft.db"));
   database[16] ^= 1;
   replace_contents(member.path_of("raft.db"), database);
   EXPECT_NE(member.error_of_open(), "no error");
-  EXPECT_EQ(contents_of(member.path_of("hardstate")), hard_state);
-  EXPECT_EQ(contents_of(member.path_of("raft.db")), database);
+  EXPECT_EQ(file_text(member.path_of("hardstate")), hard_state);
+  EXPECT_EQ(file_text(member.path_of("raft.db")), database);
 }
 
 TEST(LogStore, ErrorNamesDamagedEntry) {
@@ -271,7 +266,7 @@ TEST(LogStore, ErrorNamesDamagedEntry) {
   {
     const OpenedLogStore opened = member.create({entry_of(1, 1), entry_of(2, 1, text)});
   }
-  std::string database = contents_of(member.path_of("raft.db"));
+  std::string database = file_text(member.path_of("raft.db"));
   // Free pages may still hold copies of the text.
   for (auto at = database.find(text); at != database.npos; at = database.find(text, at + 1)) {
     database[at] ^= 1;

@@ -1,12 +1,11 @@
 #pragma once
 
-#include <fstream>
-#include <iterator>
 #include <string>
 
 #include "core/base/assert.h"
 #include "sim/trace/recorder.h"
 #include "sim/trace/replay.h"
+#include "tests/paths.h"
 
 namespace anchor::sim {
 
@@ -18,11 +17,6 @@ inline Trace parsed(const std::string& text) {
 
 inline Trace trace_of(const std::string& lines) {
   return parsed("anchor-trace 1\n" + lines);
-}
-
-inline std::string file_text(const std::string& path) {
-  std::ifstream file(path);
-  return {std::istreambuf_iterator<char>(file), {}};
 }
 
 struct Recording {

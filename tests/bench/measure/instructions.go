@@ -10,8 +10,8 @@ import (
 const instructionsHelp = `./dev bench instructions [OPTION...] [DIRECTORY...]
 
 Counts the instructions of all servers for one put, with valgrind. 256 clients write through the
-leader on 16 connections. Unlike a time, this figure shows a change of one percent. The options and
-their defaults are --size 3, --seconds 20 and --value-bytes 256.
+leader on 16 connections. The figure varies by some percent, and less in a longer run. The options
+and their defaults are --size 3, --seconds 20 and --value-bytes 256.
 
 Each DIRECTORY has the anchor of another version, with which this one is compared. What the idle
 servers need in the same time is subtracted, since valgrind slows only the puts down. Versions up to

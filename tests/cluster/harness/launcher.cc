@@ -8,8 +8,6 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <csignal>
-#include <cstdlib>
-#include <fstream>
 #include <functional>
 #include <iostream>
 #include <sstream>
@@ -39,7 +37,6 @@ struct Options {
 // How a server is started.
 struct Launch {
   Words discovery;       // the options with which it finds the others
-  Words variables{};     // "NAME=value"
   bool is_etcd = false;  // the program is the real etcd
 };
 
@@ -123,11 +120,11 @@ class Launcher {
     if (command == "start") {
       start(i, more);
     } else if (command == "start-with") {
-      with_variables(i, [&] { node.start_with(more); });
+      node.start_with(more);
     } else if (command == "program" && more.size() == 1) {
       set_program(i, more[0]);
     } else if (command == "env") {
-      launches_[i].variables = more;
+      node.set_variables(more);
     } else if (command == "kill") {
       node.kill();
     } else if (command == "delay-syncs" && more.size() == 1 && options_.slow_disk) {
@@ -164,10 +161,9 @@ class Launcher {
   void certify(Node& node) const {
     // The files in server/deploy/proxies expect the second name.
     run_cert({"server", node.id(), "--host", node.http().address + ",anchor.internal"});
-    std::ostringstream authority;
-    authority << std::ifstream(cluster_.path_of("ca.crt")).rdbuf();
-    replace_file(node.data_directory() + ".ca", authority.str());
-    node.access().tls = client_context(authority.str());
+    const std::string authority = file_text(cluster_.path_of("ca.crt"));
+    replace_file(node.data_directory() + ".ca", authority);
+    node.access().tls = client_context(authority);
   }
 
   void set_program(std::size_t i, const std::string& path) {
@@ -198,10 +194,8 @@ class Launcher {
     };
     if (options_.steady && std::ranges::none_of(all, sets_timeout))
       append(all, {"--election-timeout", as_etcd() ? "1000" : "1s"});
-    with_variables(i, [&] {
-      if (as_etcd()) return node.start_with(etcd_arguments(i, all));
-      node.start(options_.tls ? tls_options(node, all) : all);
-    });
+    if (as_etcd()) return node.start_with(etcd_arguments(i, all));
+    node.start(options_.tls ? tls_options(node, all) : all);
   }
 
   // A flag in `more` replaces an earlier one of the same name.
@@ -215,15 +209,6 @@ class Launcher {
       append(all, {flag, "http://" + node.http_address()});
     append(all, more);
     return all;
-  }
-
-  // The server inherits the launcher's environment, which has its variables during the call.
-  void with_variables(std::size_t i, const std::function<void()>& start_server) {
-    Words& variables = launches_[i].variables;
-    for (std::string& variable : variables) ::putenv(variable.data());
-    start_server();
-    for (const std::string& variable : variables)
-      ::unsetenv(variable.substr(0, variable.find('=')).c_str());
   }
 
   bool any_has_ended() const {

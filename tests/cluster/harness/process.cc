@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <string_view>
 
@@ -27,12 +28,14 @@ std::vector<char*> pointers_to(std::vector<std::string>& texts) {
   return pointers;
 }
 
-// Returns the environment without variables that anchor would read as options. Only
+// Adds the inherited variables of other names, except those that anchor would read as options. Only
 // ANCHOR_IO_THREADS stays, so that all tests can run with and without threads.
-std::vector<std::string> clean_environment() {
-  std::vector<std::string> variables;
+std::vector<std::string> with_inherited(std::vector<std::string> variables) {
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view text = *variable;
+    const std::string_view name = text.substr(0, text.find('=') + 1);
+    if (std::ranges::any_of(variables, [&](const auto& set) { return set.starts_with(name); }))
+      continue;
     if (!text.starts_with("ANCHOR_") || text.starts_with("ANCHOR_IO_THREADS=")) {
       variables.emplace_back(text);
     }
@@ -66,9 +69,7 @@ Process::Process(const std::vector<std::string>& arguments, const std::string& o
                  const Surroundings& surroundings) {
   std::vector<std::string> argument_texts{"anchor"};
   argument_texts.insert(argument_texts.end(), arguments.begin(), arguments.end());
-  std::vector<std::string> environment_texts = clean_environment();
-  environment_texts.insert(environment_texts.end(), surroundings.environment.begin(),
-                           surroundings.environment.end());
+  std::vector<std::string> environment_texts = with_inherited(surroundings.environment);
   const auto argument_pointers = pointers_to(argument_texts);
   const auto environment_pointers = pointers_to(environment_texts);
   const int output =

@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 
+#include <cstdlib>
 #include <optional>
 #include <ostream>
 #include <string>
@@ -29,7 +30,7 @@ struct Surroundings {
   std::string program = program_path("anchor");
   std::size_t descriptor_limit = 0;        // of open files; zero: inherited
   int network_namespace = -1;              // for setns(2); -1: inherited
-  std::vector<std::string> environment{};  // "NAME=value"; added to the inherited one
+  std::vector<std::string> environment{};  // "NAME=value"; they replace inherited ones
   // Starts a process group, as a shell does. The kernel discards SIGTSTP in an orphaned group,
   // which that of the test may be.
   bool own_group = false;
@@ -41,9 +42,10 @@ inline std::vector<std::string> preloading(const std::vector<std::string>& libra
   std::string paths;
   for (const std::string& name : libraries)
     paths += (paths.empty() ? "" : ":") + program_path(name);
-  // Without this option, AddressSanitizer refuses to start behind a preloaded library.
-  variables.insert(variables.end(),
-                   {"ASAN_OPTIONS=verify_asan_link_order=0", "LD_PRELOAD=" + paths});
+  variables.push_back("LD_PRELOAD=" + paths);
+  // Without this option, g++'s AddressSanitizer refuses to start behind a preloaded library.
+  if (std::getenv("ASAN_OPTIONS") == nullptr)
+    variables.emplace_back("ASAN_OPTIONS=verify_asan_link_order=0");
   return variables;
 }
 

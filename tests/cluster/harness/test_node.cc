@@ -4,8 +4,6 @@
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 
 #include "core/base/assert.h"
 
@@ -47,17 +45,20 @@ void Node::start(const std::vector<std::string>& more) {
 }
 
 std::vector<std::string> Node::environment() const {
-  if (!setup_.test_options) {
-    return library_.empty() ? std::vector<std::string>() : preloading({library_}, {variable_});
+  std::vector<std::string> libraries;
+  std::vector<std::string> variables = variables_;
+  if (setup_.test_options) {
+    libraries.emplace_back("tests/libtest_clock.so");
+    variables.push_back(test_clock::variable());
+    // On any machine, clusters have servers with and without I/O threads.
+    if (std::getenv("ANCHOR_IO_THREADS") == nullptr)
+      variables.emplace_back(id_ == "n2" ? "ANCHOR_IO_THREADS=2" : "ANCHOR_IO_THREADS=0");
   }
-  std::vector<std::string> libraries{"tests/libtest_clock.so"};
-  if (!library_.empty()) libraries.push_back(library_);
-  auto variables = preloading(libraries, {test_clock::variable(), variable_});
-  // On any machine, clusters have servers with and without I/O threads.
-  if (std::getenv("ANCHOR_IO_THREADS") == nullptr) {
-    variables.emplace_back(id_ == "n2" ? "ANCHOR_IO_THREADS=2" : "ANCHOR_IO_THREADS=0");
+  if (!library_.empty()) {
+    libraries.push_back(library_);
+    variables.push_back(variable_);
   }
-  return variables;
+  return libraries.empty() ? variables : preloading(libraries, variables);
 }
 
 void Node::start_with(const std::vector<std::string>& arguments) {
@@ -97,8 +98,7 @@ std::optional<Ended> Node::wait(Duration patience) {
 }
 
 std::string Node::output() const {
-  std::ifstream file(output_path_, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
+  return file_text(output_path_);
 }
 
 Result<HttpAnswer> Node::request(io::HttpMethod method, std::string_view target,

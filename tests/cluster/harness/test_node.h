@@ -57,6 +57,8 @@ class Node {
   void limit_descriptors(std::size_t count) { descriptor_limit_ = count; }
   // Runs another program than the one that was built, from the next start on.
   void set_program(std::string path) { program_ = std::move(path); }
+  // Sets these variables ("NAME=value"), from the next start on.
+  void set_variables(std::vector<std::string> variables) { variables_ = std::move(variables); }
   // From the next start on, loads this library of the tests instead of the slow disk's, and sets
   // the variable ("NAME=value").
   void preload(const std::string& library, const std::string& variable) {
@@ -117,6 +119,7 @@ class Node {
   ClientAccess access_;
   std::string library_ = setup_.slow_disk ? "libslow_disk.so" : "";
   std::string variable_ = disk_.variable();
+  std::vector<std::string> variables_;
   bool paused_ = false;
   std::string program_ = program_path("anchor");
   std::size_t descriptor_limit_ = 0;  // zero: the limit of the test program

@@ -3,8 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <string>
 #include <vector>
 
@@ -37,8 +35,7 @@ class Tls : public testing::Test {
     Process shell({"-c", "cd '" + cluster_.path_of("") + "' && exec openssl " + arguments}, output,
                   {.program = "/bin/sh", .environment = {"OPENSSL_CONF=/dev/null"}});
     EXPECT_TRUE(shell.wait()) << arguments;
-    std::ifstream file(output);
-    return {std::istreambuf_iterator<char>(file), {}};
+    return file_text(output);
   }
 
   // Sends a request, and waits until the server closes the connection.

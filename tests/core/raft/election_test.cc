@@ -4,7 +4,7 @@
 #include <variant>
 #include <vector>
 
-#include "tests/core/raft/raft_cluster.h"
+#include "tests/core/raft/votes.h"
 
 // Leader election: dissertation 3.4 and 9.6.
 namespace anchor::raft::election_test {
@@ -13,33 +13,11 @@ namespace {
 constexpr Options kOptions{};
 constexpr Duration kTimeout = kOptions.election_timeout;
 
-Start with_log(std::vector<std::uint64_t> terms) {
-  return {.log_terms = std::move(terms)};
-}
-
-RequestVote vote_request(std::uint64_t term, LogPosition last) {
-  return {.campaign_term = Term(term), .pre_vote = false, .last = last};
-}
 RequestVote pre_vote_request(std::uint64_t term, LogPosition last) {
   return {.campaign_term = Term(term), .pre_vote = true, .last = last};
 }
-VoteReply vote(std::uint64_t term) {
-  return {.campaign_term = Term(term), .granted = true};
-}
 VoteReply pre_vote(std::uint64_t term) {
   return {.campaign_term = Term(term), .pre_vote = true, .granted = true};
-}
-
-AppendEntries heartbeat(std::uint64_t round = 1) {
-  return {.previous = {}, .commit_index = {}, .round = Round(round), .entries = {}};
-}
-
-// Returns whether the server votes in `term` for server 2, whose last log entry is at `last`.
-bool grants(Server& server, std::uint64_t term, LogPosition last) {
-  server.hear(2, Term(term), vote_request(term, last));
-  server.complete_writes();
-  const std::vector<VoteReply> replies = server.take<VoteReply>(2);
-  return replies.size() == 1 && replies.front().granted;
 }
 
 // --- When a server campaigns -------------------------------------------------------------------

@@ -29,11 +29,6 @@ std::vector<std::string> names() {
   return found;
 }
 
-std::string contents(const std::filesystem::path& path) {
-  std::ifstream file(path);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
 // Runs the commands in a transcript. Returns the transcript with their current results.
 std::string carried_out(const std::string& text) {
   Scenario scenario;
@@ -52,11 +47,11 @@ class Scenarios : public testing::TestWithParam<std::string> {};
 
 TEST_P(Scenarios, MatchTheirTranscripts) {
   const std::filesystem::path path = scenarios() / (GetParam() + ".txt");
-  const std::string text = contents(path);
+  const std::string text = file_text(path);
   ASSERT_FALSE(text.empty());
   const std::string now = carried_out(text);
   if (std::getenv("ANCHOR_WRITE_GOLDEN") != nullptr) std::ofstream(path) << now;
-  EXPECT_EQ(now, contents(path));
+  EXPECT_EQ(now, file_text(path));
 }
 
 INSTANTIATE_TEST_SUITE_P(All, Scenarios, testing::ValuesIn(names()),
