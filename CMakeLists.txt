@@ -8,6 +8,10 @@ if(NOT CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
 endif()
 
 project(anchor VERSION 0.5.0 LANGUAGES C CXX)
+# An argument of a function may be empty.
+if(POLICY CMP0174)
+  cmake_policy(SET CMP0174 NEW)
+endif()
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -61,17 +65,19 @@ set(launcher env GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 set(huge_pages ${PROJECT_BINARY_DIR}/huge_pages.so)
 # LD_PRELOAD cannot name a path with a space or a colon.
 if(CMAKE_COMPILER_IS_GNUCXX AND NOT CMAKE_CROSSCOMPILING AND NOT huge_pages MATCHES "[ :]")
-  execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND
+  execute_process(RESULT_VARIABLE failed ERROR_QUIET COMMAND
     ${CMAKE_C_COMPILER} -shared -fPIC -o ${huge_pages} ${PROJECT_SOURCE_DIR}/.dev/huge_pages.c)
-  list(APPEND launcher LD_PRELOAD=${huge_pages})
+  if(NOT failed)
+    list(APPEND launcher LD_PRELOAD=${huge_pages})
+  endif()
 endif()
 find_program(CCACHE ccache)
-if(CCACHE AND NOT ANCHOR_PRECOMPILE)
+if(CCACHE AND NOT ANCHOR_PRECOMPILE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # With the base directory, all clones on a machine share ccache's results.
   list(APPEND launcher CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${CCACHE})
 endif()
-set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
-set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
+set(CMAKE_C_COMPILER_LAUNCHER ${launcher} ${CMAKE_C_COMPILER_LAUNCHER})
+set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher} ${CMAKE_CXX_COMPILER_LAUNCHER})
 # The options of Debian 13's dpkg-buildflags with hardening=+all. Its compilers add PIE themselves.
 if(ANCHOR_HARDEN AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND NOT ANCHOR_SANITIZE)
   add_compile_options(-fstack-protector-strong -fstack-clash-protection)

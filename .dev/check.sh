@@ -21,7 +21,7 @@ part() {
 # The parts of a whole run, in their order.
 define_regular_parts() {
   local commit
-  part 'asan [PATTERN]' 'cmd_test --all --strict --sanitize address,undefined' '' \
+  part 'asan [PATTERN]' 'cmd_test --all --strict --sanitize address,undefined' '--except ^whole' \
     'all tests with AddressSanitizer and UndefinedBehaviorSanitizer (R)'
   part 'tsan [PATTERN]' 'cmd_test --all --strict --sanitize thread' '' \
     'all tests with ThreadSanitizer (R)'

@@ -2,9 +2,6 @@ find_package(GTest REQUIRED)
 find_package(rapidcheck REQUIRED)
 include(CheckLinkerFlag)
 include(GoogleTest)
-if(POLICY CMP0174)
-  cmake_policy(SET CMP0174 NEW)
-endif()
 
 # Fortified headers need optimisation, and define functions that some tests replace. The rest of the
 # hardening would only take time to compile.
@@ -178,9 +175,10 @@ anchor_tests(io FOLDERS io LIBRARIES anchor_io anchor_sim_lib)
 anchor_tests(server FOLDERS server LIBRARIES anchor_server anchor_io anchor_proto_etcd)
 anchor_tests(cli FOLDERS cli LIBRARIES anchor_cli anchor_io)
 # With sanitizers, a program's start and its search for leaks take longer than most of its tests.
-if(ANCHOR_SANITIZE)
+if(ANCHOR_SANITIZE MATCHES address)
   foreach(name core io server cli)
-    anchor_command_test(whole.${name} LONG NEEDS tests_${name} COMMAND tests_${name})
+    anchor_command_test(whole.${name} LONG NEEDS tests_${name}
+      COMMAND tests_${name} --gtest_brief=1)
   endforeach()
 endif()
 # Real processes of the program `anchor`, on the loopback.

@@ -26,7 +26,7 @@ struct WrittenCommit {
 // Returns the commits in a write-ahead file, the newest first.
 std::vector<WrittenCommit> commits_in(const std::string& path);
 
-// Returns the number in ANCHOR_DISK_ROUNDS, which `./dev disks` sets; zero for a short run.
+// Returns ANCHOR_DISK_ROUNDS, which `./dev check disk-damage` sets; zero for a short run.
 inline std::size_t disk_rounds() {
   const char* rounds = std::getenv("ANCHOR_DISK_ROUNDS");
   return rounds == nullptr ? 0 : std::stoul(rounds);
