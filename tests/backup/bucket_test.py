@@ -28,6 +28,9 @@ class BucketCase(BackupCase):
     def names(self, folder):
         return [name for name in self.s3.objects.copy() if f"/{folder}/" in name]
 
+    def has_reserve(self):
+        return any(name.endswith("/reserve") for name in self.s3.objects.copy())
+
     def write_segments(self, agent, count, size=1):
         for _ in range(count):
             ask(self.servers[0].port, "PUT", "/kv/data", os.urandom(size))
@@ -72,6 +75,10 @@ class Buckets(BucketCase):
         self.write_segments(agent, 8, 50_000)
         # A snapshot needs a change, and a slow one delays the next.
         eventually(lambda: self.put("a", "before") and len(self.names("snapshots")) >= 3)
+        # The target becomes full when it has the reserve, and no upload is on its way.
+        agent.says(f"stored a snapshot of revision {self.put('a', 'last')},")
+        agent.catch_up()
+        eventually(self.has_reserve)
         agent.kill()
 
         def used():
@@ -87,7 +94,7 @@ class Buckets(BucketCase):
         self.put("a", "after")
         self.start_agent("--keep", "1s").catch_up()
         self.assertEqual(self.exported("a"), {"a": "after"})
-        eventually(lambda: any(name.endswith("/reserve") for name in self.s3.objects.copy()))
+        eventually(self.has_reserve)
         removals = [path for method, path in self.requests if method == "DELETE"]
         self.assertIn("/reserve", next(path for path in removals if "/agent/" not in path))
         self.from_backup("backup", "verify")
