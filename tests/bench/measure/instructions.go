@@ -10,8 +10,8 @@ import (
 const instructionsHelp = `./dev bench instructions [OPTION...] [DIRECTORY...]
 
 Counts the instructions of all servers for one put, with valgrind. 256 clients write through the
-leader on 16 connections. The figure varies by some percent, and less in a longer run. The options
-and their defaults are --size 3, --seconds 20 and --value-bytes 256.
+leader on 16 connections. The figure varies by some percent. The options and their defaults are
+--size 3, --seconds 20 and --value-bytes 256.
 
 Each DIRECTORY has the anchor of another version, with which this one is compared. What the idle
 servers need in the same time is subtracted, since valgrind slows only the puts down. Versions up to
@@ -68,10 +68,12 @@ func countInstructions(c *cluster) {
 		}
 		return sum
 	}
-	put("3")
+	// The idle time comes first, because puts leave work for later, such as a checkpoint.
 	dump()
 	time.Sleep(c.seconds("seconds"))
 	idle := dump()
+	put("3")
+	dump()
 	puts := put(c.Options["seconds"]).number("ops")
 	report("put", figures{"instructions": (dump() - idle) / puts})
 }
