@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 // Paths in the source and build directories. Only paths.cc is compiled with these directories, so
 // all other files compile identically in every clone and can share a compiler cache.
@@ -14,5 +15,8 @@ std::string program_path(const std::string& name);
 
 // Returns all bytes of a file, or none if it cannot be read.
 std::string file_text(const std::string& path);
+
+// Writes a file, which need not exist.
+void replace_contents(const std::string& path, std::string_view contents);
 
 }  // namespace anchor

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <fstream>
 #include <optional>
 #include <string>
 #include <utility>
@@ -69,10 +68,6 @@ void write_file(const std::string& path, Random& random, int transaction_count) 
         [&](const LmdbTransaction& transaction) { return log.change(random, transaction); });
     ASSERT_TRUE(updated) << updated.error().message;
   }
-}
-
-void replace_contents(const std::string& path, const std::string& contents) {
-  std::ofstream(path, std::ios::binary | std::ios::trunc) << contents;
 }
 
 // Reads everything, writes, and repeats both. Errors are accepted, crashes are not.

@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <string>
 #include <vector>
 
@@ -40,10 +39,6 @@ raft::PersistBatch batch_of(std::uint64_t id, std::vector<raft::Entry> entries) 
 
 raft::HardState hard_state_of(std::uint64_t term, std::optional<raft::Peer> vote = {}) {
   return {raft::Term(term), std::move(vote)};
-}
-
-void replace_contents(const std::string& path, const std::string& contents) {
-  std::ofstream(path, std::ios::binary | std::ios::trunc) << contents;
 }
 
 // A member's data directory. To restart the member, a test destroys the store and calls `open`.

@@ -44,8 +44,9 @@ inline std::vector<std::string> preloading(const std::vector<std::string>& libra
     paths += (paths.empty() ? "" : ":") + program_path(name);
   variables.push_back("LD_PRELOAD=" + paths);
   // Without this option, g++'s AddressSanitizer refuses to start behind a preloaded library.
-  if (std::getenv("ASAN_OPTIONS") == nullptr)
-    variables.emplace_back("ASAN_OPTIONS=verify_asan_link_order=0");
+  const char* const inherited = std::getenv("ASAN_OPTIONS");
+  variables.push_back(std::string("ASAN_OPTIONS=verify_asan_link_order=0:") +
+                      (inherited == nullptr ? "" : inherited));
   return variables;
 }
 

@@ -56,7 +56,7 @@ std::vector<std::string> Node::environment() const {
   }
   if (!library_.empty()) {
     libraries.push_back(library_);
-    variables.push_back(variable_);
+    variables.push_back(library_variable_);
   }
   return libraries.empty() ? variables : preloading(libraries, variables);
 }

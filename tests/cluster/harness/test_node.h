@@ -63,7 +63,7 @@ class Node {
   // the variable ("NAME=value").
   void preload(const std::string& library, const std::string& variable) {
     library_ = "tests/lib" + library + ".so";
-    variable_ = variable;
+    library_variable_ = variable;
   }
   bool runs() const { return process_ != nullptr; }
   Process& process() { return *process_; }
@@ -118,7 +118,7 @@ class Node {
   std::unique_ptr<Process> process_;
   ClientAccess access_;
   std::string library_ = setup_.slow_disk ? "libslow_disk.so" : "";
-  std::string variable_ = disk_.variable();
+  std::string library_variable_ = disk_.variable();
   std::vector<std::string> variables_;
   bool paused_ = false;
   std::string program_ = program_path("anchor");

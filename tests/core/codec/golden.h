@@ -4,8 +4,6 @@
 
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <string>
 #include <vector>
 
@@ -33,8 +31,8 @@ inline std::string hex_of(std::string_view bytes) {
 inline std::vector<Bytes> released_bytes(const std::string& target, const std::string& name) {
   std::vector<Bytes> all;
   for (const char* release : {"b692051-", "1642853-", "1ac75ca-", "904213af-"}) {
-    std::ifstream file(golden_path(target, release + name), std::ios::binary);
-    if (file) all.push_back(Bytes::copy_of(std::string(std::istreambuf_iterator<char>(file), {})));
+    const std::filesystem::path path = golden_path(target, release + name);
+    if (std::filesystem::exists(path)) all.push_back(Bytes::copy_of(file_text(path)));
   }
   return all;
 }
@@ -46,12 +44,10 @@ inline void expect_golden(const std::string& target, const std::string& name, co
   const std::filesystem::path path = golden_path(target, name);
   if (std::getenv("ANCHOR_WRITE_GOLDEN") != nullptr && !std::filesystem::exists(path)) {
     std::filesystem::create_directories(path.parent_path());
-    std::ofstream(path, std::ios::binary) << bytes.text();
+    replace_contents(path, bytes.text());
   }
-  std::ifstream file(path, std::ios::binary);
-  ASSERT_TRUE(file) << path;
-  const std::string golden(std::istreambuf_iterator<char>(file), {});
-  EXPECT_EQ(hex_of(bytes.text()), hex_of(golden)) << target << "/" << name;
+  ASSERT_TRUE(std::filesystem::exists(path)) << path;
+  EXPECT_EQ(hex_of(bytes.text()), hex_of(file_text(path))) << target << "/" << name;
 }
 
 }  // namespace anchor::codec

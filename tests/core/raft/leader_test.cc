@@ -5,16 +5,13 @@
 #include <vector>
 
 #include "tests/core/raft/raft_cluster.h"
+#include "tests/core/raft/votes.h"
 
 // The sender of AppendEntries: dissertation 3.5, 3.6.2 and 10.2.
 namespace anchor::raft::leader_test {
 namespace {
 
 using Terms = std::vector<std::uint64_t>;
-
-Start with_log(Terms terms) {
-  return {.log_terms = std::move(terms)};
-}
 
 AppendAccepted accepted(std::uint64_t match, std::uint64_t round = 0) {
   return {.match_index = Index(match), .round = Round(round)};

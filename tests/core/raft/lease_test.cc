@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "tests/core/raft/raft_cluster.h"
+#include "tests/core/raft/votes.h"
 
 // Promises and leases: dissertation 6.4.1.
 namespace anchor::raft::lease_test {
@@ -165,10 +166,6 @@ TEST(Lease, AnswersReadRequestOfFollower) {
 }
 
 // --- The voter ----------------------------------------------------------------------------------
-
-AppendEntries heartbeat(std::uint64_t round) {
-  return {.previous = {}, .commit_index = {}, .round = Round(round), .entries = {}};
-}
 
 // Returns a follower that has just heard its leader, server 2, in term 1.
 Server make_follower() {

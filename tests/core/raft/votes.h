@@ -2,7 +2,7 @@
 
 #include "tests/core/raft/raft_cluster.h"
 
-// What the tests of elections and of votes share.
+// What the tests of elections, votes and leaders share.
 namespace anchor::raft {
 
 inline Start with_log(std::vector<std::uint64_t> terms) {
