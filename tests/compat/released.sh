@@ -49,6 +49,10 @@ if [[ ${1:-} == --unoptimised ]]; then
   programs+=/unoptimised options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_{C,CXX}_FLAGS_DEBUG=-w)
   # ccache does not keep what the linker writes, and gold is quicker.
   ! command -v ld.gold >/dev/null || options+=(-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=gold)
+  # CI builds the last release, for which clang takes half the time of g++.
+  if (($# == 0)) && command -v clang++-19 >/dev/null; then
+    export CC=clang-19 CXX=clang++-19 GLIBC_TUNABLES=glibc.malloc.hugetlb=1
+  fi
 fi
 (($# <= 1)) || fail "expected at most one argument: a commit or the path of a program"
 [[ ${1:-} != --last ]] || exec echo $last_release
