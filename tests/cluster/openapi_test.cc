@@ -202,11 +202,11 @@ class OpenApi : public testing::Test {
     ASSERT_TRUE(cluster_.wait_until_ready());
   }
 
-  // Sends requests to a leader whose followers do not respond. It still leads for a while.
+  // Sends requests to a leader whose followers store nothing, and then do not respond.
   void walk_without_quorum() {
     Node& leader = cluster_.leader();
     for (Node* other : cluster_.others(leader)) other->disk().delay_syncs(std::chrono::hours(1));
-    walk(leader, kWithSlowDisks);
+    walk(leader, kWithSlowDisks, Pace::kConcurrent);
     for (Node* other : cluster_.others(leader)) other->pause();
     // The first snapshot must still be in progress when the second request has its turn.
     leader.disk().delay_syncs(std::chrono::milliseconds(200));

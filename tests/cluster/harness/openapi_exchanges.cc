@@ -403,11 +403,6 @@ const Exchanges kWithoutLeader{
 
 const Exchanges kWithSlowDisks{
     {{kDelete}, "/lock/held?token={token}", 504},
-};
-
-const Exchanges kWithoutQuorum{
-    {{kPost}, "/snapshot", 200},
-    {{kPost}, "/snapshot", 409},
     {{kPut, kPost, kDelete}, "/kv/a", 504},
     {{kDelete}, "/kv/?prefix=a", 504},
     {{kPost}, "/txn", 504, "", "{}"},
@@ -415,7 +410,6 @@ const Exchanges kWithoutQuorum{
     {{kDelete}, "/session/1", 504},
     {{kPost}, "/lease?ttl=1h", 504},
     {{kDelete}, "/lease/2", 504},
-    {{kPost}, "/lease/2/keepalive", 503},
     {{kPost}, "/lock/b?ttl=1h", 504},
     {{kPut}, "/settings", 504, "", "{}"},
     {{kPost}, "/compact?revision=1", 504},
@@ -432,6 +426,12 @@ const Exchanges kWithoutQuorum{
     {{kPost}, "/auth/users/a/tokens", 504},
     {{kDelete}, "/auth/users/a/tokens/1", 504},
     {{kPut, kDelete}, "/auth/roles/a", 504, "", "{}"},
+};
+
+const Exchanges kWithoutQuorum{
+    {{kPost}, "/snapshot", 200},
+    {{kPost}, "/snapshot", 409},
+    {{kPost}, "/lease/2/keepalive", 503},
 };
 
 }  // namespace anchor::cluster

@@ -54,8 +54,8 @@ extern const Exchanges kCompression;
 extern const Exchanges kUnconfirmedToken;
 // For a follower whose leader has just stopped responding.
 extern const Exchanges kWithoutLeader;
-// For a leader whose followers respond but cannot store entries: it finds the lock, but cannot
-// release it.
+// For a leader whose followers respond but cannot store entries. It keeps leading, so it accepts
+// each write however late that arrives, but commits none.
 extern const Exchanges kWithSlowDisks;
 // For a leader whose followers do not respond.
 extern const Exchanges kWithoutQuorum;
