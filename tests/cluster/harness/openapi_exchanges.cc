@@ -361,7 +361,6 @@ const Exchanges kUsersAndRoles{
     {{kPut}, "/auth/roles/a", 415, "Content-Type: text/plain\r\n", "{}"},
     {{kPost}, "/auth/enable", 415, "Content-Type: text/plain\r\n", "{}"},
     {{kPost}, "/auth/users/c", 200, "", R"({"password": "c"})"},
-    // The servers then know the password, and need no quorum to verify it.
     {{kPost}, "/auth/password", 403, "Origin: http://other.example\r\n", kPasswordChange},
     {{kPost}, "/auth/disable", 200},
     {{kPost}, "/auth/enable", 409},
