@@ -43,8 +43,8 @@ TEST(ServerLog, IsNotFloodedWithoutQuorum) {
   Cluster cluster;
   ASSERT_TRUE(cluster.start());
   Node& alone = cluster.follower();
-  for (Node* other : cluster.others(alone)) other->kill();
   const std::size_t begin = alone.output().size();
+  for (Node* other : cluster.others(alone)) other->kill();
   // Each write waits for a leader for the duration of a few elections.
   for (int i = 0; i < 6; ++i) EXPECT_NE(alone.put("/kv/a", "1")->status, 200);
   const std::string output = alone.output().substr(begin);
