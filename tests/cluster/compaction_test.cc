@@ -73,7 +73,7 @@ TEST_F(Compaction, NewServerGetsSnapshotAndLaterEntries) {
   grow(3);
   write(300);
   add(3);
-  EXPECT_TRUE(cluster_[3].output().contains("installed the snapshot at index"));
+  EXPECT_TRUE(cluster_[3].logs("installed the snapshot at index"));
   EXPECT_EQ(cluster_[3].get("/kv/key3")->body.size(), 1024U);
   EXPECT_TRUE(cluster_.wait_until_equal());
   // After a restart, the server continues from its own snapshot.
@@ -93,7 +93,7 @@ TEST_F(Compaction, ServerThatWasDownForLongGetsSnapshot) {
   ASSERT_TRUE(fast_forward_until([&] { return log_base(cluster_[0]) > base + 100; }));
   cluster_[2].start(kOptions);
   ASSERT_TRUE(becomes_ready(cluster_[2]));
-  EXPECT_TRUE(cluster_[2].output().contains("installed the snapshot at index"));
+  EXPECT_TRUE(cluster_[2].logs("installed the snapshot at index"));
 }
 
 TEST_F(Compaction, WholeClusterRestartsFromSnapshots) {

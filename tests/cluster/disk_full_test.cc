@@ -54,8 +54,7 @@ TEST(FailedCommit, LosesNoDataAndServerCanRestart) {
 
   node.start();
   ASSERT_TRUE(cluster.wait_until_ready());
-  EXPECT_TRUE(node.output().contains("the last write to raft.db before this start failed"))
-      << node.output();
+  EXPECT_TRUE(node.logs("the last write to raft.db before this start failed")) << node.output();
   EXPECT_EQ(node.get("/kv/before")->body, "1");
   EXPECT_EQ(node.put("/kv/after", "1")->status, 200);
 }

@@ -90,6 +90,10 @@ TEST_F(MetricsOfACluster, CountCommittedAndAppliedEntries) {
   const Node& node = cluster_.leader();
   const Scrape before(node);
   for (int i = 0; i < 5; ++i) put(node, "/kv/a");
+  // One disk commit can store several entries, and the other servers may have stored them before
+  // this server has.
+  const std::string commits = "disk_commit_duration_seconds_count";
+  EXPECT_TRUE(becomes(node, commits, [&](double count) { return count > before[commits]; }));
   const Scrape after(node);
   for (const char* name :
        {"proposals_committed_total", "proposals_applied_total", "commit_index", "applied_index",
@@ -97,10 +101,6 @@ TEST_F(MetricsOfACluster, CountCommittedAndAppliedEntries) {
     EXPECT_GE(after[name], before[name] + 5) << name;
   }
   EXPECT_GT(after["step_duration_seconds_sum"], before["step_duration_seconds_sum"]);
-  // One disk commit can store several entries, and the other servers may have stored them before
-  // this server has.
-  EXPECT_GT(after["disk_commit_duration_seconds_count"],
-            before["disk_commit_duration_seconds_count"]);
   EXPECT_GT(after["disk_commit_duration_seconds_sum"], before["disk_commit_duration_seconds_sum"]);
 }
 

@@ -52,7 +52,7 @@ class Repair : public testing::Test {
           << cluster_[i].output();
     }
     expect_all_values();
-    for (const auto& node : cluster_.nodes()) EXPECT_TRUE(node->output().contains("repaired with"));
+    for (const auto& node : cluster_.nodes()) EXPECT_TRUE(node->logs("repaired with"));
   }
   static std::string readiness_of(const Node& node) {
     const auto answer = node.get("/readyz");
