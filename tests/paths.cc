@@ -17,7 +17,7 @@ std::string file_text(const std::string& path) {
   return (std::ostringstream() << std::ifstream(path).rdbuf()).str();
 }
 
-void replace_contents(const std::string& path, std::string_view contents) {
+void overwrite_file(const std::string& path, std::string_view contents) {
   std::ofstream(path) << contents;
 }
 

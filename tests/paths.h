@@ -16,7 +16,7 @@ std::string program_path(const std::string& name);
 // Returns all bytes of a file, or none if it cannot be read.
 std::string file_text(const std::string& path);
 
-// Writes a file, which need not exist.
-void replace_contents(const std::string& path, std::string_view contents);
+// Creates a file, or overwrites it in place.
+void overwrite_file(const std::string& path, std::string_view contents);
 
 }  // namespace anchor

@@ -112,7 +112,7 @@ std::optional<std::size_t> deadly_version(const std::vector<std::string>& versio
   if (child == 0) {
     for (std::size_t i = 0; i < versions.size(); ++i) {
       const std::string path = temporary.path_of(std::to_string(i));
-      replace_contents(path, versions[i]);
+      overwrite_file(path, versions[i]);
       exercise(path);
       std::filesystem::remove(path);
     }
@@ -130,7 +130,7 @@ std::optional<std::size_t> deadly_version(const std::vector<std::string>& versio
 TEST(LmdbCheck, AcceptsMissingAndEmptyFiles) {
   const TemporaryDirectory temporary;
   EXPECT_EQ(check_lmdb_file(temporary.path_of("raft.db")).value().transaction, 0U);
-  replace_contents(temporary.path_of("raft.db"), "");
+  overwrite_file(temporary.path_of("raft.db"), "");
   EXPECT_EQ(check_lmdb_file(temporary.path_of("raft.db")).value().transaction, 0U);
 }
 
@@ -173,7 +173,7 @@ TEST(LmdbCheck, RefusesTruncatedFile) {
   ASSERT_NO_FATAL_FAILURE(write_file(path, random, 20));
   const std::string whole = file_text(path);
   for (std::size_t size = 1; size < 2 * kPageBytes; size += 97) {
-    replace_contents(path, whole.substr(0, size));
+    overwrite_file(path, whole.substr(0, size));
     EXPECT_FALSE(check_lmdb_file(path)) << size;
   }
 }
@@ -236,7 +236,7 @@ TEST(LmdbCheck, CompletesMetaPageAfterFailedWrite) {
       torn.replace(0, written, new_meta, 0, written);
       torn.replace(0, rewritten, taken_back, 0, rewritten);
       std::string contents = after;
-      replace_contents(path, contents.replace(meta.offset, meta.kSize, torn));
+      overwrite_file(path, contents.replace(meta.offset, meta.kSize, torn));
       SCOPED_TRACE(std::to_string(written) + " bytes, then " + std::to_string(rewritten));
       const auto checked = check_lmdb_file(path);
       ASSERT_TRUE(checked) << std::get<LmdbDamage>(checked.error()).message;
@@ -260,7 +260,7 @@ TEST(LmdbCheck, RefusesDamageInNewestTransaction) {
   for (const std::size_t offset : {48, 96}) {  // the numbers of the two root pages
     std::string damaged = whole;
     damaged[MetaBytes(kTransaction).offset + offset] ^= 1;
-    replace_contents(path, damaged);
+    overwrite_file(path, damaged);
     EXPECT_FALSE(check_lmdb_file(path)) << offset;
   }
 }
@@ -281,7 +281,7 @@ TEST(LmdbCheck, RefusesMetaPageWhoseWriteWasLost) {
   const MetaBytes lost(22);
   std::string contents = file_text(path);
   contents.replace(lost.offset, lost.kSize, before, lost.offset, lost.kSize);
-  replace_contents(path, contents);
+  overwrite_file(path, contents);
   EXPECT_FALSE(check_lmdb_file(path));
 }
 
@@ -301,7 +301,7 @@ TEST(LmdbCheck, FlippedBitIsRefusedOrHarmless) {
     const std::size_t bit = random.below(8);
     std::string damaged = whole;
     damaged[page * kPageBytes + offset] ^= static_cast<char>(1 << bit);
-    replace_contents(path, damaged);
+    overwrite_file(path, damaged);
     if (!check_lmdb_file(path)) continue;
     accepted.push_back(file_text(path));
     flipped_bits.push_back(8 * (page * kPageBytes + offset) + bit);
@@ -327,7 +327,7 @@ TEST(LmdbCheck, DamagedHeaderOfLargeRecordHarmsNoOtherRecord) {
     std::string contents = file_text(path);
     char& damaged = contents[contents.find(value) - 16 + damaged_byte];
     damaged = static_cast<char>(damaged ^ bits);
-    replace_contents(path, contents);
+    overwrite_file(path, contents);
     EXPECT_TRUE(check_lmdb_file(path));
     {
       Lmdb lmdb = open_file(path, Lmdb::Mode::kOpen).value();
@@ -361,7 +361,7 @@ TEST(LmdbCheck, MisplacedPageIsRefusedOrHarmless) {
     const std::size_t to = random.below(page_count);
     std::string damaged = whole;
     damaged.replace(to * kPageBytes, kPageBytes, whole.substr(from * kPageBytes, kPageBytes));
-    replace_contents(path, damaged);
+    overwrite_file(path, damaged);
     if (check_lmdb_file(path)) accepted.push_back(file_text(path));
   }
   EXPECT_LT(accepted.size(), 180u);

@@ -191,7 +191,7 @@ TEST(LogStore, RestoresMissingOrDamagedSecondCopy) {
   (void)member.create();
   std::filesystem::remove(member.path_of("hardstate"));
   EXPECT_EQ(member.open().recovered.boot, raft::Boot(2));
-  replace_contents(member.path_of("hardstate"), "rubbish");
+  overwrite_file(member.path_of("hardstate"), "rubbish");
   EXPECT_EQ(member.open().recovered.boot, raft::Boot(3));
   const auto file = storage::read_hard_state_file(**member.directory().read_file("hardstate"));
   ASSERT_TRUE(file);
@@ -206,7 +206,7 @@ TEST(LogStore, RefusesDatabaseThatIsOlderThanHardState) {
     old_database = file_text(member.path_of("raft.db"));
     ASSERT_TRUE(commit(*opened.store, {.id = raft::WriteId(1), .hard_state = hard_state_of(2)}));
   }
-  replace_contents(member.path_of("raft.db"), old_database);
+  overwrite_file(member.path_of("raft.db"), old_database);
   EXPECT_TRUE(mentions(member.error_of_open(), "the end of the log is unknown"));
 }
 
@@ -215,14 +215,14 @@ TEST(LogStore, RefusesMissingOrEmptyDatabase) {
   (void)member.create();
   std::filesystem::remove(member.path_of("raft.db"));
   EXPECT_TRUE(mentions(member.error_of_open(), "is missing"));
-  replace_contents(member.path_of("raft.db"), "");
+  overwrite_file(member.path_of("raft.db"), "");
   EXPECT_TRUE(mentions(member.error_of_open(), "is missing"));
 }
 
 TEST(LogStore, RefusesDamagedDatabaseBeforeLmdbOpensIt) {
   const Member member;
   (void)member.create();
-  replace_contents(member.path_of("raft.db"), std::string(20000, 'x'));
+  overwrite_file(member.path_of("raft.db"), std::string(20000, 'x'));
   EXPECT_TRUE(mentions(member.error_of_open(), "is damaged: page 0"));
 }
 
@@ -249,7 +249,7 @@ TEST(LogStore, RefusedStartChangesNothing) {
   const std::string hard_state = file_text(member.path_of("hardstate"));
   std::string database = file_text(member.path_of("raft.db"));
   database[16] ^= 1;
-  replace_contents(member.path_of("raft.db"), database);
+  overwrite_file(member.path_of("raft.db"), database);
   EXPECT_NE(member.error_of_open(), "no error");
   EXPECT_EQ(file_text(member.path_of("hardstate")), hard_state);
   EXPECT_EQ(file_text(member.path_of("raft.db")), database);
@@ -266,7 +266,7 @@ TEST(LogStore, ErrorNamesDamagedEntry) {
   for (auto at = database.find(text); at != database.npos; at = database.find(text, at + 1)) {
     database[at] ^= 1;
   }
-  replace_contents(member.path_of("raft.db"), database);
+  overwrite_file(member.path_of("raft.db"), database);
   EXPECT_TRUE(mentions(member.error_of_open(), "entry 2 of the log is damaged"));
 }
 
@@ -275,7 +275,7 @@ TEST(LogStore, FindsNoMemberAfterInterruptedCreation) {
   // Writes the files that exist before the database is renamed into place.
   ASSERT_TRUE(member.directory().write_file_durably(
       "hardstate", storage::new_hard_state_file(initial_state()).view()));
-  replace_contents(member.path_of("raft.db.new"), "half a database");
+  overwrite_file(member.path_of("raft.db.new"), "half a database");
   const auto opened = LogStore::open(member.directory());
   ASSERT_TRUE(opened);
   EXPECT_FALSE(*opened);

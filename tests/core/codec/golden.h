@@ -44,7 +44,7 @@ inline void expect_golden(const std::string& target, const std::string& name, co
   const std::filesystem::path path = golden_path(target, name);
   if (std::getenv("ANCHOR_WRITE_GOLDEN") != nullptr && !std::filesystem::exists(path)) {
     std::filesystem::create_directories(path.parent_path());
-    replace_contents(path, bytes.text());
+    overwrite_file(path, bytes.text());
   }
   ASSERT_TRUE(std::filesystem::exists(path)) << path;
   EXPECT_EQ(hex_of(bytes.text()), hex_of(file_text(path))) << target << "/" << name;
