@@ -49,7 +49,8 @@ if [[ ${1:-} == --unoptimised ]]; then
   programs+=/unoptimised options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_{C,CXX}_FLAGS_DEBUG=-w)
   # ccache does not keep what the linker writes, and gold is quicker.
   ! command -v ld.gold >/dev/null || options+=(-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=gold)
-  # CI builds the last release, for which clang takes half the time of g++.
+  # CI builds the last release, for which clang takes half the time of g++. That release's
+  # CMakeLists.txt does not ask for huge pages itself.
   if (($# == 0)) && command -v clang++-19 >/dev/null; then
     export CC=clang-19 CXX=clang++-19 GLIBC_TUNABLES=glibc.malloc.hugetlb=1
   fi
