@@ -1,5 +1,7 @@
 """Runs clang-tidy on those files of standard input whose content has not passed it yet.
 
+Each of them must also compile alone.
+
 The record has a line for each file that has passed, with a hash of its content, of .clang-tidy and
 of the program's name. Paths are relative to the working directory.
 """
@@ -74,22 +76,27 @@ def plan(files: list[Path], stale: list[Path], build: Path) -> list[Job]:
     """Returns the jobs that check the stale files. Exits if no target compiles one of them."""
     units = read_units(build)
     users = users_of_headers([file for file in files if file in units])
-    jobs: dict[Unit, Job] = {}
+    batches: dict[Unit, Job] = {}
+    compilations: dict[Path, Job] = {}
     for file in stale:
-        source = file.with_suffix(".cc")
+        source = alone = file.with_suffix(".cc")
         if not source.exists():
             # tests/tidy/CMakeLists.txt generates this file, which only includes the header.
             alone = build / "headers" / f"{file.relative_to(Path.cwd())}.cc"
             # Prefers a user of the header, where its templates are instantiated.
             source = users.get(file, alone)
-            if source != alone and alone in units:
-                jobs[units[alone]] = Job(units[alone], True, {alone}, {file})
         if source not in units:
             sys.exit(f"no target compiles {file}; add it to a CMakeLists.txt")
-        job = jobs.setdefault(units[source], Job(units[source]))
+        job = batches.setdefault(units[source], Job(units[source]))
         job.sources.add(source)
         job.checks.add(file)
-    return sorted(jobs.values(), key=lambda job: -len(job.sources))
+        if alone in units:
+            compilations.setdefault(alone, Job(units[alone], True, {alone})).checks.add(file)
+    # A batch of several files can hide a missing include, and another machine has other batches.
+    for job in batches.values():
+        if len(job.sources) == 1:
+            compilations.pop(min(job.sources), None)
+    return sorted([*batches.values(), *compilations.values()], key=lambda job: -len(job.sources))
 
 
 def run(job: Job) -> str | None:

@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "core/kv/types/limits.h"
 #include "io/http/percent_encoding.h"
+#include "io/import/key_set.h"
 #include "io/storage/file.h"
 
 namespace anchor::cli {

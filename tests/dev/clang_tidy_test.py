@@ -45,10 +45,11 @@ class ClangTidy(ScratchCase):
             for _ in range(2):
                 self.assertIn(f"{name}:1:", self.lint(code=1))
 
-    def test_header_must_compile_alone(self):
-        self.write("c.h", "Number number();\n")
-        for _ in range(2):
-            self.assertIn("unknown type name", self.lint(code=1))
+    def test_each_file_must_compile_alone(self):
+        for name in ["b.cc", "c.h"]:
+            self.write(name, "Number number();\n")
+            for options in [["--all"], []]:
+                self.assertRegex(self.lint(*options, code=1), f"{name}:1:.*unknown type name")
 
     def test_file_outside_of_build_fails(self):
         self.write("d.cc", "")
