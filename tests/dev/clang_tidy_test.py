@@ -48,8 +48,10 @@ class ClangTidy(ScratchCase):
     def test_each_file_must_compile_alone(self):
         for name in ["b.cc", "c.h"]:
             self.write(name, "Number number();\n")
-            for options in [["--all"], []]:
+            for options in [[], ["--all"], []]:
                 self.assertRegex(self.lint(*options, code=1), f"{name}:1:.*unknown type name")
+            self.write(name, "")
+            self.lint()
 
     def test_file_outside_of_build_fails(self):
         self.write("d.cc", "")
