@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <limits>
-#include <memory>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -65,14 +64,16 @@ DiskReserve::DiskReserve(const std::string& directory, std::uint64_t bytes)
   if (!kept_) ::unlink(path_.c_str());
 }
 
-DiskRoomFound DiskReserve::look(std::uint64_t needed_bytes, bool writing) {
+DiskRoomFound DiskReserve::look(std::uint64_t needed_bytes, bool writing,
+                                std::uint64_t next_bytes) {
   if (bytes_ == 0) return {.measured = false};
   const Result<VolumeBytes> volume = volume_of(directory_);
   if (!volume) return {.short_of_disk = true, .problem = volume.error().message};
   DiskRoomFound found{.free_bytes = volume->free, .problem = problem_};
   kept_ = kept_ && !FilePlace(path_).is_lost();
+  const std::uint64_t left = volume->free - std::min(volume->free, next_bytes);
   if (kept_) {
-    if (volume->free >=
+    if (left >=
         little(bytes_) + (writing ? unwritten_bytes(directory_, needed_bytes) : needed_bytes))
       return found;
     kept_ = false;
@@ -80,7 +81,7 @@ DiskRoomFound DiskReserve::look(std::uint64_t needed_bytes, bool writing) {
     found.short_of_disk = true;
     return found;
   }
-  found.short_of_disk = volume->free < plenty(bytes_) + needed_bytes || !keep();
+  found.short_of_disk = left < plenty(bytes_) + needed_bytes || !keep();
   found.problem = problem_;
   return found;
 }
@@ -113,26 +114,46 @@ DiskWatch::DiskWatch(uv_loop_t* loop, const std::string& directory, std::uint64_
   ANCHOR_ASSERT(uv_timer_init(loop, &timer_) == 0);
   timer_.data = this;
   if (reserve_bytes == 0) return;
-  found(reserve_.look(handlers_.needed_bytes(), handlers_.writing()));
+  follow();
+  found(reserve_.look(snapshot_.needed_bytes, snapshot_.writing));
   uv_timer_start(
-      &timer_, [](uv_timer_t* timer) { static_cast<DiskWatch*>(timer->data)->look(); }, kOftenMs,
-      kOftenMs);
+      &timer_, [](uv_timer_t* timer) { static_cast<DiskWatch*>(timer->data)->look_in_lane(); },
+      kOftenMs, kOftenMs);
 }
 
-void DiskWatch::writing(std::uint64_t bytes) {
-  written_bytes_ += bytes;
-  if (written_bytes_ >= looks_after_bytes_) look();
+void DiskWatch::write(std::uint64_t bytes, const std::function<void()>& work) {
+  writing_bytes_ += bytes;
+  if (written_bytes_.fetch_add(bytes) + bytes >= looks_after_bytes_) {
+    written_bytes_ = 0;
+    look();
+  }
+  work();
+  writing_bytes_ -= bytes;
+}
+
+void DiskWatch::follow() {
+  const NextSnapshot next{.needed_bytes = handlers_.needed_bytes(), .writing = handlers_.writing()};
+  std::unique_lock lock(shared_mutex_);
+  snapshot_ = next;
+  const std::optional<DiskRoomFound> room = std::exchange(unreported_, std::nullopt);
+  lock.unlock();
+  if (room) found(*room);
+}
+
+void DiskWatch::look_in_lane() {
+  follow();
+  if (lane_.idle()) lane_.run([this] { look(); }, [this] { follow(); });
 }
 
 void DiskWatch::look() {
-  if (!lane_.idle()) return;
-  written_bytes_ = 0;
-  auto seen = std::make_shared<DiskRoomFound>(latest_);
-  lane_.run(
-      [this, seen, needed = handlers_.needed_bytes(), writing = handlers_.writing()] {
-        if (handlers_.has_directory()) *seen = reserve_.look(needed, writing);
-      },
-      [this, seen] { found(*seen); });
+  const std::lock_guard checking(reserve_mutex_);
+  if (!handlers_.has_directory()) return;
+  std::unique_lock lock(shared_mutex_);
+  const NextSnapshot snapshot = snapshot_;
+  lock.unlock();
+  DiskRoomFound room = reserve_.look(snapshot.needed_bytes, snapshot.writing, writing_bytes_);
+  lock.lock();
+  unreported_ = std::move(room);
 }
 
 void DiskWatch::found(const DiskRoomFound& found) {

@@ -2,8 +2,11 @@
 
 #include <uv.h>
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
+#include <mutex>
+#include <optional>
 #include <string>
 
 #include "io/loop/work_lane.h"
@@ -35,8 +38,10 @@ class DiskReserve {
 
   // Checks the free space, and deletes or creates the file as needed. The disk also counts as short
   // if `needed_bytes` would not fit beside the file. While they are being written (`writing`), only
-  // the unwritten part counts. Blocks until the disk has answered.
-  DiskRoomFound look(std::uint64_t needed_bytes = 0, bool writing = false);
+  // the unwritten part counts. `next_bytes`, which are about to be written, count as used.
+  // Blocks until the disk has answered.
+  DiskRoomFound look(std::uint64_t needed_bytes = 0, bool writing = false,
+                     std::uint64_t next_bytes = 0);
 
  private:
   bool keep();
@@ -48,7 +53,8 @@ class DiskReserve {
   std::string problem_;
 };
 
-// Checks the free space without blocking the loop: periodically, and after much was written.
+// Checks the free space without blocking the loop: periodically, and on the threads that write. A
+// fast disk could fill while a check waits for another thread.
 class DiskWatch {
  public:
   struct Handlers {
@@ -59,10 +65,10 @@ class DiskWatch {
     // Called when the disk becomes short of space, when it has enough again, and when the problem
     // changes. The constructor may call it too.
     std::function<void(const DiskRoomFound&)> changed;
-    // Returns whether the directory is still this process's. Called on another thread.
+    // Returns whether the directory is still this process's. Called on any thread.
     std::function<bool()> has_directory = [] { return true; };
   };
-  // Use this object on the loop's thread. The handlers are called on that thread too.
+  // Functions and handlers are for the loop's thread, unless their comments say otherwise.
   DiskWatch(uv_loop_t* loop, const std::string& directory, std::uint64_t reserve_bytes,
             Handlers handlers);
   // Requires: closed.
@@ -70,20 +76,35 @@ class DiskWatch {
   DiskWatch(const DiskWatch&) = delete;
   DiskWatch& operator=(const DiskWatch&) = delete;
 
-  // Returns the result of the latest check.
+  // Returns the latest result that has reached the loop.
   const DiskRoomFound& latest() const { return latest_; }
-  // Call before `bytes` are written to the disk.
-  void writing(std::uint64_t bytes);
+  // Makes a check if one is due, then calls `work`, which writes `bytes`. Until it returns, all
+  // checks count these bytes as used. Call on the thread that writes.
+  void write(std::uint64_t bytes, const std::function<void()>& work);
+  // Reports what the other threads have found, and tells them about the next snapshot. Call when a
+  // commit is durable, and when the saving of a snapshot begins.
+  void follow();
   void close(std::function<void()> closed);
 
  private:
-  void look();
+  struct NextSnapshot {
+    std::uint64_t needed_bytes = 0;
+    bool writing = false;
+  };
+
+  void look_in_lane();
+  void look();  // on another thread
   void found(const DiskRoomFound& found);
 
   Handlers handlers_;
-  DiskReserve reserve_;  // used by the lane's thread while the lane is not idle
+  std::mutex reserve_mutex_;  // held during a check; the loop never takes it
+  DiskReserve reserve_;
   const std::uint64_t looks_after_bytes_;
-  std::uint64_t written_bytes_ = 0;  // since the latest check
+  std::atomic<std::uint64_t> written_bytes_ = 0;  // since a writer's latest check
+  std::atomic<std::uint64_t> writing_bytes_ = 0;  // of the running calls of write()
+  std::mutex shared_mutex_;                       // held only to copy the next two
+  NextSnapshot snapshot_;
+  std::optional<DiskRoomFound> unreported_;
   WorkLane lane_;
   uv_timer_t timer_{};
   DiskRoomFound latest_;

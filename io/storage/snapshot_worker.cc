@@ -120,7 +120,9 @@ void SnapshotWorker::receive(raft::InstallSnapshot request) {
           received_.emplace(part->file,
                             storage::SnapshotReceive(receiving_files_, cluster_id_, part->file));
         }
-        *taken = received_->receive.write(part->offset, part->chunk.view());
+        handlers_.write(part->chunk.size(), [&] {
+          *taken = received_->receive.write(part->offset, part->chunk.view());
+        });
       },
       [this, part, taken] {
         if (!*taken) return not_received(taken->error());

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <vector>
@@ -38,6 +39,9 @@ class SnapshotWorker {
     // The state does not match its digest: memory is damaged, and the process must end. No further
     // snapshot is saved.
     std::function<void()> state_damaged;
+    // Must call the function, which writes so many bytes of a leader's snapshot. Called on the
+    // thread that writes.
+    std::function<void(std::uint64_t, const std::function<void()>&)> write;
   };
 
   // Saving, sending and receiving have a lane each, so that none waits for another. `files` says

@@ -33,9 +33,10 @@ Node::Node(uv_loop_t* loop, const Options& options, io::DataDirectory& directory
              {.input = [this](Input input) { take(std::move(input)); },
               .disk_failed = handlers.disk_failed,
               .snapshot_obstacle = [this] { return snapshots_.obstacle(); }}),
-      disk_(loop, {.commit = [this](auto batches) { return files_.commit(batches); },
+      disk_(loop, {.commit = [this](auto batches) { return commit(batches); },
                    .on_durable =
                        [this](raft::WriteId id) {
+                         disk_watch_.follow();
                          peers_.durable(id);
                          inputs_.emplace_back(std::in_place_type<Persisted>, id);
                        },
@@ -64,6 +65,7 @@ NodeSnapshots::Handlers Node::snapshot_handlers() {
       .input = [this](Input input) { take(std::move(input)); },
       .send = [this](const raft::Message& message) { peers_.send(message); },
       .disk_room = [this]() -> const io::DiskRoomFound& { return disk_room(); },
+      .write = [this](std::uint64_t bytes, const auto& work) { disk_watch_.write(bytes, work); },
       .begun = [this] { memory_.save_begun(); },
       .saved = [this] { meters_.snapshot_saved(boottime_now()); },
       .disk_failed =
@@ -179,23 +181,30 @@ void Node::follow_wall_clock(Instant now) {
 }
 
 void Node::carry_out(Output output, Instant now) {
-  if (output.persist) {
-    std::uint64_t bytes = 0;
-    for (const raft::Entry& entry : output.persist->entries) bytes += raft::entry_bytes(entry);
-    disk_watch_.writing(bytes);
-    disk_.write(std::move(*output.persist));
-  }
+  if (output.persist) disk_.write(std::move(*output.persist));
   peers_.carry_out(output);
   for (raft::LogRead& read : output.log_reads) log_reader_.read(std::move(read));
   // Until a snapshot is saved, the log grows and the values that are overwritten stay in memory.
   snapshots_.hurry(memory_.room() != MemoryRoom::kAmple || raft().state().shortage.of_disk() ||
                    raft::log_is_nearly_scarce(raft().state()) || files_.are_missing());
   snapshots_.carry_out(output);
+  if (output.snapshot_save) disk_watch_.follow();
   if (output.compression_job) compression_.run(*std::move(output.compression_job));
   for (const raft::Event& event : output.events) follow(event);
   if (output.replies.empty()) return;
   handlers_.leader_for_answers(leader());
   for (Reply& reply : output.replies) requests_.answer(reply, now);
+}
+
+// Runs on the disk's thread.
+Result<void> Node::commit(std::span<const raft::PersistBatch> batches) {
+  std::uint64_t bytes = 0;
+  for (const raft::PersistBatch& batch : batches) {
+    for (const raft::Entry& entry : batch.entries) bytes += raft::entry_bytes(entry);
+  }
+  Result<void> committed;
+  disk_watch_.write(bytes, [&] { committed = files_.commit(batches); });
+  return committed;
 }
 
 void Node::follow(const raft::Event& event) {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -139,6 +140,7 @@ class Node {
   void carry_out(Output output, Instant now);
   void arm_timer(Instant now);
   void tick();
+  Result<void> commit(std::span<const raft::PersistBatch> batches);
   void follow(const raft::Event& event);
   void mend(const io::DiskScrub::Finding& finding, bool first_of_pass);
   void remove_damaged_files();

@@ -77,7 +77,8 @@ io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
                 log_.warn("received a damaged snapshot; fetching it again: " + damaged.reason);
               },
           .failed = handlers_.disk_failed,
-          .state_damaged = handlers_.memory_damaged};
+          .state_damaged = handlers_.memory_damaged,
+          .write = handlers_.write};
 }
 
 bool NodeSnapshots::has_room() const {

@@ -32,6 +32,8 @@ class NodeSnapshots {
     std::function<void(const raft::Message&)> send;
     // Returns how much room the disk has.
     std::function<const io::DiskRoomFound&()> disk_room;
+    // See io::SnapshotWorker.
+    std::function<void(std::uint64_t, const std::function<void()>&)> write;
     // The writing of a snapshot begins.
     std::function<void()> begun;
     // A snapshot that the replica has requested is durable.

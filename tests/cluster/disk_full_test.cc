@@ -141,7 +141,8 @@ TEST(SmallVolume, AcceptsMoreOverwritesThanItsSize) {
   cluster[0].kill();
 }
 
-// The log's limits fit the volume at the start. Then most of the space is taken away.
+// The log's limits fit the volume at the start. Then most of the space is taken away, and one
+// check of the free space takes longer than filling the rest.
 void expect_space_back_from_log(int level) {
   Cluster cluster(1);
   io::SmallDisk disk(cluster[0].data_directory(), "1g");
@@ -150,7 +151,9 @@ void expect_space_back_from_log(int level) {
   ASSERT_TRUE(cluster.wait_until_ready());
   raise_feature_level(cluster[0], level);
   ASSERT_TRUE(disk.resize("100m"));
+  cluster[0].disk().inject({.operation = FileOperation::kSpace, .stall_us = 2'000'000});
   expect_overwrites_to_continue(cluster[0], 1);
+  EXPECT_TRUE(cluster[0].disk().has_struck());
   cluster[0].kill();
 }
 

@@ -110,15 +110,19 @@ TEST_F(Reserve, WatchReportsChanges) {
          .writing = [] { return false; },
          .changed = [&](const DiskRoomFound& found) { seen.push_back(found.short_of_disk); }});
     EXPECT_TRUE(seen.empty());
-    leave(0);
-    watch.writing(kReserve);  // causes a check now
-    while (seen.empty()) uv_run(&loop, UV_RUN_ONCE);
+    leave(kReserve);
+    watch.write(kReserve / 8, [&] { EXPECT_TRUE(kept()); });
+    watch.write(kReserve, [&] {
+      EXPECT_FALSE(kept());
+      // The next check finds room for the file, but not beside this write.
+      watch.write(kReserve / 8, [&] { EXPECT_FALSE(kept()); });
+    });
+    watch.follow();
     EXPECT_TRUE(watch.latest().short_of_disk);
     leave(2 * kReserve);
     while (seen.size() < 2) uv_run(&loop, UV_RUN_ONCE);  // checks periodically
     EXPECT_FALSE(watch.latest().short_of_disk);
     bool closed = false;
-    watch.writing(kReserve);
     watch.close([&] { closed = true; });
     uv_run(&loop, UV_RUN_DEFAULT);
     EXPECT_TRUE(closed);

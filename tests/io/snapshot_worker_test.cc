@@ -35,7 +35,12 @@ class Place {
                     },
                 .damaged = [this](const storage::DamagedSnapshot&) { ++damaged_count; },
                 .failed = [this](const Error& error) { failures.push_back(error.message); },
-                .state_damaged = [this] { ++state_damaged_count; }}) {}
+                .state_damaged = [this] { ++state_damaged_count; },
+                .write =
+                    [this](std::uint64_t bytes, const auto& work) {
+                      announced_bytes += bytes;
+                      work();
+                    }}) {}
 
   TemporaryDirectory directory;
   SnapshotFiles files;
@@ -46,6 +51,7 @@ class Place {
   std::vector<raft::InstallSnapshot> chunks;
   int damaged_count = 0;
   int state_damaged_count = 0;
+  std::uint64_t announced_bytes = 0;
   std::vector<std::string> failures;
   SnapshotWorker worker;
 };
@@ -192,6 +198,7 @@ TEST_F(SnapshotWorkerTest, ReceivesSnapshotOfAnotherServer) {
   EXPECT_EQ(follower_->received->store.digest(), digest_);
   EXPECT_EQ(follower_->received->configuration.index, raft::Index(1));
   EXPECT_EQ(follower_->written.back(), file.size_bytes);
+  EXPECT_EQ(follower_->announced_bytes, file.size_bytes);
   EXPECT_TRUE(leader_->failures.empty() && follower_->failures.empty());
   // The follower has stored the same bytes under the same name.
   const auto found = storage::recover_snapshots(follower_->files, kCluster);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
@@ -127,6 +128,12 @@ int rename(const char* from, const char* to) {
   static auto* const real = next<int(const char*, const char*)>("rename");
   const DiskFault* fault = strikes(FileOperation::kRename, from);
   return fault != nullptr ? fail(*fault) : real(from, to);
+}
+
+int statvfs(const char* path, struct statvfs* volume) {
+  static auto* const real = next<int(const char*, struct statvfs*)>("statvfs");
+  const DiskFault* fault = strikes(FileOperation::kSpace, path);
+  return fault != nullptr ? fail(*fault) : real(path, volume);
 }
 
 // The server syncs only directories with this function.

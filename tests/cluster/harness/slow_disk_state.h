@@ -6,7 +6,7 @@
 
 namespace anchor::cluster {
 
-enum class FileOperation : std::uint8_t { kRead, kWrite, kSync, kRename, kSyncDirectory };
+enum class FileOperation : std::uint8_t { kRead, kWrite, kSync, kRename, kSyncDirectory, kSpace };
 
 // What happens to one operation in the data directory.
 struct DiskFault {
