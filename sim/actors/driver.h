@@ -8,6 +8,7 @@
 #include "sim/checks/all_checks.h"
 #include "sim/checks/neighbour_checks.h"
 #include "sim/checks/repair_checks.h"
+#include "sim/checks/steady_checks.h"
 #include "sim/checks/work_checks.h"
 #include "sim/world/choices.h"
 #include "sim/world/event_queue.h"
@@ -66,6 +67,7 @@ class Driver final : private Witness {
   RepairChecks repair_checks_{world_, checks_.checker()};
   NeighbourChecks neighbour_checks_;
   WorkChecks work_checks_{world_.setup()};
+  SteadyChecks steady_checks_{world_};
   Instant limit_ = Instant::max();
   EventQueue alarms_;
   std::map<RequestId, Answer> answers_;

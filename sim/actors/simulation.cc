@@ -7,6 +7,7 @@
 #include "sim/actors/greedy_clients.h"
 #include "sim/actors/operator.h"
 #include "sim/actors/recovery_check.h"
+#include "sim/actors/steady_run.h"
 #include "sim/actors/users.h"
 #include "sim/actors/watchers.h"
 #include "sim/actors/workload.h"
@@ -93,6 +94,8 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
   mix.seed = options.seed;
   mix.nodes = options.nodes.value_or(mix.nodes);
   if (mix.nodes > 1) mix.restored_keys = 0;
+  if (mix.steady)
+    return run_world(mix, observe, [&](Driver& driver) { run_steadily(driver, choices); });
   bool recovers = true;
   SimulationResult result = run_world(mix, observe, [&](Driver& driver) {
     Users users(mix, driver, choices);

@@ -7,8 +7,7 @@
 
 namespace anchor::sim {
 
-Prober::Prober(Driver& driver, Duration interval, Instant end)
-    : driver_(driver), interval_(interval), end_(end) {
+Prober::Prober(Driver& driver, Load load, Instant end) : driver_(driver), load_(load), end_(end) {
   driver.world().add_witness(*this);
   write_later();
 }
@@ -17,6 +16,8 @@ Trial Prober::finish() {
   driver_.run_until(end_);
   driver_.run_until(end_ + 2 * kTimeout, [&] { return waiting_.empty(); });
   if (faults_.empty()) trial_.failover = longest_failover_;
+  if (catching_up_.empty()) trial_.catch_up = longest_catch_up_;
+  trial_.snapshot_percent = 100 * snapshot_bytes_sent_ / largest_snapshot_bytes_;
   if (elections_before_)
     trial_.elections = driver_.world().processes().elections() - *elections_before_;
   std::ranges::sort(latencies_);
@@ -27,16 +28,35 @@ Trial Prober::finish() {
 // --- Faults -------------------------------------------------------------------------------------
 
 void Prober::performing(const Action& action, RequestId /*first*/) {
-  if (is_of_client(action)) return;
+  const bool is_condition =
+      std::holds_alternative<SetLink>(action) || std::holds_alternative<SetSyncs>(action);
+  if (is_of_client(action) || writes_data_ || (is_condition && driver_.now() == Instant())) return;
+  trial_.any_fault = true;
   if (const auto* crash = std::get_if<Crash>(&action); crash != nullptr && crash->power_lost)
     power_lost_.insert(*driver_.world().number_of(crash->server));
-  if (!elections_before_) trial_.early_fault = true;
+  if (!elections_before_ && load_.data_bytes == 0) trial_.early_fault = true;
   faults_.push_back(driver_.now());
   if (!std::exchange(probing_, true)) driver_.after(0us, [this] { probe(); });
 }
 
 void Prober::booted(const Node& node, const codec::StableState& /*stored*/) {
   power_lost_.erase(node.number);
+  catching_up_[node.number] = {driver_.now(), driver_.checker().commit_index()};
+}
+
+void Prober::stepped(const Node& node, const std::vector<Input>& /*inputs*/,
+                     const Output& /*output*/) {
+  const auto found = catching_up_.find(node.number);
+  if (found == catching_up_.end() || node.replica->applied_index() < found->second.target) return;
+  longest_catch_up_ = std::max(longest_catch_up_, driver_.now() - found->second.began);
+  catching_up_.erase(found);
+}
+
+void Prober::sending(const Node& /*node*/, const raft::Message& message) {
+  const auto* part = std::get_if<raft::InstallSnapshot>(&message.body);
+  if (part == nullptr) return;
+  snapshot_bytes_sent_ += part->chunk.size();
+  largest_snapshot_bytes_ = std::max(largest_snapshot_bytes_, part->file.size_bytes);
 }
 
 bool Prober::lacks_power(std::size_t server) const {
@@ -45,8 +65,22 @@ bool Prober::lacks_power(std::size_t server) const {
 
 // --- Clients ------------------------------------------------------------------------------------
 
+void Prober::write_data() {
+  constexpr std::uint64_t kValueBytes = 256 << 10;
+  const Duration round_trip = 2 * driver_.world().setup().background.delay_most;
+  writes_data_ = true;
+  driver_.perform(
+      SetLink{Servers::all(), Servers::all(), std::nullopt, Bandwidth(), 500ms + 4 * round_trip});
+  for (std::uint64_t bytes = 0; bytes < load_.data_bytes; bytes += kValueBytes) {
+    const std::string value(std::min(kValueBytes, load_.data_bytes - bytes), '.');
+    const kv::Put put{"data" + std::to_string(bytes), Bytes::copy_of(value), {}};
+    driver_.perform(Request{.body = kv::Command(put), .timeout = 60s});
+  }
+  writes_data_ = false;
+}
+
 void Prober::write_later() {
-  driver_.after(interval_, [this] {
+  driver_.after(load_.interval, [this] {
     if (driver_.now() >= end_) return;
     begin(elections_before_.has_value(), next_for_client_);
     write_later();
@@ -85,8 +119,12 @@ bool Prober::send(std::uint64_t number, std::size_t server) {
     });
     return true;
   }
-  const kv::Put put{"k", Bytes::copy_of(std::to_string(number)), {}};
-  const auto id = driver_.ask({.server = {server}, .body = kv::Command(put), .timeout = left},
+  std::string value = std::to_string(number);
+  if (write.counts && value.size() < load_.value_bytes) value.resize(load_.value_bytes, '.');
+  const kv::Put put{"k", Bytes::copy_of(value), {}};
+  constexpr Duration kServersTimeout = 4s;
+  const Duration timeout = std::min(left, kServersTimeout);
+  const auto id = driver_.ask({.server = {server}, .body = kv::Command(put), .timeout = timeout},
                               [=, this](const Outcome* outcome) {
                                 if (outcome != nullptr || !lacks_power(server))
                                   settle(number, outcome);
@@ -100,6 +138,7 @@ void Prober::acknowledged(Instant began) {
     elections_before_ = driver_.world().processes().elections();
     // The first election is not part of a failover.
     std::ranges::fill(faults_, driver_.now());
+    if (load_.data_bytes != 0) write_data();
   }
   for (; !faults_.empty() && faults_.front() <= began; faults_.erase(faults_.begin()))
     longest_failover_ = std::max(longest_failover_, driver_.now() - faults_.front());

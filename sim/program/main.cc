@@ -23,9 +23,11 @@ void name_type(CLI::Option& option) {
       {"--profile", "NAME"},    {"--seeds", "N|FIRST..LAST"},
       {"--until", "LINE|TIME"}, {"--loss", "PERCENT"},
       {"-o", "FORMAT"},         {"--trace", "FILE"},
-      {"--output", "FILE"},     {"file", "FILE"}};
+      {"--output", "FILE"},     {"file", "FILE"},
+      {"--bandwidth", "RATE"},  {"--disk-rate", "SIZE"},
+      {"--value-size", "SIZE"}, {"--data", "SIZE"}};
   const std::string type = option.get_type_name();
-  if (type == "UINT") option.type_name("N");
+  if (type == "UINT" || type == "FLOAT") option.type_name("N");
   if (type == "TEXT")
     option.type_name(kOfTexts.contains(option.get_name()) ? kOfTexts.at(option.get_name())
                                                           : "TIME");
@@ -159,8 +161,13 @@ class CommandLine {
     option("--heartbeat-interval", try_.heartbeat_interval, "as the server's option");
     option("--rtt", try_.rtt, "round-trip time between servers");
     option("--jitter", try_.jitter, "a message takes up to this much longer");
-    option("--loss", try_.loss, "share of messages that TCP must send again");
-    option("--disk", try_.disk, "average time of a write with its sync");
+    option("--loss", try_.loss, "share of packets that TCP must send again");
+    option("--bandwidth", try_.bandwidth, "of each link, in each direction, such as 20Mbit");
+    option("--queue", try_.queue, "longest wait of a packet before a busy link");
+    app.add_option("--link", try_.links, "links that differ, such as n1,n2:n3=130ms/100Mbit")
+        ->type_name("SERVERS:SERVERS=RTT[/RATE]");
+    option("--disk", try_.disk, "average time of a sync; a write needs one, and a vote up to four");
+    option("--disk-rate", try_.disk_rate, "bytes that a disk writes in a second");
     const auto fault = [&](const char* name, std::vector<std::string>& texts,
                            const char* description) {
       app.add_option(name, texts, description)->type_name("SERVERS@TIME[+FOR]");
@@ -169,6 +176,7 @@ class CommandLine {
           "end a process, such as leader@10s, follower@5s or n1,n2@10s+3s");
     fault("--power-off", try_.power_off, "stop a machine, without closing its connections");
     fault("--pause", try_.pause, "freeze a process");
+    fault("--starve", try_.starve, "let a process run for only 10ms in every 100ms");
     fault("--isolate,--cut", try_.isolate,
           "cut a server from the others, but not from its clients");
     app.add_option("--line", try_.lines,
@@ -176,7 +184,10 @@ class CommandLine {
         ->type_name("LINE");
     app.add_option("--time", try_.time,
                    "simulated time (default: until well after the last fault)");
-    option("--rate", try_.rate, "writes a second")->check(CLI::Range(1, 1000).description(""));
+    option("--rate", try_.rate, "writes a second")->check(CLI::Range(0.01, 1000.0).description(""));
+    option("--value-size", try_.value_size, "size of each value, after compression");
+    option("--data", try_.data,
+           "data that a server gets as a snapshot if it was down from the start");
     option("--seeds", try_.seeds, "number or range of seeds");
     app.add_option("--trace", try_.trace, "write the worst seed's run to this file");
     add_format(app, try_.format);

@@ -3,6 +3,7 @@
 #include <unistd.h>
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <iomanip>
 #include <iostream>
 #include <nlohmann/json.hpp>
@@ -23,8 +24,24 @@ struct LineOption {
   std::string line;
 };
 
+std::optional<std::string> line_of_link(const std::string& text) {
+  const std::size_t colon = text.find(':');
+  const std::size_t equals = text.find('=', colon);
+  if (equals == std::string::npos) return std::nullopt;
+  const std::size_t slash = std::min(text.find('/', equals), text.size());
+  return "0s link " + text.substr(0, colon) + " to " + text.substr(colon + 1, equals - colon - 1) +
+         " rtt " + text.substr(equals + 1, slash - equals - 1) +
+         (slash < text.size() ? " bandwidth " + text.substr(slash + 1) : "");
+}
+
 Result<std::vector<LineOption>> line_options_of(const TryArguments& arguments) {
   std::vector<LineOption> options;
+  for (const std::string& text : arguments.links) {
+    const auto line = line_of_link(text);
+    if (!line)
+      return failure("--link: expected SERVERS:SERVERS=RTT, such as n1,n2:n3=130ms/100Mbit");
+    options.push_back({"--link " + harmless(text), *line});
+  }
   for (const std::string& line : arguments.lines)
     options.push_back({"--line " + harmless(in_quotes(line)), line});
   struct Kind {
@@ -32,7 +49,8 @@ Result<std::vector<LineOption>> line_options_of(const TryArguments& arguments) {
     const std::vector<std::string>& texts;
   };
   for (const Kind& kind : {Kind{"kill", arguments.kill}, Kind{"power-off", arguments.power_off},
-                           Kind{"pause", arguments.pause}, Kind{"isolate", arguments.isolate}}) {
+                           Kind{"pause", arguments.pause}, Kind{"starve", arguments.starve},
+                           Kind{"isolate", arguments.isolate}}) {
     for (const std::string& text : kind.texts) {
       if (!text.contains('@'))
         return failure("--" + kind.verb +
@@ -50,16 +68,14 @@ Result<Instant> end_of_fault(const TraceLine& line, const Setup& setup) {
   const auto* action = std::get_if<Action>(&phrase->step.what);
   if (action == nullptr || !line.at)
     return failure("expected a setting, or a fault or request after its time, such as '3s heal'");
-  const auto length = [](const auto& kind) -> Lasting {
-    if constexpr (requires { kind.lasts; }) return kind.lasts;
-    if constexpr (requires { kind.down; }) return kind.down;
-    return {};
-  };
-  return *line.at + std::visit(length, *action).value_or(0s);
+  return *line.at + length_of(*action).value_or(0s);
 }
 
 Result<Setup> setup_of(const TryArguments& arguments) {
-  Setup setup{.nodes = arguments.nodes, .first_level = kv::kFeatureLevel};
+  // Without a dictionary, values keep their size.
+  Setup setup{
+      .nodes = arguments.nodes, .first_level = kv::kFeatureLevel, .training_bytes = 1ULL << 50};
+  Background& background = setup.background;
   Duration rtt{};
   Duration jitter{};
   Duration disk{};
@@ -70,6 +86,7 @@ Result<Setup> setup_of(const TryArguments& arguments) {
   };
   for (const Option& option :
        {Option{"--rtt", arguments.rtt, rtt}, Option{"--jitter", arguments.jitter, jitter},
+        Option{"--queue", arguments.queue, background.queue},
         Option{"--disk", arguments.disk, disk},
         Option{"--election-timeout", arguments.election_timeout, setup.raft.election_timeout},
         Option{"--heartbeat-interval", arguments.heartbeat_interval,
@@ -83,22 +100,49 @@ Result<Setup> setup_of(const TryArguments& arguments) {
                    ", and must be below a third of --election-timeout");
   const auto loss = parse_percent_ppm(arguments.loss);
   if (!loss) return failure("--loss: " + loss.error().message);
-  // TCP sends a lost packet again after its timeout, and later ones wait for it.
-  const Duration resent = 200ms + 2 * (rtt + jitter);
-  setup.background = {.straggler_ppm = *loss,
-                      .straggler_most = *loss != 0 ? 2 * resent : Duration(),
-                      .ordered_links = true};
-  set_round_trip(setup.background, rtt, jitter);
-  set_average_write(setup.background, disk);
+  const auto bandwidth = parse_bandwidth(arguments.bandwidth);
+  if (!bandwidth) return failure("--bandwidth: " + bandwidth.error().message);
+  if (*loss != 0 && !bandwidth->limited()) return failure("--loss needs a limited --bandwidth");
+  const auto disk_rate = parse_size(arguments.disk_rate, 1 << 10, 1ULL << 40);
+  if (!disk_rate) return failure("--disk-rate: " + disk_rate.error().message);
+  background.ordered_links = background.counts_syncs = true;
+  background.packet_loss_ppm = *loss;
+  background.bandwidth = *bandwidth;
+  background.disk_bytes_per_second = *disk_rate;
+  set_round_trip(background, rtt, jitter);
+  set_average_write(background, disk);
   return setup;
+}
+
+Result<Prober::Load> load_of(const TryArguments& arguments) {
+  // The checks keep every value.
+  constexpr std::uint64_t kMostDataBytes = 64 << 20;
+  const auto value_bytes = parse_size(arguments.value_size, 1, kv::kValueBytes);
+  if (!value_bytes) return failure("--value-size: " + value_bytes.error().message);
+  const auto data_bytes = parse_size(arguments.data, 0, kMostDataBytes);
+  if (!data_bytes) return failure("--data: " + data_bytes.error().message);
+  if (!std::isfinite(arguments.rate)) return failure("--rate: expected a number");
+  return Prober::Load{Duration(std::llround(1e6 / arguments.rate)), *value_bytes, *data_bytes};
+}
+
+// Returns whether the simulator's checks have the memory for all values.
+bool fits_into_memory(const WhatIf& question) {
+  constexpr std::uint64_t kMostBytes = 512 << 20;
+  const auto writes = static_cast<std::uint64_t>(question.time / question.load.interval);
+  return writes * question.load.value_bytes <= kMostBytes;
 }
 
 Result<WhatIf> question_of(const TryArguments& arguments, const std::vector<LineOption>& options) {
   const auto setup = setup_of(arguments);
   if (!setup) return std::unexpected(setup.error());
-  WhatIf question{.faults = {*setup},
-                  .write_interval = Duration(1s) / static_cast<Duration::rep>(arguments.rate)};
+  const auto load = load_of(arguments);
+  if (!load) return std::unexpected(load.error());
+  WhatIf question{.faults = {*setup}, .load = *load};
   Trace& faults = question.faults;
+  if (load->data_bytes != 0) {
+    faults.setup.snapshot_bytes = load->data_bytes;
+    faults.setup.raft.trailing_bytes = 0;
+  }
   for (std::size_t i = 0; i < options.size(); ++i) {
     if (const auto added = add_line(faults, options[i].line, i); !added)
       return failure(options[i].shown + ": " + added.error().message);
@@ -106,13 +150,16 @@ Result<WhatIf> question_of(const TryArguments& arguments, const std::vector<Line
   if (const auto valid = check_setup(faults.setup); !valid) return std::unexpected(valid.error());
   if (faults.setup.seed != setup->seed) return failure("--line: choose the seeds with --seeds");
   std::ranges::stable_sort(faults.lines, {}, &TraceLine::at);
-  Instant over(faults.lines.empty() ? 5s : 0s);
+  Instant over(faults.lines.empty() || *faults.lines.back().at == Instant() ? 5s : 0s);
   for (const TraceLine& line : faults.lines) {
     const auto end = end_of_fault(line, faults.setup);
     if (!end) return failure(options[line.number].shown + ": " + end.error().message);
     over = std::max(over, *end);
   }
-  question.time = over - Instant() + std::max<Duration>(5s, 8 * faults.setup.raft.election_timeout);
+  const Background& background = faults.setup.background;
+  const Duration election =
+      faults.setup.raft.election_timeout + 4 * background.delay_most + 3 * background.disk_most;
+  question.time = over - Instant() + std::max<Duration>(5s, 8 * election);
   if (arguments.time.empty()) return question;
   const auto time = parse_duration(arguments.time, 1ms, Syntax::kLongest / 2);
   if (!time) return failure("--time: " + time.error().message);
@@ -146,7 +193,7 @@ struct Row {
   std::vector<std::uint64_t> values{};
 };
 
-std::vector<Row> rows_of(const std::vector<Trial>& trials, bool any_fault) {
+std::vector<Row> rows_of(const std::vector<Trial>& trials, const WhatIf& question) {
   std::vector<Row> rows;
   const auto add = [&]<typename T>(const char* label, const char* key, T Trial::* field) {
     Row& row = rows.emplace_back(Row{label, key, !std::is_integral_v<T>});
@@ -160,7 +207,8 @@ std::vector<Row> rows_of(const std::vector<Trial>& trials, bool any_fault) {
     }
     std::ranges::sort(row.values);
   };
-  if (any_fault) add("failover", "failover_us", &Trial::failover);
+  if (std::ranges::any_of(trials, &Trial::any_fault))
+    add("failover", "failover_us", &Trial::failover);
   add("usual write", "usual_write_us", &Trial::usual_latency);
   add("longest wait", "longest_wait_us", &Trial::longest_wait);
   add("writes", "writes", &Trial::writes);
@@ -168,6 +216,9 @@ std::vector<Row> rows_of(const std::vector<Trial>& trials, bool any_fault) {
   add("refused writes", "refused_writes", &Trial::refused);
   add("unknown outcomes", "unknown_outcomes", &Trial::unknown);
   add("elections", "elections", &Trial::elections);
+  if (question.load.data_bytes == 0) return rows;
+  add("catch-up", "catch_up_us", &Trial::catch_up);
+  add("snapshot sent, %", "snapshot_percent", &Trial::snapshot_percent);
   return rows;
 }
 
@@ -200,7 +251,7 @@ Result<void> write_trace_of(const WhatIf& question, std::uint64_t seed, const st
   const TriedSeed tried =
       try_seed(question, seed, {[&](Driver& driver) { recorder.observe(driver); }});
   std::string comment;
-  if (!tried.result.violation && !question.faults.lines.empty())
+  if (!tried.result.violation && tried.any_fault)
     comment = "# Failover: " + (tried.failover ? time_word(*tried.failover) : "never") + "\n";
   return write_output(path, comment + trace_text(recorder.finish(tried.result)));
 }
@@ -258,6 +309,8 @@ Exit try_command(const TryArguments& arguments) {
   if (!options) return std::unexpected(options.error());
   const auto question = question_of(arguments, *options);
   if (!question) return std::unexpected(question.error());
+  if (!fits_into_memory(*question))
+    return failure("the clients would write over 512MiB; lower --rate, --value-size or --time");
   LineTally tally;
   const auto [trials, left_out, seed, violation, excuse] = try_seeds(*question, *seeds, tally);
   std::cerr << tally.text(
@@ -274,9 +327,7 @@ Exit try_command(const TryArguments& arguments) {
   if (!excuse.empty())
     return failure("seed " + std::to_string(seed) + " is beyond repair: " + excuse);
   if (trials.empty())
-    return failure(
-        "a fault was skipped in every seed; choose another server or a later time, and an "
-        "--election-timeout well above --rtt and --disk together");
+    return failure("a fault was skipped in every seed; choose another server or a later time");
   if (const auto early = std::ranges::count(trials, true, &Trial::early_fault); early > 0)
     std::cerr << "anchor-sim: in " << early
               << " seeds a fault came before the first acknowledged write, where all counting "
@@ -284,9 +335,9 @@ Exit try_command(const TryArguments& arguments) {
   if (std::ranges::none_of(trials,
                            [](const Trial& trial) { return trial.usual_latency.has_value(); }))
     return failure(
-        "no write was ever acknowledged: --election-timeout must be well above --rtt and --disk "
-        "together, and --time well above that");
-  print_rows(rows_of(trials, !question->faults.lines.empty()), arguments.format);
+        "no write was ever acknowledged: the links or disks are too slow for a request's 4s, or "
+        "--time is too short");
+  print_rows(rows_of(trials, *question), arguments.format);
   if (left_out > 0)
     std::cerr << "anchor-sim: " << left_out << " seeds with a skipped fault are left out\n";
   return ExitCode::kHeld;

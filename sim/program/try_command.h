@@ -14,17 +14,24 @@ struct TryArguments {
   std::string rtt = "0.4ms";
   std::string jitter = "0s";
   std::string loss = "0%";
+  std::string bandwidth = "10Gbit";
+  std::string queue = "100ms";
+  std::vector<std::string> links;  // each is SERVERS:SERVERS=RTT, perhaps with /BANDWIDTH
   std::string disk = "1ms";
+  std::string disk_rate = "500MiB";
   std::string election_timeout = "300ms";
   std::string heartbeat_interval = "50ms";
   // Each is SERVERS@TIME, perhaps with +DURATION.
   std::vector<std::string> kill;
   std::vector<std::string> power_off;
   std::vector<std::string> pause;
+  std::vector<std::string> starve;
   std::vector<std::string> isolate;
   std::vector<std::string> lines;  // of a trace
   std::string time;
-  std::uint64_t rate = 20;
+  double rate = 20;
+  std::string value_size = "8";
+  std::string data = "0";
   std::string seeds = "200";
   std::string trace;
   std::string format = "text";

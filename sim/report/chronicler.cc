@@ -20,9 +20,9 @@ Journal::Role role_of(const raft::Raft& raft) {
 
 Journal::Trouble trouble_of(const Node& node) {
   using enum Journal::Trouble;
-  if (node.paused) return kPaused;
+  if (node.paused || node.starved) return kPaused;
   if (node.room != Room::kAmple) return kShortage;
-  return node.slow_disk != Duration() ? kSlowDisk : kNone;
+  return node.slow_disk != Duration() || node.sync ? kSlowDisk : kNone;
 }
 
 Journal::Terms terms_of(const raft::Log& log) {

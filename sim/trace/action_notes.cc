@@ -78,6 +78,10 @@ class ActionNotes {
     return "no server resumes: " + name(resume.server) + " is not paused" + halted_servers();
   }
 
+  static std::string on(const Starve& starve) {
+    return starve.runs >= starve.every ? "the server runs all the time" : "";
+  }
+
   static std::string on(const JumpClock& jump) {
     return jump.forward == Duration() ? "the clock does not move" : "";
   }
@@ -120,6 +124,10 @@ class ActionNotes {
     }
     return any_link ? "these links are already cut; only the end of their cut changes"
                     : "nothing is cut: there is no link between the two sides";
+  }
+
+  static std::string on(const SetLink& link) {
+    return link.round_trip || link.bandwidth ? "" : "without 'rtt' or 'bandwidth' nothing changes";
   }
 
   std::string on(const Heal& /*heal*/) const {

@@ -38,6 +38,15 @@ void describe_step(Syntax& syntax, Configure& configure) {
                      [&] { syntax.convert(configure.feature_level, 1, kv::kFeatureLevel); });
 }
 
+void describe_step(Syntax& syntax, Starve& starve) {
+  syntax.operand(starve.server);
+  syntax.option("runs", starve.runs, Starve().runs);
+  syntax.option("every", starve.every, Starve().every);
+  if (std::min(starve.runs, starve.every) < 1ms)
+    Syntax::fail("'runs' and 'every' are at least 1ms");
+  syntax.option("for", starve.lasts);
+}
+
 void describe_step(Syntax& syntax, JumpClock& jump) {
   syntax.operand(jump.server);
   syntax.operand(jump.forward);
@@ -47,6 +56,12 @@ void describe_step(Syntax& syntax, SlowDisk& slow) {
   syntax.operand(slow.server);
   syntax.operand(slow.most);
   syntax.option("for", slow.lasts);
+}
+
+void describe_step(Syntax& syntax, SetSyncs& syncs) {
+  syntax.operand(syncs.servers);
+  syntax.operand(syncs.average);
+  syntax.option("for", syncs.lasts);
 }
 
 void describe_step(Syntax& syntax, SetRoom& room) {
@@ -100,6 +115,16 @@ void describe_step(Syntax& syntax, Cut& cut) {
   syntax.operand(cut.second);
   syntax.flag("one-way", cut.one_way);
   syntax.option("for", cut.lasts);
+}
+
+void describe_step(Syntax& syntax, SetLink& link) {
+  syntax.operand(link.first);
+  check_no_others(link.first);
+  syntax.keyword("to");
+  syntax.operand(link.second);
+  syntax.option("rtt", link.round_trip);
+  syntax.option("bandwidth", link.bandwidth);
+  syntax.option("for", link.lasts);
 }
 
 void describe_step(Syntax& syntax, Reset& reset) {
@@ -235,10 +260,11 @@ std::string_view verb_of_step(const TraceStep& step) {
   constexpr auto kSteps =
       std::to_array<std::string_view>({"", "wait", "end", "elect", "recover", "expect"});
   constexpr auto kActions = std::to_array<std::string_view>(
-      {"crash",     "restart", "configure", "pause",   "resume",    "jump-clock", "move",
-       "slow-disk", "room",    "wipe",      "damage",  "copy-disk", "start-copy", "clone",
-       "cut",       "heal",    "reset",     "connect", "",          "calm",       "",
-       "abandon",   "watch",   "rot",       "etcd",    "vanish"});
+      {"crash",      "restart",   "configure", "pause",   "resume", "jump-clock",
+       "move",       "slow-disk", "room",      "wipe",    "damage", "copy-disk",
+       "start-copy", "clone",     "cut",       "heal",    "reset",  "connect",
+       "",           "calm",      "",          "abandon", "watch",  "rot",
+       "etcd",       "vanish",    "link",      "syncs",   "starve"});
   constexpr auto kEffects = std::to_array<std::string_view>({"drop", "delay", "repeat"});
   static_assert(kActions.size() == std::variant_size_v<Action>);
   const auto* action = std::get_if<Action>(&step.what);
@@ -279,7 +305,10 @@ struct Prototypes {
                                                     EtcdCall(),
                                                     Watch(),
                                                     Rot(),
-                                                    Vanish()}) {
+                                                    Vanish(),
+                                                    SetLink(),
+                                                    SetSyncs(),
+                                                    Starve()}) {
       steps.push_back({action});
     }
     for (const RequestBody& body : request_prototypes()) steps.push_back({Request{.body = body}});
@@ -318,6 +347,9 @@ void visit_background_settings(const Visit& visit) {
   of_background("shortest-delay", &Background::delay_least);
   of_background("longest-delay", &Background::delay_most);
   of_background("ordered-links", &Background::ordered_links);
+  of_background("bandwidth", &Background::bandwidth);
+  of_background("queue", &Background::queue);
+  of_background("packet-loss", &Background::packet_loss_ppm);
   of_background("loss", &Background::loss_ppm);
   of_background("duplicates", &Background::duplicate_ppm);
   of_background("corruption", &Background::corrupt_ppm);
@@ -325,6 +357,8 @@ void visit_background_settings(const Visit& visit) {
   of_background("longest-straggler", &Background::straggler_most);
   of_background("shortest-write", &Background::disk_least);
   of_background("longest-write", &Background::disk_most);
+  of_background("counts-syncs", &Background::counts_syncs);
+  of_background("disk-bytes-per-second", &Background::disk_bytes_per_second);
   of_background("longest-slice", &Background::slice_most);
   of_background("longest-job", &Background::job_most);
   of_background("damaged-records", &Background::damaged_record_ppm);
@@ -378,6 +412,7 @@ void visit_settings(const Visit& visit) {
   of_setup("damaged-states", &Setup::damaged_states);
   of_setup("clock-jumps", &Setup::clock_jumps);
   of_setup("trusts-any-clock", &Setup::trusts_any_clock);
+  of_setup("steady", &Setup::steady);
 }
 
 void convert_settings(Syntax& syntax, Setup& setup) {

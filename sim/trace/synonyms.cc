@@ -23,7 +23,7 @@ constexpr auto kVerbSynonyms = std::to_array<VerbSynonym>(
 constexpr auto kSettingSynonyms =
     std::to_array<std::string_view>({"nodes", "rtt", "jitter", "disk"});
 constexpr auto kVerbsOnProcesses =
-    std::to_array<std::string_view>({"crash", "restart", "pause", "resume"});
+    std::to_array<std::string_view>({"crash", "restart", "pause", "resume", "starve"});
 
 // Turns "VERB leader@10s+2s" into "10s VERB leader for 2s".
 Result<void> move_times(TraceLine& line) {

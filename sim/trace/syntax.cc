@@ -121,6 +121,12 @@ void Syntax::convert(Duration& time) {
   time = or_mistake(parse_duration(word, 0s, kLongest), word);
 }
 
+void Syntax::convert(Bandwidth& bandwidth) {
+  if (!reads_) return words_.push_back(bandwidth_word(bandwidth));
+  const std::string& word = take("a bandwidth such as 20Mbit");
+  bandwidth = or_mistake(parse_bandwidth(word), word);
+}
+
 void Syntax::convert(std::string& text) {
   if (!reads_) return words_.push_back(word_of(text, std::ranges::count(kReserved, text) != 0));
   text = bytes_of_word(take("a key or name"));

@@ -149,6 +149,7 @@ class Syntax {
   void convert(std::uint64_t& number, std::uint64_t least = 0, std::uint64_t most = UINT64_MAX);
   void percent(std::uint32_t& ppm);
   void convert(Duration& time);
+  void convert(Bandwidth& bandwidth);
   void convert(std::string& text);
   void convert(Bytes& value);
   void convert(kv::KeyRange& range);

@@ -75,6 +75,7 @@ class TraceParser {
     if (const auto valid = check_head(); !valid) return std::unexpected(valid.error());
     const Background& background = trace_.setup.background;
     if (background.straggler_ppm == 0) note_if_set("longest-straggler", "stragglers");
+    if (!background.bandwidth.limited()) note_if_set("packet-loss", "bandwidth");
     if (background.drift_ppm == 0) note_if_set("drift-at-bound", "clock-drift");
     return std::move(trace_);
   }

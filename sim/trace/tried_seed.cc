@@ -11,7 +11,7 @@ TriedSeed try_seed(WhatIf question, std::uint64_t seed, ReplayOptions options) {
   Trial trial;
   options.observe = [&, observe = options.observe](Driver& driver) {
     if (observe) observe(driver);
-    prober.emplace(driver, question.write_interval, Instant(question.time));
+    prober.emplace(driver, question.load, Instant(question.time));
   };
   options.after_steps = [&] { trial = prober->finish(); };
   SimulationResult result = replay(question.faults, options);

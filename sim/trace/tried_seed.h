@@ -11,7 +11,7 @@ namespace anchor::sim {
 struct WhatIf {
   Trace faults{};  // actions, each with a time
   Duration time{};
-  Duration write_interval = 50ms;
+  Prober::Load load{};
 };
 
 struct TriedSeed : Trial {

@@ -1,12 +1,17 @@
 #include "sim/trace/words.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
+#include <utility>
 
 #include "core/base/text.h"
 
 namespace anchor::sim {
 namespace {
+
+constexpr auto kBandwidthUnits = std::to_array<std::pair<std::string_view, std::uint64_t>>(
+    {{"Gbit", 1'000'000'000}, {"Mbit", 1'000'000}, {"kbit", 1000}});
 
 bool ends_word(char c) {
   return std::string_view(" \t()\"#").contains(c);
@@ -134,6 +139,25 @@ std::string time_word(Duration time) {
   std::size_t decimals = 6;
   for (auto count = time.count(); decimals > 0 && count % 10 == 0; count /= 10) --decimals;
   return seconds_word(Instant(time), decimals);
+}
+
+Result<Bandwidth> parse_bandwidth(std::string_view word) {
+  if (word == "unlimited") return Bandwidth();
+  if (word.ends_with("/s")) word.remove_suffix(2);
+  for (const auto& [unit, bits] : kBandwidthUnits) {
+    if (!lower_case(word).ends_with(lower_case(unit))) continue;
+    const auto number = parse_number(word.substr(0, word.size() - unit.size()), 1, 1'000'000);
+    if (number) return Bandwidth{*number * bits};
+  }
+  return failure("expected a bandwidth such as 500kbit, 20Mbit or 1Gbit, or 'unlimited'");
+}
+
+std::string bandwidth_word(Bandwidth bandwidth) {
+  for (const auto& [unit, bits] : kBandwidthUnits) {
+    if (bandwidth.limited() && bandwidth.bits_per_second % bits == 0)
+      return std::to_string(bandwidth.bits_per_second / bits) + std::string(unit);
+  }
+  return "unlimited";
 }
 
 }  // namespace anchor::sim

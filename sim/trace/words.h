@@ -6,6 +6,7 @@
 
 #include "core/base/result.h"
 #include "core/base/time.h"
+#include "sim/world/tcp_flow.h"
 
 namespace anchor::sim {
 
@@ -28,5 +29,10 @@ std::string harmless(std::string_view text);
 std::string time_word(Duration time);
 // Returns seconds with this many decimals, at most six.
 std::string seconds_word(Instant time, std::size_t decimals = 6);
+
+// Parses "500kbit", "20Mbit", "1Gbit" or "unlimited". The units are per second.
+Result<Bandwidth> parse_bandwidth(std::string_view word);
+// Requires: the bandwidth is a whole number of kbit.
+std::string bandwidth_word(Bandwidth bandwidth);
 
 }  // namespace anchor::sim

@@ -88,6 +88,15 @@ struct Resume {
   Server server{};
 };
 
+// Lets the server's processes run only for a part of each period, as a limit on processor time
+// does.
+struct Starve {
+  Server server{};
+  Duration runs = 10ms;
+  Duration every = 100ms;
+  Lasting lasts{};
+};
+
 struct JumpClock {
   Server server{};
   Duration forward{};
@@ -103,6 +112,13 @@ struct Move {
 struct SlowDisk {
   Server server{};
   Duration most{};  // for a write
+  Lasting lasts{};
+};
+
+// Each sync takes from half to one and a half times the average.
+struct SetSyncs {
+  Servers servers{};
+  Duration average{};
   Lasting lasts{};
 };
 
@@ -168,6 +184,16 @@ struct Cut {
   Servers first{};
   Servers second{};
   bool one_way = false;  // only from the first to the second
+  Lasting lasts{};
+};
+
+// Changes the speed of the links between the two sets, in both directions.
+struct SetLink {
+  Servers first{};
+  Servers second{};
+  // Nullopt: as before.
+  std::optional<Duration> round_trip{};
+  std::optional<Bandwidth> bandwidth{};
   Lasting lasts{};
 };
 
@@ -259,7 +285,7 @@ struct EtcdCall {
 using Action =
     LargeVariant<Crash, Restart, Configure, Pause, Resume, JumpClock, Move, SlowDisk, SetRoom, Wipe,
                  Damage, CopyDisk, StartCopy, Clone, Cut, Heal, Reset, Connect, Intercept, Calm,
-                 Request, Abandon, Watch, Rot, EtcdCall, Vanish>;
+                 Request, Abandon, Watch, Rot, EtcdCall, Vanish, SetLink, SetSyncs, Starve>;
 
 // Returns whether the action is a client's, as opposed to a fault or an operator's request.
 inline bool is_of_client(const Action& action) {
@@ -267,6 +293,17 @@ inline bool is_of_client(const Action& action) {
   if (request != nullptr) return !std::holds_alternative<raft::AdminRequest>(request->body);
   return std::holds_alternative<Abandon>(action) || std::holds_alternative<Watch>(action) ||
          std::holds_alternative<Connect>(action) || std::holds_alternative<EtcdCall>(action);
+}
+
+// Returns the time after which the fault ends by itself.
+inline Lasting length_of(const Action& action) {
+  return std::visit(
+      [](const auto& kind) -> Lasting {
+        if constexpr (requires { kind.lasts; }) return kind.lasts;
+        if constexpr (requires { kind.down; }) return kind.down;
+        return {};
+      },
+      action);
 }
 
 }  // namespace anchor::sim

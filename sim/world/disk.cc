@@ -16,6 +16,11 @@ bool may_change_stable_state(const raft::PersistBatch& batch) {
   return batch.hard_state || batch.features || batch.contradicted.has_value() || batch.members;
 }
 
+bool needs_database(const raft::PersistBatch& batch) {
+  return may_change_stable_state(batch) || batch.truncate_from || batch.compact_to ||
+         batch.resets_log || batch.rewrites_log || batch.renews_small_files || batch.shrink;
+}
+
 // Requires: `bytes` is not empty.
 Bytes with_flipped_bit(const Bytes& bytes, std::uint64_t place) {
   const std::uint64_t bit = mix64(place) % (8 * bytes.size());
@@ -53,6 +58,26 @@ Disk::Disk(codec::StableState stable, const raft::Configuration& members)
 void Disk::begin() {
   ANCHOR_ASSERT(idle_with_work());
   writing_.swap(waiting_);
+}
+
+// As in io::LogStore: a commit to the write-ahead file is one sync, and one to LMDB two. The latter
+// first ends the former's commits with a barrier. The second copy of the hard state is one more.
+DiskEffort Disk::effort() const {
+  constexpr std::uint64_t kWriteAheadLevel = 3;
+  constexpr std::uint64_t kLargeCommitBytes = 64 << 10;
+  constexpr std::uint64_t kLargeEntryBytes = 2 << 10;
+  std::uint64_t bytes = 0;
+  std::uint64_t entries = 0;
+  for (const raft::PersistBatch& batch : writing_) {
+    entries += batch.entries.size();
+    for (const raft::Entry& entry : batch.entries) bytes += raft::entry_bytes(entry);
+  }
+  const bool writes_ahead = image_.features.level >= kWriteAheadLevel;
+  const bool large = bytes >= std::max(kLargeCommitBytes, entries * kLargeEntryBytes);
+  if (writes_ahead && !large && std::ranges::none_of(writing_, needs_database)) return {1, bytes};
+  const bool barrier = writes_ahead && before_last_commit_;
+  const bool copy = std::ranges::any_of(writing_, may_change_stable_state);
+  return {2 + std::uint64_t{barrier} + std::uint64_t{copy}, bytes};
 }
 
 raft::WriteId Disk::complete(const std::function<void(const raft::PersistBatch&)>& before) {
@@ -116,10 +141,6 @@ void Disk::crash(Surviving surviving, bool power_lost, const VirtualFiles::Choos
 
 // Compactions count as writes to the database, because this disk begins to remove records at once.
 void Disk::note_commit() {
-  const auto needs_database = [](const raft::PersistBatch& batch) {
-    return may_change_stable_state(batch) || batch.truncate_from || batch.compact_to ||
-           batch.resets_log || batch.rewrites_log || batch.renews_small_files || batch.shrink;
-  };
   before_last_commit_.reset();
   if (std::ranges::any_of(writing_, needs_database)) return;
   before_last_commit_ = {image_.last_record(), image_.commit_index, image_.commit_index_bytes};

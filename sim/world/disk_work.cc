@@ -23,11 +23,21 @@ bool waits_for_files(Node& node) {
 
 }  // namespace
 
-Duration DiskWork::latency(const Node& node, Stream stream) {
+Duration DiskWork::latency(const Node& node, Stream stream, DiskEffort effort) {
   const Background& background = state_.setup.background;
-  const Duration most =
-      std::max(state_.calms > 0 ? background.disk_least : background.disk_most, node.slow_disk);
-  const Duration time = state_.choices.between(background.disk_least, most, stream, node.number);
+  Duration least = background.disk_least;
+  Duration most = state_.calms > 0 ? least : background.disk_most;
+  if (node.sync) {
+    least = *node.sync / 2;
+    most = *node.sync + least;
+  }
+  most = std::max(most, node.slow_disk);
+  if (!background.counts_syncs && !node.sync) effort.syncs = 1;
+  Duration time = effort.syncs == 0 ? Background().disk_least : Duration();
+  for (; effort.syncs > 0; --effort.syncs)
+    time += state_.choices.between(least, most, stream, node.number);
+  if (const std::uint64_t rate = background.disk_bytes_per_second; rate != 0 && state_.calms == 0)
+    time += Duration(static_cast<Duration::rep>(effort.bytes * 1'000'000 / rate));
   state_.disks_busy_until = std::max(state_.disks_busy_until, state_.now() + time);
   return time;
 }
@@ -44,7 +54,7 @@ void DiskWork::write(Node& node, raft::PersistBatch batch) {
 void DiskWork::begin_write(Node& node) {
   if (!node.disk->idle_with_work()) return;
   node.disk->begin();
-  state_.in_process(node, latency(node, Stream::kDiskLatency),
+  state_.in_process(node, latency(node, Stream::kDiskLatency, node.disk->effort()),
                     [this, &node] { finish_write(node); });
 }
 
@@ -93,7 +103,11 @@ void DiskWork::write_again_later(Node& node, Instant writable, int idle_looks) {
 
 // The records are read as late as possible, so that a compaction may have removed them.
 void DiskWork::read(Node& node, const raft::LogRead& read) {
-  state_.in_process(node, latency(node, Stream::kLongLog),
+  const raft::Log& log = node.replica->raft().log();
+  const raft::Index base = log.base().index;
+  const std::uint64_t bytes =
+      log.bytes_between(std::max(read.first.previous(), base), std::max(read.last, base));
+  state_.in_process(node, latency(node, Stream::kLongLog, {.bytes = bytes}),
                     [this, &node, read] { finish_read(node, read); });
 }
 
@@ -141,7 +155,9 @@ void DiskWork::work_on_snapshots(Node& node, Output& output) {
 void DiskWork::go_on_with_snapshots(Node& node) {
   if (node.snapshot_work || !node.disk->snapshots().busy()) return;
   node.snapshot_work = true;
-  state_.in_process(node, latency(node, Stream::kSnapshotWork),
+  // An operation's effort is known only afterwards, so the next one waits for it.
+  const DiskEffort effort = node.disk->snapshots().take_effort();
+  state_.in_process(node, latency(node, Stream::kSnapshotWork, effort),
                     [this, &node] { step_snapshots(node); });
 }
 

@@ -16,7 +16,8 @@ class DiskWork {
   void vanish(Node& node, const Vanish& vanish);
 
  private:
-  Duration latency(const Node& node, Stream stream);
+  // Returns the time for this effort. Unless syncs are counted, every operation takes one.
+  Duration latency(const Node& node, Stream stream, DiskEffort effort);
   bool fails(std::uint32_t ppm, Stream stream, const Node& node);
   void begin_write(Node& node);
   void finish_write(Node& node);

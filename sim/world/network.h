@@ -10,6 +10,7 @@
 #include "sim/world/choices.h"
 #include "sim/world/fault_counts.h"
 #include "sim/world/setup.h"
+#include "sim/world/tcp_flow.h"
 
 namespace anchor::sim {
 
@@ -26,6 +27,14 @@ struct Delivery {
 // The links between nodes, one for each direction.
 class Network {
  public:
+  struct Speed {
+    // The shortest time for a message. The background's jitter is added.
+    Duration delay;
+    Bandwidth bandwidth;
+    // Number of the action that has set this speed; zero if the setup has.
+    std::uint64_t set_by = 0;
+  };
+
   Network(std::size_t nodes, const Background& faults, Choices& choices, FaultCounts& counts);
 
   // Returns what arrives, and when: nothing, or the frame and sometimes a duplicate.
@@ -51,14 +60,26 @@ class Network {
     return !is_cut(from, to) && !is_cut(to, from);
   }
   // Loses everything in transit on this link.
-  void reset(std::size_t from, std::size_t to) { ++link(from, to).connection; }
+  void reset(std::size_t from, std::size_t to);
 
-  // Ends the faults of the background on this link permanently.
-  void make_perfect(std::size_t from, std::size_t to) { link(from, to).perfect = true; }
+  const Speed& speed(std::size_t from, std::size_t to) const { return link(from, to).speed; }
+  void set_speed(std::size_t from, std::size_t to, Speed speed, bool temporary);
+  // Gives the links whose speed this action has set their last speed that was not temporary.
+  void end_speed(std::uint64_t set_by);
+  // Returns whether an action has given some link a speed of its own.
+  bool any_speed_set() const {
+    return std::ranges::any_of(links_, [](const Link& each) { return each.speed.set_by != 0; });
+  }
+
+  // Ends the faults of the background on this link permanently, and lifts its limits.
+  void make_perfect(std::size_t from, std::size_t to);
 
  private:
   using Past = std::array<Delivery, 8>;
   struct Link {
+    Speed speed;
+    Speed usual_speed = speed;
+    TcpFlow flow{};
     std::uint64_t cut = 0;
     bool perfect = false;
     std::uint64_t connection = 0;
@@ -71,7 +92,12 @@ class Network {
   const Link& link(std::size_t from, std::size_t to) const { return links_[from * nodes_ + to]; }
   // Returns the frame again, or a much older one.
   Delivery duplicate(Past& past, const Delivery& delivery, std::size_t of);
-  Duration delay(std::size_t of);
+  // Returns when a message of this size arrives.
+  Instant arrival(Link& on, std::size_t of, Instant now, std::uint64_t bytes);
+  // Returns how much longer than the shortest delay a message takes.
+  Duration jitter(std::size_t of);
+  // Returns how much later a message arrives because TCP must send a packet again.
+  Duration resending(const TcpFlow::Path& path, std::size_t of, std::uint64_t bytes);
   Bytes corrupted(const Bytes& frame, std::size_t of);
 
   std::size_t nodes_;

@@ -3,6 +3,30 @@
 #include <string>
 
 namespace anchor::sim {
+namespace {
+
+bool is_within_steady_limits(const Setup& setup) {
+  const Background& given = setup.background;
+  const Background only_slow{.delay_least = given.delay_least,
+                             .delay_most = given.delay_most,
+                             .ordered_links = true,
+                             .bandwidth = given.bandwidth,
+                             .disk_least = given.disk_least,
+                             .disk_most = given.disk_most,
+                             .counts_syncs = true,
+                             .disk_bytes_per_second = given.disk_bytes_per_second};
+  const raft::Options usual;
+  return given == only_slow && SteadyLimits::allow(given.bandwidth) &&
+         2 * given.delay_most <= SteadyLimits::kRoundTrip &&
+         given.disk_least + given.disk_most <= 2 * SteadyLimits::kSync &&
+         (given.disk_bytes_per_second == 0 ||
+          given.disk_bytes_per_second >= SteadyLimits::kDiskBytesPerSecond) &&
+         setup.raft.election_timeout >= usual.election_timeout &&
+         setup.raft.election_timeout <= 1s &&
+         6 * setup.raft.heartbeat_interval <= setup.raft.election_timeout;
+}
+
+}  // namespace
 
 Result<void> check_setup(const Setup& setup) {
   const raft::Options& raft = setup.raft;
@@ -33,6 +57,12 @@ Result<void> check_setup(const Setup& setup) {
         setup.work_per_step, setup.unapplied_work, setup.snapshot_bytes, raft.uncommitted_bytes,
         setup.waiting_requests, setup.waiting_bytes, setup.training_bytes}) {
     if (limit == 0) return failure("a limit, a window or a rate is zero");
+  }
+  if (setup.steady && !is_within_steady_limits(setup)) {
+    return failure(
+        "'steady' needs 'ordered-links', 'counts-syncs', no random faults, an election timeout "
+        "from 300ms to 1s with six heartbeats, and links and disks within the limits of "
+        "docs/internals/simulator.md");
   }
   if (setup.digest_interval < 1ms) return failure("the digest interval must be at least 1ms");
   if (setup.compression_pause < 1ms) return failure("the compression pause must be at least 1ms");

@@ -7,6 +7,7 @@
 #include "core/base/time.h"
 #include "core/repair/doubt.h"
 #include "core/replica/replica.h"
+#include "sim/world/tcp_flow.h"
 
 namespace anchor::sim {
 
@@ -23,9 +24,19 @@ struct Background {
   Duration straggler_most{};
   // Messages on one link arrive in the order in which they were sent, as over one TCP connection.
   bool ordered_links = false;
+  // Of each link. With a limit, messages keep their order.
+  Bandwidth bandwidth{};
+  // Maximum time that a packet waits before a busy link.
+  Duration queue = 100ms;
+  // Probability that TCP must send a packet again. It applies to links with a limited bandwidth.
+  std::uint32_t packet_loss_ppm = 0;
 
+  // The time of a write; with `counts_syncs`, of each sync that a real server would make for it.
   Duration disk_least = 100us;
   Duration disk_most = 400us;
+  bool counts_syncs = false;
+  // Zero means no limit.
+  std::uint64_t disk_bytes_per_second = 0;
   // Probability that a read of old entries finds a damaged record.
   std::uint32_t damaged_record_ppm = 0;
   // Probability that the saving of a snapshot fails after a few operations.
@@ -80,6 +91,18 @@ struct Setup {
   bool clock_jumps = false;
   // Checks leaders' leases although the clocks are not sound, to show that the limit is needed.
   bool trusts_any_clock = false;
+  // Checks what is promised for links and disks that are only slow (SteadyChecks).
+  bool steady = false;
+};
+
+// The limits within which a cluster with default options must hold steady.
+struct SteadyLimits {
+  static constexpr Bandwidth kBandwidth{10'000'000};
+  static constexpr Duration kRoundTrip = 300ms;
+  static constexpr Duration kSync = 1s;
+  static constexpr std::uint64_t kDiskBytesPerSecond = 10 << 20;
+
+  static bool allow(Bandwidth bandwidth) { return !bandwidth.limited() || bandwidth >= kBandwidth; }
 };
 
 // Fails if servers would refuse these options, or if their limits contradict each other.

@@ -47,6 +47,12 @@ struct Node {
 
   bool up() const { return replica.has_value(); }
   bool leads() const { return up() && replica->raft().is_leader(); }
+  // Returns the first instant from `time` on at which the process gets the processor.
+  Instant next_chance(Instant time) const {
+    if (!starved) return time;
+    const Duration phase = (time - Instant()) % starved->every;
+    return phase < starved->runs ? time : time - phase + starved->every;
+  }
   // Returns whether the disk has damage, or lacks a log that it has given up.
   bool needs_repair() const {
     return disk && (disk->damage() || disk->image().stable.hard_state.log_end_unknown);
@@ -74,10 +80,15 @@ struct Node {
   bool paused = false;
   // Maximum duration of a write while the disk is slow; otherwise zero.
   Duration slow_disk{};
+  // The average time of a sync, if it is not the background's.
+  std::optional<Duration> sync{};
+  std::optional<Starve> starved{};
   Room room = Room::kAmple;
   // The numbers of faults so far, to tell whether one is the latest of its kind.
   std::uint64_t pauses = 0;
+  std::uint64_t starvations = 0;
   std::uint64_t slow_disks = 0;
+  std::uint64_t slow_syncs = 0;
   std::uint64_t shortages = 0;
   // A crash that waits for its moment.
   std::optional<Crash> doom{};

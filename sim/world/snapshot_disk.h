@@ -40,6 +40,8 @@ class SnapshotDisk {
   // Carries out one operation for each file in progress. Returns what was completed.
   std::vector<Done> step();
 
+  DiskEffort take_effort() { return files_.take_effort(); }
+
   // Returns nullopt if the file has vanished.
   std::optional<Bytes> read(const raft::InstallSnapshot& part, std::uint64_t max_bytes);
   // Returns the digest of the newest snapshot's state. Requires: no snapshot is being written.

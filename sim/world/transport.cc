@@ -217,6 +217,24 @@ void Transport::cut(const Cut& cut) {
   });
 }
 
+void Transport::set_link(const SetLink& link) {
+  state_.count(FaultCounts::kSlowLinks);
+  const std::uint64_t number = state_.counts.of[FaultCounts::kSlowLinks];
+  Network& network = state_.network;
+  for (std::size_t from = 0; from < state_.nodes.size(); ++from) {
+    for (std::size_t to = 0; to < state_.nodes.size(); ++to) {
+      const bool named = (link.first.has(from) && link.second.has(to)) ||
+                         (link.first.has(to) && link.second.has(from));
+      if (from == to || !named) continue;
+      const Network::Speed& before = network.speed(from, to);
+      const Network::Speed speed{link.round_trip.value_or(2 * before.delay) / 2,
+                                 link.bandwidth.value_or(before.bandwidth), number};
+      network.set_speed(from, to, speed, link.lasts.has_value());
+    }
+  }
+  state_.undo_after(link.lasts, [this, number] { state_.network.end_speed(number); });
+}
+
 void Transport::intercept(const Intercept& intercept) {
   rules_.push_back({intercept, intercept.count.value_or(intercept.lasts ? UINT64_MAX : 1),
                     intercept.lasts ? state_.now() + *intercept.lasts : Instant::max(),
@@ -241,7 +259,8 @@ void Transport::calm(Servers servers) {
 }
 
 bool Transport::disturbed() const {
-  return state_.network.any_cut() || !rules_.empty() || held_until_ > state_.now();
+  return state_.network.any_cut() || state_.network.any_speed_set() || !rules_.empty() ||
+         held_until_ > state_.now();
 }
 
 }  // namespace anchor::sim

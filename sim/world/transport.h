@@ -20,7 +20,8 @@ class Transport {
   void reset(Node& from, Node& to);
   void connect_to(Node& node);
 
-  // Both require: the sets have no roles.
+  // These require: the sets have no roles.
+  void set_link(const SetLink& link);
   void cut(const Cut& cut);
   void intercept(const Intercept& intercept);
   void heal();

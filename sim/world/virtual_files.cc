@@ -79,6 +79,9 @@ Result<void> VirtualFiles::append(std::string_view name, ByteView bytes) {
 Result<void> VirtualFiles::sync(std::string_view name) {
   const Result<FileRef> file = find(name);
   if (!file) return std::unexpected(file.error());
+  const std::uint64_t bytes = (*file)->contents.size();
+  effort_.bytes += bytes - std::min<std::uint64_t>(bytes, (*file)->synced.size());
+  ++effort_.syncs;
   (*file)->synced = (*file)->contents;
   return {};
 }
@@ -99,6 +102,7 @@ Result<void> VirtualFiles::remove(std::string_view name) {
 
 Result<void> VirtualFiles::sync_directory() {
   if (Result<void> begun = begin(); !begun) return begun;
+  ++effort_.syncs;
   synced_names_ = names_;
   unsynced_changes_.clear();
   return {};

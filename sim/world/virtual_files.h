@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -15,6 +16,11 @@
 #include "core/storage/snapshot_files.h"
 
 namespace anchor::sim {
+
+struct DiskEffort {
+  std::uint64_t syncs = 0;
+  std::uint64_t bytes = 0;
+};
 
 // A node's snapshot files on a virtual disk that guarantees only what POSIX does. A sync of a file
 // makes its contents durable, a sync of the directory its names. Killing the process loses nothing.
@@ -30,6 +36,9 @@ class VirtualFiles final : public storage::SnapshotFiles {
   Result<void> rename(std::string_view from, std::string_view to) override;
   Result<void> remove(std::string_view name) override;
   Result<void> sync_directory() override;
+
+  // Returns what the operations since the last call have cost.
+  DiskEffort take_effort() { return std::exchange(effort_, {}); }
 
   // Returns a number in [0, bound).
   using Choose = std::function<std::uint64_t(std::uint64_t bound)>;
@@ -76,6 +85,7 @@ class VirtualFiles final : public storage::SnapshotFiles {
   // Changes that are in names_ but not yet in synced_names_, in order.
   std::vector<Change> unsynced_changes_;
   std::optional<std::uint64_t> left_until_failure_;
+  DiskEffort effort_;
 };
 
 }  // namespace anchor::sim

@@ -74,6 +74,8 @@ Result<void> World::resolve(Servers& first, Servers& second) const {
 
 Result<void> World::resolve(Action& action) const {
   if (auto* cut = std::get_if<Cut>(&action)) return resolve(cut->first, cut->second);
+  if (auto* link = std::get_if<SetLink>(&action)) return resolve(link->first, link->second);
+  if (auto* syncs = std::get_if<SetSyncs>(&action)) return resolve(syncs->servers, syncs->servers);
   if (auto* intercept = std::get_if<Intercept>(&action))
     return resolve(intercept->from, intercept->to);
   if (auto* calm = std::get_if<Calm>(&action)) return resolve(calm->servers, calm->servers);
@@ -99,6 +101,20 @@ void World::carry_out(const Pause& pause) {
   node.paused = true;
   state_.note(node, "pauses");
   state_.undo_unless_replaced(node.pauses, pause.lasts, [this, &node] { processes_.resume(node); });
+}
+
+void World::carry_out(const Starve& starve) {
+  Node& node = at(starve.server);
+  state_.count(FaultCounts::kStarvations);
+  node.starved = starve;
+  state_.note(node,
+              "runs for only " + duration_text(starve.runs) + " in " + duration_text(starve.every));
+  state_.undo_unless_replaced(node.starvations, starve.lasts,
+                              [this, &node] { end_starvation(node); });
+}
+
+void World::end_starvation(Node& node) {
+  if (std::exchange(node.starved, std::nullopt)) state_.note(node, "has its processor again");
 }
 
 void World::carry_out(const JumpClock& jump) {
@@ -130,6 +146,21 @@ void World::carry_out(const SlowDisk& slow) {
 
 void World::speed_up_disk(Node& node) {
   if (std::exchange(node.slow_disk, {}) != Duration()) state_.note(node, "has a fast disk again");
+}
+
+void World::carry_out(const SetSyncs& syncs) {
+  state_.count(FaultCounts::kSlowDisks);
+  for (Node& node : state_.nodes) {
+    if (!syncs.servers.has(node.number)) continue;
+    node.sync = syncs.average;
+    state_.note(node, "needs " + duration_text(syncs.average) + " for a sync");
+    state_.undo_unless_replaced(node.slow_syncs, syncs.lasts,
+                                [this, &node] { speed_up_syncs(node); });
+  }
+}
+
+void World::speed_up_syncs(Node& node) {
+  if (std::exchange(node.sync, std::nullopt)) state_.note(node, "has its usual syncs again");
 }
 
 void World::carry_out(const SetRoom& room) {
@@ -171,6 +202,8 @@ void World::carry_out(const Calm& calm) {
     node.doom.reset();
     node.restart_is_planned = false;
     speed_up_disk(node);
+    speed_up_syncs(node);
+    end_starvation(node);
   }
 }
 

@@ -63,6 +63,8 @@ class World {
   Result<void> resolve(Servers& first, Servers& second) const;
   Result<void> resolve(Action& action) const;
   void speed_up_disk(Node& node);
+  void speed_up_syncs(Node& node);
+  void end_starvation(Node& node);
   Node& at(Server server) { return state_.nodes[server.number]; }
 
   void carry_out(const Crash& crash) { processes_.crash(at(crash.server), crash); }
@@ -70,9 +72,11 @@ class World {
   void carry_out(const Configure& configure) { at(configure.server).options = configure; }
   void carry_out(const Pause& pause);
   void carry_out(const Resume& resume) { processes_.resume(at(resume.server)); }
+  void carry_out(const Starve& starve);
   void carry_out(const JumpClock& jump);
   void carry_out(const Move& move);
   void carry_out(const SlowDisk& slow);
+  void carry_out(const SetSyncs& syncs);
   void carry_out(const SetRoom& room);
   void carry_out(const Wipe& wipe);
   void carry_out(const Damage& damage);
@@ -82,6 +86,7 @@ class World {
   void carry_out(const StartCopy& start) { copies_.start_copy(start); }
   void carry_out(const Clone& clone) { copies_.start_clone(at(clone.server), clone.lasts); }
   void carry_out(const Cut& cut) { transport_.cut(cut); }
+  void carry_out(const SetLink& link) { transport_.set_link(link); }
   void carry_out(const Heal& /*heal*/) { transport_.heal(); }
   void carry_out(const Reset& reset) { transport_.reset(at(reset.from), at(reset.to)); }
   void carry_out(const Connect& connect) { transport_.connect_to(at(connect.server)); }

@@ -36,6 +36,7 @@ std::optional<std::size_t> WorldState::leader(Servers among) const {
 }
 
 void WorldState::wake(Node& node, Instant at) {
+  at = node.next_chance(at);
   if (node.wake && *node.wake <= at) return;
   node.wake = at;
   timeline.at(at, [this, &node, ordinal = ++node.wake_ordinal] {
